@@ -1,4 +1,7 @@
-# search/: the generic engine; register/: engines for registers; monitors/: unique values; proof/: certificates, the independent verifier, explanations; online/: judging while the run goes on.
+# search/: the generic engine; register/: engines for registers; monitors/: unique values; proof/: certificates and the
+# independent verifier; explain/: small counterexamples and their sentences; online/: judging while the run goes on.
 find_package(nlohmann_json REQUIRED)
-faultline_room(checker EXPORTED SOURCES_FROM . search register monitors proof online DEPENDS history
+faultline_room(checker EXPORTED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
+                                             monitors/sets proof explain explain/classes online
+               DEPENDS history
                PRIVATE fmt::fmt Threads::Threads $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

@@ -13,11 +13,11 @@
 #include <tuple>
 
 #include "engines.hpp"
+#include "explain/explain.hpp"
 #include "hinges.hpp"
+#include "models/plain.hpp"
 #include "parallel.hpp"
-#include "plain.hpp"
 #include "prepare.hpp"
-#include "proof/explain.hpp"
 #include "register/register.hpp"
 #include "tested.hpp"
 

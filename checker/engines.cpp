@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <array>
 
-#include "monitors/members.hpp"
 #include "monitors/monitor.hpp"
+#include "monitors/sets/members.hpp"
 #include "monitors/tallies.hpp"
 #include "register/register.hpp"
 #include "search/generic.hpp"

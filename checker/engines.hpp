@@ -12,8 +12,8 @@
 #include <faultline/result.hpp>
 #include <faultline/space.hpp>
 
+#include "explain/shrink.hpp"
 #include "problem.hpp"
-#include "proof/shrink.hpp"
 
 namespace faultline {
 

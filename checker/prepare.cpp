@@ -1,6 +1,6 @@
 #include "prepare.hpp"
 
-#include "plain.hpp"
+#include "models/plain.hpp"
 
 #include <faultline/assert.hpp>
 #include <faultline/text.hpp>

@@ -6,13 +6,13 @@
 #include <array>
 #include <cctype>
 
-#include "complaint.hpp"
-#include "edn.hpp"
-#include "jepsen_lines.hpp"
-#include "json_items.hpp"
-#include "record_columns.hpp"
-#include "records.hpp"
-#include "table.hpp"
+#include "bytes/complaint.hpp"
+#include "jepsen/edn.hpp"
+#include "jepsen/jepsen_lines.hpp"
+#include "json/json_items.hpp"
+#include "records/record_columns.hpp"
+#include "records/records.hpp"
+#include "records/table.hpp"
 
 namespace faultline {
 

@@ -7,8 +7,8 @@
 #include <array>
 
 #include "detect.hpp"
-#include "json.hpp"
-#include "json_items.hpp"
+#include "json/json.hpp"
+#include "json/json_items.hpp"
 #include "readers.hpp"
 
 namespace faultline {

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-#include "json.hpp"
+#include "json/json.hpp"
 
 namespace faultline {
 

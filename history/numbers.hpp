@@ -27,4 +27,6 @@ std::string finite_real_text(double real);
 // else.
 std::optional<Value> integer_from_hex(bool negative, std::string_view digits);
 
+inline bool is_digit(char c) { return static_cast<unsigned char>(c - '0') < 10; }
+
 }  // namespace faultline

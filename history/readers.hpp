@@ -3,10 +3,10 @@
 
 #include <span>
 
-#include "input.hpp"
-#include "recorder.hpp"
-#include "records.hpp"
-#include "table.hpp"
+#include "bytes/input.hpp"
+#include "recording/recorder.hpp"
+#include "records/records.hpp"
+#include "records/table.hpp"
 
 namespace faultline {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "unicode.hpp"
+#include "bytes/unicode.hpp"
 
 namespace faultline {
 

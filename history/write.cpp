@@ -8,10 +8,10 @@
 #include <iterator>
 #include <set>
 
-#include "edn.hpp"
-#include "json.hpp"
-#include "records.hpp"
-#include "unicode.hpp"
+#include "bytes/unicode.hpp"
+#include "jepsen/edn.hpp"
+#include "json/json.hpp"
+#include "records/records.hpp"
 #include "words.hpp"
 
 namespace faultline {

@@ -39,7 +39,7 @@ constexpr std::array<Evidence, 1> truncated{{{"truncated_bytes", "bytes cut off"
 constexpr std::array<Evidence, 1> wipe{{{"wiped", "data directories removed"}}};
 constexpr std::array<Evidence, 1> pressure{{{"slowed_events", "events slowed down"}}};
 
-constexpr std::array<Kind, 19> all{{
+constexpr std::array<Kind, 19> all_kinds{{
     {"partition", "orange", "cuts the network between nodes, in all shapes", partition},
     {"kill", "vermillion", "kills daemons (SIGKILL, or a power loss) and starts them again", kill},
     {"restart", "vermillion", "stops daemons and starts them again, each once the one before is ready", restart},
@@ -63,11 +63,12 @@ constexpr std::array<Kind, 19> all{{
 
 }  // namespace
 
-std::span<const Kind> kinds() { return all; }
+std::span<const Kind> kinds() { return all_kinds; }
 
 const Kind* find_kind(std::string_view name) {
-  const auto found = std::find_if(all.begin(), all.end(), [&](const Kind& kind) { return kind.name == name; });
-  return found == all.end() ? nullptr : &*found;
+  const auto found =
+      std::find_if(all_kinds.begin(), all_kinds.end(), [&](const Kind& kind) { return kind.name == name; });
+  return found == all_kinds.end() ? nullptr : &*found;
 }
 
 }  // namespace faultline

@@ -103,7 +103,7 @@ struct KindParameters {
   std::string_view kind;
   std::span<const Parameter> parameters;
 };
-constexpr std::array<KindParameters, 19> all{{
+constexpr std::array<KindParameters, 19> all_parameters{{
     {"partition", partition_parameters}, {"kill", kill_parameters},
     {"restart", restart_parameters},     {"upgrade", upgrade_parameters},
     {"pause", target_parameters},        {"membership", membership_parameters},
@@ -282,9 +282,9 @@ Result<void> check_packet(const Fault& fault) {
 }  // namespace
 
 Result<void> check_parameters(const Fault& fault, const std::vector<NodeName>& nodes) {
-  const auto known =
-      std::find_if(all.begin(), all.end(), [&](const KindParameters& kind) { return kind.kind == fault.kind; });
-  FL_ASSERT(known != all.end());
+  const auto known = std::find_if(all_parameters.begin(), all_parameters.end(),
+                                  [&](const KindParameters& kind) { return kind.kind == fault.kind; });
+  FL_ASSERT(known != all_parameters.end());
   std::vector<std::string_view> names;
   for (const Parameter& parameter : known->parameters) names.push_back(parameter.name);
   if (!fault.parameters.is_null()) {

@@ -7,7 +7,7 @@
 #include <limits>
 #include <set>
 
-#include "draw.hpp"
+#include "drawing/draw.hpp"
 #include "strict.hpp"
 
 namespace faultline {

@@ -5,7 +5,7 @@
 #include <set>
 #include <tuple>
 
-#include "draw.hpp"
+#include "drawing/draw.hpp"
 #include "strict.hpp"
 
 namespace faultline {

@@ -1,6 +1,6 @@
 find_package(fmt REQUIRED)
 find_package(ZLIB REQUIRED)
-faultline_room(reports EXPORTED BATCHED ALONE campaign_text.cpp junit.cpp report_json.cpp DEPENDS checker PRIVATE fmt::fmt ZLIB::ZLIB)
+faultline_room(reports EXPORTED LIGHT SOURCES_FROM . text html pictures page_data campaign DEPENDS checker PRIVATE fmt::fmt ZLIB::ZLIB)
 
 # The built shell is part of the tree, so that no build needs node; see web/README.md for how it is made.
 set(shell_source "${CMAKE_CURRENT_BINARY_DIR}/shell.cpp")

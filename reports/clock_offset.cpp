@@ -9,7 +9,7 @@ namespace faultline {
 
 namespace {
 
-constexpr std::size_t max_points = 20'000;
+constexpr std::size_t max_samples = 20'000;
 constexpr double milliseconds_per_second = 1e3;
 
 std::optional<double> number(const Value& value) {
@@ -18,7 +18,7 @@ std::optional<double> number(const Value& value) {
   return std::nullopt;
 }
 
-std::string name_of(const Value& key) { return key.is_string() ? std::string(key.as_text()) : key.to_string(); }
+std::string node_name_of(const Value& key) { return key.is_string() ? std::string(key.as_text()) : key.to_string(); }
 
 class Offsets {
  public:
@@ -47,7 +47,7 @@ class Offsets {
 
  private:
   void add(const std::string& node, Instant time, double seconds, bool wall) {
-    if (points_.size() < max_points) points_.push_back({node, time, seconds, wall});
+    if (points_.size() < max_samples) points_.push_back({node, time, seconds, wall});
     last_[node] = seconds;
   }
 
@@ -55,7 +55,7 @@ class Offsets {
   void sampled(const Value& offsets) {
     if (!offsets.is_map()) return;
     for (const auto& [node, offset] : offsets.as_map()) {
-      if (const auto seconds = number(offset)) add(name_of(node), now_, *seconds, true);
+      if (const auto seconds = number(offset)) add(node_name_of(node), now_, *seconds, true);
     }
   }
 
@@ -69,7 +69,7 @@ class Offsets {
     for (const auto& [node, skew] : skewed.as_map()) {
       const auto off = number(skew);
       if (!off) continue;
-      const std::string name = name_of(node);
+      const std::string name = node_name_of(node);
       const double seconds = *off / milliseconds_per_second;
       const auto before = last_.find(name);
       if (!healed.is_list()) {

@@ -1,2 +1,2 @@
 find_package(fmt REQUIRED)
-faultline_room(workloads EXPORTED BATCHED DEPENDS checker PRIVATE fmt::fmt)
+faultline_room(workloads EXPORTED DEPENDS checker PRIVATE fmt::fmt)

@@ -10,7 +10,7 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/.git/logs/HEAD)
 endif()
 configure_file(version.hpp.in generated/version.hpp @ONLY)
 
-faultline_room(cli WAITS BATCHED ALONE access.cpp night_process.cpp run_command.cpp simulated.cpp EXCEPT "(main|heap).cpp" SOURCES_FROM . night
+faultline_room(cli WAITS EXCEPT "(main|heap).cpp" SOURCES_FROM . options check run run_folder targets sim campaign campaign/ledger
                DEPENDS history checker workloads nemesis reports live remote serve etcd redis raft_control raft_sim
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 tomlplusplus::tomlplusplus)
 target_include_directories(faultline_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)

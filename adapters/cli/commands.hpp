@@ -10,7 +10,7 @@
 #include <string>
 
 #include "console.hpp"
-#include "settings.hpp"
+#include "options/settings.hpp"
 
 namespace faultline::cli {
 

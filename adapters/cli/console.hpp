@@ -10,7 +10,7 @@
 
 #include <faultline/report.hpp>
 
-#include "settings.hpp"
+#include "options/settings.hpp"
 #include "system.hpp"
 
 namespace faultline::cli {

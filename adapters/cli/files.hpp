@@ -7,7 +7,7 @@
 #include <filesystem>
 #include <string>
 
-#include "settings.hpp"
+#include "options/settings.hpp"
 
 namespace faultline::cli {
 

@@ -9,8 +9,8 @@
 #include <exception>
 
 #include "commands.hpp"
+#include "options/units.hpp"
 #include "spelling.hpp"
-#include "units.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -4,8 +4,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "check/judge.hpp"
 #include "commands.hpp"
-#include "judge.hpp"
 
 namespace faultline::cli {
 

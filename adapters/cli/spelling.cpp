@@ -2,7 +2,7 @@
 
 #include <cstdlib>
 
-#include "units.hpp"
+#include "options/units.hpp"
 
 namespace faultline::cli {
 

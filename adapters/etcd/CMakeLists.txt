@@ -1,3 +1,3 @@
-faultline_room(etcd DEPENDS live PRIVATE fmt::fmt nlohmann_json::nlohmann_json simdjson::simdjson OpenSSL::SSL)
-# GCC 12 takes the frames of coroutines for pointers of another allocator, where it inlines one half of the pair.
-set_source_files_properties(http.cpp PROPERTIES COMPILE_OPTIONS "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")
+# The codec is pure: the simulator's clients use it, too.
+faultline_room(etcd_codec SOURCES_FROM codec DEPENDS workloads PRIVATE fmt::fmt nlohmann_json::nlohmann_json simdjson::simdjson)
+faultline_room(etcd LIGHT DEPENDS etcd_codec live PRIVATE fmt::fmt nlohmann_json::nlohmann_json simdjson::simdjson OpenSSL::SSL)

@@ -2,7 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include "reply.hpp"
+#include "codec/reply.hpp"
 
 namespace faultline::etcd {
 

@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <chrono>
 
+#include "codec/reply.hpp"
+#include "codec/text.hpp"
 #include "http.hpp"
 #include "login.hpp"
-#include "reply.hpp"
-#include "text.hpp"
 
 namespace faultline::etcd {
 namespace {

@@ -14,7 +14,7 @@ namespace faultline::serve {
 namespace {
 
 constexpr std::size_t most_files = 10'000;
-constexpr std::size_t deepest = 8;
+constexpr std::size_t deepest_packed = 8;
 constexpr std::uint32_t deflated = 8;
 constexpr std::uint32_t version = 20;
 constexpr std::uint32_t utf8_names = 1U << 11U;
@@ -113,7 +113,7 @@ void find_files(const std::filesystem::path& root, const std::vector<std::string
     if (const auto file = open_below(root, parts)) {
       found.bytes += file->size;
       found.files.push_back(std::move(parts));
-    } else if (depth < deepest) {
+    } else if (depth < deepest_packed) {
       find_files(root, parts, depth + 1, found);
     }
     if (found.files.size() > most_files) return;

@@ -1,1 +1,1 @@
-faultline_room(sim HOT BATCHED ALONE heal.cpp DEPENDS workloads nemesis PRIVATE fmt::fmt)
+faultline_room(sim HOT SOURCES_FROM . disk DEPENDS workloads nemesis PRIVATE fmt::fmt)

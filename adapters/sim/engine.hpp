@@ -16,15 +16,16 @@
 #include <vector>
 
 #include "clock.hpp"
-#include "disk_image.hpp"
+#include "disk/disk_image.hpp"
+#include "disk/node_disk.hpp"
 #include "links.hpp"
-#include "node_disk.hpp"
 #include "plan.hpp"
 #include "queue.hpp"
 
 namespace faultline::sim {
 
 using Fields = std::vector<Value::Entry>;
+inline Value number(std::uint64_t n) { return static_cast<std::int64_t>(n); }
 
 // A fault that was applied and not healed yet.
 struct Active {

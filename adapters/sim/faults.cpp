@@ -96,8 +96,6 @@ struct Application {
   Result<Value> lay_on_disks(std::string_view counter, const PlanOfDisk* plan);
 };
 
-Value number(std::uint64_t n) { return static_cast<std::int64_t>(n); }
-
 // --- network --------------------------------------------------------------------------------------------------------------
 
 // The links named, or all of the nodes'.

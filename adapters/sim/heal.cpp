@@ -9,8 +9,6 @@ namespace faultline::sim {
 
 namespace {
 
-Value number(std::uint64_t n) { return static_cast<std::int64_t>(n); }
-
 std::uint64_t milliseconds(Ticks skew) {
   constexpr Ticks one = 1'000'000;
   const Ticks size = skew < 0 ? -skew : skew;

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "clock.hpp"
-#include "disk_image.hpp"
+#include "disk/disk_image.hpp"
 #include "links.hpp"
 
 namespace faultline::sim {

@@ -467,7 +467,7 @@ struct Sighting {
 // applied. So new kinds of objects, and known ones that bend the rules of their kind, cost no engine anything.
 class PlainModel {
  public:
-  struct Rules;  // checker/plain.hpp
+  struct Rules;  // checker/models/plain.hpp
   using State = std::shared_ptr<const void>;
 
   PlainModel(std::string_view called, std::shared_ptr<const Rules> rules);  // REQUIRES: `called` outlives it

@@ -20,7 +20,7 @@ namespace faultline {
 
 namespace {
 
-constexpr std::uint64_t bytes_per_item = 96;
+constexpr std::uint64_t bytes_per_list_item = 96;
 
 std::span<const Value> list_of(const Value& value) {
   return value.is_null() ? std::span<const Value>() : value.as_list();
@@ -29,7 +29,7 @@ std::span<const Value> list_of(const Value& value) {
 class AppendListMonitor {
  public:
   AppendListMonitor(const Items& items, const Budget& budget)
-      : items_(items), pulse_(budget, items.size() * bytes_per_item), index_(items.size()) {}
+      : items_(items), pulse_(budget, items.size() * bytes_per_list_item), index_(items.size()) {}
 
   std::optional<SearchResult> run() {
     if (!pulse_.poll()) return finish();

@@ -26,7 +26,7 @@ namespace faultline {
 
 namespace {
 
-constexpr std::uint64_t bytes_per_item = 128;
+constexpr std::uint64_t bytes_per_lock_item = 128;
 constexpr std::uint32_t before_all = none;  // no block yet
 
 struct Block {
@@ -41,7 +41,7 @@ struct Block {
 class FencedMutexMonitor {
  public:
   FencedMutexMonitor(const Items& items, const Budget& budget)
-      : items_(items), budget_(budget), pulse_(budget, items.size() * bytes_per_item) {}
+      : items_(items), budget_(budget), pulse_(budget, items.size() * bytes_per_lock_item) {}
 
   std::optional<SearchResult> run() {
     if (!pulse_.poll()) return finish();

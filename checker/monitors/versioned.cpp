@@ -19,7 +19,7 @@ namespace faultline {
 
 namespace {
 
-constexpr std::uint64_t bytes_per_item = 96;
+constexpr std::uint64_t bytes_per_versioned_item = 96;
 
 // All operations on one version, as a range of the sorted ones.
 struct Group {
@@ -35,7 +35,7 @@ const Value& expected(const Call& call) { return call.input.as_list()[0]; }
 class VersionedMonitor {
  public:
   VersionedMonitor(const Items& items, const Value& initial, const Budget& budget)
-      : items_(items), initial_(initial), pulse_(budget, items.size() * bytes_per_item) {}
+      : items_(items), initial_(initial), pulse_(budget, items.size() * bytes_per_versioned_item) {}
 
   std::optional<SearchResult> run() {
     if (!carries_versions()) return std::nullopt;

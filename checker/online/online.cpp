@@ -3,8 +3,8 @@
 
 #include <unordered_map>
 
-#include "../plain.hpp"
 #include "key_watch.hpp"
+#include "models/plain.hpp"
 
 namespace faultline {
 

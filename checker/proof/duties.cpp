@@ -5,8 +5,8 @@
 #include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
 
-#include "../plain.hpp"
 #include "digest.hpp"
+#include "models/plain.hpp"
 
 namespace faultline {
 

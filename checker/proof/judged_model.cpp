@@ -1,8 +1,8 @@
 #include "judged_model.hpp"
 
-#include "../plain.hpp"
 #include "counter_ranges.hpp"
 #include "ledgers.hpp"
+#include "models/plain.hpp"
 
 namespace faultline {
 

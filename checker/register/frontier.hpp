@@ -6,9 +6,9 @@
 // and their arguments are in moves.hpp.
 #pragma once
 
-#include "antichain.hpp"
 #include "meter.hpp"
-#include "moves.hpp"
+#include "register/configurations/antichain.hpp"
+#include "register/configurations/moves.hpp"
 
 namespace faultline::registers {
 

@@ -2,7 +2,7 @@
 // reductions off.
 #pragma once
 
-#include "configuration.hpp"
+#include "register/configurations/configuration.hpp"
 
 namespace faultline::registers {
 

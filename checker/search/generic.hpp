@@ -11,7 +11,7 @@
 #include <faultline/space.hpp>
 
 #include "../problem.hpp"
-#include "foresight.hpp"
+#include "search/foresight/foresight.hpp"
 
 namespace faultline {
 

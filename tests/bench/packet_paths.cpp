@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "adapters/live/descriptor.hpp"
-#include "adapters/live/spawn.hpp"
+#include "adapters/live/local/spawn.hpp"
 
 namespace faultline::live {
 namespace {

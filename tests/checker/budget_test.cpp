@@ -7,10 +7,10 @@
 
 #include <faultline/checker.hpp>
 
-#include "by_construction.hpp"
 #include "checker/prepare.hpp"
 #include "checker/search/generic.hpp"
 #include "oracle.hpp"
+#include "tests/checker/histories/by_construction.hpp"
 
 namespace faultline::test {
 namespace {

@@ -5,11 +5,11 @@
 
 #include <faultline/models.hpp>
 
-#include "by_construction.hpp"
-#include "checker/plain.hpp"
+#include "checker/models/plain.hpp"
 #include "checker/prepare.hpp"
 #include "checker/search/generic.hpp"
 #include "oracle.hpp"
+#include "tests/checker/histories/by_construction.hpp"
 
 namespace faultline::test {
 namespace {

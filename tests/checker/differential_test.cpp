@@ -6,11 +6,11 @@
 #include <faultline/models.hpp>
 
 #include "checker/engines.hpp"
-#include "checker/plain.hpp"
+#include "checker/models/plain.hpp"
 #include "checker/prepare.hpp"
 #include "checker/search/generic.hpp"
 #include "oracle.hpp"
-#include "tiny.hpp"
+#include "tests/checker/histories/tiny.hpp"
 
 namespace faultline::test {
 namespace {

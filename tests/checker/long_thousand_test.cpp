@@ -14,7 +14,7 @@
 #include <faultline/certificate.hpp>
 #include <faultline/checker.hpp>
 
-#include "by_construction.hpp"
+#include "tests/checker/histories/by_construction.hpp"
 
 namespace faultline::test {
 namespace {

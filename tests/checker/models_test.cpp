@@ -7,7 +7,7 @@
 #include <faultline/models.hpp>
 #include <faultline/rng.hpp>
 
-#include "checker/plain.hpp"
+#include "checker/models/plain.hpp"
 
 namespace faultline {
 namespace {

@@ -5,8 +5,8 @@
 
 #include <faultline/checker.hpp>
 
-#include "by_construction.hpp"
 #include "checker/parallel.hpp"
+#include "tests/checker/histories/by_construction.hpp"
 
 namespace faultline::test {
 namespace {

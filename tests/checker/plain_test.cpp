@@ -14,7 +14,7 @@
 #include <faultline/rng.hpp>
 #include <faultline/tested.hpp>
 
-#include "tiny.hpp"
+#include "tests/checker/histories/tiny.hpp"
 
 namespace faultline::test {
 namespace {

@@ -10,13 +10,13 @@
 #include <faultline/rng.hpp>
 #include <faultline/tested.hpp>
 
-#include "by_construction.hpp"
 #include "checker/prepare.hpp"
 #include "checker/search/engine.hpp"
 #include "checker/search/generic.hpp"
 #include "checker/search/mask.hpp"
 #include "oracle.hpp"
-#include "tiny.hpp"
+#include "tests/checker/histories/by_construction.hpp"
+#include "tests/checker/histories/tiny.hpp"
 
 namespace faultline::test {
 namespace {

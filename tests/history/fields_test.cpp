@@ -4,11 +4,12 @@
 namespace faultline {
 namespace {
 
-std::string line(std::string_view fields) { return "{" + std::string(fields) + "}\n"; }
+std::string line_with(std::string_view fields) { return "{" + std::string(fields) + "}\n"; }
 
-const std::string elsewhere =
-    line(R"("type":"invoke","process":0,"f":"write","arg":1)") + line(R"("type":"ok","process":0,"f":"write")") +
-    line(R"("type":"invoke","process":1,"f":"read")") + line(R"("type":"ok","process":1,"f":"read","ret":0)");
+const std::string elsewhere = line_with(R"("type":"invoke","process":0,"f":"write","arg":1)") +
+                              line_with(R"("type":"ok","process":0,"f":"write")") +
+                              line_with(R"("type":"invoke","process":1,"f":"read")") +
+                              line_with(R"("type":"ok","process":1,"f":"read","ret":0)");
 
 TEST(Fields, ThatHoldTheValuesUnderOtherNamesAreNamedAndRefused) {
   const std::string error = read_error(elsewhere);
@@ -22,31 +23,31 @@ TEST(Fields, ThatHoldTheValuesUnderOtherNamesAreNamedAndRefused) {
 }
 
 TEST(Fields, OfResultsAloneAreMissedToo) {
-  const std::string results = line(R"("type":"invoke","process":0,"f":"write","value":1)") +
-                              line(R"("type":"ok","process":0,"f":"write","value":1)") +
-                              line(R"("type":"invoke","process":1,"f":"read","value":null)") +
-                              line(R"("type":"ok","process":1,"f":"read","value":null,"output":0)");
+  const std::string results = line_with(R"("type":"invoke","process":0,"f":"write","value":1)") +
+                              line_with(R"("type":"ok","process":0,"f":"write","value":1)") +
+                              line_with(R"("type":"invoke","process":1,"f":"read","value":null)") +
+                              line_with(R"("type":"ok","process":1,"f":"read","value":null,"output":0)");
   EXPECT_TRUE(holds(read_error(results), "h:4: error"));
   EXPECT_TRUE(holds(read_error(results), "--fields result=output;"));
   // One read that answers where it should shows that the field means something else.
-  EXPECT_NE(find_remark(read_ok(results + line(R"("type":"invoke","process":1,"f":"read")") +
-                                line(R"("type":"ok","process":1,"f":"read","value":1)")),
+  EXPECT_NE(find_remark(read_ok(results + line_with(R"("type":"invoke","process":1,"f":"read")") +
+                                line_with(R"("type":"ok","process":1,"f":"read","value":1)")),
                         "unread-fields"),
             nullptr);
 }
 
 TEST(Fields, ThatHoldTheKeyOrTheValueUnderAnUnknownNameAreRefused) {
-  const std::string keyed = line(R"("type":"invoke","process":0,"f":"write","value":1,"k":"a")") +
-                            line(R"("type":"ok","process":0,"f":"write","value":1,"k":"a")");
+  const std::string keyed = line_with(R"("type":"invoke","process":0,"f":"write","value":1,"k":"a")") +
+                            line_with(R"("type":"ok","process":0,"f":"write","value":1,"k":"a")");
   EXPECT_TRUE(
       holds(read_error(keyed), "expected the key of operations in \"key\", found none there, but the field \"k\""));
   EXPECT_EQ(read_ok(keyed, {.fields = {{"key", "k"}}}).history.key(0), Value("a"));
-  const std::string odd = line(R"("type":"invoke","process":0,"f":"write","blob":1)");
+  const std::string odd = line_with(R"("type":"invoke","process":0,"f":"write","blob":1)");
   EXPECT_TRUE(holds(read_error(odd), "\"blob\""));
 }
 
 TEST(Fields, ThatEveryEventNeedsMayHaveOtherNames) {
-  const std::string other = line(R"("event":"invoke","client":"c1","op":"write","arg":5)");
+  const std::string other = line_with(R"("event":"invoke","client":"c1","op":"write","arg":5)");
   EXPECT_TRUE(holds(read_error(other), "--fields type=event,process=client,f=op,value=arg"));
   const ReadResult read =
       read_ok(other, {.fields = {{"type", "event"}, {"process", "client"}, {"f", "op"}, {"value", "arg"}}});
@@ -58,7 +59,7 @@ TEST(Fields, ThatEveryEventNeedsMayHaveOtherNames) {
 TEST(Fields, ThatNobodyReadsAreListedOnceAndTravelAlong) {
   const std::string event = R"("type":"info","process":0,"f":"write","value":1,"latency":3,"node":"n1","error":"x")";
   const ReadResult read =
-      read_ok(line(R"("type":"invoke","process":0,"f":"write","value":1,"region":"eu")") + line(event));
+      read_ok(line_with(R"("type":"invoke","process":0,"f":"write","value":1,"region":"eu")") + line_with(event));
   const Remark* remark = find_remark(read, "unread-fields");
   ASSERT_NE(remark, nullptr);
   EXPECT_EQ(remark->count, 2U);
@@ -70,8 +71,8 @@ TEST(Fields, ThatNobodyReadsAreListedOnceAndTravelAlong) {
 }
 
 TEST(Fields, ThatLookLikeATimeAndRunBackwardsAreRefused) {
-  const std::string text = line(R"("type":"invoke","process":0,"f":"read","ts":5)") +
-                           line(R"("type":"invoke","process":1,"f":"read","ts":3)");
+  const std::string text = line_with(R"("type":"invoke","process":0,"f":"read","ts":5)") +
+                           line_with(R"("type":"invoke","process":1,"f":"read","ts":3)");
   EXPECT_TRUE(
       holds(read_error(text), "h:2: error: expected events in the order of time, found \"ts\" running backwards"));
   EXPECT_EQ(read_ok(text, {.fields = {{"time", "ts"}}}).history.process(0), 1);
@@ -80,8 +81,8 @@ TEST(Fields, ThatLookLikeATimeAndRunBackwardsAreRefused) {
 
 TEST(Keys, ThatDifferInTheirTypeAloneAreNamed) {
   const auto keyed = [](std::string_view a, std::string_view b) {
-    return line(R"("type":"invoke","process":0,"f":"read","key":)" + std::string(a)) +
-           line(R"("type":"invoke","process":1,"f":"read","key":)" + std::string(b));
+    return line_with(R"("type":"invoke","process":0,"f":"read","key":)" + std::string(a)) +
+           line_with(R"("type":"invoke","process":1,"f":"read","key":)" + std::string(b));
   };
   const ReadResult twins = read_ok(keyed("1", "\"1\""));
   ASSERT_NE(find_remark(twins, "twin-keys"), nullptr);
@@ -92,9 +93,10 @@ TEST(Keys, ThatDifferInTheirTypeAloneAreNamed) {
 }
 
 TEST(Times, MayBeDatesOrSecondsAndDecideTheOrder) {
-  const ReadResult read = read_ok(line(R"("type":"invoke","process":0,"f":"read","time":"2026-11-20T02:14:06.5Z")") +
-                                  line(R"("type":"ok","process":0,"f":"read","time":"2026-11-20T02:14:07Z")") +
-                                  line(R"("type":"invoke","process":1,"f":"read","time":"2026-11-20T03:14:06+01:00")"));
+  const ReadResult read =
+      read_ok(line_with(R"("type":"invoke","process":0,"f":"read","time":"2026-11-20T02:14:06.5Z")") +
+              line_with(R"("type":"ok","process":0,"f":"read","time":"2026-11-20T02:14:07Z")") +
+              line_with(R"("type":"invoke","process":1,"f":"read","time":"2026-11-20T03:14:06+01:00")"));
   EXPECT_EQ(read.history.process(0), 1);
   EXPECT_EQ(read.history.time(0), Instant{});
   EXPECT_EQ(read.history.time(1), Instant(std::chrono::milliseconds(500)));

@@ -1,11 +1,12 @@
 """Builds the simulator's driver with a planted bug, out of a build of the tree that is there already.
 
-A mutant compiles only the sources that its patch touches, itself or through headers, with the very commands of that build, and links
+A mutant compiles only the batches that its patch touches, itself or through headers, with the very commands of that build, and links
 them in front of that build's archives: of what an archive has, too, the linker takes the object named first. So the clean program is
-the build's own, and 45 mutants cost some hundred objects. An object is known by its command and everything it includes from the tree;
+the build's own, and 45 mutants cost about fifty objects. An object is known by its command and everything it includes from the tree;
 two runs may share one cache."""
 
 import concurrent.futures
+import fcntl
 import functools
 import hashlib
 import os
@@ -165,7 +166,7 @@ class Builder:
             del words[output:output + 2]
             first = next(i for i, word in enumerate(words) if word.endswith((".a", ".o")))
             words[first:first] = map(str, objects)
-            self._run([*words, "-fuse-ld=gold", "-Wl,-S", "-o"], built, self.folder)
+            self._run([*words, "-Wl,-S", "-o"], built, self.folder)
         return built
 
     def compile_changed(self, mutant: Mutant) -> int:
@@ -176,24 +177,40 @@ class Builder:
         sources = self.recipe(program).sources
         clean, tree = Tree(self.root, self.folders()), Tree(self.root, self.folders(), apply(mutant, self.root))
         changed = [path for path in sources if set(tree.needs(path)) & set(mutant.files) and clean.digest(path) != tree.digest(path)]
-        for path in changed:
-            if "/Unity/" in path:
-                raise BuildError(f"{mutant.id} changes what is compiled in a batch, {path}: the room's CMakeLists.txt must not say BATCHED")
         objects = [self.cache / "objects" / f"{tree.digest(path, shlex.join(self._command(sources[path])))}.o" for path in changed]
         missing = [(path, file) for path, file in zip(changed, objects) if not file.exists()]
         if not missing:
             return objects
+        whole_path = f'#include "{self.root}/'.encode()  # as a batch names its sources
         with tempfile.TemporaryDirectory(dir=self.cache, prefix="tree-") as scratch:
             for path in {name for source, _ in missing for name in tree.needs(source)}:
                 (Path(scratch) / path).parent.mkdir(parents=True, exist_ok=True)
-                (Path(scratch) / path).write_bytes(tree.read(path) or b"")
+                (Path(scratch) / path).write_bytes((tree.read(path) or b"").replace(whole_path, b'#include "'))
             with concurrent.futures.ThreadPoolExecutor(self.jobs) as pool:
                 for done in [pool.submit(self._compile, scratch, sources[path], path, file) for path, file in missing]:
                     done.result()
         return objects
 
     def _command(self, words: list[str]) -> list[str]:
-        return [word for word in words if not SLOW.fullmatch(word)] + ["-O0"] if self.quick else words
+        if not self.quick:
+            return words
+        words = [word for word in words if not SLOW.fullmatch(word)] + ["-O0"]
+        if "-include" in words:
+            at = words.index("-include")
+            words[at + 1] = self._precompiled(Path(words[at + 1]), words[:at] + words[at + 2:])
+        return words
+
+    def _precompiled(self, header: Path, command: list[str]) -> str:
+        """The build's precompiled header again, for a command with other options."""
+        command = [word for word in command if not word.startswith("-I")]
+        name = hashlib.sha256(header.read_bytes() + shlex.join(command).encode()).hexdigest()[:24]
+        copy = self.cache / "objects" / f"{name}.hpp"
+        with open(self.cache / "headers.lock", "w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            if not copy.with_suffix(".hpp.gch").exists():
+                copy.write_bytes(header.read_bytes())
+                self._run([*command, "-w", "-x", "c++-header", str(copy), "-o"], copy.with_suffix(".hpp.gch"), self.folder)
+        return str(copy)
 
     def _compile(self, scratch: str, words: list[str], path: str, file: Path) -> None:
         # From within the scratch tree and by relative names, so that no object knows where it was compiled.

@@ -1,2 +1,2 @@
 find_package(ZLIB REQUIRED)
-faultline_tests(reports ALONE units_test.cpp DEPENDS reports PRIVATE ZLIB::ZLIB)
+faultline_tests(reports DEPENDS reports PRIVATE ZLIB::ZLIB)

@@ -1,8 +1,8 @@
 // The page as a document: well-formed, accessible in structure, consistent with verdict.json, and closed to everything outside.
 #include "markup.hpp"
+#include "reports/html/style_sheet.hpp"
 #include "reports/sha256.hpp"
 #include "reports/story.hpp"
-#include "reports/style_sheet.hpp"
 #include "samples.hpp"
 
 #include <faultline/formats.hpp>
@@ -41,7 +41,7 @@ struct Page {
   Document document;
 };
 
-std::vector<Page> pages() {
+std::vector<Page> sample_pages() {
   std::vector<Page> list;
   for (samples::Sample& s : samples::all()) {
     const std::string html = render_html(s.input);
@@ -51,7 +51,7 @@ std::vector<Page> pages() {
 }
 
 TEST(Html, IsWellFormed) {
-  for (const Page& page : pages()) EXPECT_EQ(page.document.error, "") << page.name;
+  for (const Page& page : sample_pages()) EXPECT_EQ(page.document.error, "") << page.name;
 }
 
 TEST(Html, SameInputSameBytes) {
@@ -62,7 +62,7 @@ TEST(Html, SameInputSameBytes) {
 TEST(Html, LoadsNothingAndItsPolicyNamesTheStyleSheet) {
   const std::set<std::string> banned{"iframe", "object", "embed", "img",   "form", "base",
                                      "a",      "audio",  "video", "image", "use",  "foreignObject"};
-  for (const Page& page : pages()) {
+  for (const Page& page : sample_pages()) {
     for (const Element& e : page.document.elements) {
       EXPECT_FALSE(banned.contains(e.tag)) << page.name << " has " << e.tag;
       for (const auto& [name, value] : e.attributes) {
@@ -97,7 +97,7 @@ TEST(Html, LoadsNothingAndItsPolicyNamesTheStyleSheet) {
 }
 
 TEST(Html, SaysTheVerdictAndTheSameSentenceAsVerdictJson) {
-  for (const Page& page : pages()) {
+  for (const Page& page : sample_pages()) {
     const Element* sentence = page.document.by_id("contradiction");
     ASSERT_NE(sentence, nullptr) << page.name;
     EXPECT_EQ(sentence->text, contradiction(page.input)) << page.name;
@@ -115,7 +115,7 @@ TEST(Html, SaysTheVerdictAndTheSameSentenceAsVerdictJson) {
 }
 
 TEST(Html, LandmarksHeadingsAndReferencesAreInOrder) {
-  for (const Page& page : pages()) {
+  for (const Page& page : sample_pages()) {
     EXPECT_EQ(page.document.all("main").size(), 1U) << page.name;
     EXPECT_EQ(page.document.all("header").size(), 1U) << page.name;
     EXPECT_EQ(page.document.all("footer").size(), 1U) << page.name;
@@ -150,7 +150,7 @@ TEST(Html, LandmarksHeadingsAndReferencesAreInOrder) {
 }
 
 TEST(Html, TimelineNumbersAreThePrefixNumbers) {
-  for (const Page& page : pages()) {
+  for (const Page& page : sample_pages()) {
     if (!page.input.verdict || page.input.verdict->anomalies.empty()) continue;
     std::multiset<std::string> drawn;
     std::multiset<std::string> listed;
@@ -172,7 +172,7 @@ TEST(Html, TimelineNumbersAreThePrefixNumbers) {
 }
 
 TEST(Html, EveryCandidateSaysWhatItNeedsHasAndWhy) {
-  for (const Page& page : pages()) {
+  for (const Page& page : sample_pages()) {
     if (!page.input.verdict || page.input.verdict->anomalies.empty()) continue;
     for (const Candidate& candidate : page.input.verdict->anomalies.front().candidates) {
       const auto said = [&](const std::string& text) {
@@ -198,7 +198,7 @@ TEST(Html, ContextIsDimmedAndNotCounted) {
 }
 
 TEST(Html, OfferedCommandsAreThoseOfTheStory) {
-  for (const Page& page : pages()) {
+  for (const Page& page : sample_pages()) {
     std::vector<std::string> shown;
     for (const Element& e : page.document.elements) {
       if (e.tag == "code" && has_class(e, "cmd")) shown.push_back(e.text);
@@ -225,7 +225,7 @@ TEST(Html, FaultsTintOnlyLanesOfAffectedNodes) {
 }
 
 TEST(Html, AValidPageShowsTheBeginningOfALegalOrder) {
-  for (const samples::Sample& sample : samples::pages()) {
+  for (const samples::Sample& sample : samples::sample_pages()) {
     if (sample.name != "ordered") continue;
     const Document document = markup::parse(render_html(sample.input));
     EXPECT_EQ(document.error, "");

@@ -1,6 +1,6 @@
 // The page's data read back by a plain decoder, and compared with the history it came from.
-#include "reports/page_data.hpp"
-#include "reports/page_selection.hpp"
+#include "reports/page_data/page_data.hpp"
+#include "reports/page_data/page_selection.hpp"
 #include "reports/words.hpp"
 #include "samples.hpp"
 

@@ -1,10 +1,10 @@
 // The small parts: hashes, colours, words, the time axis, fault bands, endings.
 #include "reports/faults.hpp"
-#include "reports/palette.hpp"
+#include "reports/html/palette.hpp"
+#include "reports/pictures/time_axis.hpp"
+#include "reports/pictures/timeline.hpp"
 #include "reports/sha256.hpp"
 #include "reports/story.hpp"
-#include "reports/time_axis.hpp"
-#include "reports/timeline.hpp"
 #include "reports/words.hpp"
 #include "samples.hpp"
 

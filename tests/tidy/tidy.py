@@ -26,8 +26,8 @@ ROOMS = {
     'adapters/live/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk',
                              'adapters/raft/control/peer_framer.hpp', 'reports/sha256.hpp'), False),
     'adapters/live/remote': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/ssh',
-                              'adapters/live/agent/clock_json.hpp', 'adapters/live/agent/disk_json.hpp',
-                              'adapters/live/agent/traffic_json.hpp', 'reports/sha256.hpp'), False),
+                              'adapters/live/agent/wire/clock_json.hpp', 'adapters/live/agent/wire/disk_json.hpp',
+                              'adapters/live/agent/wire/traffic_json.hpp', 'reports/sha256.hpp'), False),
     'adapters/raft/core': (('history/base',), True),
     'adapters/raft/kv': (('history/base', 'adapters/raft/core'), True),
     'adapters/raft/storage': (('history/base', 'adapters/raft/core'), True),
@@ -43,7 +43,7 @@ ROOMS = {
     'adapters/etcd': (('history', 'workloads', 'nemesis', 'adapters/live'), False),
     'adapters/redis': (('history', 'workloads', 'nemesis', 'adapters/live'), False),
     # The plan, the records and the triage of campaigns: pure, beside the table of options that the plan is checked against.
-    'adapters/cli/night': (('history', 'reports', 'adapters/cli/options.hpp', 'adapters/cli/units.hpp'), True),
+    'adapters/cli/campaign/ledger': (('history', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp'), True),
     'adapters/cli': (None, False),
     'tests': (None, False),
 }

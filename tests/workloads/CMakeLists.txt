@@ -1,1 +1,1 @@
-faultline_tests(workloads ALONE generator_test.cpp run_test.cpp DEPENDS workloads)
+faultline_tests(workloads DEPENDS workloads)

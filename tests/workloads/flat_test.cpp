@@ -41,7 +41,7 @@ void operator delete[](void* memory, std::size_t) noexcept { counted_delete(memo
 namespace faultline {
 namespace {
 
-Generator counting(const std::string& f) {
+Generator endless(const std::string& f) {
   return unfold<int>(Rng(1), 0, [f](int& n, const Context&, Rng&) { return Invocation{f, ++n, {}}; });
 }
 
@@ -87,7 +87,7 @@ void expect_flat(Generator generator, std::size_t operations) {
 }
 
 TEST(Flat, AMillionOperationsThroughManyCombinators) {
-  Generator generator = mix(Rng(1), {{1, counting("r")}, {1, map([](Event e) { return e; }, counting("w"))}});
+  Generator generator = mix(Rng(1), {{1, endless("r")}, {1, map([](Event e) { return e; }, endless("w"))}});
   generator = time_limit(std::chrono::hours(1000), stagger(Rng(2), 1us, limit(UINT64_MAX, std::move(generator))));
   expect_flat(any({filter([](const Event& e) { return e.value != Value(7); }, std::move(generator))}), 1'000'000);
 }
@@ -97,16 +97,16 @@ TEST(Flat, SequencesOfManyPartsKeepNothing) {
                 return std::optional(Generator(Invocation{"w", static_cast<int>(i), {}}));
               }),
               200'000);
-  expect_flat(cycle(phases({Invocation{"a", {}, {}}, limit(3, counting("b"))})), 200'000);
-  expect_flat(flip_flop({repeat(Invocation{"a", {}, {}}), cycle(until_ok(counting("b")))}), 200'000);
+  expect_flat(cycle(phases({Invocation{"a", {}, {}}, limit(3, endless("b"))})), 200'000);
+  expect_flat(flip_flop({repeat(Invocation{"a", {}, {}}), cycle(until_ok(endless("b")))}), 200'000);
 }
 
 TEST(Flat, ManyKeysKeepNothing) {
-  const auto keys = [](std::uint64_t i) { return std::optional(Keyed{static_cast<int>(i), limit(5, counting("w"))}); };
+  const auto keys = [](std::uint64_t i) { return std::optional(Keyed{static_cast<int>(i), limit(5, endless("w"))}); };
   expect_flat(sequential_keys(keys), 200'000);
   expect_flat(concurrent_keys(2, keys), 200'000);
-  expect_flat(each_worker(counting("w")), 100'000);
-  expect_flat(reserve({{1, counting("a")}}, counting("b")), 100'000);
+  expect_flat(each_worker(endless("w")), 100'000);
+  expect_flat(reserve({{1, endless("a")}}, endless("b")), 100'000);
 }
 
 TEST(Flat, AMillionOperationsInALineEndWithoutDeepRecursion) {

@@ -8,13 +8,13 @@
 namespace faultline {
 namespace {
 
-Invocation op(std::string f, Value value = {}) { return {std::move(f), std::move(value), {}}; }
+Invocation invocation_of(std::string f, Value value = {}) { return {std::move(f), std::move(value), {}}; }
 
-Generator counting(const std::string& f) {
-  return unfold<int>(Rng(1), 0, [f](int& n, const Context&, Rng&) { return op(f, ++n); });
+Generator numbered(const std::string& f) {
+  return unfold<int>(Rng(1), 0, [f](int& n, const Context&, Rng&) { return invocation_of(f, ++n); });
 }
 
-const Generator heal_all = op("heal-all");
+const Generator heal_all = invocation_of("heal-all");
 
 TEST(Run, RecordsInvocationBeforeDispatchAndCompletionAfter) {
   std::vector<std::string> journal;
@@ -37,7 +37,7 @@ TEST(Run, RecordsInvocationBeforeDispatchAndCompletionAfter) {
     journal.push_back(line_of(event));
     return Result<void>();
   };
-  const RunResult result = run({.main = limit(2, counting("w"))}, world, options);
+  const RunResult result = run({.main = limit(2, numbered("w"))}, world, options);
   EXPECT_EQ(journal, (std::vector<std::string>{"0 0 invoke w 1\n", "10 0 ok w\n", "10 0 invoke w 2\n", "20 0 ok w\n"}));
   EXPECT_EQ(journalled_at_dispatch, (std::vector<std::size_t>{1, 3}));
   EXPECT_FALSE(result.failure);
@@ -47,7 +47,7 @@ TEST(Run, RecordsInvocationBeforeDispatchAndCompletionAfter) {
 
 TEST(Run, DrainsCompletionsBeforeItAsks) {
   // Both workers complete at 10 ms; both completions are recorded before the next invocation.
-  const RunResult result = run_ok(limit(4, counting("w")), 2);
+  const RunResult result = run_ok(limit(4, numbered("w")), 2);
   std::string types;
   for (EventIndex i = 0; i < result.history.size(); ++i) types += to_string(result.history.type(i))[0];
   EXPECT_EQ(types, "iiooiioo");
@@ -61,7 +61,7 @@ TEST(Run, ProcessRetiresAfterInfoOnly) {
                                           : EventType::ok,
                  .error = "late"};
   });
-  const RunResult result = run({.main = limit(5, counting("w"))}, world, {.concurrency = 1});
+  const RunResult result = run({.main = limit(5, numbered("w"))}, world, {.concurrency = 1});
   EXPECT_EQ(transcript(result.history),
             "0 0 invoke w 1\n10 0 fail w \"late\"\n"
             "10 0 invoke w 2\n20 0 info w \"late\"\n"
@@ -76,7 +76,7 @@ TEST(Run, RetiredProcessesBelongToTheSameWorker) {
     return Reply{.latency = Duration(rng.between(1, 20) * 1'000'000),
                  .type = rng.chance(0.3) ? EventType::info : EventType::ok};
   });
-  const RunResult result = run({.main = limit(500, each_worker(counting("w")))}, world, {.concurrency = 7, .seed = 3});
+  const RunResult result = run({.main = limit(500, each_worker(numbered("w")))}, world, {.concurrency = 7, .seed = 3});
   EXPECT_FALSE(result.failure);
   std::map<Process, Value> last;  // each worker counts by itself, whatever its process is called
   for (OperationIndex o = 0; o < result.history.operation_count(); ++o) {
@@ -91,7 +91,7 @@ TEST(Run, SameSeedSameHistoryOtherSeedOther) {
   const auto once = [](std::uint64_t seed) {
     ScriptedWorld world([](const Event&, Rng& rng) { return Reply{.latency = Duration(rng.between(1, 9'000'000))}; });
     Generator generator =
-        stagger(Rng(seed).fork("pace"), 1ms, mix(Rng(seed).fork("mix"), {{1, counting("a")}, {1, counting("b")}}));
+        stagger(Rng(seed).fork("pace"), 1ms, mix(Rng(seed).fork("mix"), {{1, numbered("a")}, {1, numbered("b")}}));
     return transcript(run({.main = limit(300, std::move(generator))}, world, {.concurrency = 5, .seed = seed}).history);
   };
   EXPECT_EQ(once(1), once(1));
@@ -112,10 +112,12 @@ TEST(Run, EndsWithHealThenDrainThenFinalReads) {
   std::size_t events_at_final = 0;
   const auto final = [&](const History& history) {
     events_at_final = history.size();
-    return each_worker(op("read"));
+    return each_worker(invocation_of("read"));
   };
   const RunResult result =
-      run({.main = by_role(operations({op("w"), op("slow")}), op("start-kill")), .heal = heal_all, .final = final},
+      run({.main = by_role(operations({invocation_of("w"), invocation_of("slow")}), invocation_of("start-kill")),
+           .heal = heal_all,
+           .final = final},
           world, options);
   const std::string text = transcript(result.history);
   EXPECT_EQ(phases, (std::vector<std::string>{"run", "heal", "drain", "final reads", "done"}));
@@ -128,7 +130,7 @@ TEST(Run, EndsWithHealThenDrainThenFinalReads) {
 }
 
 TEST(Run, TimeLimitEndsTheMainPhase) {
-  const RunResult result = run_ok(delay(10ms, counting("w")), 3, 95ms);
+  const RunResult result = run_ok(delay(10ms, numbered("w")), 3, 95ms);
   EXPECT_EQ(result.history.operation_count(), 10U);
   EXPECT_EQ(result.main_ended, Instant(95ms));
   EXPECT_EQ(result.outstanding, 0U);
@@ -141,8 +143,8 @@ TEST(Run, OperationsPastTheDrainLimitStayOpen) {
   });
   RunOptions options{.concurrency = 2};
   options.drain_limit = 3s;
-  const auto final = [](const History&) { return Generator(op("read")); };
-  const RunResult result = run({.main = limit(2, counting("w")), .final = final}, world, options);
+  const auto final = [](const History&) { return Generator(invocation_of("read")); };
+  const RunResult result = run({.main = limit(2, numbered("w")), .final = final}, world, options);
   EXPECT_EQ(result.outstanding, 1U);
   EXPECT_EQ(result.history.outcome(0), Outcome::open);
   EXPECT_EQ(result.history.operation(2).f, "read");  // by the worker that is free
@@ -154,8 +156,8 @@ TEST(Run, StopEndsGeneratingAndStillHealsButSkipsFinalReads) {
   ScriptedWorld world;
   RunOptions options{.concurrency = 1};
   options.stop = [&] { return world.now() >= Instant(50ms) ? Stop::finish : Stop::no; };
-  const auto final = [](const History&) { return Generator(op("read")); };
-  const RunResult result = run({.main = counting("w"), .heal = heal_all, .final = final}, world, options);
+  const auto final = [](const History&) { return Generator(invocation_of("read")); };
+  const RunResult result = run({.main = numbered("w"), .heal = heal_all, .final = final}, world, options);
   EXPECT_TRUE(result.stopped);
   EXPECT_FALSE(result.failure);
   EXPECT_EQ(result.outstanding, 0U);
@@ -167,8 +169,8 @@ TEST(Run, SettleEndsGeneratingAndStillHealsAndReads) {
   ScriptedWorld world;
   RunOptions options{.concurrency = 1};
   options.stop = [&] { return world.now() >= Instant(50ms) ? Stop::settle : Stop::no; };
-  const auto final = [](const History&) { return Generator(op("read")); };
-  const RunResult result = run({.main = counting("w"), .heal = heal_all, .final = final}, world, options);
+  const auto final = [](const History&) { return Generator(invocation_of("read")); };
+  const RunResult result = run({.main = numbered("w"), .heal = heal_all, .final = final}, world, options);
   EXPECT_TRUE(result.stopped);
   EXPECT_FALSE(result.failure);
   EXPECT_EQ(result.outstanding, 0U);
@@ -182,7 +184,7 @@ TEST(Run, AbandonReturnsAtOnceAlsoWhileDraining) {
   options.stop = [&] {
     return world.now() >= Instant(2s) ? Stop::abandon : world.now() >= Instant(1s) ? Stop::finish : Stop::no;
   };
-  const RunResult result = run({.main = counting("w"), .heal = heal_all}, world, options);
+  const RunResult result = run({.main = numbered("w"), .heal = heal_all}, world, options);
   EXPECT_EQ(world.now(), Instant(2s));
   EXPECT_TRUE(result.stopped);
   EXPECT_EQ(result.outstanding, 2U);
@@ -194,7 +196,7 @@ TEST(Run, StopIsSeenWhileNothingHappens) {
   RunOptions options{.concurrency = 1};
   options.drain_limit = 0s;
   options.stop = [&] { return world.now() >= Instant(330ms) ? Stop::finish : Stop::no; };
-  const RunResult result = run({.main = counting("w")}, world, options);
+  const RunResult result = run({.main = numbered("w")}, world, options);
   EXPECT_LE(result.main_ended, Instant(430ms));
 }
 
@@ -206,7 +208,7 @@ TEST(Run, JournalFailureStopsTheRunAndKeepsTheHistory) {
     if (++events < 4) return {};
     return Error::environment("history.jsonl: no space left on device");
   };
-  const RunResult result = run({.main = counting("w"), .heal = heal_all}, world, options);
+  const RunResult result = run({.main = numbered("w"), .heal = heal_all}, world, options);
   ASSERT_TRUE(result.failure);
   EXPECT_EQ(result.failure->message, "history.jsonl: no space left on device");
   EXPECT_EQ(result.history.size(), 4U);
@@ -216,7 +218,7 @@ TEST(Run, JournalFailureAtAnInvocationIsNotDispatched) {
   ScriptedWorld world;
   RunOptions options{.concurrency = 1};
   options.on_event = [](const Event&) -> Result<void> { return Error::environment("disk"); };
-  const RunResult result = run({.main = counting("w")}, world, options);
+  const RunResult result = run({.main = numbered("w")}, world, options);
   EXPECT_TRUE(world.dispatched.empty());
   EXPECT_EQ(result.history.size(), 1U);
 }
@@ -227,9 +229,9 @@ TEST(Run, FailedHealingIsAFailureAndSkipsFinalReads) {
     return Reply{.type = nemesis ? EventType::info : EventType::ok,
                  .error = nemesis ? Value("n2 did not come back") : Value()};
   });
-  const auto final = [](const History&) { return Generator(op("read")); };
+  const auto final = [](const History&) { return Generator(invocation_of("read")); };
   const RunResult result =
-      run({.main = limit(1, counting("w")), .heal = heal_all, .final = final}, world, {.concurrency = 1});
+      run({.main = limit(1, numbered("w")), .heal = heal_all, .final = final}, world, {.concurrency = 1});
   ASSERT_TRUE(result.failure);
   EXPECT_EQ(result.failure->message, "the faults could not be healed: n2 did not come back");
   EXPECT_EQ(result.failure->exit_code(), 3);
@@ -241,7 +243,8 @@ TEST(Run, AnErrorOfAnEarlierFaultIsNoFailure) {
   ScriptedWorld world([](const Event& event, Rng&) {
     return Reply{.type = EventType::info, .error = event.f == "heal-all" ? Value() : Value("not supported")};
   });
-  const RunResult result = run({.main = on_nemesis(op("start-kill")), .heal = heal_all}, world, {.concurrency = 1});
+  const RunResult result =
+      run({.main = on_nemesis(invocation_of("start-kill")), .heal = heal_all}, world, {.concurrency = 1});
   EXPECT_FALSE(result.failure);
 }
 
@@ -253,7 +256,7 @@ TEST(Run, HealingThatHangsEndsWithItsLimit) {
     });
     RunOptions options{.concurrency = 1};
     options.heal_limit = 4s;
-    const RunResult result = run({.main = on_nemesis(op("start-pause")), .heal = heal_all}, world, options);
+    const RunResult result = run({.main = on_nemesis(invocation_of("start-pause")), .heal = heal_all}, world, options);
     ASSERT_TRUE(result.failure) << stuck;
     EXPECT_EQ(result.failure->message, "the faults could not be healed within 4 s");
     EXPECT_LE(world.now(), Instant(4100ms));
@@ -281,7 +284,8 @@ TEST(Run, EveryWrongCompletionIsAHarnessFailure) {
   for (const Case& wrong : cases) {
     ScriptedWorld world;
     world.inject(wrong.event);
-    Generator main = any({limit(1, on_workers(WorkerSet::of(0), counting("w"))), on_nemesis(op("start-kill"))});
+    Generator main =
+        any({limit(1, on_workers(WorkerSet::of(0), numbered("w"))), on_nemesis(invocation_of("start-kill"))});
     const RunResult result = run({.main = std::move(main)}, world, {.concurrency = 2});
     ASSERT_TRUE(result.failure) << wrong.message;
     EXPECT_EQ(result.failure->message, "the world broke its contract: " + wrong.message);
@@ -292,7 +296,7 @@ TEST(Run, EveryWrongCompletionIsAHarnessFailure) {
 TEST(Run, ASecondCompletionIsAHarnessFailure) {
   ScriptedWorld world;
   world.inject({.type = EventType::ok, .process = 0, .f = "w", .time = Instant(12ms)});
-  const RunResult result = run({.main = sequence({op("w"), sleep(1s)})}, world, {.concurrency = 1});
+  const RunResult result = run({.main = sequence({invocation_of("w"), sleep(1s)})}, world, {.concurrency = 1});
   ASSERT_TRUE(result.failure);
   EXPECT_EQ(result.history.size(), 2U);
 }
@@ -303,7 +307,7 @@ TEST(Run, RecordedTimesNeverRunBackwards) {
     const std::array<std::optional<Instant>, 4> stamps{Instant(0ms), Instant(1h), no_time, std::nullopt};
     return Reply{.latency = Duration(rng.between(1, 20'000'000)), .stamp = stamps[event.value.as_integer() % 4]};
   });
-  const RunResult result = run({.main = limit(400, delay(1ms, counting("w")))}, world, {.concurrency = 8});
+  const RunResult result = run({.main = limit(400, delay(1ms, numbered("w")))}, world, {.concurrency = 8});
   EXPECT_FALSE(result.failure);
   Instant last{};
   for (EventIndex i = 0; i < result.history.size(); ++i) {
@@ -315,7 +319,7 @@ TEST(Run, RecordedTimesNeverRunBackwards) {
 
 TEST(Run, AGeneratorThatCanNeverGoOnIsNamed) {
   struct Stuck final : Generator::Node {
-    Step op(const Context&) const override { return Step::pending(never); }
+    Step invocation_of(const Context&) const override { return Step::pending(never); }
   };
   const RunResult result = run_ok(make_generator<Stuck>());
   ASSERT_TRUE(result.failure);
@@ -325,14 +329,14 @@ TEST(Run, AGeneratorThatCanNeverGoOnIsNamed) {
 
 TEST(Run, ConcurrencyOutOfRangeIsRefused) {
   for (const Worker concurrency : {0, -1, max_workers + 1}) {
-    const RunResult result = run_ok(counting("w"), concurrency);
+    const RunResult result = run_ok(numbered("w"), concurrency);
     ASSERT_TRUE(result.failure);
     EXPECT_EQ(result.failure->kind, ErrorKind::bad_input);
   }
 }
 
 TEST(Run, EveryWorkerTakesItsShare) {
-  const RunResult result = run_ok(limit(10'000, counting("w")), 10);
+  const RunResult result = run_ok(limit(10'000, numbered("w")), 10);
   std::map<Process, int> share;
   for (OperationIndex o = 0; o < result.history.operation_count(); ++o) ++share[result.history.operation(o).process];
   ASSERT_EQ(share.size(), 10U);

@@ -1,29 +1,32 @@
 # What runs on the nodes. It is linked statically, so that a node needs none of our libraries, and compiled anew without sanitizers,
 # which cannot be linked so.
 find_package(nlohmann_json REQUIRED)
-file(GLOB agent_sources CONFIGURE_DEPENDS *.cpp)
+file(GLOB_RECURSE agent_sources CONFIGURE_DEPENDS *.cpp)
 set(root ${PROJECT_SOURCE_DIR})
 file(GLOB clock_sources CONFIGURE_DEPENDS ${root}/adapters/live/clock/*.cpp)
 file(GLOB base_sources CONFIGURE_DEPENDS ${root}/history/base/*.cpp)
-file(GLOB disk_sources CONFIGURE_DEPENDS ${root}/adapters/live/disk/*.cpp)
-set(live_sources cpu_pressure cutter daemon file_rot frame_tap lane leftovers leftovers_heal mounts namespaces node_clock packet_filter packet_queue procfs
-                 queue_socket sounding spawn)
+file(GLOB_RECURSE disk_sources CONFIGURE_DEPENDS ${root}/adapters/live/disk/*.cpp)
+set(live_sources leftovers/leftovers leftovers/leftovers_heal
+    local/cpu_pressure local/daemon local/file_rot local/mounts local/namespaces local/node_clock local/procfs local/spawn
+    network/cutter network/frame_tap network/lane network/sounding
+    network/packets/packet_filter network/packets/packet_queue network/packets/queue_socket)
 list(TRANSFORM live_sources PREPEND ${root}/adapters/live/)
 list(TRANSFORM live_sources APPEND .cpp)
 set(framer_sources ${root}/adapters/raft/control/peer_framer.cpp)
 add_executable(faultline-agent ${framer_sources} ${agent_sources} ${live_sources} ${clock_sources} ${disk_sources} ${base_sources} ${root}/history/value.cpp
                ${root}/reports/sha256.cpp)
-target_include_directories(faultline-agent PRIVATE ${root} ${root}/adapters/live ${root}/adapters/live/clock ${root}/adapters/live/disk ${root}/history
+target_include_directories(faultline-agent PRIVATE . ${root} ${root}/adapters/live ${root}/adapters/live/clock ${root}/adapters/live/disk ${root}/history
                            ${root}/history/base ${root}/nemesis)
 target_link_libraries(faultline-agent PRIVATE faultline_flags fmt::fmt-header-only nlohmann_json::nlohmann_json Threads::Threads)
 target_link_options(faultline-agent PRIVATE -static -s -Wl,--no-warnings)
+target_compile_options(faultline-agent PRIVATE -O1 -g0)
 if(FAULTLINE_SANITIZE)
   # GCC 12 takes the assertions of this preset without sanitizers for overflows of memcpy.
-  target_compile_options(faultline-agent PRIVATE -fno-sanitize=all $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>)
+  target_compile_options(faultline-agent PRIVATE -Og -fno-sanitize=all $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>)
   target_link_options(faultline-agent PRIVATE -fno-sanitize=all)
 endif()
 get_source_file_property(stub_options ${root}/adapters/live/clock/stub.cpp DIRECTORY ${root}/adapters/live/clock COMPILE_OPTIONS)
 set_source_files_properties(${root}/adapters/live/clock/stub.cpp PROPERTIES COMPILE_OPTIONS "${stub_options}")
-faultline_batch(faultline-agent ${CMAKE_CURRENT_SOURCE_DIR} node_service.cpp packet_service.cpp)
+faultline_batch(faultline-agent ${CMAKE_CURRENT_SOURCE_DIR})
 set_target_properties(faultline-agent PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
 install(TARGETS faultline-agent RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}")

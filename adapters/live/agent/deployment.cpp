@@ -14,9 +14,9 @@
 #include <faultline/text.hpp>
 
 #include "adapters/live/descriptor.hpp"
-#include "adapters/live/pidfd.hpp"
-#include "adapters/live/procfs.hpp"
-#include "adapters/live/spawn.hpp"
+#include "adapters/live/local/pidfd.hpp"
+#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/local/spawn.hpp"
 
 namespace faultline::live::agent {
 namespace {

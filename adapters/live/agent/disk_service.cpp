@@ -8,15 +8,13 @@
 #include <fstream>
 
 #include "adapters/live/descriptor.hpp"
-#include "disk_json.hpp"
+#include "wire/disk_json.hpp"
 
 namespace faultline::live::agent {
 namespace {
 
 namespace fs = std::filesystem;
 using Json = nlohmann::json;
-
-Json none() { return Json::object(); }
 
 Rng draws_of(const Json& request) { return Rng(request.at("seed").get<std::uint64_t>()); }
 
@@ -88,7 +86,7 @@ Result<Json> DiskService::perform(const std::string& what, const Json& request, 
     return Error::environment("there is no request '" + what + "' about disks");
   }
   if (!done) return done.error();
-  return none();
+  return Json::object();
 }
 
 // The shadow lies beside the data, on its file system.
@@ -105,7 +103,7 @@ Result<Json> DiskService::supervise(const Json& request) {
                                           .reads = request.at("reads").get<bool>()});
   if (!supervisor) return supervisor.error();
   supervisor_ = std::move(supervisor).value();
-  return none();
+  return Json::object();
 }
 
 Result<Json> DiskService::add(const Json& request, NodeDaemon& daemon) {

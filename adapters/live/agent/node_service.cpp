@@ -11,10 +11,10 @@
 #include <thread>
 
 #include "adapters/live/descriptor.hpp"
-#include "adapters/live/procfs.hpp"
-#include "clock_json.hpp"
+#include "adapters/live/local/procfs.hpp"
 #include "deployment.hpp"
-#include "probe.hpp"
+#include "network/probe.hpp"
+#include "wire/clock_json.hpp"
 
 namespace faultline::live::agent {
 namespace {
@@ -22,8 +22,6 @@ namespace {
 namespace fs = std::filesystem;
 
 Json error_json(const Error& error) { return {{"error", error.message}, {"remedy", error.remedy}}; }
-
-Json none() { return Json::object(); }
 
 // A folder that may be emptied: absolute, not of the first level, and not somebody's home.
 Result<void> may_empty(const fs::path& folder) {
@@ -77,7 +75,7 @@ Json NodeService::perform(const Json& request) {
 }
 
 Result<Json> NodeService::dispatch(const std::string& what, const Json& request) {
-  if (what == "renew") return none();
+  if (what == "renew") return Json::object();
   if (what == "hello") return hello();
   if (what == "command") return command(request);
   if (what == "prepare") return prepare(request);
@@ -161,13 +159,13 @@ Result<Json> NodeService::prepare(const Json& request) {
   disk_.place(data_, data_is_ours_ ? parent : parent / (".faultline-" + options_.folder.filename().string()));
   fs::create_directories(options_.folder / "logs", error);
   if (error) return Error::environment("cannot create " + (options_.folder / "logs").string() + ": " + error.message());
-  return none();
+  return Json::object();
 }
 
 Result<Json> NodeService::empty() {
   if (auto allowed = may_empty(data_); !allowed) return allowed.error();
   if (auto emptied = empty_folder(data_); !emptied) return emptied.error();
-  return none();
+  return Json::object();
 }
 
 Result<Json> NodeService::declare_daemon(const Json& request) {
@@ -183,7 +181,7 @@ Result<Json> NodeService::declare_daemon(const Json& request) {
   } else {
     daemon_ = std::make_unique<Daemon>(std::move(spec), journal_.get());
   }
-  return none();
+  return Json::object();
 }
 
 Result<Json> NodeService::start(const Json& request) {

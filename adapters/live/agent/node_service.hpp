@@ -36,10 +36,10 @@
 #include <faultline/live/leftovers.hpp>
 #include <faultline/result.hpp>
 
-#include "adapters/live/cpu_pressure.hpp"
-#include "adapters/live/node_clock.hpp"
+#include "adapters/live/local/cpu_pressure.hpp"
+#include "adapters/live/local/node_clock.hpp"
 #include "disk_service.hpp"
-#include "packet_service.hpp"
+#include "network/packet_service.hpp"
 #include "settable_clock.hpp"
 
 namespace faultline::live::agent {

@@ -9,8 +9,8 @@
 #include <fstream>
 
 #include "adapters/live/descriptor.hpp"
-#include "adapters/live/procfs.hpp"
-#include "adapters/live/spawn.hpp"
+#include "adapters/live/local/procfs.hpp"
+#include "adapters/live/local/spawn.hpp"
 
 namespace faultline::live::agent {
 namespace {

@@ -10,7 +10,7 @@
 #include <optional>
 #include <string>
 
-#include "crash.hpp"
+#include "durability/crash.hpp"
 #include "rules.hpp"
 
 namespace faultline::live::disk {

@@ -1,7 +1,7 @@
 // Disks and processors of remote nodes.
 #include <faultline/text.hpp>
 
-#include "adapters/live/agent/disk_json.hpp"
+#include "adapters/live/agent/wire/disk_json.hpp"
 #include "machines.hpp"
 
 namespace faultline::live::remote {

@@ -5,9 +5,9 @@
 #include <iterator>
 #include <thread>
 
-#include "adapters/live/agent/traffic_json.hpp"
-#include "adapters/live/sounding.hpp"
-#include "adapters/live/traffic_counters.hpp"
+#include "adapters/live/agent/wire/traffic_json.hpp"
+#include "adapters/live/network/sounding.hpp"
+#include "adapters/live/network/traffic_counters.hpp"
 #include "client_ports.hpp"
 #include "machines.hpp"
 

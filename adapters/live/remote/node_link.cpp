@@ -9,7 +9,7 @@
 #include <faultline/live/leftovers.hpp>
 #include <faultline/text.hpp>
 
-#include "adapters/live/procfs.hpp"
+#include "adapters/live/local/procfs.hpp"
 #include "reports/sha256.hpp"
 
 namespace faultline::live::remote {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <thread>
 
-#include "adapters/live/agent/clock_json.hpp"
+#include "adapters/live/agent/wire/clock_json.hpp"
 #include "machines.hpp"
 
 namespace faultline::live::remote {

@@ -1,2 +1,2 @@
 find_package(libssh REQUIRED)
-faultline_room(ssh WAITS BATCHED DEPENDS base PRIVATE ssh)
+faultline_room(ssh WAITS DEPENDS base PRIVATE ssh)

@@ -26,7 +26,7 @@ namespace {
 constexpr std::string_view magic = "FLRAFT1\n";
 constexpr std::size_t greeting_bytes = 32;
 constexpr std::size_t frame_bytes_max = 64U << 20U;
-constexpr std::size_t read_bytes = 256U << 10U;
+constexpr std::size_t peer_read_bytes = 256U << 10U;
 constexpr auto reconnect_pause = std::chrono::milliseconds(50);
 
 void put(std::string& out, std::uint64_t number, unsigned bytes) {
@@ -220,7 +220,7 @@ class Peers::Guest : public std::enable_shared_from_this<Guest> {
 
   void read() {
     const std::size_t held = buffer_.size();
-    buffer_.resize(std::max(held + read_bytes, wanted_));
+    buffer_.resize(std::max(held + peer_read_bytes, wanted_));
     socket_.async_read_some(asio::buffer(buffer_.data() + held, buffer_.size() - held),
                             [self = shared_from_this(), held](error_code error, std::size_t count) {
                               if (error) return;

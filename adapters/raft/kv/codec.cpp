@@ -36,10 +36,6 @@ T read_enum(Reader& in, T highest) {
 }
 void put_flag(std::string& out, bool flag) { put_number(out, static_cast<std::uint8_t>(flag ? 1 : 0)); }
 template <class Id>
-void put_id(std::string& out, Id id) {
-  put_number(out, static_cast<std::underlying_type_t<Id>>(id));
-}
-template <class Id>
 Id read_id(Reader& in) {
   return static_cast<Id>(in.number<std::underlying_type_t<Id>>());
 }

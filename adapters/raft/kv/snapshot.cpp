@@ -18,11 +18,6 @@ constexpr std::uint64_t lease_bytes = 24;
 constexpr std::uint64_t session_head_bytes = 28;
 constexpr std::uint64_t tail_bytes = 16;
 
-template <class Id>
-void put_id(std::string& out, Id id) {
-  put_number(out, static_cast<std::underlying_type_t<Id>>(id));
-}
-
 std::string_view reply_of(const SessionState& session) {
   return session.reply ? std::string_view(*session.reply) : std::string_view();
 }

@@ -21,6 +21,12 @@ void put_number(std::string& out, T number) {
   out.append(bytes, sizeof(T));
 }
 
+template <class Id>
+template <class Id>
+void put_id(std::string& out, Id id) {
+  put_number(out, static_cast<std::underlying_type_t<Id>>(id));
+}
+
 inline void put_bytes(std::string& out, std::string_view bytes) {
   put_number(out, static_cast<std::uint32_t>(bytes.size()));
   out.append(bytes);

@@ -22,8 +22,8 @@
 
 #include "chronicle.hpp"
 #include "disk.hpp"
-#include "invariants.hpp"
-#include "probes.hpp"
+#include "invariants/invariants.hpp"
+#include "invariants/probes.hpp"
 
 namespace faultline::raft::sim {
 

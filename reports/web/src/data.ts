@@ -1,4 +1,4 @@
-// The history a page carries, as columns; written by reports/page_data.cpp, which describes the format.
+// The history a page carries, as columns; written by reports/page_data/page_data.cpp, which describes the format.
 
 export const OK = 0, FAIL = 1, INFO = 2, OPEN = 3;
 

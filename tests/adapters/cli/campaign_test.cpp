@@ -1,4 +1,4 @@
-#include "adapters/cli/campaign.hpp"
+#include "adapters/cli/sim/seeds.hpp"
 
 #include <gtest/gtest.h>
 

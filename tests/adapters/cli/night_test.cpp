@@ -6,12 +6,12 @@
 #include <set>
 #include <string>
 
-#include "night/improving.hpp"
-#include "night/nights.hpp"
-#include "night/plan.hpp"
-#include "night/record.hpp"
-#include "night/shard.hpp"
-#include "night/triage.hpp"
+#include "adapters/cli/campaign/ledger/earlier.hpp"
+#include "adapters/cli/campaign/ledger/improving.hpp"
+#include "adapters/cli/campaign/ledger/plan.hpp"
+#include "adapters/cli/campaign/ledger/record.hpp"
+#include "adapters/cli/campaign/ledger/shard.hpp"
+#include "adapters/cli/campaign/ledger/triage.hpp"
 
 namespace faultline::cli::night {
 namespace {

@@ -1,5 +1,5 @@
 // Scenario files: what is written is read, and what is wrong is refused by name.
-#include "adapters/cli/scenario.hpp"
+#include "adapters/cli/sim/scenario.hpp"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 
 #include <fstream>
 
-#include "adapters/cli/simulated.hpp"
+#include "adapters/cli/sim/simulated.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "adapters/cli/settings.hpp"
+#include "adapters/cli/options/settings.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,1 +1,1 @@
-faultline_tests(etcd WAITS ALONE disks_test.cpp real_etcd_test.cpp DEPENDS etcd PRIVATE fmt::fmt)
+faultline_tests(etcd WAITS DEPENDS etcd PRIVATE fmt::fmt)

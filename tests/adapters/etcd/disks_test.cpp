@@ -13,7 +13,7 @@
 #include <faultline/run.hpp>
 #include <faultline/workload.hpp>
 
-#include "adapters/live/procfs.hpp"
+#include "adapters/live/local/procfs.hpp"
 
 namespace faultline::etcd {
 namespace {

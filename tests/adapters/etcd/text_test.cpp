@@ -1,4 +1,4 @@
-#include "adapters/etcd/text.hpp"
+#include "adapters/etcd/codec/text.hpp"
 
 #include <faultline/rng.hpp>
 

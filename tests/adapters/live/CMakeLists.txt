@@ -5,6 +5,6 @@ foreach(program gossip victim)
   target_include_directories(live_${program} PRIVATE "${PROJECT_SOURCE_DIR}")
 endforeach()
 
-faultline_tests(live WAITS ALONE frame_tap_test.cpp local_cluster_clock_test.cpp DEPENDS live PRIVATE fmt::fmt)
+faultline_tests(live WAITS DEPENDS live PRIVATE fmt::fmt)
 add_dependencies(live_test live_gossip live_victim)
 target_compile_definitions(live_test PRIVATE FL_GOSSIP="$<TARGET_FILE:live_gossip>" FL_VICTIM="$<TARGET_FILE:live_victim>")

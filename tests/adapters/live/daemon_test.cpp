@@ -6,7 +6,7 @@
 
 #include <atomic>
 
-#include "adapters/live/spawn.hpp"
+#include "adapters/live/local/spawn.hpp"
 #include "support.hpp"
 
 namespace faultline::live {

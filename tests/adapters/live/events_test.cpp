@@ -5,7 +5,7 @@
 
 #include <faultline/live/events.hpp>
 
-#include "adapters/live/stream.hpp"
+#include "adapters/live/network/proxy/stream.hpp"
 #include "support.hpp"
 
 namespace faultline::live::test {
@@ -94,7 +94,7 @@ TEST(FrameWatches, TheNthOfItsNameAndOnlyOnce) {
 }
 
 // Gossip talks in numbered lines.
-struct LineFramer final : Framer {
+struct GossipFramer final : Framer {
   FrameLook look(std::string_view bytes) override {
     const auto end = bytes.find('\n');
     return end == std::string_view::npos ? FrameLook() : FrameLook{.size = end + 1};
@@ -106,11 +106,11 @@ struct LineFramer final : Framer {
   }
 };
 
-struct Cluster {
-  explicit Cluster(NetworkKind kind = NetworkKind::proxy)
+struct WatchedCluster {
+  explicit WatchedCluster(NetworkKind kind = NetworkKind::proxy)
       : options(gossip_options(folder.path(), kind)), cluster((options.framer = framer(), options)) {}
   static MakeFramer framer() {
-    return [] { return std::make_unique<LineFramer>(); };
+    return [] { return std::make_unique<GossipFramer>(); };
   }
   void start(const std::shared_ptr<EventBoard>& board) {
     const auto up = cluster.set_up();
@@ -125,7 +125,7 @@ struct Cluster {
 };
 
 TEST(FrameEvents, NothingFollowsTheAwaitedFrameUntilTheFaultIsThere) {
-  Cluster run;
+  WatchedCluster run;
   const auto board = std::make_shared<EventBoard>(Schedule{.seed = 1, .decisions = {decision(1, frame(20))}});
   ASSERT_NO_FATAL_FAILURE(run.start(board));
   ASSERT_TRUE(eventually([&] { return board->when(1).has_value(); }));
@@ -147,7 +147,7 @@ TEST(FrameEvents, NothingFollowsTheAwaitedFrameUntilTheFaultIsThere) {
 // --- roles -----------------------------------------------------------------------------------------------------------------------------
 
 TEST(RoleEvents, ALeaderIsSeenByAskingAndTheNextOne) {
-  Cluster run;
+  WatchedCluster run;
   const auto board =
       std::make_shared<EventBoard>(Schedule{.seed = 1,
                                             .decisions = {decision(1, role("n1", 1)), decision(2, role("n2", 1)),
@@ -168,7 +168,7 @@ TEST(Events, WhatCannotBeSeenIsRefusedWithTheReason) {
     const auto can = cluster.can_watch(trigger);
     return can ? std::string() : can.error().message;
   };
-  const Cluster proxy;
+  const WatchedCluster proxy;
   EXPECT_EQ(why(proxy.cluster, frame(1)), "");
   EXPECT_EQ(why(proxy.cluster, {FrameTrigger{"Lime", "n1", "n2", 1}, {}}), "there is no frame 'Lime'");
   EXPECT_EQ(why(proxy.cluster, role("n1", 1)), "");
@@ -177,7 +177,7 @@ TEST(Events, WhatCannotBeSeenIsRefusedWithTheReason) {
   EXPECT_NE(why(proxy.cluster, {CallTrigger{"fsync", "n1", "", 1, false}, {}}).find("supervised from their start"),
             std::string::npos);
   EXPECT_EQ(why(proxy.cluster, {CallTrigger{"fdatasync", "n1", "", 1, false}, {}}), "there is no call 'fdatasync'");
-  const Cluster namespaces(NetworkKind::namespaces);
+  const WatchedCluster namespaces(NetworkKind::namespaces);
   EXPECT_NE(why(namespaces.cluster, frame(1)).find("only seen by the fault proxy"), std::string::npos);
 }
 

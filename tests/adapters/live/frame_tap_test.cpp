@@ -5,8 +5,8 @@
 
 #include <faultline/rng.hpp>
 
-#include "adapters/live/frame_tap.hpp"
-#include "adapters/live/packet_queue.hpp"
+#include "adapters/live/network/frame_tap.hpp"
+#include "adapters/live/network/packets/packet_queue.hpp"
 #include "support.hpp"
 
 namespace faultline::live::test {

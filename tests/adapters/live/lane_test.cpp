@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <array>
 
-#include "adapters/live/lane.hpp"
-#include "adapters/live/stream.hpp"
+#include "adapters/live/network/lane.hpp"
+#include "adapters/live/network/proxy/stream.hpp"
 
 namespace faultline::live {
 namespace {

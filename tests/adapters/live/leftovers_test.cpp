@@ -9,9 +9,9 @@
 #include <faultline/live/daemon.hpp>
 #include <faultline/rng.hpp>
 
-#include "adapters/live/leftovers_format.hpp"
-#include "adapters/live/namespaces.hpp"
-#include "adapters/live/spawn.hpp"
+#include "adapters/live/leftovers/leftovers_format.hpp"
+#include "adapters/live/local/namespaces.hpp"
+#include "adapters/live/local/spawn.hpp"
 #include "support.hpp"
 
 namespace faultline::live {

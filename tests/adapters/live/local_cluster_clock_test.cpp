@@ -4,7 +4,7 @@
 #include <faultline/live/clock.hpp>
 #include <faultline/live/local_cluster.hpp>
 
-#include "adapters/live/node_clock.hpp"
+#include "adapters/live/local/node_clock.hpp"
 #include "support.hpp"
 
 namespace faultline::live {
@@ -18,8 +18,8 @@ Fault clock_fault(std::vector<NodeName> nodes, std::vector<Value::Entry> paramet
 }
 
 // A running cluster on loopback; the test's thread is where clients are.
-struct Running {
-  Running() : cluster(test::gossip_options(folder / "run", NetworkKind::proxy)) {
+struct TimedCluster {
+  TimedCluster() : cluster(test::gossip_options(folder / "run", NetworkKind::proxy)) {
     const auto up = cluster.set_up();
     EXPECT_TRUE(up.ok()) << (up.ok() ? "" : up.error().to_string());
     EXPECT_TRUE(cluster.enter_client_network().ok());
@@ -79,7 +79,7 @@ TEST(ClockFaultOfACluster, ParametersAreReadAndWrongOnesRefusedByName) {
 }
 
 TEST(ClockFaultOfACluster, AJumpBitesOneNodeAndHealsWithNothingLeft) {
-  Running run;
+  TimedCluster run;
   const Fault fault = clock_fault({"n1"}, {{"clock", "both"}, {"change", "jump"}, {"by", "60s"}});
   ASSERT_TRUE(run.cluster.supports(fault).ok());
   const auto applied = run.cluster.apply(fault);
@@ -104,7 +104,7 @@ TEST(ClockFaultOfACluster, AJumpBitesOneNodeAndHealsWithNothingLeft) {
 }
 
 TEST(ClockFaultOfACluster, AWallJumpThatNobodyReadsIsSaidToBeUnread) {
-  Running run;
+  TimedCluster run;
   const Fault fault = clock_fault({"n2"}, {{"clock", "wall"}, {"change", "jump"}, {"by", "5s"}});
   const auto applied = run.cluster.apply(fault);
   ASSERT_TRUE(applied.ok()) << applied.error().to_string();
@@ -120,7 +120,7 @@ TEST(ClockFaultOfACluster, AWallJumpThatNobodyReadsIsSaidToBeUnread) {
 }
 
 TEST(ClockFaultOfACluster, ARestartedNodeIsBentAgainUntilTheFaultHeals) {
-  Running run;
+  TimedCluster run;
   const Fault bend = clock_fault({"n3"}, {{"clock", "both"}, {"change", "jump"}, {"by", "300s"}});
   const Fault kill{.kind = "kill", .nodes = {"n3"}, .grudge = {}, .parameters = {}};
   ASSERT_TRUE(run.cluster.apply(bend).ok());
@@ -137,7 +137,7 @@ TEST(ClockFaultOfACluster, ARestartedNodeIsBentAgainUntilTheFaultHeals) {
 }
 
 TEST(ClockFaultOfACluster, TwoFaultsOnANodeAddUpAndHealOneByOne) {
-  Running run;
+  TimedCluster run;
   const Fault first = clock_fault({"n1"}, {{"clock", "wall"}, {"change", "jump"}, {"by", "100s"}});
   const Fault second = clock_fault({"n1", "n2"}, {{"clock", "wall"}, {"change", "jump"}, {"by", "7s"}});
   ASSERT_TRUE(run.cluster.apply(first).ok());
@@ -152,7 +152,7 @@ TEST(ClockFaultOfACluster, TwoFaultsOnANodeAddUpAndHealOneByOne) {
 }
 
 TEST(ClockFaultOfACluster, HealAllProbesEveryClockAndWaitsForAShortSlew) {
-  Running run;
+  TimedCluster run;
   const Fault slow = clock_fault({"n1", "n2"}, {{"clock", "both"}, {"change", "rate"}, {"rate", 0.3}});
   const Fault jump = clock_fault({"n3"}, {{"clock", "mono"}, {"change", "jump"}, {"by", "400ms"}});
   const Fault pause{.kind = "pause", .nodes = {"n2"}, .grudge = {}, .parameters = {}};

@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
-#include "adapters/live/packet_queue.hpp"
-#include "adapters/live/spawn.hpp"
+#include "adapters/live/local/spawn.hpp"
+#include "adapters/live/network/packets/packet_queue.hpp"
 #include "support.hpp"
 
 namespace faultline::live {

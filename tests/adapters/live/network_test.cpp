@@ -4,10 +4,10 @@
 #include <gtest/gtest.h>
 #include <poll.h>
 
-#include "adapters/live/namespaces.hpp"
-#include "adapters/live/packet_filter.hpp"
-#include "adapters/live/proxy.hpp"
-#include "adapters/live/spawn.hpp"
+#include "adapters/live/local/namespaces.hpp"
+#include "adapters/live/local/spawn.hpp"
+#include "adapters/live/network/packets/packet_filter.hpp"
+#include "adapters/live/network/proxy/proxy.hpp"
 #include "support.hpp"
 
 namespace faultline::live {

@@ -1,5 +1,5 @@
 // What netem is told and what it says, as text; and, where the kernel has it, what happens to packets.
-#include "adapters/live/packet_netem.hpp"
+#include "adapters/live/network/packets/packet_netem.hpp"
 
 #include <gtest/gtest.h>
 
@@ -11,8 +11,8 @@
 
 #include <fstream>
 
-#include "adapters/live/namespaces.hpp"
-#include "adapters/live/spawn.hpp"
+#include "adapters/live/local/namespaces.hpp"
+#include "adapters/live/local/spawn.hpp"
 #include "support.hpp"
 
 namespace faultline::live {

@@ -1,4 +1,4 @@
-#include "adapters/live/socket_owner.hpp"
+#include "adapters/live/network/proxy/socket_owner.hpp"
 
 #include <gtest/gtest.h>
 #include <sys/stat.h>

@@ -22,7 +22,7 @@
 #include <faultline/live/local_cluster.hpp>
 
 #include "adapters/live/descriptor.hpp"
-#include "adapters/live/procfs.hpp"
+#include "adapters/live/local/procfs.hpp"
 
 namespace faultline::live::test {
 

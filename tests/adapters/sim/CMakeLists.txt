@@ -1,1 +1,1 @@
-faultline_tests(sim ALONE schedule_test.cpp DEPENDS sim PRIVATE fmt::fmt)
+faultline_tests(sim DEPENDS sim PRIVATE fmt::fmt)

@@ -1,7 +1,7 @@
 // The disk's model against a dumb twin: whatever comes back after a power loss is one of the images the model allows.
 #include <gtest/gtest.h>
 
-#include <adapters/sim/disk_image.hpp>
+#include <adapters/sim/disk/disk_image.hpp>
 
 #include <algorithm>
 #include <array>

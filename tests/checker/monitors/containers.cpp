@@ -9,8 +9,8 @@
 #include <map>
 #include <string>
 
+#include "checker/models/plain.hpp"
 #include "checker/monitors/monitor.hpp"
-#include "checker/plain.hpp"
 #include "checker/prepare.hpp"
 #include "checker/proof/brute_force.hpp"
 #include "checker/search/generic.hpp"

@@ -66,7 +66,7 @@ Items scatter(const std::vector<Call>& calls, Rng& rng, double open_rate) {
 
 // The history ends after the event: later operations are gone, those under way open; open observers and removals would constrain
 // nothing or explain too much, and are gone.
-Items cut_after(const Items& items, EventIndex last) {
+Items ended_after(const Items& items, EventIndex last) {
   Items cut;
   for (const Item& item : items) {
     const bool done = item.completed <= last;
@@ -87,7 +87,7 @@ void expect_same(const M& model, const Items& items, const std::optional<SearchR
     return;
   }
   // The history up to died_at is invalid already.
-  ASSERT_EQ(brute_force(model, cut_after(items, found->died_at)).kind, VerdictKind::invalid) << "round " << round;
+  ASSERT_EQ(brute_force(model, ended_after(items, found->died_at)).kind, VerdictKind::invalid) << "round " << round;
 }
 
 std::vector<Call> random_queue_calls(Rng& rng) {

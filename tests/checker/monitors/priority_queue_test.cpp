@@ -9,15 +9,17 @@
 namespace faultline::containers {
 namespace {
 
-Call enqueue(Value value) { return {.f = "enqueue", .input = std::move(value), .output = {}, .result_known = true}; }
-Call dequeue(Value result) { return {.f = "dequeue", .input = {}, .output = std::move(result), .result_known = true}; }
+Call offer(Value value) { return {.f = "enqueue", .input = std::move(value), .output = {}, .result_known = true}; }
+Call take_first(Value result) {
+  return {.f = "dequeue", .input = {}, .output = std::move(result), .result_known = true};
+}
 
-Item item(EventIndex invoked, EventIndex completed, Call call) {
+Item heap_item(EventIndex invoked, EventIndex completed, Call call) {
   if (completed == none) call.result_known = false;
   return {.operation = invoked, .invoked = invoked, .completed = completed, .call = std::move(call)};
 }
 
-VerdictKind verdict(const Items& items) {
+VerdictKind heap_verdict(const Items& items) {
   const auto found = monitor_priority_queue(items, {});
   return found ? found->kind : VerdictKind::unknown;
 }
@@ -47,31 +49,35 @@ TEST(PriorityQueueMonitor, AgreesWithTryingAllOrdersOfRandomHistories) {
 }
 
 TEST(PriorityQueueMonitor, TheGreatestThatIsSurelyInsideGoesFirst) {
-  const Items touching{item(0, 1, enqueue(1)), item(2, 4, enqueue(2)), item(3, 5, dequeue(1)), item(6, 7, dequeue(2))};
-  const Items apart{item(0, 1, enqueue(1)), item(2, 3, enqueue(2)), item(4, 5, dequeue(1)), item(6, 7, dequeue(2))};
-  EXPECT_EQ(verdict(touching), VerdictKind::valid);
-  EXPECT_EQ(verdict(apart), VerdictKind::invalid);
+  const Items touching{heap_item(0, 1, offer(1)), heap_item(2, 4, offer(2)), heap_item(3, 5, take_first(1)),
+                       heap_item(6, 7, take_first(2))};
+  const Items apart{heap_item(0, 1, offer(1)), heap_item(2, 3, offer(2)), heap_item(4, 5, take_first(1)),
+                    heap_item(6, 7, take_first(2))};
+  EXPECT_EQ(heap_verdict(touching), VerdictKind::valid);
+  EXPECT_EQ(heap_verdict(apart), VerdictKind::invalid);
 }
 
 TEST(PriorityQueueMonitor, WhoIsHeldUpHoldsUpOthers) {
   // 3 is inside until 5 begins to be dequeued at 9, so 2, whose dequeue ends at 8, comes too early; were 5 gone by 7, all could go.
   const auto history = [](EventIndex begin, EventIndex two, EventIndex end) {
-    Items items{item(0, 1, enqueue(5)),  item(2, 3, enqueue(3)),      item(4, 5, enqueue(2)),
-                item(6, 11, dequeue(3)), item(begin, 10, dequeue(5)), item(two, end, dequeue(2))};
+    Items items{heap_item(0, 1, offer(5)),           heap_item(2, 3, offer(3)),
+                heap_item(4, 5, offer(2)),           heap_item(6, 11, take_first(3)),
+                heap_item(begin, 10, take_first(5)), heap_item(two, end, take_first(2))};
     std::sort(items.begin(), items.end(), [](const Item& a, const Item& b) { return a.invoked < b.invoked; });
     return items;
   };
-  EXPECT_EQ(verdict(history(9, 7, 8)), VerdictKind::invalid);
-  EXPECT_EQ(verdict(history(7, 8, 9)), VerdictKind::valid);
+  EXPECT_EQ(heap_verdict(history(9, 7, 8)), VerdictKind::invalid);
+  EXPECT_EQ(heap_verdict(history(7, 8, 9)), VerdictKind::valid);
 }
 
 TEST(PriorityQueueMonitor, PrioritiesOfMixedKindsAreComparedBySize) {
-  const Items items{item(0, 1, enqueue(2)), item(2, 3, enqueue(1.5)), item(4, 5, dequeue(2)), item(6, 7, dequeue(1.5))};
-  EXPECT_EQ(verdict(items), VerdictKind::valid);
+  const Items items{heap_item(0, 1, offer(2)), heap_item(2, 3, offer(1.5)), heap_item(4, 5, take_first(2)),
+                    heap_item(6, 7, take_first(1.5))};
+  EXPECT_EQ(heap_verdict(items), VerdictKind::valid);
 }
 
 TEST(PriorityQueueMonitor, LeavesRepeatedValuesToOthers) {
-  EXPECT_FALSE(monitor_priority_queue({item(0, 1, enqueue(1)), item(2, 3, enqueue(1))}, {}).has_value());
+  EXPECT_FALSE(monitor_priority_queue({heap_item(0, 1, offer(1)), heap_item(2, 3, offer(1))}, {}).has_value());
 }
 
 TEST(PriorityQueueMonitor, KeepsToItsTime) {

@@ -12,7 +12,7 @@ namespace {
 Call push(Value value) { return {.f = "push", .input = std::move(value), .output = {}, .result_known = true}; }
 Call pop(Value result) { return {.f = "pop", .input = {}, .output = std::move(result), .result_known = true}; }
 
-Item item(EventIndex invoked, EventIndex completed, Call call) {
+Item stack_item(EventIndex invoked, EventIndex completed, Call call) {
   if (completed == none) call.result_known = false;
   return {.operation = invoked, .invoked = invoked, .completed = completed, .call = std::move(call)};
 }
@@ -48,32 +48,34 @@ TEST(StackMonitor, AgreesWithTryingAllOrdersOfRandomHistories) {
 
 TEST(StackMonitor, ATouchedMomentIsShared) {
   // The pop of 1 begins before the push of 2 returns, so it may come first; an event later it may not.
-  const Items shared{item(0, 1, push(1)), item(2, 4, push(2)), item(3, 5, pop(1)), item(6, 7, pop(2))};
-  const Items apart{item(0, 1, push(1)), item(2, 3, push(2)), item(4, 5, pop(1)), item(6, 7, pop(2))};
+  const Items shared{stack_item(0, 1, push(1)), stack_item(2, 4, push(2)), stack_item(3, 5, pop(1)),
+                     stack_item(6, 7, pop(2))};
+  const Items apart{stack_item(0, 1, push(1)), stack_item(2, 3, push(2)), stack_item(4, 5, pop(1)),
+                    stack_item(6, 7, pop(2))};
   EXPECT_EQ(verdict(shared), VerdictKind::valid);
   EXPECT_EQ(verdict(apart), VerdictKind::invalid);
 }
 
 TEST(StackMonitor, NestsWhatSurroundsTheRest) {
   // 1 around 2 around 3, though 2 and 3 are pushed at the same time.
-  const Items nested{item(0, 1, push(1)), item(2, 4, push(2)), item(3, 5, push(3)),
-                     item(6, 7, pop(3)),  item(8, 9, pop(2)),  item(10, 11, pop(1))};
-  const Items crossed{item(0, 1, push(1)), item(2, 4, push(2)), item(3, 5, push(3)),
-                      item(6, 7, pop(3)),  item(8, 9, pop(1)),  item(10, 11, pop(2))};
+  const Items nested{stack_item(0, 1, push(1)), stack_item(2, 4, push(2)), stack_item(3, 5, push(3)),
+                     stack_item(6, 7, pop(3)),  stack_item(8, 9, pop(2)),  stack_item(10, 11, pop(1))};
+  const Items crossed{stack_item(0, 1, push(1)), stack_item(2, 4, push(2)), stack_item(3, 5, push(3)),
+                      stack_item(6, 7, pop(3)),  stack_item(8, 9, pop(1)),  stack_item(10, 11, pop(2))};
   EXPECT_EQ(verdict(nested), VerdictKind::valid);
   EXPECT_EQ(verdict(crossed), VerdictKind::invalid);
 }
 
 TEST(StackMonitor, LeavesRepeatedValuesToOthers) {
-  EXPECT_FALSE(monitor_stack({item(0, 1, push(1)), item(2, 3, push(1))}, {}).has_value());
-  EXPECT_FALSE(monitor_stack({item(0, 1, push({}))}, {}).has_value());
+  EXPECT_FALSE(monitor_stack({stack_item(0, 1, push(1)), stack_item(2, 3, push(1))}, {}).has_value());
+  EXPECT_FALSE(monitor_stack({stack_item(0, 1, push({}))}, {}).has_value());
 }
 
 TEST(StackMonitor, AnOpenPopExplainsNeitherTooMuchNorTooLittle) {
-  const Items taken{item(0, 1, push(1)), item(2, none, pop({})), item(3, 4, pop({}))};
-  const Items not_needed{item(0, 1, push(1)), item(2, none, pop({})), item(3, 4, pop(1))};
-  const Items no_help{item(0, 1, push(1)), item(2, 3, push(2)), item(4, none, pop({})), item(5, 6, pop(1)),
-                      item(7, 8, pop(2))};
+  const Items taken{stack_item(0, 1, push(1)), stack_item(2, none, pop({})), stack_item(3, 4, pop({}))};
+  const Items not_needed{stack_item(0, 1, push(1)), stack_item(2, none, pop({})), stack_item(3, 4, pop(1))};
+  const Items no_help{stack_item(0, 1, push(1)), stack_item(2, 3, push(2)), stack_item(4, none, pop({})),
+                      stack_item(5, 6, pop(1)), stack_item(7, 8, pop(2))};
   EXPECT_EQ(verdict(taken), VerdictKind::valid);
   EXPECT_EQ(verdict(not_needed), VerdictKind::valid);
   EXPECT_EQ(verdict(no_help), VerdictKind::invalid);
@@ -82,9 +84,10 @@ TEST(StackMonitor, AnOpenPopExplainsNeitherTooMuchNorTooLittle) {
 TEST(StackMonitor, AStackThatOnlyGrowsAndShrinksIsPeeledElementByElement) {
   constexpr EventIndex depth = 20'000;
   Items items;
-  for (EventIndex i = 0; i < depth; ++i) items.push_back(item(2 * i, 2 * i + 1, push(static_cast<std::int64_t>(i))));
+  for (EventIndex i = 0; i < depth; ++i)
+    items.push_back(stack_item(2 * i, 2 * i + 1, push(static_cast<std::int64_t>(i))));
   for (EventIndex i = 0; i < depth; ++i) {
-    items.push_back(item(2 * (depth + i), 2 * (depth + i) + 1, pop(static_cast<std::int64_t>(depth - 1 - i))));
+    items.push_back(stack_item(2 * (depth + i), 2 * (depth + i) + 1, pop(static_cast<std::int64_t>(depth - 1 - i))));
   }
   EXPECT_EQ(verdict(items), VerdictKind::valid);
   std::swap(items[depth].call, items[depth + 1].call);

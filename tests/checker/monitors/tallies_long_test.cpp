@@ -9,7 +9,7 @@
 #include "checker/engines.hpp"
 #include "checker/prepare.hpp"
 #include "checker/search/generic.hpp"
-#include "tests/checker/by_construction.hpp"
+#include "tests/checker/histories/by_construction.hpp"
 
 namespace faultline::test {
 namespace {

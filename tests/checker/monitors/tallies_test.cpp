@@ -5,7 +5,7 @@
 
 #include <set>
 
-#include "checker/monitors/members.hpp"
+#include "checker/monitors/sets/members.hpp"
 #include "checker/monitors/tallies.hpp"
 #include "scenes.hpp"
 

@@ -1,2 +1,2 @@
 faultline_tests(checker_online COMPUTES DEPENDS checker)
-target_sources(checker_online_test PRIVATE ../tiny.cpp ../by_construction.cpp)
+target_link_libraries(checker_online_test PRIVATE checker_histories)

@@ -7,11 +7,11 @@
 
 #include <cstdlib>
 
-#include "checker/plain.hpp"
+#include "checker/models/plain.hpp"
 #include "checker/prepare.hpp"
-#include "tests/checker/by_construction.hpp"
+#include "tests/checker/histories/by_construction.hpp"
+#include "tests/checker/histories/tiny.hpp"
 #include "tests/checker/oracle.hpp"
-#include "tests/checker/tiny.hpp"
 #include "tests/support/synthetic.hpp"
 
 namespace faultline::test {

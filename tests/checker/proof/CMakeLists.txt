@@ -1,2 +1,2 @@
 faultline_tests(checker_proof COMPUTES DEPENDS checker PRIVATE fmt::fmt)
-target_sources(checker_proof_test PRIVATE ../tiny.cpp ../by_construction.cpp)
+target_link_libraries(checker_proof_test PRIVATE checker_histories)

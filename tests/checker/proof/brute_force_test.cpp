@@ -1,5 +1,5 @@
 #include "checker/proof/brute_force.hpp"
-#include "checker/plain.hpp"
+#include "checker/models/plain.hpp"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <faultline/rng.hpp>
 
 #include "checker/prepare.hpp"
-#include "tests/checker/tiny.hpp"
+#include "tests/checker/histories/tiny.hpp"
 
 namespace faultline {
 namespace {

@@ -9,7 +9,7 @@
 
 #include <faultline/formats.hpp>
 
-#include "checker/plain.hpp"
+#include "checker/models/plain.hpp"
 #include "checker/search/generic.hpp"
 #include "support.hpp"
 

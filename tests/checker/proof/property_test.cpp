@@ -6,9 +6,9 @@
 
 #include <faultline/rng.hpp>
 
-#include "checker/proof/classify.hpp"
+#include "checker/explain/classes/classify.hpp"
 #include "support.hpp"
-#include "tests/checker/tiny.hpp"
+#include "tests/checker/histories/tiny.hpp"
 
 namespace faultline {
 namespace {

@@ -5,10 +5,10 @@
 #include <faultline/explain.hpp>
 #include <faultline/rng.hpp>
 
-#include "checker/proof/alike.hpp"
-#include "checker/proof/recording.hpp"
+#include "checker/explain/alike.hpp"
+#include "checker/explain/recording.hpp"
 #include "support.hpp"
-#include "tests/checker/tiny.hpp"
+#include "tests/checker/histories/tiny.hpp"
 
 namespace faultline {
 namespace {

@@ -6,7 +6,7 @@
 #include <charconv>
 #include <sstream>
 
-#include "checker/plain.hpp"
+#include "checker/models/plain.hpp"
 
 namespace faultline {
 

@@ -11,8 +11,8 @@
 #include <faultline/certificate.hpp>
 #include <faultline/models.hpp>
 
+#include "checker/explain/explain.hpp"
 #include "checker/prepare.hpp"
-#include "checker/proof/explain.hpp"
 
 namespace faultline {
 

@@ -5,9 +5,9 @@
 
 #include <algorithm>
 
-#include "../by_construction.hpp"
 #include "checker/proof/quick_replay.hpp"
 #include "support.hpp"
+#include "tests/checker/histories/by_construction.hpp"
 
 namespace faultline {
 namespace {

@@ -14,8 +14,8 @@ find_package(simdjson REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(CLI11 REQUIRED)
 
-# Quick enough to look at much, with every check that costs little.
-set(CMAKE_CXX_FLAGS_DEV "-O2 -g1 -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS")
+# Release is quick enough to look at much; without a build type it is quick to compile, which is what the suite wants.
+add_compile_options(-g1 -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS)
 set(FAULTLINE_FUZZ_CHECKS address,undefined CACHE STRING "Sanitizers; `undefined` alone is some times as quick")
 set(checks -fsanitize=${FAULTLINE_FUZZ_CHECKS} -fno-sanitize-recover=all)
 add_compile_options(${checks} -fsanitize=fuzzer-no-link)
@@ -26,9 +26,9 @@ add_subdirectory("${root}/history" history)
 # Of the larger rooms only what reads files.
 add_library(faultline_fuzz_readers STATIC ../exercise.cpp ../readers.cpp ../certificate.cpp ../schedule.cpp ../settings.cpp
   ${root}/checker/proof/certificate.cpp ${root}/checker/proof/digest.cpp ${root}/checker/verdict.cpp
-  ${root}/nemesis/schedule.cpp ${root}/nemesis/fault.cpp ${root}/nemesis/grudge.cpp ${root}/nemesis/resolve.cpp ${root}/nemesis/packages.cpp
-  ${root}/nemesis/draw.cpp ${root}/nemesis/kinds.cpp ${root}/nemesis/parameters.cpp
-  ${root}/adapters/cli/settings.cpp ${root}/adapters/cli/password.cpp ${root}/adapters/cli/files.cpp ${root}/adapters/cli/options.cpp ${root}/adapters/cli/units.cpp)
+  ${root}/nemesis/schedule.cpp ${root}/nemesis/fault.cpp ${root}/nemesis/grudge.cpp ${root}/nemesis/resolve.cpp ${root}/nemesis/drawing/packages.cpp
+  ${root}/nemesis/drawing/draw.cpp ${root}/nemesis/kinds.cpp ${root}/nemesis/parameters.cpp
+  ${root}/adapters/cli/options/settings.cpp ${root}/adapters/cli/options/password.cpp ${root}/adapters/cli/files.cpp ${root}/adapters/cli/options/options.cpp ${root}/adapters/cli/options/units.cpp)
 target_include_directories(faultline_fuzz_readers PUBLIC ${root} ${root}/checker ${root}/workloads ${root}/nemesis ..)
 target_link_libraries(faultline_fuzz_readers PUBLIC faultline::history fmt::fmt nlohmann_json::nlohmann_json
                       tomlplusplus::tomlplusplus CLI11::CLI11 PRIVATE faultline_flags)

@@ -4,7 +4,7 @@ target_link_libraries(live_clock_target PRIVATE faultline_flags Threads::Threads
 target_compile_options(live_clock_target PRIVATE -O2 -fno-sanitize=all)
 target_link_options(live_clock_target PRIVATE -fno-sanitize=all)
 
-faultline_tests(live_clock COMPUTES ALONE safety_test.cpp DEPENDS clock)
+faultline_tests(live_clock COMPUTES DEPENDS clock)
 add_dependencies(live_clock_test live_clock_target)
 target_compile_definitions(live_clock_test PRIVATE FL_CLOCK_TARGET="$<TARGET_FILE:live_clock_target>"
                                                    FL_CLOCK_LIBRARY="$<TARGET_FILE:faultline_clock>")

@@ -24,7 +24,7 @@ using test::Target;
 using namespace std::chrono_literals;
 using Kind = ClockChange::Kind;
 
-constexpr double near = 200;
+constexpr double is_about = 200;
 
 std::string refusal(pid_t pid) {
   const auto fault = ClockFault::attach(pid, test::no_journal);
@@ -123,7 +123,7 @@ TEST(ClockFault, AnOrdinaryUserBendsTheClocksOfItsOwnChildren) {
     if (!fault) std::printf("%s\n", fault.error().to_string().c_str());
     if (!fault || !fault.value().set({.kind = Kind::jump, .by = 100s})) return false;
     const double skew = target.skews()[0];
-    return std::abs(skew - 100e3) < near && fault.value().restore().ok() && std::abs(target.skews()[0]) < near;
+    return std::abs(skew - 100e3) < is_about && fault.value().restore().ok() && std::abs(target.skews()[0]) < is_about;
   };
   EXPECT_TRUE(in_child([&] {
     constexpr uid_t nobody = 65534;
@@ -147,7 +147,7 @@ TEST(ClockFault, APatchIsUndoneByItsRecordAlone) {
     if (!fault || !fault.value().set({.kind = Kind::jump, .by = 1000s})) return false;
     ::_exit(0);
   }));
-  EXPECT_NEAR(target.skews()[0], 1000e3, near) << "the clocks stay bent";
+  EXPECT_NEAR(target.skews()[0], 1000e3, is_about) << "the clocks stay bent";
   char line[1024] = {};
   ASSERT_GT(::read(pipe[0], line, sizeof line - 1), 0);
   const auto record = ClockUndo::parse(line);
@@ -156,7 +156,7 @@ TEST(ClockFault, APatchIsUndoneByItsRecordAlone) {
   const auto undone = undo_clock_patch(record.value());
   ASSERT_TRUE(undone.ok()) << undone.error().to_string();
   EXPECT_TRUE(undone.value());
-  EXPECT_NEAR(target.skews()[0], 0, near);
+  EXPECT_NEAR(target.skews()[0], 0, is_about);
   const auto again = undo_clock_patch(record.value());
   ASSERT_TRUE(again.ok());
   EXPECT_FALSE(again.value()) << "a second time changes nothing";
@@ -178,11 +178,11 @@ TEST(ClockFault, APatchThatADeadHarnessLeftIsReplaced) {
     ::_exit(0);
   }));
   ClockFault fault = attached(target.pid());
-  EXPECT_NEAR(target.skews()[0], 0, near);
+  EXPECT_NEAR(target.skews()[0], 0, is_about);
   ASSERT_TRUE(fault.set({.kind = Kind::jump, .by = 10s}).ok());
-  EXPECT_NEAR(target.skews()[0], 10e3, near);
+  EXPECT_NEAR(target.skews()[0], 10e3, is_about);
   ASSERT_TRUE(fault.restore().ok());
-  EXPECT_NEAR(target.skews()[0], 0, near);
+  EXPECT_NEAR(target.skews()[0], 0, is_about);
 }
 
 TEST(ClockFault, RecordsThatAreNoneAreRefused) {
@@ -257,7 +257,7 @@ TEST(ClockFault, APatcherKilledAtAnyMomentLeavesAProcessThatRunsOn) {
     const auto done = undo_clock_patch(record.value());
     ASSERT_TRUE(done.ok()) << "round " << round << ": " << done.error().to_string();
     undone += done.value() ? 1 : 0;
-    ASSERT_NEAR(target.skews()[0], 0, near);
+    ASSERT_NEAR(target.skews()[0], 0, is_about);
   }
   EXPECT_GT(undone, 0) << "no moment was one that matters";
   auto stats = target.stats();

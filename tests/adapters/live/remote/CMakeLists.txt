@@ -1,4 +1,4 @@
-faultline_tests(remote WAITS ALONE events_test.cpp faults_test.cpp lease_test.cpp packets_test.cpp run_test.cpp DEPENDS remote PRIVATE fmt::fmt nlohmann_json::nlohmann_json
+faultline_tests(remote WAITS DEPENDS remote PRIVATE fmt::fmt nlohmann_json::nlohmann_json
                 TIMEOUT 900 PROPERTIES COST 30)
 add_dependencies(remote_test live_gossip faultline faultline-agent raftd)
 target_compile_definitions(remote_test PRIVATE FL_GOSSIP="$<TARGET_FILE:live_gossip>" FL_AGENT="$<TARGET_FILE:faultline-agent>"

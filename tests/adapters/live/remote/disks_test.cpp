@@ -13,7 +13,7 @@ using live::test::eventually;
 using test::is_ok;
 using test::Nodes;
 
-Fault on(const std::string& kind, std::vector<NodeName> nodes, Value parameters = {}) {
+Fault on_disks(const std::string& kind, std::vector<NodeName> nodes, Value parameters = {}) {
   return {.kind = kind, .nodes = std::move(nodes), .grudge = {}, .parameters = std::move(parameters)};
 }
 
@@ -61,19 +61,19 @@ struct Writers {
 
 void calls_fail(Writers& writers) {
   LocalCluster& cluster = writers.cluster;
-  const Fault io = on("io_error", {"n1"}, Value::map({{"file", "unsynced"}, {"errno", "EROFS"}}));
+  const Fault io = on_disks("io_error", {"n1"}, Value::map({{"file", "unsynced"}, {"errno", "EROFS"}}));
   const Value failed = bite(cluster, io, [&] { return writers.complains("n1", "echo: I/O error"); });
   EXPECT_GT(count(failed, "io_errors"), 0) << failed.to_string();
   EXPECT_TRUE(writers.writes("n1"));
-  const Fault sync = on("fsync_error", {"n1"}, Value::map({{"file", "synced"}}));
+  const Fault sync = on_disks("fsync_error", {"n1"}, Value::map({{"file", "synced"}}));
   const Value lost = bite(cluster, sync, [&] { return writers.complains("n1", "sync: error syncing"); });
   EXPECT_EQ(count(lost, "failed_syncs"), 1) << lost.to_string();
   EXPECT_EQ(count(lost, "dropped_pages"), 1) << lost.to_string();
-  const Fault full = on("enospc", {"n1"}, Value::map({{"bytes", "8B"}}));
+  const Fault full = on_disks("enospc", {"n1"}, Value::map({{"bytes", "8B"}}));
   EXPECT_TRUE(eventually([&] { return !writers.complains("n1", "echo: I/O error"); }));
   const Value refused = bite(cluster, full, [&] { return writers.complains("n1", "echo: I/O error"); });
   EXPECT_GT(count(refused, "refused_writes"), 0) << refused.to_string();
-  const Fault slow = on("slow_disk", {"n1"}, Value::map({{"latency", "5ms"}}));
+  const Fault slow = on_disks("slow_disk", {"n1"}, Value::map({{"latency", "5ms"}}));
   EXPECT_GT(count(bite(cluster, slow, [&] { return writers.writes("n1"); }), "slowed_calls"), 0);
 }
 
@@ -82,7 +82,7 @@ void power_is_lost(Writers& writers) {
   ASSERT_TRUE(eventually([&] { return writers.size("n2", "unsynced") > 50; }));
   pid_t pid = 0;
   for (const char* disk : {"lose_unsynced", "torn", "reordered"}) {
-    const Fault power = on("kill", {"n2"}, Value::map({{"disk", disk}}));
+    const Fault power = on_disks("kill", {"n2"}, Value::map({{"disk", disk}}));
     const auto applied = cluster.apply(power);
     ASSERT_TRUE(is_ok(applied));
     if (std::string(disk) == "lose_unsynced") {
@@ -95,8 +95,9 @@ void power_is_lost(Writers& writers) {
     pid = static_cast<pid_t>(back.value().get("restarted").get("n2").as_integer());
     EXPECT_TRUE(writers.writes("n2"));
   }
-  const Fault crash = on("crash_point", {"n2"},
-                         Value::map({{"call", "fsync"}, {"nth", 2}, {"file", "synced"}, {"disk", "lose_unsynced"}}));
+  const Fault crash =
+      on_disks("crash_point", {"n2"},
+               Value::map({{"call", "fsync"}, {"nth", 2}, {"file", "synced"}, {"disk", "lose_unsynced"}}));
   const auto before = cluster.apply(crash);
   ASSERT_TRUE(is_ok(before));
   EXPECT_TRUE(eventually([&] { return !read_stat(pid).has_value(); }));
@@ -110,9 +111,9 @@ void files_rot(Writers& writers) {
   LocalCluster& cluster = writers.cluster;
   for (const char* kind : {"bit_flip", "truncate"}) {
     const bool cuts = std::string(kind) == "truncate";
-    const Fault rot =
-        on(kind, {"n3"},
-           cuts ? Value::map({{"file", "resting"}, {"bytes", "3B"}}) : Value::map({{"file", "resting"}, {"bits", 4}}));
+    const Fault rot = on_disks(
+        kind, {"n3"},
+        cuts ? Value::map({{"file", "resting"}, {"bytes", "3B"}}) : Value::map({{"file", "resting"}, {"bits", 4}}));
     std::ofstream(writers.file("n3", "resting")) << "as it was";
     const auto applied = cluster.apply(rot);
     ASSERT_TRUE(is_ok(applied));
@@ -129,11 +130,11 @@ void files_rot(Writers& writers) {
 
 void processors_are_slow(Writers& writers) {
   LocalCluster& cluster = writers.cluster;
-  const Fault slow = on("pressure", {"n1"}, Value::map({{"speed", 0.01}}));
+  const Fault slow = on_disks("pressure", {"n1"}, Value::map({{"speed", 0.01}}));
   const auto applied = cluster.apply(slow);
   ASSERT_TRUE(is_ok(applied));
   EXPECT_TRUE(applied.value().get("slowed").get("n1").is_string());
-  const Fault kill = on("kill", {"n1"});
+  const Fault kill = on_disks("kill", {"n1"});
   ASSERT_TRUE(is_ok(cluster.apply(kill)));
   ASSERT_TRUE(is_ok(cluster.heal(kill)));
   EXPECT_TRUE(writers.writes("n1"));
@@ -180,7 +181,7 @@ TEST(RemoteDisks, ADeploymentThatStaysInTheForegroundLosesWhatItDidNotSyncAndKee
     std::error_code error;
     ASSERT_TRUE(
         eventually([&] { return fs::exists(data / "unsynced", error) && fs::file_size(data / "unsynced") > 9; }));
-    const auto lost = cluster.apply(on("kill", {"n1"}, Value::map({{"disk", "lose_unsynced"}})));
+    const auto lost = cluster.apply(on_disks("kill", {"n1"}, Value::map({{"disk", "lose_unsynced"}})));
     ASSERT_TRUE(is_ok(lost));
     EXPECT_GT(count(lost.value(), "undone_entries"), 0);
     EXPECT_FALSE(fs::exists(data / "unsynced"));

@@ -218,7 +218,7 @@ TEST(RemoteFrames, ThoseOfADaemonThatIsStartedByACommandOfItsOwnAreRefused) {
 // --- the whole -------------------------------------------------------------------------------------------------------------------------
 
 // The calls come early, and the leader is killed when their faults are over, so that none of them hits a daemon that is down.
-constexpr const char* schedule = R"({"version":1,"seed":11,"decisions":[
+constexpr const char* event_schedule = R"({"version":1,"seed":11,"decisions":[
 {"id":1,"on":{"role":"leader","after":"4s"},"for":"1s","fault":{"kind":"kill","parameters":{"target":"primaries"}}},
 {"id":2,"on":{"heal":1,"after":"100ms"},"for":"1s","fault":{"kind":"partition","parameters":{"clients":{"n1":["c0","c3"],"n2":["c1"]}}}},
 {"id":3,"on":{"call":"fsync","node":"n1","nth":9,"file":"FILE"},"for":"500ms","fault":{"kind":"kill","nodes":["n1"],"parameters":{"disk":"lose_unsynced"}}},
@@ -227,7 +227,7 @@ constexpr const char* schedule = R"({"version":1,"seed":11,"decisions":[
 
 std::map<std::string, int> run_events(const Nodes& nodes, const std::string& target, const std::string& file,
                                       bool remote) {
-  std::string text = schedule;
+  std::string text = event_schedule;
   for (std::size_t at = 0; (at = text.find("FILE", at)) != std::string::npos;) text.replace(at, 4, file);
   const fs::path events = nodes.folder() / (target + ".json");
   std::ofstream(events) << text;

@@ -16,7 +16,7 @@
 #include <faultline/live/network.hpp>
 #include <faultline/live/remote.hpp>
 
-#include "adapters/live/spawn.hpp"
+#include "adapters/live/local/spawn.hpp"
 #include "tests/adapters/live/support.hpp"
 
 namespace faultline::live::remote::test {

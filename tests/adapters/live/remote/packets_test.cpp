@@ -14,7 +14,7 @@ using live::test::heard;
 using test::is_ok;
 using test::Nodes;
 
-Fault on(const std::string& kind, std::vector<NodeName> nodes, Value parameters = {}) {
+Fault on_links(const std::string& kind, std::vector<NodeName> nodes, Value parameters = {}) {
   return {.kind = kind, .nodes = std::move(nodes), .grudge = {}, .parameters = std::move(parameters)};
 }
 
@@ -40,7 +40,7 @@ TEST(RemotePackets, EachFaultOfPacketsBitesAndHealsOverSshAndNothingRemains) {
     ASSERT_TRUE(is_ok(cluster.set_up()));
     EXPECT_NE(cluster.network_description().find("NFQUEUE"), std::string::npos) << cluster.network_description();
     const auto rules = [](const char* name, const Value& value) {
-      return on("packet", {"n1"}, Value::map({{name, value}}));
+      return on_links("packet", {"n1"}, Value::map({{name, value}}));
     };
     EXPECT_GT(suffer(cluster, rules("delay", "20ms"), "delayed_packets"), 0);
     EXPECT_GT(suffer(cluster, rules("loss", 0.5), "lost_packets"), 0);
@@ -48,7 +48,7 @@ TEST(RemotePackets, EachFaultOfPacketsBitesAndHealsOverSshAndNothingRemains) {
     EXPECT_GT(suffer(cluster, rules("reorder", 0.5), "reordered_packets"), 0);
     EXPECT_GT(suffer(cluster, rules("corrupt", 0.5), "corrupted_packets"), 0);
     EXPECT_GT(suffer(cluster, rules("rate", "2KB/s"), "throttled_packets"), 0);
-    const Fault clog = on("clog", {"n1"});
+    const Fault clog = on_links("clog", {"n1"});
     ASSERT_TRUE(is_ok(cluster.apply(clog)));
     const long before = heard(cluster, "n1", "datagram.n2");
     EXPECT_TRUE(grows(cluster, "n2", "datagram.n3", 10)) << "these two are free";

@@ -14,13 +14,13 @@ using live::test::Folder;
 using nlohmann::json;
 using test::Nodes;
 
-bool holds(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
+bool mentions(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
 
 // Every file below the folder that holds the text.
 std::vector<std::string> files_with(const fs::path& folder, const std::string& text) {
   std::vector<std::string> found;
   for (const auto& entry : fs::recursive_directory_iterator(folder)) {
-    if (entry.is_regular_file() && holds(live::test::read_file(entry.path()), text))
+    if (entry.is_regular_file() && mentions(live::test::read_file(entry.path()), text))
       found.push_back(entry.path().string());
   }
   return found;
@@ -120,14 +120,14 @@ TEST(RemoteRun, AnyDeploymentIsDrivenByItsOwnCommandsAndNoSecretIsKept) {
       nodes.write_inventory("[variables]\nZONE = \"west\"\n[secrets]\nTOKEN = \"" + secret + "\"\n", tables);
   const auto done = nodes.faultline(run_words(nodes, inventory, "raft", "kill,pause,clock", "6s"));
   expect_valid(nodes, done, {"kill", "pause", "clock"});
-  EXPECT_FALSE(holds(done.output + done.errors, secret));
+  EXPECT_FALSE(mentions(done.output + done.errors, secret));
   EXPECT_TRUE(files_with(nodes.folder() / "runs", secret).empty());
   EXPECT_TRUE(files_with(nodes.folder() / "runs", "PRIVATE KEY").empty());
   EXPECT_TRUE(files_with(nodes.folder() / "state", secret).empty()) << "nor in a journal";
   const fs::path logs = nodes.folder() / "runs/latest/nodes/n2";
-  EXPECT_TRUE(holds(live::test::read_file(logs / "setup.log"), "setting up with ***"));
-  EXPECT_TRUE(holds(live::test::read_file(logs / "teardown.log"), "torn down with ***"));
-  EXPECT_TRUE(holds(live::test::read_file(logs / "daemon.log"), "starting west with ***"));
+  EXPECT_TRUE(mentions(live::test::read_file(logs / "setup.log"), "setting up with ***"));
+  EXPECT_TRUE(mentions(live::test::read_file(logs / "teardown.log"), "torn down with ***"));
+  EXPECT_TRUE(mentions(live::test::read_file(logs / "daemon.log"), "starting west with ***"));
   EXPECT_TRUE(fs::exists(logs / "n2.pid"));
   EXPECT_FALSE(fs::exists(nodes.folder() / "n2-data"));
 }
@@ -149,14 +149,14 @@ TEST(RemoteRun, ANodeThatVanishesInTheMiddleEndsTheRunWithThreeAndTheHistoryIsKe
   EXPECT_LT(std::chrono::steady_clock::now() - vanished, std::chrono::seconds(180))
       << "its renewals fail, and nobody waits";
   EXPECT_EQ(done.status, 3) << done.output << done.errors;
-  EXPECT_TRUE(holds(done.output, "node n3 is lost: ")) << done.output;
+  EXPECT_TRUE(mentions(done.output, "node n3 is lost: ")) << done.output;
   EXPECT_GT(fs::file_size(nodes.folder() / "runs/latest/history.jsonl"), 1000U);
   EXPECT_TRUE(fs::exists(nodes.folder() / "runs/latest/report.html"));
   EXPECT_TRUE(test::ends(nodes, "n1"));
   nodes.set_wire("n3", true);
   EXPECT_TRUE(test::ends(nodes, "n3"));
   const auto healed = nodes.faultline({"doctor", "--heal"});
-  EXPECT_TRUE(holds(healed.output, "node n3: heard nothing of the harness")) << healed.output << healed.errors;
+  EXPECT_TRUE(mentions(healed.output, "node n3: heard nothing of the harness")) << healed.output << healed.errors;
 }
 
 TEST(RemoteRun, ANodeWhoseSshdAndKeeperDieEndsTheRunAndTheOthersAreHealed) {
@@ -176,7 +176,7 @@ TEST(RemoteRun, ANodeWhoseSshdAndKeeperDieEndsTheRunAndTheOthersAreHealed) {
   killer.join();
   EXPECT_LT(std::chrono::steady_clock::now() - vanished, std::chrono::seconds(180)) << "nobody waits for its end";
   EXPECT_EQ(done.status, 3) << done.output << done.errors;
-  EXPECT_TRUE(holds(done.output, "node n2 is lost: 5 attempts failed")) << done.output;
+  EXPECT_TRUE(mentions(done.output, "node n2 is lost: 5 attempts failed")) << done.output;
   EXPECT_TRUE(test::ends(nodes, "n1"));
   EXPECT_TRUE(test::ends(nodes, "n3"));
   EXPECT_EQ(nodes.rules("n1") + nodes.rules("n3"), "");
@@ -197,21 +197,21 @@ TEST(RemoteRun, DoctorSaysWhatEachNodeCanDo) {
       << nodes.address("n1") << " " << live::test::read_file(nodes.folder() / "n1-host.pub");
   const auto done = nodes.faultline({"doctor", "--inventory", inventory.string()});
   EXPECT_EQ(done.status, 3) << done.errors;
-  EXPECT_TRUE(holds(done.output, "ok        n1 ssh      node root@10.99.0.1:22  -\n")) << done.output;
-  EXPECT_TRUE(holds(done.output, "ok        n1 filter ")) << done.output;
-  EXPECT_TRUE(holds(done.output, " ports       --nemesis directed")) << done.output;
-  EXPECT_TRUE(holds(
+  EXPECT_TRUE(mentions(done.output, "ok        n1 ssh      node root@10.99.0.1:22  -\n")) << done.output;
+  EXPECT_TRUE(mentions(done.output, "ok        n1 filter ")) << done.output;
+  EXPECT_TRUE(mentions(done.output, " ports       --nemesis directed")) << done.output;
+  EXPECT_TRUE(mentions(
       done.output,
       "degraded  n1 clocks   --nemesis clock, by setting the machine's  its clock must not be set: the harness itself"))
       << done.output;
   const auto expect_line = [&](bool works, const std::string& ability) {
-    EXPECT_TRUE(holds(done.output, (works ? "ok        n1 " : "degraded  n1 ") + ability)) << done.output;
+    EXPECT_TRUE(mentions(done.output, (works ? "ok        n1 " : "degraded  n1 ") + ability)) << done.output;
   };
   expect_line(test::can_queue_packets(), "packets ");
   expect_line(test::can_break_disks(), "disks ");
-  EXPECT_TRUE(holds(done.output, " n1 pressure ")) << done.output;
-  EXPECT_TRUE(holds(done.output, "missing   n2 ssh ")) << done.output;
-  EXPECT_TRUE(holds(done.output, "unknown host key")) << done.output;
+  EXPECT_TRUE(mentions(done.output, " n1 pressure ")) << done.output;
+  EXPECT_TRUE(mentions(done.output, "missing   n2 ssh ")) << done.output;
+  EXPECT_TRUE(mentions(done.output, "unknown host key")) << done.output;
   EXPECT_TRUE(test::ends(nodes, "n1"));
 }
 
@@ -226,13 +226,13 @@ TEST(RemoteRun, WhatIsWrongWithAnInventoryIsSaidBeforeAnythingStarts) {
   };
   const auto wrong = run({});
   EXPECT_EQ(wrong.status, 64);
-  EXPECT_TRUE(holds(wrong.errors, "nodes.toml:2:1: error: unknown key 'nodes.n1.addres'; did you mean 'address'?"))
+  EXPECT_TRUE(mentions(wrong.errors, "nodes.toml:2:1: error: unknown key 'nodes.n1.addres'; did you mean 'address'?"))
       << wrong.errors;
   EXPECT_FALSE(fs::exists(folder / "runs"));
   std::ofstream(folder / "nodes.toml") << "[nodes.n1]\naddress = \"10.0.0.1\"\n";
-  EXPECT_TRUE(holds(run({"--nodes", "3"}).errors, "has 1 nodes"));
+  EXPECT_TRUE(mentions(run({"--nodes", "3"}).errors, "has 1 nodes"));
   EXPECT_TRUE(
-      holds(run({"--endpoints", "http://10.0.0.1:2379"}).errors, "--inventory cannot be used with --endpoints"));
+      mentions(run({"--endpoints", "http://10.0.0.1:2379"}).errors, "--inventory cannot be used with --endpoints"));
 }
 
 }  // namespace

@@ -1,1 +1,1 @@
-faultline_tests(raft_kv COMPUTES ALONE twin.cpp twin_test.cpp DEPENDS raft_kv)
+faultline_tests(raft_kv COMPUTES DEPENDS raft_kv)

@@ -1,5 +1,5 @@
 // Each invariant is fed with what a broken Raft would show, and with what a sound one shows right beside it.
-#include "invariants.hpp"
+#include "adapters/raft/sim/invariants/invariants.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,1 +1,1 @@
-faultline_tests(raft_storage ALONE recovery_test.cpp wal_test.cpp DEPENDS raft_storage PRIVATE fmt::fmt)
+faultline_tests(raft_storage DEPENDS raft_storage PRIVATE fmt::fmt)

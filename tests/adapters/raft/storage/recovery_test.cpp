@@ -12,7 +12,7 @@
 namespace faultline::raft::storage {
 namespace {
 
-constexpr Identity identity{7, {1}};
+constexpr Identity own_identity{7, {1}};
 constexpr WalOptions small{.segment_bytes = 1024, .sync = true};
 const std::string file = "wal/0000000000000001-0000000000000001.wal";
 
@@ -27,7 +27,7 @@ struct Sample {
   std::uint64_t end = 0;
 
   Sample() {
-    auto opened = Wal::open(disk, "wal", identity, small);
+    auto opened = Wal::open(disk, "wal", own_identity, small);
     Wal& wal = *opened.value().wal;
     entries = {entry(1, 1, "first"), entry(2, 1, "second"), entry(3, 2, "third, longer than a word")};
     const auto add = [&](const Batch& batch) { EXPECT_TRUE(wal.append(batch)); };
@@ -57,7 +57,7 @@ TEST(WalRecovery, AnyFlippedBitBelowWhatIsSyncedIsRefusedAndAboveItCut) {
       std::string& bytes = disk->bytes(file);
       bytes[at] = static_cast<char>(bytes[at] ^ (1 << bit));
       const std::string spoilt = bytes;
-      auto opened = Wal::open(*disk, "wal", identity, small);
+      auto opened = Wal::open(*disk, "wal", own_identity, small);
       if (at < sample.synced) {
         ASSERT_FALSE(opened);
         const std::string text = opened.error().to_string();
@@ -81,7 +81,7 @@ TEST(WalRecovery, AnyFlippedBitBelowWhatIsSyncedIsRefusedAndAboveItCut) {
       EXPECT_EQ(disk->bytes(file).find_last_not_of('\0') / 8, (from - 1) / 8);
       const std::size_t left = from == sample.synced ? 2U : 3U;
       EXPECT_EQ(recovered.entries, std::vector<Entry>(sample.entries.begin(), sample.entries.begin() + left));
-      auto again = Wal::open(*disk, "wal", identity, small);
+      auto again = Wal::open(*disk, "wal", own_identity, small);
       ASSERT_TRUE(again);
       EXPECT_FALSE(again.value().recovered.torn);
       EXPECT_EQ(again.value().recovered.entries, recovered.entries);
@@ -94,7 +94,7 @@ TEST(WalRecovery, AFileCutShortIsRefused) {
   for (std::uint64_t length = 0; length < 1024; ++length) {
     const auto disk = sample.disk.copy();
     disk->bytes(file).resize(length);
-    auto opened = Wal::open(*disk, "wal", identity, small);
+    auto opened = Wal::open(*disk, "wal", own_identity, small);
     ASSERT_FALSE(opened) << length;
     EXPECT_NE(opened.error().message.find(file), std::string::npos);
   }
@@ -103,7 +103,7 @@ TEST(WalRecovery, AFileCutShortIsRefused) {
 TEST(WalRecovery, AMissingSegmentIsRefused) {
   MemoryDisk disk;
   {
-    auto opened = Wal::open(disk, "wal", identity, small);
+    auto opened = Wal::open(disk, "wal", own_identity, small);
     for (std::uint64_t i = 1; i <= 60; ++i) {
       ASSERT_TRUE(
           opened.value().wal->append({.entries = {entry(i, 1, std::string(50, 'x'))}, .hard_state = {}, .mark = {}}));
@@ -114,7 +114,7 @@ TEST(WalRecovery, AMissingSegmentIsRefused) {
   for (std::size_t i = 0; i + 1 < paths.size(); ++i) {
     const auto spoilt = disk.copy();
     ASSERT_TRUE(spoilt->remove(paths[i]));
-    auto opened = Wal::open(*spoilt, "wal", identity, small);
+    auto opened = Wal::open(*spoilt, "wal", own_identity, small);
     ASSERT_FALSE(opened) << paths[i];
     EXPECT_NE(opened.error().message.find("missing"), std::string::npos) << opened.error().message;
   }
@@ -131,13 +131,13 @@ TEST(WalRecovery, HalfMadeSegmentsAreRemoved) {
   const Sample sample;
   const auto disk = sample.disk.copy();
   ASSERT_TRUE(disk->open("wal/spare.tmp", Disk::Open::create));
-  ASSERT_TRUE(Wal::open(*disk, "wal", identity, small));
+  ASSERT_TRUE(Wal::open(*disk, "wal", own_identity, small));
   EXPECT_EQ(disk->paths(), std::vector<std::string>{file});
 }
 
 TEST(Wal, ABatchIsOneWriteAndOneSync) {
   MemoryDisk disk;
-  auto opened = Wal::open(disk, "wal", identity, {.segment_bytes = 1 << 16, .sync = true});
+  auto opened = Wal::open(disk, "wal", own_identity, {.segment_bytes = 1 << 16, .sync = true});
   Batch batch;
   for (std::uint64_t i = 1; i <= 64; ++i) batch.entries.push_back(entry(i, 1, std::string(100, 'x')));
   batch.hard_state = HardState{{1}, {}, {3}};
@@ -149,7 +149,7 @@ TEST(Wal, ABatchIsOneWriteAndOneSync) {
 TEST(Wal, WithoutSpaceItSaysSoAndGoesOnWhenThereIsSome) {
   MemoryDisk disk;
   disk.set_space(2500);
-  auto opened = Wal::open(disk, "wal", identity, small);
+  auto opened = Wal::open(disk, "wal", own_identity, small);
   Wal& wal = *opened.value().wal;
   ASSERT_TRUE(opened);
   bool warned = false;
@@ -172,7 +172,7 @@ TEST(Wal, WithoutSpaceItSaysSoAndGoesOnWhenThereIsSome) {
   auto appended = wal.append({.entries = {entry(next, 1, "now")}, .hard_state = {}, .mark = {}});
   ASSERT_TRUE(appended);
   EXPECT_EQ(appended.value(), Space::granted);
-  auto again = Wal::open(disk, "wal", identity, small);
+  auto again = Wal::open(disk, "wal", own_identity, small);
   ASSERT_TRUE(again);
   EXPECT_EQ(again.value().recovered.entries.size(), next);
 }

@@ -16,7 +16,7 @@ struct Folder {
   ~Folder() { std::filesystem::remove_all(path); }
 };
 
-Entry entry(std::uint64_t index, std::uint64_t term, std::string data) {
+Entry wal_entry(std::uint64_t index, std::uint64_t term, std::string data) {
   return {.term = {term}, .index = {index}, .kind = EntryKind::command, .data = std::move(data)};
 }
 
@@ -32,7 +32,7 @@ TEST(PosixWal, WhatWasAppendedIsThereAgain) {
     EXPECT_TRUE(opened.value().recovered.fresh);
     Wal& wal = *opened.value().wal;
     for (std::uint64_t i = 1; i <= 100; ++i) {
-      all.push_back(entry(i, 1 + i / 30, std::string(i * 7 % 300, static_cast<char>(i))));
+      all.push_back(wal_entry(i, 1 + i / 30, std::string(i * 7 % 300, static_cast<char>(i))));
       auto appended =
           wal.append({.entries = {all.back()}, .hard_state = HardState{{1 + i / 30}, {1}, {i - 1}}, .mark = {}});
       ASSERT_TRUE(appended) << appended.error().to_string();

@@ -1,0 +1,84 @@
+# How sources are compiled: warnings, sanitizers, and what keeps a cold build short (figures: tests/bench/README.md).
+#
+# Most of what it takes to compile one of our files goes into headers that the next one includes too, and into the same instances of the
+# same templates. So the sources of one folder are compiled as one batch, behind precompiled headers. Names that are private to a file
+# must therefore differ within its folder; the compiler says where they do not.
+set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD_REQUIRED ON)
+set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
+set(CMAKE_CXX_FLAGS_RELEASE "-O2")
+set(CMAKE_CXX_FLAGS_DEV "-O1 -g1 -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS")
+find_package(Threads REQUIRED)
+
+# -fPIC for programs, too, so that they can share precompiled headers with libraries. GCC spends a tenth of its time collecting its own
+# garbage unless it may hold a gigabyte.
+add_compile_options(-fPIC -pipe $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
+
+add_library(faultline_flags INTERFACE)
+# GCC 12 takes the frames of coroutines for pointers of another allocator (mismatched-new-delete), and the sources of a batch for headers
+# (subobject-linkage).
+target_compile_options(faultline_flags INTERFACE
+  -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wno-sign-conversion -Wnon-virtual-dtor -Woverloaded-virtual -Wold-style-cast
+  -Wimplicit-fallthrough -Wno-missing-field-initializers -Werror
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict -Wno-maybe-uninitialized -Wno-mismatched-new-delete -Wno-subobject-linkage -Wduplicated-cond
+                           -Wlogical-op>)
+
+if(FAULTLINE_SANITIZE)
+  add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all)
+  add_link_options(-fsanitize=address,undefined)
+  # These checks double the time to compile, and a trap or AddressSanitizer shows most of what they find. The preset `thorough` has them.
+  if(NOT FAULTLINE_SANITIZE STREQUAL "thorough")
+    add_compile_options(-fno-sanitize=null,alignment,vptr,object-size,pointer-overflow -fno-sanitize-address-use-after-scope)
+  endif()
+endif()
+
+find_program(FAULTLINE_MOLD mold)
+if(FAULTLINE_MOLD AND CMAKE_BUILD_TYPE STREQUAL "Dev")
+  add_link_options(-fuse-ld=mold)
+endif()
+
+option(FAULTLINE_BATCHES "Compile the sources of a folder as one" ON)
+
+set(FAULTLINE_HEADERS_standard <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <deque> <functional> <map> <memory> <optional>
+    <set> <span> <string> <unordered_map> <variant> <vector> <fmt/format.h>)
+set(FAULTLINE_HEADERS_system ${FAULTLINE_HEADERS_standard} <filesystem> <fstream> <mutex> <thread> <nlohmann/json.hpp>)
+set(FAULTLINE_HEADERS_tests ${FAULTLINE_HEADERS_standard} <filesystem> <fstream> <mutex> <thread> <gtest/gtest.h>)
+
+# Optimises the target at `level` (3, 2, 1, g or 0) and lets it share the precompiled FAULTLINE_HEADERS_<headers> with others of that level.
+function(faultline_optimise target level headers)
+  set(option $<$<CONFIG:Release,Dev>:-O${level}>)
+  target_compile_options(${target} PRIVATE ${option})
+  # A compiler cache cannot look into precompiled headers.
+  if(CMAKE_CXX_COMPILER_LAUNCHER)
+    return()
+  endif()
+  set(shared faultline_headers_${headers}_${level})
+  if(NOT TARGET ${shared})
+    file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/empty.cpp" CONTENT "")
+    add_library(${shared} OBJECT EXCLUDE_FROM_ALL "${CMAKE_BINARY_DIR}/empty.cpp")
+    target_compile_options(${shared} PRIVATE ${option})
+    target_link_libraries(${shared} PRIVATE faultline_flags fmt::fmt $<$<STREQUAL:${headers},tests>:GTest::gtest>)
+    target_precompile_headers(${shared} PRIVATE ${FAULTLINE_HEADERS_${headers}})
+  endif()
+  target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:fmt::fmt>)
+  target_precompile_headers(${target} REUSE_FROM ${shared})
+endfunction()
+
+# One batch for each folder of the target's sources. Those named, relative to `root`, make a second batch in their folder.
+function(faultline_batch target root)
+  if(NOT FAULTLINE_BATCHES)
+    return()
+  endif()
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_MODE GROUP)
+  get_target_property(sources ${target} SOURCES)
+  foreach(source IN LISTS sources)
+    file(RELATIVE_PATH name "${root}" "${source}")
+    get_filename_component(folder "${source}" DIRECTORY)
+    get_filename_component(batch "${folder}" NAME)
+    if(name IN_LIST ARGN)
+      string(APPEND batch "_apart")
+    endif()
+    set_source_files_properties("${source}" PROPERTIES UNITY_GROUP ${batch})
+  endforeach()
+endfunction()

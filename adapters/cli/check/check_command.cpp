@@ -1,0 +1,150 @@
+// faultline check: judges histories recorded anywhere.
+#include <faultline/tested.hpp>
+
+#include <fmt/format.h>
+
+#include "checking.hpp"
+#include "commands.hpp"
+#include "judge.hpp"
+#include "memory_left.hpp"
+#include "options/units.hpp"
+
+namespace faultline::cli {
+
+namespace {
+
+constexpr int invalid_exit = 1, unknown_exit = 2, harness_exit = 3, interrupted_exit = 130;
+
+// The worst in the order violation > harness failure > unknown > valid; an interrupt shows unless a violation was found.
+int worse(int a, int b) {
+  constexpr int order[] = {0, unknown_exit, interrupted_exit, harness_exit, 64, invalid_exit};
+  const auto rank = [&](int code) { return std::find(std::begin(order), std::end(order), code) - std::begin(order); };
+  return rank(a) >= rank(b) ? a : b;
+}
+
+// What cannot be written is not named in the report. The page comes last, for it names the others.
+void write_requested(const Settings& settings, ReportInput& input, const std::optional<Certificate>& certificate,
+                     Console& console) {
+  if (settings.given("certificate") && certificate &&
+      !keep_or_tell(write_file(input.certificate_path, to_json(*certificate)), input, console))
+    input.certificate_path.clear();
+  if (settings.given("minimal") && !input.verdict->anomalies.empty()) {
+    const std::string minimal = render_minimal_jsonl(*input.history, input.verdict->anomalies.front());
+    if (!keep_or_tell(write_file(input.minimal_path, minimal), input, console)) {
+      input.minimal_path.clear();
+      input.model_options = meaning_of(settings);  // what is judged again is the whole history
+    }
+  }
+  if (settings.given("report") && !keep_or_tell(write_page(input.report_path, input), input, console))
+    input.report_path.clear();
+}
+
+// Writes to one key and reads of another that looks the same: to call that untested would be true and no help.
+std::optional<Error> twin_keys(const std::vector<Remark>& remarks) {
+  for (const Remark& remark : remarks) {
+    if (remark.kind == "twin-keys") {
+      return Error::bad_input("nothing was tested: " + remark.text, "record the same key in the same way everywhere");
+    }
+  }
+  return std::nullopt;
+}
+
+struct Checked {
+  int exit = 0;
+  std::string json;
+};
+
+// What is said where the machine gives no memory even for that much.
+Checked without_memory(const std::string& path, const Settings& settings, Console& console) {
+  const History nothing;
+  ReportInput input{.history = &nothing, .source = path};
+  input.verdict = unread({.read = {}, .model = settings.text("model"), .unfinished = std::string(out_of_memory)});
+  describe_tool(input);
+  if (!console.json()) print_result(input, console);
+  return {exit_code(input), render_verdict_json(input)};
+}
+
+// Judges one history; several paths are its parts.
+Result<Checked> check_one(const std::vector<std::string>& paths, const Settings& settings, Console& console) {
+  const std::string& path = paths.front();
+  const Stopwatch since;
+  const Limits limits = limits_of(settings, "time-limit", since);
+  auto loaded = load(paths, settings, limits, console);
+  if (!loaded) return loaded.error();
+  const auto& [read, model, unfinished] = loaded.value();
+  ReportInput input{.history = &read.history, .source = path, .model_options = meaning_of(settings)};
+  input.seconds_parse = since.elapsed();
+  const bool want_certificate = settings.given("certificate") || settings.given("report");
+  CheckOptions options = check_options(settings, read.format);
+  options.stop_at_first = settings.flag("stop-at-first");
+  auto judged = unfinished.empty() ? judge(*input.history, model, std::move(options), limits, want_certificate, console)
+                                   : Judgement{.verdict = unread(loaded.value())};
+  if (!judged) return in_file(join(paths, " + "), judged.error());
+  Judgement& judgement = judged.value();
+  for (const Remark& remark : read.remarks) judgement.verdict.ignored.push_back(remark.text);
+  if (const auto twins = twin_keys(read.remarks); twins && untested(judgement.verdict)) return in_file(path, *twins);
+  input.verdict = std::move(judgement.verdict);
+  input.certificate_verified = judgement.certificate_verified;
+  if (interrupts() > 0) input.ending = Ending::interrupted;
+  input.time_limit = limits.time;
+  input.memory_limit = limits.memory;
+  for (auto [option, target] : {std::pair{"report", &input.report_path},
+                                {"minimal", &input.minimal_path},
+                                {"certificate", &input.certificate_path}}) {
+    if (settings.given(option)) *target = settings.text(option);
+  }
+  // The minimal history, if there is one, is what the reproduce command judges.
+  if (!input.minimal_path.empty() && !input.verdict->anomalies.empty())
+    input.model_options = meaning_of_native(settings, read.format);
+  describe_tool(input);
+  write_requested(settings, input, judgement.certificate, console);
+  const std::string json = render_verdict_json(input);
+  if (console.json()) {
+    annotate(input, console);
+  } else {
+    print_result(input, console);
+  }
+  if (settings.flag("open") && !input.report_path.empty()) open_in_browser(settings.text("report"), console);
+  return Checked{exit_code(input), json};
+}
+
+}  // namespace
+
+int check_command(const Settings& settings, Console& console) {
+  std::vector<std::vector<std::string>> histories;
+  if (settings.flag("together")) {
+    histories.push_back(settings.arguments());
+  } else {
+    for (const std::string& path : settings.arguments()) histories.push_back({path});
+  }
+  if (histories.size() > 1) {
+    for (const char* single : {"report", "certificate", "minimal"}) {
+      if (settings.given(single)) {
+        return fail(Error::bad_input(fmt::format("--{} takes one history, not {}", single, histories.size())), console);
+      }
+    }
+  }
+  int exit = 0;
+  std::string objects;
+  for (const std::vector<std::string>& paths : histories) {
+    const std::string& path = paths.front();
+    if (interrupts() > 0) break;
+    if (histories.size() > 1 && !console.json()) console.result(path + "\n");
+    auto checked = within_memory([&] { return check_one(paths, settings, console); },
+                                 [&]() -> Result<Checked> { return without_memory(path, settings, console); });
+    if (!checked) {
+      if (histories.size() == 1) return fail(checked.error(), console);
+      console.error(checked.error().to_string());
+      objects += (objects.empty() ? "" : ",\n") + error_json(checked.error(), path);
+      exit = worse(exit, checked.error().exit_code());
+      continue;
+    }
+    objects += (objects.empty() ? "" : ",\n") + checked.value().json;
+    exit = worse(exit, checked.value().exit);
+  }
+  if (interrupts() > 0) exit = worse(exit, interrupted_exit);  // the histories that are left were not judged
+  if (console.json()) console.result(histories.size() == 1 ? objects + "\n" : "[" + objects + "]\n");
+  return exit;
+}
+
+}  // namespace faultline::cli

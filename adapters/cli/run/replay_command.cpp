@@ -1,0 +1,259 @@
+// faultline replay: the same again. A simulated run step by step, which its hash proves; a live run's schedule live, where the system may
+// answer otherwise; and either one's schedule in the other world, where that world has all of its faults.
+#include <faultline/formats.hpp>
+#include <faultline/schedule.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "check/judge.hpp"
+#include "commands.hpp"
+#include "files.hpp"
+#include "options/units.hpp"
+#include "recurrence.hpp"
+#include "schedule_file.hpp"
+#include "sim/seeds.hpp"
+#include "sim/simulated.hpp"
+#include "spelling.hpp"
+
+namespace faultline::cli {
+
+namespace {
+
+using raft::sim::SimResult;
+using raft::sim::SimRun;
+
+struct Recorded {
+  std::optional<RunDirectory> directory;  // of a run; absent: a scenario file
+  std::optional<ScenarioFile> scenario;   // simulated
+  std::optional<Settings> live;           // the run.toml of a live one
+};
+
+Result<Recorded> open_recorded(const std::string& argument) {
+  Recorded recorded;
+  std::error_code ignored;
+  if (!std::filesystem::is_directory(argument, ignored)) {
+    auto scenario = read_scenario(argument);
+    if (!scenario) return scenario.error();
+    recorded.scenario = std::move(scenario).value();
+    return recorded;
+  }
+  auto directory = RunDirectory::open(argument);
+  if (!directory) return directory.error();
+  recorded.directory = directory.value();
+  if (is_simulated(directory.value())) {
+    auto scenario = read_scenario(directory.value().file("simulation.json"));
+    if (!scenario) return scenario.error();
+    recorded.scenario = std::move(scenario).value();
+    return recorded;
+  }
+  auto settings = Settings::from_file(*find_verb("run"), directory.value().file("run.toml").string());
+  if (!settings) return settings.error();
+  recorded.live = std::move(settings).value();
+  return recorded;
+}
+
+Result<Schedule> schedule_in(const RunDirectory& directory) {
+  return read_schedule(directory.file("schedule.json"), {});
+}
+
+// --- simulated -------------------------------------------------------------------------------------------------------------------------
+
+// The last lines of the run's own report; its pages are written only where they lie already.
+int tell(const SimResult& result, const ScenarioFile& expected, const std::string& source, std::string_view how,
+         Console& console) {
+  if (result.failure) return fail(*result.failure, console);
+  const bool same = !expected.hash || *expected.hash == result.hash;
+  const std::string signature = result.signature();
+  ReportInput input = simulated_input(result);
+  input.run->directory = source;
+  input.run->repeat = command_on("replay", source) + std::string(how);
+  if (!same) {
+    input.ending = Ending::harness_failure;
+    input.failure = fmt::format(
+        "the run is not the one that was recorded: hash {:016x}, expected {:016x}; another build of faultline, or a "
+        "defect of the simulator",
+        result.hash, *expected.hash);
+  }
+  describe_tool(input);
+  if (console.json()) {
+    console.result(render_verdict_json(input) + "\n");
+    return same ? exit_code_of(result) : 3;
+  }
+  if (!same) console.error(input.failure);
+  std::string text;
+  for (const std::string& line : input.story) text += line + "\n";
+  text += same ? fmt::format("{}hash {:016x}, {} events{}\n", expected.hash ? "repeated exactly: " : "", result.hash,
+                             result.steps,
+                             expected.signature && *expected.signature != signature
+                                 ? fmt::format("; expected {}, found {}",
+                                               expected.signature->empty() ? "no failure" : *expected.signature,
+                                               signature.empty() ? "no failure" : signature)
+                                 : "")
+               : "";
+  const std::string report = render_terminal(input, console.style());
+  // The report of a replay is the run's own, where there is one.
+  std::error_code ignored;
+  const bool has_page = how.empty() && std::filesystem::exists(std::filesystem::path(source) / "report.html", ignored);
+  for (std::size_t at = 0; at < report.size();) {
+    const std::size_t end = std::min(report.find('\n', at), report.size() - 1) + 1;
+    const std::string line = report.substr(at, end - at);
+    if (has_page || line.find("report:") == std::string::npos) text += line;
+    at = end;
+  }
+  console.result(text);
+  return same ? exit_code_of(result) : 3;
+}
+
+int simulate(SimRun run, const ScenarioFile& expected, const std::string& source, std::string_view how,
+             Console& console) {
+  console.note(fmt::format("seed {}  {}", run.seed, source));
+  console.phase("sim");
+  run.trace = run.explain = true;
+  return tell(raft::sim::run_simulation(run), expected, source, how, console);
+}
+
+// The live run's options and schedule for the simulator. What a live run does not decide (delays, latencies) is drawn from its seed.
+Result<SimRun> simulated(const Settings& live, Schedule schedule) {
+  if (live.given("endpoints") || live.text("target") != "raft")
+    return Error::bad_input("only runs of the in-tree Raft can be repeated in the simulator",
+                            "this run tested another system");
+  SimRun run{.seed = live.number("seed")};
+  run.nodes = live.number("nodes");
+  run.workload = live.text("workload");
+  run.concurrency = live.number("concurrency");
+  run.keys = live.number("keys");
+  run.rate = live.rate("rate");
+  run.duration = live.duration("time-limit");
+  run.operation_timeout = live.duration("operation-timeout");
+  run.election_timeout = std::chrono::milliseconds(1000);  // as live clusters have them
+  run.heartbeat = std::chrono::milliseconds(100);
+  run.fsync = true;
+  const std::string reads = live.text("reads");
+  run.serializable = reads == "serializable";
+  run.reads = reads.empty() || *run.serializable ? "index" : reads;
+  const bool grows = std::any_of(schedule.decisions.begin(), schedule.decisions.end(),
+                                 [](const Decision& decision) { return decision.fault.kind == "membership"; });
+  run.spares = grows ? 2 : 0;
+  run.schedule = std::move(schedule);
+  return run;
+}
+
+// Every fault must exist in the other world; those that do not are named.
+Result<void> all_exist(const Schedule& schedule, std::string_view world,
+                       const std::function<Result<void>(const Fault&)>& exists) {
+  std::vector<std::string> missing;
+  std::string reason;
+  for (const Decision& decision : schedule.decisions) {
+    const auto known = exists(decision.fault);
+    if (known) continue;
+    if (reason.empty()) reason = known.error().message;
+    if (std::find(missing.begin(), missing.end(), decision.fault.kind) == missing.end())
+      missing.push_back(decision.fault.kind);
+  }
+  if (missing.empty()) return {};
+  return Error::bad_input(
+      fmt::format("this schedule cannot be performed {}: it has {} ({})", world, join(missing, ", "), reason),
+      "shrink the run first, or replay it in its own world");
+}
+
+// --- live ------------------------------------------------------------------------------------------------------------------------------
+
+Result<Settings> live_settings(const SimRun& run) {
+  std::vector<std::string> words;
+  const auto add = [&](std::string name, std::string value) {
+    words.push_back("--" + std::move(name));
+    words.push_back(std::move(value));
+  };
+  add("workload", *run.workload);
+  add("nodes", std::to_string(*run.nodes));
+  add("concurrency", std::to_string(*run.concurrency));
+  add("keys", std::to_string(*run.keys));
+  add("rate", fmt::format("{}/s", *run.rate));
+  add("time-limit", fmt::format("{}ms", run.duration->count() / 1'000'000));
+  add("operation-timeout", fmt::format("{}ms", run.operation_timeout->count() / 1'000'000));
+  add("reads", *run.serializable ? "serializable" : *run.reads);
+  add("seed", std::to_string(run.seed));
+  return Settings::parse(*find_verb("run"), words);
+}
+
+// A live run that is repeated: how often, and whether what it found comes again.
+class Repetition {
+ public:
+  // `recorded`: the run, if what it found is to be looked for.
+  Repetition(const std::optional<RunDirectory>& recorded, std::size_t tries) : recorded_(recorded), most_(tries) {
+    const auto verdict = recorded ? read_file(recorded->file("verdict.json")) : Result<std::string>("");
+    if (verdict) classes_ = classes_in(verdict.value());
+    if (recorded) before_ = read_tally(recorded->path());
+  }
+
+  // Whether another run follows. What is refused, interrupted or breaks says nothing, and is the last.
+  [[nodiscard]] bool goes_on() { return std::exchange(goes_on_, false); }
+
+  std::optional<std::string> judged(const ReportInput& input) {
+    if (input.ending != Ending::judged) return "";
+    ++tries_;
+    const auto found = classes_in(render_verdict_json(input));
+    const bool came = classes_.empty() ? !found.empty() : share_a_class(found, classes_);
+    if (!classes_.empty()) add_to_tally(recorded_->path(), 1, came ? 1 : 0);
+    goes_on_ = !came && tries_ < most_;
+    if (goes_on_) return std::nullopt;
+    return classes_.empty() ? "" : recurrence_text(came, tries_, before_);
+  }
+
+ private:
+  std::optional<RunDirectory> recorded_;
+  std::size_t most_, tries_ = 0;
+  std::vector<std::string> classes_;  // of what was found; empty: nothing was
+  Tally before_;
+  bool goes_on_ = true;
+};
+
+int replay_live(Settings live, const Schedule& schedule, const Settings& asked,
+                const std::optional<RunDirectory>& recorded, Console& console) {
+  if (asked.given("out")) live.set("out", asked.text("out"));
+  if (asked.given("check-time-limit")) live.set("check-time-limit", asked.text("check-time-limit"));
+  Repetition repetition(recorded, asked.number("tries"));
+  int code = 0;
+  while (repetition.goes_on())
+    code = run_schedule(live, schedule, console, [&](const ReportInput& input) { return repetition.judged(input); });
+  return code;
+}
+
+}  // namespace
+
+int replay_command(const Settings& settings, Console& console) {
+  const std::string& source = settings.arguments()[0];
+  auto opened = open_recorded(source);
+  if (!opened) return fail(opened.error(), console);
+  Recorded& recorded = opened.value();
+  const std::string world = settings.text("in").empty() ? (recorded.scenario ? "sim" : "live") : settings.text("in");
+  if (recorded.scenario && world == "sim")
+    return simulate(recorded.scenario->run, *recorded.scenario, source, "", console);
+  if (recorded.scenario) {
+    auto drawn = raft::sim::drawn(recorded.scenario->run);
+    if (!drawn) return fail(drawn.error(), console);
+    auto schedule = recorded.directory ? schedule_in(*recorded.directory) : Result<Schedule>(*drawn.value().schedule);
+    if (!schedule) return fail(schedule.error(), console);
+    auto live = live_settings(drawn.value());
+    if (!live) return fail(live.error(), console);
+    return replay_live(std::move(live).value(), aimed_at_roles(std::move(schedule).value()), settings, std::nullopt,
+                       console);
+  }
+  auto schedule = schedule_in(*recorded.directory);
+  if (!schedule) return fail(schedule.error(), console);
+  // Runs of earlier versions tell the node that led.
+  schedule = aimed_at_roles(std::move(schedule).value());
+  if (world == "live")
+    return replay_live(std::move(*recorded.live), schedule.value(), settings, recorded.directory, console);
+  auto run = simulated(*recorded.live, schedule.value());
+  if (!run) return fail(run.error(), console);
+  const auto exist = all_exist(schedule.value(), "in the simulator",
+                               [&](const Fault& fault) { return raft::sim::supports(run.value(), fault); });
+  if (!exist) return fail(exist.error(), console);
+  return simulate(std::move(run).value(), {}, source, " --in sim", console);
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,408 @@
+// Classes of registers: a value is put in place by a write, a put or a cas, and seen by a read, a get or a cas.
+//
+// Words used in the premises: an operation *produces* v if it is not known to have failed and may put v in place;
+// *before* and *after* are real time: one had returned before the other was invoked. w *seals off* v from r if w
+// certainly put another value in place before r, and whatever produces v is before w or after r, or w saw v itself and v
+// is in place during one stretch at most: then v cannot be the value while r runs.
+//
+// A core may begin at a write, `since` (certificate.hpp): a legal order can be cut in front of it, and nothing that is
+// before it comes later. So what is before it produces nothing any more, and neither does the initial value; every
+// operation of the core that sees something comes after it, so the premises need not know.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "classify.hpp"
+#include "premises.hpp"
+
+namespace faultline {
+
+namespace {
+
+bool is_read(const Fact& fact) { return fact.call.f == "read" || fact.call.f == "get"; }
+bool is_cas(const Fact& fact) { return fact.call.f == "cas"; }
+using premises::before;
+
+class Registers {
+ public:
+  Registers(const Facts& facts, const Value& initial)
+      : facts_(facts), core_(facts.core()), since_(facts.since()), initial_(initial) {
+    // A missing key of a kv store reads "": nil and "" are the same there.
+    for (const Fact& fact : facts.all()) kv_ = kv_ || fact.call.f == "get" || fact.call.f == "put";
+    initial_ = plain(initial_);
+  }
+
+  std::optional<Naming> name() const {
+    for (const Fact* read : core_) {
+      if (auto naming = read_of_nothing(*read)) return naming;
+    }
+    for (const auto part : {&Registers::lost_update, &Registers::cas_impossible, &Registers::lost_write,
+                            &Registers::stale_read, &Registers::inversion, &Registers::impossible_source}) {
+      if (auto naming = (this->*part)()) return naming;
+    }
+    return std::nullopt;
+  }
+
+ private:
+  using Producers = std::vector<const Fact*>;
+
+  Value plain(const Value& value) const { return kv_ && value.is_null() ? Value("") : value; }
+
+  // What the operation puts in place if it has its effect.
+  std::optional<Value> product(const Fact& fact) const {
+    if (fact.call.f == "write" || fact.call.f == "put") return fact.call.input;
+    if (is_cas(fact) && !fact.call.failed && fact.call.input.is_pair()) return fact.call.input.as_list()[1];
+    if (fact.call.f == "append" && fact.failed()) return fact.call.input;  // to an empty key, had it not failed
+    return std::nullopt;
+  }
+
+  // What a certain operation saw.
+  std::optional<Value> sight(const Fact& fact) const {
+    if (!fact.certain()) return std::nullopt;
+    if (is_read(fact)) return plain(fact.call.output);
+    if (is_cas(fact) && !fact.call.failed) return fact.call.input.as_list()[0];
+    return std::nullopt;
+  }
+
+  // Everything ever invoked that would put the value in place.
+  Producers ever(const Value& value, bool failed) const {
+    Producers found;
+    for (const Fact& fact : facts_.all()) {
+      if (fact.failed() == failed && product(fact) == value) found.push_back(&fact);
+    }
+    return found;
+  }
+
+  Producers producers(const Value& value) const {
+    Producers found = ever(value, false);
+    if (since_ != nullptr) std::erase_if(found, [&](const Fact* fact) { return before(*fact, *since_); });
+    return found;
+  }
+
+  bool is_initial(const Value& value) const { return since_ == nullptr && value == initial_; }
+
+  bool seals_off(const Fact& w, const Value& value, const Fact& r) const {
+    if (!before(w, r) || !product(w) || *product(w) == value) return false;
+    if (sight(w) == value && once(value, r)) return true;
+    const Producers all = producers(value);
+    return std::all_of(all.begin(), all.end(),
+                       [&](const Fact* y) { return y == &r || before(*y, w) || before(r, *y); });
+  }
+
+  // The core's latest operation that seals off, if any.
+  const Fact* seal(const Value& value, const Fact& r) const {
+    const Fact* found = nullptr;
+    for (const Fact* w : core_) {
+      if (seals_off(*w, value, r)) found = w;
+    }
+    return found;
+  }
+
+  // Until r has returned, the value is in place during one unbroken stretch at most.
+  bool once(const Value& value, const Fact& r) const {
+    const Producers all = producers(value);
+    const auto count = std::count_if(all.begin(), all.end(), [&](const Fact* y) { return !before(r, *y); });
+    return count + (is_initial(value) ? 1 : 0) == 1;
+  }
+
+  // The core is a proof, and but for these reads it consists of operations that put something in place.
+  bool hinges_on(const std::vector<const Fact*>& reads) const {
+    return facts_.proven() && std::all_of(core_.begin(), core_.end(), [&](const Fact* fact) {
+             return product(*fact).has_value() || std::find(reads.begin(), reads.end(), fact) != reads.end();
+           });
+  }
+
+  Naming make(std::string name, const Fact& culprit, const Fact* contradicted, std::string sentence) const {
+    Naming naming{.name = std::move(name), .sentence = std::move(sentence), .culprit = culprit.operation};
+    if (contradicted == nullptr) return naming;
+    naming.contradicted = contradicted->operation;
+    if (before(*contradicted, culprit)) naming.gap = facts_.duration(contradicted->returned, culprit.invoked);
+    if (before(culprit, *contradicted)) naming.gap = facts_.duration(culprit.returned, contradicted->invoked);
+    return naming;
+  }
+
+  // never-written, failed-write, future-read: a read of a value that is not the initial one, and whatever produces it
+  // is after the read (or failed, or does not exist).
+  std::optional<Naming> read_of_nothing(const Fact& read) const {
+    if (!is_read(read)) return std::nullopt;
+    const Value value = *sight(read);
+    if (value == initial_) return std::nullopt;
+    const std::string saw = capital(facts_.saw(read));
+    const Producers made = ever(value, false), failed = ever(value, true);
+    const std::string text = shown(value);
+    if (!made.empty()) {
+      if (!std::all_of(made.begin(), made.end(), [&](const Fact* y) { return before(read, *y); })) return std::nullopt;
+      return make("future-read", read, made[0],
+                  fmt::format("{}, {} the {} write of {} began: {}.", saw,
+                              facts_.apart(read.returned, made[0]->invoked, "before"),
+                              made.size() == 1 ? "only" : "first", text, facts_.act(*made[0])));
+    }
+    if (failed.empty())
+      return make("never-written", read, nullptr, fmt::format("{}, but no operation ever wrote {}.", saw, text));
+    const std::string others = failed.size() == 1 ? fmt::format("and nothing else wrote {}", text)
+                                                  : fmt::format("as had every other write of {}", text);
+    return make("failed-write", read, failed[0],
+                fmt::format("{}, but {}, {}.", saw, facts_.had_failed(*failed[0]), others));
+  }
+
+  // Two cas succeeded from the same value to others, and it is in place during one stretch at most: the first ends it.
+  std::optional<Naming> lost_update() const {
+    for (const Fact* second : core_) {
+      for (const Fact* first : core_) {
+        if (first == second) break;
+        if (!is_cas(*first) || !is_cas(*second) || !sight(*first) || !sight(*second) ||
+            *sight(*first) != *sight(*second))
+          continue;
+        const Value from = *sight(*first);
+        if (*product(*first) == from || *product(*second) == from || !once(from, *second)) continue;
+        return make("lost-update", *second, first,
+                    fmt::format("{} and {} both succeeded in replacing the same {}.", capital(facts_.act(*first)),
+                                facts_.act(*second), facts_.key_is(from)));
+      }
+    }
+    return std::nullopt;
+  }
+
+  std::optional<Naming> cas_impossible() const {
+    for (const Fact* cas : core_) {
+      if (!is_cas(*cas)) continue;
+      const Value from = cas->call.input.as_list()[0];
+      const Fact* against = nullptr;
+      if (cas->call.failed ? !always(from, *cas, against) : !never(from, *cas, against)) continue;
+      const std::string what = facts_.key_name("the register"), value = shown(from), act = capital(facts_.act(*cas));
+      if (cas->call.failed) {
+        return make("cas-impossible", *cas, against,
+                    fmt::format("{} failed, although {} was {} all the while it ran, {}.", act, what, value,
+                                against == nullptr ? "from the beginning" : "since " + facts_.act(*against)));
+      }
+      if (against == nullptr) {
+        const bool later = ever(from, false).size() > (product(*cas) == from ? 1U : 0U);
+        return make("cas-impossible", *cas, against,
+                    fmt::format("{} succeeded, but {} was {} {}.", act, what, later ? "not yet" : "never", value));
+      }
+      return make("cas-impossible", *cas, against,
+                  fmt::format("{} succeeded, but {} was never {} while it ran: {} it began.", act, what, value,
+                              facts_.had_completed_before(*against, *cas)));
+    }
+    return std::nullopt;
+  }
+
+  // Sealed off; or not the initial value, and whatever produces it is after the cas.
+  bool never(const Value& value, const Fact& cas, const Fact*& against) const {
+    against = seal(value, cas);
+    if (against != nullptr) return true;
+    const Producers all = producers(value);
+    return !is_initial(value) &&
+           std::all_of(all.begin(), all.end(), [&](const Fact* y) { return y == &cas || before(cas, *y); });
+  }
+
+  // Put in place before the cas by one operation (or the initial value), and whatever produces another value is before
+  // that one or after the cas.
+  bool always(const Value& value, const Fact& cas, const Fact*& against) const {
+    const auto undisturbed_since = [&](const Fact* w) {
+      return std::all_of(facts_.all().begin(), facts_.all().end(), [&](const Fact& z) {
+        return z.failed() || !product(z) || *product(z) == value || (w != nullptr && before(z, *w)) || before(cas, z);
+      });
+    };
+    for (const Fact* w : core_) {
+      if (before(*w, cas) && product(*w) == value && undisturbed_since(w)) {
+        against = w;
+        return true;
+      }
+    }
+    return is_initial(value) && undisturbed_since(nullptr);
+  }
+
+  // As stale-read, and more: nobody ever saw the write; nothing that could have overwritten it began before its effect
+  // was missed twice, by different processes, from different nodes as far as nodes are known.
+  std::optional<Naming> lost_write() const {
+    for (const Fact* read : core_) {
+      if (!is_read(*read)) continue;
+      const Fact* write = seal(*sight(*read), *read);
+      if (write == nullptr || is_cas(*write) || is_seen(*product(*write))) continue;
+      // If this read is late enough for that, so is every later one.
+      if (may_be_overwritten(*write, read->returned)) continue;
+      for (const Fact& other : facts_.all()) {
+        if (since_ != nullptr && !before(*since_, other)) continue;
+        if (!other.certain() || !is_read(other) || other.process == read->process ||
+            !seals_off(*write, *sight(other), other))
+          continue;
+        const auto node = facts_.node(*read), other_node = facts_.node(other);
+        if (node && other_node && *node == *other_node) continue;
+        if (may_be_overwritten(*write, std::max(read->returned, other.returned))) continue;
+        return make("lost-write", *read, write,
+                    fmt::format("{} completed, yet no operation ever saw it: {} {}.", capital(facts_.act(*write)),
+                                facts_.apart(write->returned, read->invoked, "afterwards"), facts_.saw(*read)));
+      }
+    }
+    return std::nullopt;
+  }
+
+  bool is_seen(const Value& value) const {
+    return std::any_of(facts_.all().begin(), facts_.all().end(),
+                       [&](const Fact& fact) { return sight(fact) == value; });
+  }
+
+  bool may_be_overwritten(const Fact& write, EventIndex until) const {
+    return std::any_of(facts_.all().begin(), facts_.all().end(), [&](const Fact& z) {
+      return &z != &write && !z.failed() && product(z) && !before(z, write) && z.invoked < until;
+    });
+  }
+
+  // Something certainly put another value in place before the read, and seals off the value read; or the read alone contradicts
+  // what was put in place, the latest of it before the read.
+  std::optional<Naming> stale_read() const {
+    for (const Fact* read : core_) {
+      if (!is_read(*read)) continue;
+      const Value value = *sight(*read);
+      const Fact* write = seal(value, *read);
+      if (write == nullptr && hinges_on({read})) write = latest_other(value, *read);
+      if (write == nullptr) continue;
+      return make("stale-read", *read, write,
+                  fmt::format("{}, although {} the read began.", capital(facts_.saw(*read)),
+                              facts_.had_completed_before(*write, *read)));
+    }
+    return std::nullopt;
+  }
+
+  const Fact* latest_other(const Value& value, const Fact& read) const {
+    const Fact* latest = nullptr;
+    for (const Fact* w : core_) {
+      if (before(*w, read) && product(*w) && *product(*w) != value) latest = w;
+    }
+    return latest;
+  }
+
+  // A read of `new` before a read of `old`, and `old` cannot come back: either whatever produces it is before whatever
+  // produces `new`; or it is in place during one stretch only, which certainly began before the read of `new`; or these two reads
+  // alone contradict what was put in place.
+  std::optional<Naming> inversion() const {
+    for (const Fact* newer : core_) {
+      for (const Fact* older : core_) {
+        if (!is_read(*newer) || !is_read(*older) || !before(*newer, *older)) continue;
+        const Value fresh = *sight(*newer), old = *sight(*older);
+        if (fresh == old || !(cannot_come_back(*newer, *older) || hinges_on({newer, older}))) continue;
+        return make("inversion", *older, newer, inversion_sentence(facts_, *newer, *older));
+      }
+    }
+    return std::nullopt;
+  }
+
+  bool cannot_come_back(const Fact& newer, const Fact& older) const {
+    const Value fresh = *sight(newer), old = *sight(older);
+    const Producers olds = producers(old), news = producers(fresh);
+    const bool all_before =
+        !is_initial(fresh) && !news.empty() && std::all_of(olds.begin(), olds.end(), [&](const Fact* y) {
+          return std::all_of(news.begin(), news.end(), [&](const Fact* z) { return before(*y, *z); });
+        });
+    if (all_before) return true;
+    const bool began =
+        is_initial(old) || (olds.size() == 1 && before(*olds[0], newer)) ||
+        std::any_of(core_.begin(), core_.end(), [&](const Fact* r) { return sight(*r) == old && before(*r, newer); });
+    return once(old, older) && began;
+  }
+
+  // A cas, or a read of a value that only cas could put in place, none of which can have found the value it expected: that was
+  // neither there at first, nor put in place in time by a write or by a cas that could.
+  std::optional<Naming> impossible_source() const {
+    if (core_.size() > largest_traced) return std::nullopt;
+    for (const Fact* read : core_) {
+      if (!sight(*read) || reachable(read->returned).contains(*sight(*read))) continue;
+      if (is_cas(*read)) {
+        return make("cas-impossible", *read, nullptr,
+                    fmt::format("{} succeeded, but {}.", capital(facts_.act(*read)), was_never(*sight(*read))));
+      }
+      const Fact* source = nullptr;
+      for (const Fact* cas : producers(*sight(*read))) {
+        const bool better = source == nullptr || (cas->certain() && !source->certain());
+        if (cas->invoked < read->returned && better) source = cas;
+      }
+      if (source == nullptr) continue;
+      const Value wanted = source->call.input.as_list()[0];
+      const std::string was = was_never(wanted);
+      const std::string sentence =
+          source->certain()
+              ? fmt::format("{} succeeded, but {}; and yet {}.", capital(facts_.act(*source)), was, facts_.saw(*read))
+              : fmt::format("{}, which {} would have put there; but {}.", capital(facts_.saw(*read)),
+                            facts_.act(*source), was);
+      return make("cas-impossible", *read, source, sentence);
+    }
+    return std::nullopt;
+  }
+
+  // "x was never 2"
+  std::string was_never(const Value& value) const {
+    return fmt::format("{} was {} {}", facts_.key_name("the register"),
+                       reachable(none).contains(value) ? "not yet" : "never", shown(value));
+  }
+
+  // What may have been in place by then: the initial value, what is written, and what a cas makes of any of these.
+  std::set<Value> reachable(EventIndex until) const {
+    std::set<Value> values;
+    std::vector<Value> fresh;
+    const auto add = [&](const Value& value) {
+      if (values.insert(value).second) fresh.push_back(value);
+    };
+    if (since_ == nullptr) add(initial_);
+    std::map<Value, std::vector<Value>> cas;  // what is made of a value
+    for (const Fact& fact : facts_.all()) {
+      if (fact.failed() || !product(fact) || fact.invoked > until) continue;
+      if (since_ != nullptr && before(fact, *since_)) continue;
+      if (is_cas(fact)) {
+        cas[fact.call.input.as_list()[0]].push_back(*product(fact));
+      } else {
+        add(*product(fact));
+      }
+    }
+    while (!fresh.empty()) {
+      const Value value = fresh.back();
+      fresh.pop_back();
+      for (const Value& next : cas[value]) add(next);
+    }
+    return values;
+  }
+
+  static constexpr std::size_t largest_traced = 8;  // operations of a core; tracing looks at the whole key each time
+
+  const Facts& facts_;
+  const std::vector<const Fact*> core_;
+  const Fact* const since_;
+  Value initial_;
+  bool kv_ = false;
+};
+
+// A node that first reported a higher version of the object, then a lower one. It does not by itself exclude a legal
+// order.
+std::optional<Naming> non_monotonic(const Facts& facts) {
+  const auto core = facts.core();
+  const auto version = [&](const Fact* fact) { return facts.history().operation_extra(fact->operation, "version"); };
+  for (const Fact* late : core) {
+    for (const Fact* early : core) {
+      const auto node = facts.node(*early);
+      if (!before(*early, *late) || !node || facts.node(*late) != node) continue;
+      if (!version(early).is_integer() || !version(late).is_integer() ||
+          version(late).as_integer() >= version(early).as_integer())
+        continue;
+      return Naming{.name = "non-monotonic",
+                    .sentence = fmt::format("{} reported revision {} of {} ({}); {} it reported the older {} ({}).",
+                                            *node, version(early).as_integer(), facts.key_name("the register"),
+                                            facts.where(*early), facts.apart(early->returned, late->invoked, "later"),
+                                            version(late).as_integer(), facts.where(*late)),
+                    .culprit = late->operation,
+                    .contradicted = early->operation,
+                    .gap = facts.duration(early->returned, late->invoked)};
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Naming> classify_register(const Facts& facts, const Value& initial) {
+  if (auto naming = Registers(facts, initial).name()) return naming;
+  return non_monotonic(facts);
+}
+
+}  // namespace faultline

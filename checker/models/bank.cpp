@@ -1,0 +1,172 @@
+// A bank: money moves between accounts, and a read shows all of them at one moment. Nobody may be overdrawn.
+//
+// Where no beginning is given, the first read tells it. Until then the state holds what came in or went out of each
+// account, and the least this ever was: the account must have held as much.
+#include <faultline/assert.hpp>
+#include <faultline/rng.hpp>
+
+#include <map>
+
+#include "plain.hpp"
+#include "words.hpp"
+
+namespace faultline {
+
+using models::changing;
+using models::reading;
+using models::shown;
+
+std::string name_of_key(const Value& key) {
+  return key.is_string() || key.is_keyword() ? std::string(key.as_text()) : key.to_string();
+}
+
+namespace {
+
+constexpr std::array bank_functions{
+    changing("transfer", Argument::restated, Shape::transfer),
+    reading("read", Shape::balances),
+};
+
+// By account; those without money are left out.
+using Balances = std::map<std::string, std::int64_t>;
+
+// REQUIRES: fits(Shape::balances, value).
+Balances balances_of(const Value& value) {
+  Balances balances;
+  const auto add = [&](std::string account, const Value& balance) {
+    if (!balance.is_null() && balance.as_integer() != 0) balances[std::move(account)] = balance.as_integer();
+  };
+  if (value.is_map()) {
+    for (const Value::Entry& entry : value.as_map()) add(name_of_key(entry.first), entry.second);
+  } else {
+    for (std::size_t i = 0; i < value.as_list().size(); ++i) add(std::to_string(i), value.as_list()[i]);
+  }
+  return balances;
+}
+
+std::int64_t in(const Balances& balances, const std::string& account) {
+  const auto found = balances.find(account);
+  return found == balances.end() ? 0 : found->second;
+}
+
+void change(Balances& balances, const std::string& account, std::int64_t by) {
+  const std::int64_t now = in(balances, account) + by;
+  if (now == 0) {
+    balances.erase(account);
+  } else {
+    balances[account] = now;
+  }
+}
+
+const Value& field(const Value& transfer, std::string_view name) {
+  for (const Value::Entry& entry : transfer.as_map()) {
+    const Value& key = entry.first;
+    if ((key.is_string() || key.is_keyword()) && key.as_text() == name) return entry.second;
+  }
+  FL_ASSERT(false && "a transfer without one of its fields");
+}
+
+struct Transfer {
+  std::string from, to;
+  std::int64_t amount;
+  explicit Transfer(const Value& value)
+      : from(name_of_key(field(value, "from"))),
+        to(name_of_key(field(value, "to"))),
+        amount(field(value, "amount").as_integer()) {}
+};
+
+struct Bank {
+  struct State {
+    bool known = false;
+    Balances balances;  // or, not known yet, what came in less what went out
+    Balances lowest;    // not known yet: the least that was; none above 0
+    friend bool operator==(const State&, const State&) = default;
+  };
+
+  Value initial;
+
+  static std::span<const FunctionSpec> functions() { return bank_functions; }
+  [[nodiscard]] State init() const {
+    if (initial.is_null()) return {};
+    return {.known = true, .balances = balances_of(initial), .lowest = {}};
+  }
+
+  [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const {
+    if (call.f == "transfer") return moved(state, call);
+    if (!call.result_known) return state;
+    State shown{.known = true, .balances = balances_of(call.output), .lowest = {}};
+    if (state.known) return shown == state ? std::optional(state) : std::nullopt;
+    for (const Balances* moved : {&state.balances, &state.lowest}) {
+      for (const auto& [account, ignored] : *moved) {
+        const std::int64_t beginning = in(shown.balances, account) - in(state.balances, account);
+        if (beginning + in(state.lowest, account) < 0) return std::nullopt;
+      }
+    }
+    return shown;
+  }
+
+  [[nodiscard]] static std::optional<State> moved(const State& state, const Call& call) {
+    const Transfer transfer(call.input);
+    if (state.known && in(state.balances, transfer.from) < transfer.amount) {
+      return call.result_known ? std::nullopt : std::optional(state);
+    }
+    State next = state;
+    change(next.balances, transfer.from, -transfer.amount);
+    if (!state.known) {
+      const std::int64_t left = in(next.balances, transfer.from);
+      if (left < in(next.lowest, transfer.from)) next.lowest[transfer.from] = left;
+    }
+    change(next.balances, transfer.to, transfer.amount);
+    return next;
+  }
+
+  [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
+  [[nodiscard]] std::uint64_t hash(const State& state) const {
+    std::uint64_t hash = state.known ? 1 : 0;
+    for (const Balances* balances : {&state.balances, &state.lowest}) {
+      for (const auto& [account, balance] : *balances) {
+        hash = mix64(hash + Value::string(account).hash()) + static_cast<std::uint64_t>(balance);
+      }
+      hash = mix64(hash);
+    }
+    return hash;
+  }
+  [[nodiscard]] std::size_t weight(const State& state) const {
+    constexpr std::size_t node = 80;
+    return (state.balances.size() + state.lowest.size()) * node;
+  }
+  // The first read tells the beginning.
+  [[nodiscard]] bool observer(const Call& call) const {
+    return call.f == "read" && (!call.result_known || !initial.is_null());
+  }
+  // Neither gives or takes what the other needs.
+  [[nodiscard]] bool commute(const Call& a, const Call& b) const {
+    if (a.f != "transfer" || b.f != "transfer") return observer(a) && observer(b);
+    const Transfer one(a.input), other(b.input);
+    return one.from != other.from && one.from != other.to && one.to != other.from;
+  }
+
+  [[nodiscard]] std::string describe(const State& state) const {
+    std::string text;
+    for (const auto& [account, balance] : state.balances) {
+      text += fmt::format("{}{} {}", text.empty() ? "" : ", ", escape_controls(account), balance);
+    }
+    text = clip("{" + text + "}", 200);
+    return state.known ? text : "the beginning and " + text;
+  }
+  [[nodiscard]] std::string explain(const State& state, const Call& call) const {
+    if (step(state, call)) return {};
+    if (call.f == "transfer") {
+      const Transfer transfer(call.input);
+      return fmt::format("took {} from {}, which holds {}", transfer.amount, escape_controls(transfer.from),
+                         in(state.balances, transfer.from));
+    }
+    return fmt::format("returned {}, but the accounts are {}", shown(call.output), describe(state));
+  }
+};
+
+}  // namespace
+
+PlainModel make_bank(const Value& initial) { return plain("bank", Bank{initial}); }
+
+}  // namespace faultline

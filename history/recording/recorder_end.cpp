@@ -1,0 +1,203 @@
+// The end of a history's recording: the rules that need to know all of it.
+#include <faultline/client_names.hpp>
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <unordered_map>
+
+#include "clients.hpp"
+#include "doubts.hpp"
+#include "recorder.hpp"
+#include "rewriting/copier.hpp"
+#include "rewriting/drains.hpp"
+#include "rewriting/keyless.hpp"
+#include "rewriting/order.hpp"
+#include "rewriting/versions.hpp"
+
+namespace faultline {
+
+namespace {
+
+// FILE:LINE: error: …, or without the line if there is none.
+Error in_line(std::string_view file, std::uint32_t line, std::string_view text, std::string remedy) {
+  const std::string place = line == 0 ? std::string() : fmt::format(":{}", line);
+  return Error::bad_input(fmt::format("{}{}: error: {}", escape_controls(file), place, text), std::move(remedy));
+}
+
+// Clients by whatever they are called: only which events are of the same one counts.
+class Identities {
+ public:
+  Process of(const RawEvent& raw, std::size_t file) {
+    if (!raw.unnamed && raw.process_name.is_null() && raw.event.process < 0) return nemesis_process;
+    const Value name = raw.unnamed ? Value() : raw.process_name.is_null() ? Value(raw.event.process) : raw.process_name;
+    const bool of_file = raw.process_name.is_null();
+    const Value place = Value::list({name, static_cast<std::int64_t>(of_file ? file : 0), of_file});
+    return known_.try_emplace(place, static_cast<Process>(known_.size())).first->second;
+  }
+
+ private:
+  std::unordered_map<Value, Process> known_;
+};
+
+constexpr std::string_view undecided_text =
+    "operations of several clients begin and end at the same time, and which came first cannot be told; a violation "
+    "may "
+    "come from that alone: record finer times";
+
+}  // namespace
+
+Result<void> Recorder::record_waiting(std::string_view file) {
+  std::vector<Waiting> waiting = std::move(waiting_);
+  std::vector<Stamp> stamps;
+  stamps.reserve(waiting.size());
+  Identities identities;
+  Instant last{};
+  for (const auto& [raw, of_file] : waiting) {
+    const Process process = identities.of(raw, of_file);
+    if (raw.event.time == no_time && process >= 0 && raw.event.type != EventType::info) {
+      return in_line(file, raw.event.line, "expected a time, found none",
+                     "--order time needs the time of every client event");
+    }
+    if (raw.event.time != no_time) last = raw.event.time;
+    stamps.push_back({last, process, raw.event.type, static_cast<std::uint32_t>(stamps.size())});
+  }
+  TimeOrder order = order_by_time(std::move(stamps));
+  if (order.undecided > 0) remark("undecided-times", undecided_text, order.undecided);
+  for (const std::uint32_t next : order.events) {
+    auto& [raw, of_file] = waiting[next];
+    if (of_file > 0) clients_->next_file(files_[of_file - 1]);
+    const std::uint32_t line = raw.event.line;
+    if (const auto complaint = record(std::move(raw))) return in_line(file, line, complaint->text, complaint->remedy);
+  }
+  return {};
+}
+
+Result<void> Recorder::settle_order(std::string_view file) {
+  const bool several = files_.size() > 1;
+  const bool doubtful = several || (client_backwards_ != 0 && last_index_ < 0);
+  if (options_.order == LineOrder::automatic && doubtful) {
+    if (client_without_time_ != 0) {
+      return in_line(file, client_without_time_, "expected a time, found none",
+                     several ? "files are put together by time, so every client event needs one"
+                             : fmt::format("line {} is earlier than the one before it, so lines are not in order, but "
+                                           "not every event has a time; --order lines takes them as they stand",
+                                           client_backwards_));
+    }
+    return sort_by_time(file);
+  }
+  if (backwards_ > 0 && options_.order != LineOrder::time) {
+    remark("time-backwards", fmt::format("time runs backwards at line {}; the order of lines counts", backwards_line_),
+           backwards_);
+  }
+  if (earliest_ >= Instant{}) return {};
+  Copier copy(history_, Instant{} - earliest_);
+  for (EventIndex i = 0; i < history_.size(); ++i) copy.copy(i);
+  FL_ASSERT(!copy.refusal());
+  history_ = copy.take();
+  return {};
+}
+
+Result<void> Recorder::sort_by_time(std::string_view file) {
+  std::vector<Stamp> stamps;
+  stamps.reserve(history_.size());
+  std::unordered_map<Process, EventIndex> latest;
+  Instant last = earliest_;
+  for (EventIndex i = 0; i < history_.size(); ++i) {
+    const Process process = history_.process(i);
+    if (history_.time(i) != no_time) last = history_.time(i);
+    stamps.push_back({last, process, history_.type(i), i});
+    if (process < 0) continue;
+    const auto [previous, first] = latest.try_emplace(process, i);
+    if (!first && history_.time(previous->second) > history_.time(i)) {
+      return in_line(file, history_.line(i),
+                     fmt::format("expected process {} to go on in time, found it before its event in line {}",
+                                 client_text(history_, i), history_.line(previous->second)),
+                     "if the order of lines is right, read the file with --order lines; if that of times is, with "
+                     "--order time; if these are logs of several clients with the same number, give each a file of its "
+                     "own and check them with --together");
+    }
+    previous->second = i;
+  }
+  const TimeOrder order = order_by_time(std::move(stamps));
+  Copier copy(history_, Instant{} - earliest_);
+  for (const std::uint32_t i : order.events) copy.copy(i);
+  if (copy.refusal()) return in_line(file, 0, copy.refusal()->message, copy.refusal()->remedy);
+  take({copy.take(), files_.size() > 1
+                         ? fmt::format("the events of {} files are put in the order of their times", files_.size())
+                         : fmt::format("line {} is earlier than the one before it: events are put in the order of "
+                                       "their times (--order lines leaves them as they are)",
+                                       client_backwards_)},
+       "ordered-by-time");
+  if (order.undecided > 0) remark("undecided-times", undecided_text, order.undecided);
+  return {};
+}
+
+void Recorder::take(Rewritten rewritten, std::string_view kind) {
+  history_ = std::move(rewritten.history);
+  remark_total(kind, std::move(rewritten.remark), rewritten.count);
+}
+
+Result<void> Recorder::settle_values(std::string_view file) {
+  const bool names_value = names_value_ || largest_process_ >= 0;  // rows always do
+  const bool lines_asserted = last_index_ >= 0 || options_.order != LineOrder::automatic;
+  const auto doubt = misplaced_field(history_, names_, unread_->names(),
+                                     {.keys = !options_.independent, .values = !names_value, .times = !lines_asserted});
+  if (doubt) return in_line(file, doubt->line, doubt->text, doubt->remedy);
+  if (line_of_every_key_ != 0) {
+    auto spread = with_every_key(history_);
+    if (const auto* refused = std::get_if<Doubt>(&spread))
+      return in_line(file, refused->line, refused->text, refused->remedy);
+    take(std::get<Rewritten>(std::move(spread)), "operations-without-key");
+  }
+  if (!options_.versioned) {
+    if (auto bare = without_versions(history_)) {
+      take(std::move(*bare), "versions");
+      only_pairs_ = false;
+    }
+  }
+  if (auto dequeues = without_drains(history_)) take(std::move(*dequeues), "drains");
+  return {};
+}
+
+void Recorder::settle_remarks() {
+  if (renumbered_)
+    remark("renumbered", "the indices do not count from 0 by one; events are numbered anew, in the order of lines");
+  if (only_pairs_ && pair_seen_ && !options_.independent && !options_.versioned) {
+    remark("pairs", "every client value is a pair; if they are [key value], read the file with --independent");
+  }
+  if (auto twins = twin_keys(history_)) remark("twin-keys", *twins);
+  std::string unread;
+  for (const std::string& name : unread_->names())
+    unread += fmt::format("{}\"{}\"", unread.empty() ? "" : ", ", escape_controls(name));
+  if (!unread.empty()) {
+    const std::uint64_t count = unread_->names().size();
+    remark_total("unread-fields",
+                 fmt::format("{} {} carried along, but {} nothing to the verdict", clip(unread, 200),
+                             count == 1 ? "is" : "are", count == 1 ? "says" : "say"),
+                 count);
+  }
+}
+
+Result<ReadResult> Recorder::finish(std::string_view file) {
+  if (auto recorded = record_waiting(file); !recorded) return recorded.error();
+  if (auto ordered = settle_order(file); !ordered) return ordered.error();
+  if (auto settled = settle_values(file); !settled) return settled.error();
+  settle_remarks();
+  ReadResult result;
+  for (Counted& counted : remarks_) {
+    std::string text =
+        counted.count > 1 && !counted.told ? fmt::format("{} ({} times)", counted.text, counted.count) : counted.text;
+    result.remarks.push_back({std::move(counted.kind), counted.count, std::move(text)});
+  }
+  if (history_.warning_count() > 0) {
+    std::string text = history_.warnings()[0];
+    if (history_.warning_count() > 1) text += fmt::format(" ({} times)", history_.warning_count());
+    result.remarks.push_back({"retired-process", history_.warning_count(), std::move(text)});
+  }
+  result.history = std::move(history_);
+  return result;
+}
+
+}  // namespace faultline
