@@ -218,7 +218,7 @@ class Check {
       const Budget budget{.stop = std::cref(stop), .memory_limit = memory, .why = [this, key] {
                             return skips(key) ? not_judged : why_stopped();
                           }};
-      // Versions are worth making the Items.
+      // The monitor for versioned registers needs Items, and saves more time than it takes to make them.
       const bool versions = options_.engine == "auto" && keys_->names_versions(key);
       const bool straight = columns_ && !versions;
       try {

@@ -2,7 +2,6 @@
 #pragma once
 
 #include <faultline/formats.hpp>
-#include <faultline/schedule.hpp>
 
 #include <filesystem>
 #include <string>
@@ -16,8 +15,5 @@ Result<ReadOptions> read_options(const Settings& settings);
 
 // A text of up to 1 GiB, see utf8_text(); the error names the file and why it cannot be read.
 Result<std::string> read_file(const std::filesystem::path& path);
-
-// A schedule of faults, of any nodes. Bad input names the file and the field.
-Result<Schedule> read_schedule(const std::filesystem::path& path);
 
 }  // namespace faultline::cli

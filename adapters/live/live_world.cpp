@@ -22,7 +22,7 @@
 
 #include <faultline/nemesis.hpp>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live {
 

@@ -22,16 +22,6 @@ constexpr int folder_flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 
 }  // namespace
 
-Handle::~Handle() {
-  if (fd_ >= 0) ::close(fd_);
-}
-Handle::Handle(Handle&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
-Handle& Handle::operator=(Handle&& other) noexcept {
-  std::swap(fd_, other.fd_);
-  return *this;
-}
-int Handle::release() { return std::exchange(fd_, -1); }
-
 std::optional<std::string> decoded_path(std::string_view target) {
   target = target.substr(0, target.find_first_of("?#"));
   std::string path;
@@ -65,13 +55,13 @@ std::optional<std::vector<std::string>> parts_of(std::string_view path) {
   }
 }
 
-std::optional<Handle> open_folder_below(const std::filesystem::path& root, const std::vector<std::string>& parts) {
-  Handle folder(::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+std::optional<Descriptor> open_folder_below(const std::filesystem::path& root, const std::vector<std::string>& parts) {
+  Descriptor folder(::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   for (const std::string& part : parts) {
-    if (folder.fd() < 0) return std::nullopt;
-    folder = Handle(::openat(folder.fd(), part.c_str(), folder_flags));
+    if (folder.get() < 0) return std::nullopt;
+    folder = Descriptor(::openat(folder.get(), part.c_str(), folder_flags));
   }
-  if (folder.fd() < 0) return std::nullopt;
+  if (folder.get() < 0) return std::nullopt;
   return folder;
 }
 
@@ -80,9 +70,9 @@ std::optional<OpenFile> open_below(const std::filesystem::path& root, const std:
   const auto folder = open_folder_below(root, {parts.begin(), parts.end() - 1});
   if (!folder) return std::nullopt;
   // Not blocking: a pipe that somebody put there must not stop the site before it is seen to be none of ours.
-  Handle file(::openat(folder->fd(), parts.back().c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK));
+  Descriptor file(::openat(folder->get(), parts.back().c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK));
   struct stat found {};
-  if (file.fd() < 0 || ::fstat(file.fd(), &found) != 0 || !S_ISREG(found.st_mode)) return std::nullopt;
+  if (file.get() < 0 || ::fstat(file.get(), &found) != 0 || !S_ISREG(found.st_mode)) return std::nullopt;
   return OpenFile{std::move(file), static_cast<std::uint64_t>(found.st_size)};
 }
 
@@ -94,7 +84,7 @@ std::optional<std::string> read_below(const std::filesystem::path& root, const s
   const std::uint64_t start = from_end ? file->size - bytes.size() : 0;
   std::size_t at = 0;
   while (at < bytes.size()) {
-    const ssize_t n = ::pread(file->handle.fd(), bytes.data() + at, bytes.size() - at, static_cast<off_t>(start + at));
+    const ssize_t n = ::pread(file->handle.get(), bytes.data() + at, bytes.size() - at, static_cast<off_t>(start + at));
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0) break;
     at += static_cast<std::size_t>(n);

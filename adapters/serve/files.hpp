@@ -11,27 +11,12 @@
 #include <string_view>
 #include <vector>
 
+#include "history/base/descriptor.hpp"
+
 namespace faultline::serve {
 
-// An open regular file or folder; closes it.
-class Handle {
- public:
-  explicit Handle(int fd) : fd_(fd) {}
-  ~Handle();
-  Handle(Handle&& other) noexcept;
-  Handle& operator=(Handle&& other) noexcept;
-  Handle(const Handle&) = delete;
-  Handle& operator=(const Handle&) = delete;
-
-  [[nodiscard]] int fd() const { return fd_; }
-  int release();
-
- private:
-  int fd_ = -1;
-};
-
 struct OpenFile {
-  Handle handle;
+  Descriptor handle;
   std::uint64_t size = 0;
 };
 
@@ -43,7 +28,7 @@ std::optional<std::vector<std::string>> parts_of(std::string_view path);
 // A regular file below `root`; nothing if it is not there, or on a way that is refused.
 std::optional<OpenFile> open_below(const std::filesystem::path& root, const std::vector<std::string>& parts);
 // A folder likewise.
-std::optional<Handle> open_folder_below(const std::filesystem::path& root, const std::vector<std::string>& parts);
+std::optional<Descriptor> open_folder_below(const std::filesystem::path& root, const std::vector<std::string>& parts);
 // At most `limit` bytes of a file below `root`, from its end if `from_end`.
 std::optional<std::string> read_below(const std::filesystem::path& root, const std::vector<std::string>& parts,
                                       std::uint64_t limit, bool from_end = false);

@@ -90,7 +90,7 @@ std::vector<std::string> names_in(const std::filesystem::path& root, const std::
   std::vector<std::string> names;
   auto handle = open_folder_below(root, folder);
   if (!handle) return names;
-  const std::unique_ptr<DIR, int (*)(DIR*)> listing(::fdopendir(handle->fd()), &::closedir);
+  const std::unique_ptr<DIR, int (*)(DIR*)> listing(::fdopendir(handle->get()), &::closedir);
   if (!listing) return names;
   handle->release();  // the listing's from now on
   while (const dirent* entry = ::readdir(listing.get())) {

@@ -43,10 +43,10 @@ struct Application {
     if (found.empty()) return nullptr;
     return found[active.rng.below(found.size())];
   }
-  // The atlas: of what is durable, a majority of disks must stay as it was.
+  // A disk may be damaged only while a majority of the members keeps undamaged ones.
   bool may_rot(NodeIndex node) {
     if (!is_member(node)) return false;
-    // One in doubt may have a vote that is missed, and may have none that could be counted on.
+    // A node whose membership is in doubt counts as a voter, but not as one with a clean disk.
     const auto voters = std::count_if(engine.nodes.begin(), engine.nodes.end(),
                                       [](const Node& n) { return n.standing != Node::Standing::outside; });
     const auto clean = std::count_if(engine.nodes.begin(), engine.nodes.end(), [&](const Node& n) {

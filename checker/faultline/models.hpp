@@ -121,6 +121,16 @@ struct FunctionSpec {
   Sense sense = Sense::plain;
 };
 
+// The model's function of that name, or nullptr.
+// The model's function of that name, or nullptr.
+const FunctionSpec* find_function(std::span<const FunctionSpec> functions, std::string_view f);
+
+// A model accepts the functions that it lists.
+template <std::span<const FunctionSpec> (*Functions)()>
+[[nodiscard]] bool is_among(std::string_view f) {
+  return find_function(Functions(), f) != nullptr;
+}
+
 struct Register {
   static constexpr std::string_view name = "register";
   using State = Value;
@@ -128,7 +138,7 @@ struct Register {
   Value initial;
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return initial; }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -146,7 +156,7 @@ struct CasRegister {
   Value initial;
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return initial; }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -164,7 +174,7 @@ struct Kv {
   std::string initial;
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return State(initial); }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -183,7 +193,7 @@ struct Mutex {
   bool initial = false;
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return initial; }
   [[nodiscard]] std::optional<State> step(State held, const Call& call) const;
   [[nodiscard]] bool equal(State a, State b) const { return a == b; }
@@ -200,7 +210,7 @@ struct Set {
   Bag initial;
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return initial; }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -219,7 +229,7 @@ struct Counter {
   std::int64_t initial = 0;
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return initial; }
   [[nodiscard]] std::optional<State> step(State state, const Call& call) const;
   [[nodiscard]] bool equal(State a, State b) const { return a == b; }
@@ -238,7 +248,7 @@ struct FifoQueue {
   bool holds_nil = false;  // nil may be an element: a nil result then need not mean that there was none
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return initial; }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -264,7 +274,7 @@ struct UnorderedQueue {
   Bag initial;
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return {.bag = initial}; }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -284,7 +294,7 @@ struct Stack {
   bool holds_nil = false;  // nil may be an element: a nil result then need not mean that there was none
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return initial; }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -305,7 +315,7 @@ struct PriorityQueue {
   bool least_first = false;
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return initial; }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -327,7 +337,7 @@ struct UniqueIds {
   Bag initial;
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return initial; }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -346,7 +356,7 @@ struct AppendList {
   Line initial;
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return initial; }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -373,16 +383,16 @@ struct FencedMutex {
     Newest newest = Newest::nothing;  // what is known of the last token given out
     std::int64_t token = 0;           // unless nothing or anything
     friend bool operator==(const State&, const State&) = default;
-    // The last token given out can have been this one.
+    // Whether `asked` can be the last token that was given out.
     [[nodiscard]] bool may_be(std::int64_t asked) const;
-    // One can be given out after it that is this one.
+    // Whether the next acquire can be given the token `next`.
     [[nodiscard]] bool may_be_followed_by(std::int64_t next) const;
   };
 
   std::optional<std::int64_t> initial;  // the last token given out before; free at first
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const;
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -401,7 +411,7 @@ struct Fencing {
   std::optional<std::int64_t> initial;  // the last token given out before
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return FencedMutex{initial}.init(); }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -440,7 +450,7 @@ struct Lease {
   };
 
   static std::span<const FunctionSpec> functions();
-  [[nodiscard]] static bool accepts(std::string_view f);
+  static constexpr auto& accepts = is_among<functions>;
   [[nodiscard]] State init() const { return {}; }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const;
   [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
@@ -525,9 +535,6 @@ auto with_model(std::string_view name, const ModelOptions& options, Callable&& c
       },
       model.value());
 }
-
-// The model's function of that name, or nullptr.
-const FunctionSpec* find_function(std::span<const FunctionSpec> functions, std::string_view f);
 
 // What to say when a model meets a function it does not know: what it knows, and which models know the function.
 // `place` says where, e.g. "line 12".

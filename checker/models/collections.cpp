@@ -57,16 +57,12 @@ bool holds_exactly(const Bag& bag, std::span<const Value> elements) {
 }  // namespace
 
 std::span<const FunctionSpec> Set::functions() { return set_functions; }
-bool Set::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::span<const FunctionSpec> Counter::functions() { return counter_functions; }
-bool Counter::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::span<const FunctionSpec> UniqueIds::functions() { return unique_ids_functions; }
-bool UniqueIds::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::span<const FunctionSpec> AppendList::functions() { return append_list_functions; }
-bool AppendList::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 // --- set ---------------------------------------------------------------------------------------------------
 

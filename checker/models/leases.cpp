@@ -30,7 +30,6 @@ std::string span_text(std::int64_t milliseconds) { return to_text(std::chrono::m
 // --- fencing -----------------------------------------------------------------------------------------------
 
 std::span<const FunctionSpec> Fencing::functions() { return fencing_functions; }
-bool Fencing::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::optional<Fencing::State> Fencing::step(const State& state, const Call& call) const {
   if (call.f == "release") return state;
@@ -72,7 +71,6 @@ Sighting Sighting::of(const Value& result) {
 }
 
 std::span<const FunctionSpec> Lease::functions() { return lease_functions; }
-bool Lease::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::optional<Lease::State> Lease::step(const State& state, const Call& call) const {
   using Phase = State::Phase;

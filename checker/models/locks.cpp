@@ -31,10 +31,8 @@ constexpr std::array fenced_mutex_functions{
 }  // namespace
 
 std::span<const FunctionSpec> Mutex::functions() { return mutex_functions; }
-bool Mutex::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::span<const FunctionSpec> FencedMutex::functions() { return fenced_mutex_functions; }
-bool FencedMutex::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::optional<bool> Mutex::step(State held, const Call& call) const {
   if (call.failed) return held ? std::optional(held) : std::nullopt;

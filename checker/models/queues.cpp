@@ -29,16 +29,12 @@ bool found_nothing(const Call& call) {
 }  // namespace
 
 std::span<const FunctionSpec> FifoQueue::functions() { return queue_functions; }
-bool FifoQueue::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::span<const FunctionSpec> UnorderedQueue::functions() { return queue_functions; }
-bool UnorderedQueue::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::span<const FunctionSpec> Stack::functions() { return stack_functions; }
-bool Stack::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::span<const FunctionSpec> PriorityQueue::functions() { return queue_functions; }
-bool PriorityQueue::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::optional<Line> FifoQueue::step(const State& state, const Call& call) const {
   if (call.f == "enqueue") return state.pushed(call.input);

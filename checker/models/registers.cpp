@@ -48,13 +48,10 @@ std::string cas_refusal(const Value& state, const Call& call) {
 }  // namespace
 
 std::span<const FunctionSpec> Register::functions() { return register_functions; }
-bool Register::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::span<const FunctionSpec> CasRegister::functions() { return cas_register_functions; }
-bool CasRegister::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::span<const FunctionSpec> Kv::functions() { return kv_functions; }
-bool Kv::accepts(std::string_view f) { return find_function(functions(), f) != nullptr; }
 
 std::optional<Value> Register::step(const State& state, const Call& call) const {
   if (call.f == "write") return call.input;

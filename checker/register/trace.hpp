@@ -78,7 +78,7 @@ class Trace {
   // be among them.
   void cut(std::span<const Node> leaves, Meter& meter);
 
-  // What all share counts twice: whoever asks for a path gets a copy.
+  // The moves that all paths begin with are counted twice, because asking for a path copies them.
   [[nodiscard]] std::uint64_t bytes() const {
     return nodes_.capacity() * sizeof(Entry) + 2 * shared_.size() * sizeof(Move);
   }

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "campaign_words.hpp"
+#include "text/escapes.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -16,59 +17,11 @@ namespace {
 
 constexpr std::size_t most_summarised = 50, most_lines = 10, most_notes = 20, longest_markdown = 60'000;
 
-std::string code(std::string_view text) {
-  if (text.empty()) return {};
-  std::size_t longest = 0, run = 0;
-  for (const char c : text) longest = std::max(longest, run = c == '`' ? run + 1 : 0);
-  const std::string fence(longest + 1, '`');
-  std::string body;
-  for (const char c : harmless(text)) body += c == '|' ? std::string("\\|") : std::string(1, c);
-  const bool space = body.front() == '`' || body.back() == '`';
-  return fence + (space ? " " + body + " " : body) + fence;
-}
-
-std::string prose(std::string_view text) {
-  constexpr std::string_view active = "\\`*_[]<>|~#$&@:";
-  std::string out;
-  for (const char c : spoken(text)) {
-    if (active.find(c) != std::string_view::npos) out += '\\';
-    out += c;
-  }
-  return out;
-}
-
-std::string xml(std::string_view text) {
-  std::string out;
-  for (const char c : spoken(text)) {
-    switch (c) {
-      case '&': out += "&amp;"; break;
-      case '<': out += "&lt;"; break;
-      case '>': out += "&gt;"; break;
-      case '"': out += "&quot;"; break;
-      case '\'': out += "&apos;"; break;
-      default: out += c;
-    }
-  }
-  for (const std::string_view forbidden : {"\xef\xbf\xbe", "\xef\xbf\xbf"}) {
-    for (std::size_t at = out.find(forbidden); at != std::string::npos; at = out.find(forbidden, at))
-      out.replace(at, 3, "?");
-  }
-  return out;
-}
-
-std::string command_text(std::string_view text, bool is_property) {
-  std::string out;
-  for (const char c : spoken(text)) {
-    if (c == '%') {
-      out += "%25";
-    } else if (is_property && (c == ':' || c == ',')) {
-      out += c == ':' ? "%3A" : "%2C";
-    } else {
-      out += c;
-    }
-  }
-  return out;
-}
+// What a campaign reports was read from files, and is of any length.
+std::string as_code(std::string_view text) { return code(harmless(text)); }
+std::string as_prose(std::string_view text) { return prose(spoken(text)); }
+std::string as_xml(std::string_view text) { return xml(spoken(text)); }
+std::string command_text(std::string_view text, bool is_property) { return workflow_text(spoken(text), is_property); }
 
 std::string annotation(std::string_view level, std::string_view title, std::string_view message) {
   return fmt::format("::{} title={}::{}\n", level, command_text(title, true), command_text(message, false));
@@ -90,8 +43,8 @@ std::string case_result(const CampaignReport& report, const CampaignCell& cell) 
     const CampaignFinding* f = finding_of(report, cell);
     return f == nullptr ? fmt::format("      <failure type=\"violation\" message=\"{} of {} runs\"/>\n", cell.violated,
                                       cell.runs)
-                        : fmt::format("      <failure type=\"{}\" message=\"{}\">{}\n{}</failure>\n", xml(f->anomaly),
-                                      xml(f->sentence), xml(rate_text(*f)), xml(f->repro));
+                        : fmt::format("      <failure type=\"{}\" message=\"{}\">{}\n{}</failure>\n",
+                                      as_xml(f->anomaly), as_xml(f->sentence), as_xml(rate_text(*f)), as_xml(f->repro));
   }
   if (cell.broken > 0)
     return fmt::format("      <error type=\"harness\" message=\"{} of {} runs broke\"/>\n", cell.broken, cell.runs);
@@ -106,7 +59,7 @@ std::string notes_text(std::string_view title, const std::vector<CampaignRunNote
   if (notes.empty()) return {};
   std::string text = fmt::format("\n### {}\n\n", title);
   for (std::size_t i = 0; i < std::min(notes.size(), most_notes); ++i)
-    text += fmt::format("- {} {}\n", code(notes[i].run), prose(notes[i].text));
+    text += fmt::format("- {} {}\n", as_code(notes[i].run), as_prose(notes[i].text));
   if (notes.size() > most_notes) text += fmt::format("- and {} more\n", notes.size() - most_notes);
   return text;
 }
@@ -119,9 +72,10 @@ std::string findings_text(const CampaignReport& report) {
     const CampaignFinding& f = report.findings[i];
     std::string state(state_word(f.state));
     if (f.state == FindingState::overdue || f.state == FindingState::known) state += " until " + f.until;
-    text += fmt::format("| {} | {} | {} | {} | {}{} | {} |\n", prose(state), code(f.anomaly),
-                        prose(f.target + " × " + f.workload), rate_text(f), prose(cut(f.sentence, 200)),
-                        f.first_failing.empty() ? "" : prose(" First failing: " + f.first_failing), code(f.repro));
+    text +=
+        fmt::format("| {} | {} | {} | {} | {}{} | {} |\n", as_prose(state), as_code(f.anomaly),
+                    as_prose(f.target + " × " + f.workload), rate_text(f), as_prose(cut(f.sentence, 200)),
+                    f.first_failing.empty() ? "" : as_prose(" First failing: " + f.first_failing), as_code(f.repro));
   }
   if (report.findings.size() > most_summarised)
     text += fmt::format("\nand {} more\n", report.findings.size() - most_summarised);
@@ -131,25 +85,26 @@ std::string findings_text(const CampaignReport& report) {
 }  // namespace
 
 std::string render_campaign_markdown(const CampaignReport& report) {
-  std::string text = "## " + prose(campaign_headline(report)) + "\n\n" + prose(campaign_sentence(report)) + "\n" +
+  std::string text = "## " + as_prose(campaign_headline(report)) + "\n\n" + as_prose(campaign_sentence(report)) + "\n" +
                      findings_text(report);
   std::vector<std::string> parts;
   if (!report.canaries.empty()) {
     std::string canaries = "\n### Planted bugs\n\n| planted | expected | found |\n|---|---|---|\n";
     for (const CampaignCanary& c : report.canaries)
-      canaries += fmt::format("| {} | {} | {} in {} of {} |\n", code(c.name), code(c.expected), canary_word(c), c.found,
-                              counted(c.runs, "run"));
+      canaries += fmt::format("| {} | {} | {} in {} of {} |\n", as_code(c.name), as_code(c.expected), canary_word(c),
+                              c.found, counted(c.runs, "run"));
     parts.push_back(canaries);
   }
   if (!report.gone.empty()) {
     std::string gone = "\n### Not seen any more\n\n";
     for (const CampaignGone& g : report.gone)
-      gone += fmt::format("- {} {}\n", code(g.anomaly), prose(g.target + " × " + g.workload));
+      gone += fmt::format("- {} {}\n", as_code(g.anomaly), as_prose(g.target + " × " + g.workload));
     parts.push_back(gone);
   }
   std::string cells = "\n### Matrix\n\n| target | workload | faults | runs |\n|---|---|---|---|\n";
   for (const CampaignCell& c : report.cells)
-    cells += fmt::format("| {} | {} | {} | {} |\n", code(c.target), code(c.workload), code(c.nemesis), cell_text(c));
+    cells += fmt::format("| {} | {} | {} | {} |\n", as_code(c.target), as_code(c.workload), as_code(c.nemesis),
+                         cell_text(c));
   parts.push_back(cells);
   parts.push_back(notes_text("Broken runs", report.broken));
   parts.push_back(notes_text("Undecided runs", report.unknowns));
@@ -171,14 +126,14 @@ std::string render_campaign_junit(const CampaignReport& report) {
     errors += result.find("<error") != std::string::npos ? 1 : 0;
     skipped += result.find("<skipped") != std::string::npos ? 1 : 0;
     cases += fmt::format("    <testcase classname=\"{}\" name=\"{}\">\n{}    </testcase>\n",
-                         xml(cell.target + " × " + cell.workload), xml(cell.nemesis), result);
+                         as_xml(cell.target + " × " + cell.workload), as_xml(cell.nemesis), result);
   }
   for (const CampaignCanary& c : report.canaries) {
     const bool missed = c.found == 0 && report.shard.empty();
     errors += missed ? 1 : 0;
-    cases += fmt::format("    <testcase classname=\"planted bug\" name=\"{}\">\n{}    </testcase>\n", xml(c.name),
+    cases += fmt::format("    <testcase classname=\"planted bug\" name=\"{}\">\n{}    </testcase>\n", as_xml(c.name),
                          missed ? fmt::format("      <error type=\"canary\" message=\"{} was {}; expected {}\"/>\n",
-                                              xml(c.name), canary_word(c), xml(c.expected))
+                                              as_xml(c.name), canary_word(c), as_xml(c.expected))
                                 : "");
   }
   const std::string counts =
@@ -188,7 +143,7 @@ std::string render_campaign_junit(const CampaignReport& report) {
       "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"faultline\" {}>\n  <testsuite name=\"{}\" "
       "{}>\n{}  "
       "</testsuite>\n</testsuites>\n",
-      counts, xml(report.name), counts, cases);
+      counts, as_xml(report.name), counts, cases);
 }
 
 std::string render_campaign_annotations(const CampaignReport& report) {

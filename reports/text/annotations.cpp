@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "escapes.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -16,23 +17,8 @@ namespace {
 
 constexpr std::size_t max_lines = 10;  // the runner keeps that many of a step
 
-std::string escaped(std::string_view text, bool is_property) {
-  std::string out;
-  for (const char c : harmless(text)) {
-    switch (c) {
-      case '%': out += "%25"; break;
-      case '\r': out += "%0D"; break;
-      case '\n': out += "%0A"; break;
-      case ':': out += is_property ? "%3A" : ":"; break;
-      case ',': out += is_property ? "%2C" : ","; break;
-      default: out += c;
-    }
-  }
-  return out;
-}
-
 std::string line(std::string_view title, std::string_view message) {
-  return fmt::format("::error title={}::{}\n", escaped(title, true), escaped(message, false));
+  return fmt::format("::error title={}::{}\n", workflow_text(title, true), workflow_text(message, false));
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "escapes.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -15,27 +16,6 @@ namespace faultline {
 using namespace reports;
 
 namespace {
-
-std::string xml(std::string_view text) {
-  std::string out;
-  for (const char c : harmless(text)) {
-    switch (c) {
-      case '&': out += "&amp;"; break;
-      case '<': out += "&lt;"; break;
-      case '>': out += "&gt;"; break;
-      case '"': out += "&quot;"; break;
-      case '\'': out += "&apos;"; break;
-      default: out += c;
-    }
-  }
-  // Two code points that are well-formed UTF-8 and yet no XML 1.0 characters.
-  for (const auto& [forbidden, spelled] :
-       {std::pair{"\xef\xbf\xbe", "‹U+FFFE›"}, std::pair{"\xef\xbf\xbf", "‹U+FFFF›"}}) {
-    for (std::size_t at = out.find(forbidden); at != std::string::npos; at = out.find(forbidden, at))
-      out.replace(at, 3, spelled);
-  }
-  return out;
-}
 
 std::string class_name(const ReportInput& input) {
   if (!input.run) return input.verdict && !input.verdict->model.empty() ? outside(input.verdict->model) : "check";

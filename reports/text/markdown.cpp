@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "escapes.hpp"
 #include "facts.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -20,44 +21,6 @@ namespace {
 constexpr std::size_t max_bytes = 60'000;
 constexpr std::size_t max_rows = 40;
 constexpr std::size_t max_findings = 5;
-
-std::string prose(std::string_view text) {
-  constexpr std::string_view active = "\\`*_[]<>|~#$&@";
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    // A colon before slashes and the dot after www would make a link.
-    const bool link = (text[i] == ':' && text.substr(i).starts_with("://")) ||
-                      (text[i] == '.' && i >= 3 && text.substr(i - 3, 3) == "www");
-    if (link || active.find(text[i]) != std::string_view::npos) out += '\\';
-    out += text[i];
-  }
-  return out;
-}
-
-std::size_t longest_backtick_run(std::string_view text) {
-  std::size_t longest = 0;
-  std::size_t run = 0;
-  for (const char c : text) {
-    run = c == '`' ? run + 1 : 0;
-    longest = std::max(longest, run);
-  }
-  return longest;
-}
-
-// A code span for a table cell: a pipe would end the cell even inside code.
-std::string code(std::string_view text) {
-  if (text.empty()) return {};
-  const std::string fence(longest_backtick_run(text) + 1, '`');
-  std::string body;
-  for (const char c : text) body += c == '|' ? std::string("\\|") : std::string(1, c);
-  const bool space = body.front() == '`' || body.back() == '`' || (body.front() == ' ' && body.back() == ' ');
-  return fence + (space ? " " + body + " " : body) + fence;
-}
-
-std::string block(std::string_view body) {
-  const std::string fence(std::max<std::size_t>(3, longest_backtick_run(body) + 1), '`');
-  return fence + "\n" + std::string(body) + fence + "\n";
-}
 
 std::string facts_table(const ReportInput& input) {
   std::string text = "| | |\n|---|---|\n";

@@ -19,8 +19,8 @@
 #include <thread>
 #include <vector>
 
-#include "adapters/live/descriptor.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live {
 namespace {

@@ -13,10 +13,10 @@
 
 #include <faultline/text.hpp>
 
-#include "adapters/live/descriptor.hpp"
 #include "adapters/live/local/pidfd.hpp"
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live::agent {
 namespace {

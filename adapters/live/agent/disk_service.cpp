@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <fstream>
 
-#include "adapters/live/descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "wire/disk_json.hpp"
 
 namespace faultline::live::agent {

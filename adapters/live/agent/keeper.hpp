@@ -15,7 +15,7 @@
 #include <string>
 #include <vector>
 
-#include "adapters/live/descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "node_service.hpp"
 
 namespace faultline::live::agent {

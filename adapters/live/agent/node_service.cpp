@@ -10,9 +10,9 @@
 #include <fstream>
 #include <thread>
 
-#include "adapters/live/descriptor.hpp"
 #include "adapters/live/local/procfs.hpp"
 #include "deployment.hpp"
+#include "history/base/descriptor.hpp"
 #include "network/probe.hpp"
 #include "wire/clock_json.hpp"
 

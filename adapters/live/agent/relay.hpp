@@ -7,7 +7,7 @@
 
 #include <faultline/result.hpp>
 
-#include "adapters/live/descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "node_service.hpp"
 
 namespace faultline::live::agent {

@@ -8,9 +8,9 @@
 #include <cerrno>
 #include <fstream>
 
-#include "adapters/live/descriptor.hpp"
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live::agent {
 namespace {

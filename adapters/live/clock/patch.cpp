@@ -122,7 +122,7 @@ void fill(Pages& pages, const Site& site) {
 
 Result<PagesView> open_view(pid_t pid, std::int64_t number) {
   const std::string path = "/proc/" + std::to_string(pid) + "/fd/" + std::to_string(number);
-  const File file(::open(path.c_str(), O_RDWR | O_CLOEXEC));
+  const Descriptor file(::open(path.c_str(), O_RDWR | O_CLOEXEC));
   if (!file || ::ftruncate(file.get(), sizeof(Pages)) != 0)
     return Error::environment("cannot open the shared pages at " + path + ": " + errno_message(errno));
   void* view = ::mmap(nullptr, sizeof(Pages), PROT_READ | PROT_WRITE, MAP_SHARED, file.get(), 0);

@@ -29,19 +29,10 @@ std::istringstream stat_fields(const std::string& text) {
 
 }  // namespace
 
-File::~File() {
-  if (number_ >= 0) ::close(number_);
-}
-File::File(File&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
-File& File::operator=(File&& other) noexcept {
-  std::swap(number_, other.number_);
-  return *this;
-}
-
 std::string errno_message(int error) { return std::generic_category().message(error); }
 
 std::string read_text(const std::string& path) {
-  const File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   std::string text;
   std::array<char, 16384> chunk{};
   for (ssize_t n = 0; file && (n = ::read(file.get(), chunk.data(), chunk.size())) > 0;)
@@ -164,7 +155,7 @@ std::string boot_identity() {
 }
 
 std::optional<std::vector<std::byte>> read_memory(pid_t pid, std::uint64_t address, std::size_t size) {
-  const File memory(::open(proc(pid, "mem").c_str(), O_RDONLY | O_CLOEXEC));
+  const Descriptor memory(::open(proc(pid, "mem").c_str(), O_RDONLY | O_CLOEXEC));
   std::vector<std::byte> bytes(size);
   if (!memory || ::pread(memory.get(), bytes.data(), size, static_cast<off_t>(address)) != static_cast<ssize_t>(size))
     return std::nullopt;

@@ -13,21 +13,9 @@
 
 #include <faultline/result.hpp>
 
+#include "history/base/descriptor.hpp"
+
 namespace faultline::live::clock {
-
-// Owns one file descriptor.
-class File {
- public:
-  explicit File(int number = -1) : number_(number) {}
-  ~File();
-  File(File&& other) noexcept;
-  File& operator=(File&& other) noexcept;
-  [[nodiscard]] int get() const { return number_; }
-  explicit operator bool() const { return number_ >= 0; }
-
- private:
-  int number_;
-};
 
 struct Mapping {
   std::uint64_t begin = 0, end = 0;

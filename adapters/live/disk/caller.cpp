@@ -19,7 +19,7 @@ constexpr std::size_t most_processes = 64;
 constexpr std::size_t most_threads = 4096;
 
 std::string status_of(pid_t thread) {
-  const Handle file(::open(("/proc/" + std::to_string(thread) + "/status").c_str(), O_RDONLY | O_CLOEXEC));
+  const Descriptor file(::open(("/proc/" + std::to_string(thread) + "/status").c_str(), O_RDONLY | O_CLOEXEC));
   std::array<char, 4096> text{};
   const ssize_t n = file ? ::read(file.get(), text.data(), text.size()) : -1;
   return n > 0 ? std::string(text.data(), static_cast<std::size_t>(n)) : std::string();
@@ -48,19 +48,19 @@ pid_t Callers::process_of(pid_t thread) {
   return static_cast<pid_t>(*process);
 }
 
-Handle Callers::descriptor(pid_t thread, int number) {
+Descriptor Callers::descriptor(pid_t thread, int number) {
   for (const bool again : {false, true}) {
     const pid_t process = process_of(thread);
     if (process == 0) return {};
     auto found = processes_.find(process);
     if (found == processes_.end()) {
       if (processes_.size() >= most_processes) processes_.clear();
-      Handle pinned(static_cast<int>(::syscall(SYS_pidfd_open, process, 0)));
+      Descriptor pinned(static_cast<int>(::syscall(SYS_pidfd_open, process, 0)));
       if (!pinned) return {};
       found = processes_.emplace(process, std::move(pinned)).first;
     }
     const auto duplicate = ::syscall(SYS_pidfd_getfd, found->second.get(), number, 0);
-    if (duplicate >= 0) return Handle(static_cast<int>(duplicate));
+    if (duplicate >= 0) return Descriptor(static_cast<int>(duplicate));
     if (errno != ESRCH || again) return {};
     processes_.erase(found);  // an earlier process of that number
     threads_.erase(thread);
@@ -95,9 +95,9 @@ std::optional<std::string> Callers::text(pid_t thread, std::uint64_t address) {
   return std::nullopt;
 }
 
-Handle Callers::base(pid_t thread, int number) {
+Descriptor Callers::base(pid_t thread, int number) {
   if (number != AT_FDCWD) return descriptor(thread, number);
-  return Handle(::open(("/proc/" + std::to_string(thread) + "/cwd").c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  return Descriptor(::open(("/proc/" + std::to_string(thread) + "/cwd").c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
 }
 
 mode_t Callers::umask_of(pid_t thread) {

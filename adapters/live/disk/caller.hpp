@@ -13,20 +13,20 @@
 #include <optional>
 #include <string>
 
-#include "handle.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live::disk {
 
 class Callers {
  public:
   // A duplicate of the thread's descriptor; none if it has none of that number.
-  Handle descriptor(pid_t thread, int number);
+  Descriptor descriptor(pid_t thread, int number);
   // At most that many bytes; shorter if memory ends.
   static std::string memory(pid_t thread, std::uint64_t address, std::uint64_t length);
   // A string that ends with zero; none if it is longer than a path may be.
   static std::optional<std::string> text(pid_t thread, std::uint64_t address);
   // Where a relative path of the thread begins: its descriptor, or its working directory.
-  Handle base(pid_t thread, int number);
+  Descriptor base(pid_t thread, int number);
   static mode_t umask_of(pid_t thread);
 
  private:
@@ -37,7 +37,7 @@ class Callers {
   pid_t process_of(pid_t thread);
 
   std::map<pid_t, Thread> threads_;
-  std::map<pid_t, Handle> processes_;  // pidfds
+  std::map<pid_t, Descriptor> processes_;  // pidfds
 };
 
 // The path a descriptor of ours refers to, without " (deleted)".

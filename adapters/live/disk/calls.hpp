@@ -55,13 +55,13 @@ class Calls {
 
  private:
   struct File {  // of the data directory
-    Handle handle;
+    Descriptor handle;
     struct stat status {};
     FileId id;
     std::string path;
   };
   struct Place {  // where a path leads
-    Handle parent;
+    Descriptor parent;
     FileId parent_id;
     std::string name;
     std::string path;  // below the data directory

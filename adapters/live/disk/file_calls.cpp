@@ -19,7 +19,7 @@ namespace {
 constexpr std::uint64_t most_at_once = 64 << 20;
 
 // Shorter if it cannot be read, or ends.
-std::string read_old(const Handle& file, std::uint64_t offset, std::uint64_t length) {
+std::string read_old(const Descriptor& file, std::uint64_t offset, std::uint64_t length) {
   std::string bytes(length, '\0');
   std::uint64_t done = 0;
   while (done < length) {
@@ -32,8 +32,8 @@ std::string read_old(const Handle& file, std::uint64_t offset, std::uint64_t len
 }
 
 // A descriptor of the same file that can be read.
-Handle reader_of(const Handle& file) {
-  return Handle(::open(("/proc/self/fd/" + std::to_string(file.get())).c_str(), O_RDONLY | O_CLOEXEC));
+Descriptor reader_of(const Descriptor& file) {
+  return Descriptor(::open(("/proc/self/fd/" + std::to_string(file.get())).c_str(), O_RDONLY | O_CLOEXEC));
 }
 
 std::uint64_t size_of(const struct stat& status) { return static_cast<std::uint64_t>(status.st_size); }
@@ -64,7 +64,7 @@ Answer Calls::write_to(const File& file, const Write& asked, int status_flags) {
   const std::uint64_t fits = growth > 0 ? state_.rules.take_space(growth) : 0;
   bytes.remove_suffix(growth - fits);
   if (bytes.empty()) return Failed{ENOSPC};
-  const Handle reader = reader_of(file.handle);
+  const Descriptor reader = reader_of(file.handle);
   if (!reader) {
     state_.mark_blind(file.id, file.path, "cannot be read");
     return GoOn{};
@@ -125,7 +125,7 @@ Answer Calls::resize(std::optional<File> file, std::uint64_t size) {
   if (!file) return GoOn{};
   if (auto ruled = before(DiskCall::truncate, file->path)) return std::move(*ruled);
   const std::uint64_t old_size = size_of(file->status);
-  const Handle reader = reader_of(file->handle);
+  const Descriptor reader = reader_of(file->handle);
   const std::uint64_t gone = size < old_size ? old_size - size : 0;
   const bool is_kept = gone <= most_at_once;
   std::string cut = gone > 0 && is_kept ? read_old(reader, size, gone) : std::string();
@@ -144,7 +144,7 @@ Answer Calls::resize(std::optional<File> file, std::uint64_t size) {
 Answer Calls::resize_at(std::uint64_t text, std::uint64_t size) {
   auto at = place(AT_FDCWD, text, true);
   if (!at || !at->status || !S_ISREG(at->status->st_mode)) return GoOn{};
-  File file{.handle = Handle(::openat(at->parent.get(), at->name.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW)),
+  File file{.handle = Descriptor(::openat(at->parent.get(), at->name.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW)),
             .status = *at->status,
             .id = at->id(),
             .path = at->path};
@@ -200,7 +200,7 @@ Answer Calls::sync(int descriptor) {
   }
   if (const Rules::FailedSync failed = state_.rules.sync(file->path); failed.error != 0) {
     FileLog& log = state_.file(file->id);
-    const Handle reader = reader_of(file->handle);
+    const Descriptor reader = reader_of(file->handle);
     const auto now = read_pages(reader.get(), log.touched());
     if (failed.drops_pages && now) state_.rules.dropped(failed.rule, log.drop_dirty(now.value()));
     return Failed{failed.error};

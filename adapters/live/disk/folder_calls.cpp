@@ -32,16 +32,16 @@ std::optional<Calls::Place> Calls::place_of(int base, const std::string& given, 
   Place at;
   at.name = slash == std::string::npos ? path : path.substr(slash + 1);
   if (at.name.empty() || at.name == "." || at.name == "..") return std::nullopt;
-  const Handle from = folder.front() == '/' ? Handle() : callers_.base(thread(), base);
+  const Descriptor from = folder.front() == '/' ? Descriptor() : callers_.base(thread(), base);
   if (folder.front() != '/' && !from) return std::nullopt;
-  at.parent = Handle(::openat(from.get(), folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  at.parent = Descriptor(::openat(from.get(), folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   struct stat status {};
   if (!at.parent || ::fstat(at.parent.get(), &status) != 0) return std::nullopt;
   at.parent_id = id_of(status);
   const auto inner = state_.inside(path_of(at.parent.get()));
   const bool exists = ::fstatat(at.parent.get(), at.name.c_str(), &status, AT_SYMLINK_NOFOLLOW) == 0;
   if (follows && exists && S_ISLNK(status.st_mode)) {
-    const Handle target(::openat(at.parent.get(), at.name.c_str(), O_PATH | O_CLOEXEC));
+    const Descriptor target(::openat(at.parent.get(), at.name.c_str(), O_PATH | O_CLOEXEC));
     return target ? place_of(AT_FDCWD, path_of(target.get()), false) : std::nullopt;
   }
   if (!inner || !(*is_valid_)()) return std::nullopt;
@@ -79,7 +79,7 @@ Answer Calls::truncate_open(const Place& at) {
   constexpr std::uint64_t most_kept = 64 << 20;
   const auto size = static_cast<std::uint64_t>(at.status->st_size);
   if (size > 0) {
-    const Handle file(::openat(at.parent.get(), at.name.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+    const Descriptor file(::openat(at.parent.get(), at.name.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     std::string cut(size <= most_kept ? size : 0, '\0');
     const ssize_t n = file ? ::pread(file.get(), cut.data(), cut.size(), 0) : -1;
     if (n != static_cast<ssize_t>(cut.size())) {

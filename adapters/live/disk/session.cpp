@@ -18,7 +18,7 @@ namespace {
 constexpr auto ask_again = std::chrono::milliseconds(1);
 }
 
-Session::Session(State& state, bool performs, Handle socket)
+Session::Session(State& state, bool performs, Descriptor socket)
     : state_(state), calls_(state, performs), socket_(std::move(socket)), bell_(::eventfd(0, EFD_CLOEXEC)) {
   thread_ = std::thread([this] { work(); });
 }
@@ -47,7 +47,7 @@ void Session::work() {
 }
 
 // None if the child ends without having sent it.
-Handle Session::receive_listener() {
+Descriptor Session::receive_listener() {
   std::array<pollfd, 2> watched{pollfd{socket_.get(), POLLIN, 0}, pollfd{bell_.get(), POLLIN, 0}};
   while (::poll(watched.data(), watched.size(), -1) < 0 && errno == EINTR) {
   }
@@ -65,7 +65,7 @@ Handle Session::receive_listener() {
   if (header == nullptr || header->cmsg_type != SCM_RIGHTS) return {};
   int listener = -1;
   std::memcpy(&listener, CMSG_DATA(header), sizeof listener);
-  return Handle(listener);
+  return Descriptor(listener);
 }
 
 int Session::until_due() const {

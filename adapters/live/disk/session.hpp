@@ -13,7 +13,7 @@ namespace faultline::live::disk {
 
 class Session {
  public:
-  Session(State& state, bool performs, Handle socket);
+  Session(State& state, bool performs, Descriptor socket);
   ~Session();  // ends the thread, though something may still run
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
@@ -30,7 +30,7 @@ class Session {
   };
 
   void work();
-  [[nodiscard]] Handle receive_listener();
+  [[nodiscard]] Descriptor receive_listener();
   void serve();
   void take();
   void answer(const seccomp_notif& call, Progress progress);
@@ -44,9 +44,9 @@ class Session {
 
   State& state_;
   Calls calls_;
-  Handle socket_;
-  Handle listener_;
-  Handle bell_;  // eventfd: end
+  Descriptor socket_;
+  Descriptor listener_;
+  Descriptor bell_;  // eventfd: end
   std::deque<Waiting> waiting_;
   std::mutex mutex_;  // guards what follows
   std::condition_variable changed_;

@@ -15,8 +15,6 @@ namespace faultline::live {
 namespace {
 
 namespace fs = std::filesystem;
-using disk::Handle;
-using disk::words_of;
 
 constexpr auto end_limit = std::chrono::seconds(10);
 
@@ -48,7 +46,7 @@ struct DiskSupervisor::Impl {
 
   mutable disk::State state;
   const bool performs;
-  Handle child_end;
+  Descriptor child_end;
   std::unique_ptr<disk::Session> session;
 
   // REQUIRES: the lock. What can be lost without harm to what is not seen.
@@ -76,7 +74,7 @@ Result<std::unique_ptr<DiskSupervisor>> DiskSupervisor::make(DiskSupervisorOptio
   struct stat data {
   }, shadow{};
   if (::stat(options.data.c_str(), &data) != 0 || ::stat(options.shadow.c_str(), &shadow) != 0)
-    return Error::environment("cannot look at " + options.data.string() + ": " + words_of(errno));
+    return Error::environment("cannot look at " + options.data.string() + ": " + errno_text(errno));
   if (data.st_dev != shadow.st_dev) {
     return Error::environment(options.shadow.string() + " is not on the file system of " + options.data.string(),
                               "choose a folder next to it");
@@ -94,11 +92,11 @@ Result<DiskSupervisor::ChildStep> DiskSupervisor::expect() {
   }
   int ends[2] = {-1, -1};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
-    return Error::environment("cannot make a pair of sockets: " + words_of(errno),
+    return Error::environment("cannot make a pair of sockets: " + errno_text(errno),
                               "raise the limit of open files (ulimit -n)");
   }
-  impl_->child_end = Handle(ends[1]);
-  impl_->session = std::make_unique<disk::Session>(impl_->state, impl_->performs, Handle(ends[0]));
+  impl_->child_end = Descriptor(ends[1]);
+  impl_->session = std::make_unique<disk::Session>(impl_->state, impl_->performs, Descriptor(ends[0]));
   return ChildStep{impl_->state.options.reads ? disk::install_filter_with_reads : disk::install_filter, ends[1]};
 }
 
@@ -126,10 +124,10 @@ Result<void> DiskSupervisor::probe() {
   const fs::path path = impl_->state.options.data / name;
   const auto failed = [&](const char* what, int error) {
     ::unlink(path.c_str());
-    return Error::environment(std::string("a probe cannot ") + what + " " + path.string() + ": " + words_of(error));
+    return Error::environment(std::string("a probe cannot ") + what + " " + path.string() + ": " + errno_text(error));
   };
   const std::lock_guard lock(impl_->state.mutex);
-  const Handle file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  const Descriptor file(::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!file) return failed("create", errno);
   if (const int error = impl_->state.rules.error(DiskCall::write, name); error != 0) return failed("write", error);
   if (impl_->state.rules.take_space(name.size()) < name.size()) return failed("write", ENOSPC);

@@ -11,7 +11,7 @@
 #include <cstdlib>
 
 #include "filter.hpp"
-#include "handle.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live {
 
@@ -40,7 +40,7 @@ Result<void> try_it(DiskSupervisor& supervisor, const fs::path& file) {
   const pid_t pid = ::fork();
   if (pid == 0) write_a_file(step.value(), file.c_str());
   supervisor.forked();
-  if (pid < 0) return Error::environment("cannot fork: " + disk::words_of(errno));
+  if (pid < 0) return Error::environment("cannot fork: " + errno_text(errno));
   int status = 0;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }

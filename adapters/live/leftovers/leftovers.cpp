@@ -14,7 +14,7 @@
 #include <fstream>
 #include <thread>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "leftovers_format.hpp"
 #include "local/procfs.hpp"
 

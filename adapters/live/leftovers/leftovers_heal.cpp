@@ -19,7 +19,7 @@
 #include <optional>
 #include <thread>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "leftovers_format.hpp"
 #include "local/mounts.hpp"
 #include "local/namespaces.hpp"

@@ -10,7 +10,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "procfs.hpp"
 
 namespace faultline::live {

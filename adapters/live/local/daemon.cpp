@@ -14,7 +14,7 @@
 
 #include <faultline/text.hpp>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "pidfd.hpp"
 #include "procfs.hpp"
 #include "spawn.hpp"

@@ -11,7 +11,7 @@
 
 #include <faultline/live/disk.hpp>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <thread>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <cerrno>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "spawn.hpp"
 
 namespace faultline::live {

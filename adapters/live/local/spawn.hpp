@@ -14,7 +14,7 @@
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live {
 

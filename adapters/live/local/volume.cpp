@@ -10,7 +10,7 @@
 #include <map>
 #include <vector>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "mounts.hpp"
 #include "spawn.hpp"
 

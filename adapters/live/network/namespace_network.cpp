@@ -13,7 +13,7 @@
 #include <cstring>
 #include <fstream>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "local/namespaces.hpp"
 #include "local/spawn.hpp"
 #include "sounding.hpp"

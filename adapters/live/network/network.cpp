@@ -8,7 +8,7 @@
 #include <set>
 #include <thread>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "local/spawn.hpp"
 #include "namespace_network.hpp"
 #include "network/packets/packet_netem.hpp"

@@ -12,7 +12,7 @@
 #include <faultline/live/network.hpp>
 #include <faultline/result.hpp>
 
-#include "adapters/live/descriptor.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live::remote {
 

@@ -11,6 +11,8 @@
 #include <cstdio>
 #include <cstring>
 
+#include "history/base/descriptor.hpp"
+
 namespace faultline::raft::storage {
 namespace {
 
@@ -24,21 +26,6 @@ Error failure(std::string_view what, const fs::path& path, int number) {
 }
 
 bool is_full(int number) { return number == ENOSPC || number == EDQUOT; }
-
-// A file descriptor that closes itself.
-class Descriptor {
- public:
-  explicit Descriptor(int number) : number_(number) {}
-  Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
-  Descriptor& operator=(Descriptor&&) = delete;
-  ~Descriptor() {
-    if (number_ >= 0) ::close(number_);
-  }
-  [[nodiscard]] int get() const { return number_; }
-
- private:
-  int number_;
-};
 
 // Writes all of it; returns 0 or errno.
 int write_all(int file, std::uint64_t offset, std::string_view bytes) {

@@ -21,8 +21,8 @@
 
 #include <faultline/live/local_cluster.hpp>
 
-#include "adapters/live/descriptor.hpp"
 #include "adapters/live/local/procfs.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live::test {
 

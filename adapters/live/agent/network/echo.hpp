@@ -13,7 +13,7 @@
 #include <faultline/live/traffic.hpp>
 #include <faultline/result.hpp>
 
-#include "adapters/live/descriptor.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live::agent {
 

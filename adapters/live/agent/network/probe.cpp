@@ -8,7 +8,7 @@
 #include <charconv>
 #include <thread>
 
-#include "adapters/live/descriptor.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live::agent {
 namespace {

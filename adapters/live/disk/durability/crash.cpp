@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <optional>
 
-#include "handle.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live::disk {
 namespace {
@@ -16,7 +16,7 @@ namespace {
 namespace fs = std::filesystem;
 
 Error failed(const std::string& what, const fs::path& path, int error) {
-  return Error::environment("cannot " + what + " " + path.string() + ": " + words_of(error));
+  return Error::environment("cannot " + what + " " + path.string() + ": " + errno_text(error));
 }
 
 // The names of a folder, before anything in it is changed.
@@ -46,9 +46,9 @@ Result<void> find_files(const fs::path& folder, Tree& tree) {
 }
 
 Result<void> copy_bytes(const fs::path& from, const fs::path& to, mode_t mode) {
-  const Handle in(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
+  const Descriptor in(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
   if (!in) return failed("open", from, errno);
-  const Handle out(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode & 07777));
+  const Descriptor out(::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode & 07777));
   if (!out) return failed("create", to, errno);
   std::array<char, 1 << 16> chunk{};
   ssize_t n = 0;
@@ -123,7 +123,7 @@ Result<std::uint64_t> write_image(int file, const fs::path& path, const Pages& n
 
 template <class Draw>
 Result<std::uint64_t> rewrite(const FileLog& log, const fs::path& path, Draw draw) {
-  const Handle file(::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
+  const Descriptor file(::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
   if (!file) return failed("open", path, errno);
   const auto now = read_pages(file.get(), log.touched());
   if (!now) return now.error();
@@ -189,7 +189,7 @@ Result<Tree> copy_of(const Tree& tree, const fs::path& data, const fs::path& sha
 
 Result<Pages> read_pages(int file, const std::set<std::uint64_t>& pages) {
   struct stat status {};
-  if (::fstat(file, &status) != 0) return Error::environment("cannot look at a file: " + words_of(errno));
+  if (::fstat(file, &status) != 0) return Error::environment("cannot look at a file: " + errno_text(errno));
   Pages read{.size = static_cast<std::uint64_t>(status.st_size), .pages = {}};
   for (const std::uint64_t page : pages) {
     std::string bytes(page_size, '\0');
@@ -197,7 +197,7 @@ Result<Pages> read_pages(int file, const std::set<std::uint64_t>& pages) {
     while (done < page_size) {
       const ssize_t n =
           ::pread(file, bytes.data() + done, page_size - done, static_cast<off_t>(page * page_size + done));
-      if (n < 0) return Error::environment("cannot read a file: " + words_of(errno));
+      if (n < 0) return Error::environment("cannot read a file: " + errno_text(errno));
       if (n == 0) break;
       done += static_cast<std::size_t>(n);
     }

@@ -11,7 +11,7 @@
 #include <charconv>
 #include <thread>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "local/spawn.hpp"
 
 namespace faultline::live {

@@ -10,7 +10,7 @@
 
 #include <faultline/result.hpp>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live {
 

@@ -9,7 +9,7 @@
 
 #include <faultline/live/network.hpp>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 #include "proxy.hpp"
 
 namespace faultline::live {

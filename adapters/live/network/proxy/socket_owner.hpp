@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "descriptor.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live {
 

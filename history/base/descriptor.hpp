@@ -1,4 +1,4 @@
-// Descriptor: owns one file descriptor and closes it.
+// Descriptor: owns one file descriptor and closes it. For every room that has one; not installed.
 #pragma once
 
 #include <unistd.h>
@@ -7,7 +7,7 @@
 #include <system_error>
 #include <utility>
 
-namespace faultline::live {
+namespace faultline {
 
 class Descriptor {
  public:
@@ -37,4 +37,4 @@ class Descriptor {
 // "Permission denied" for EACCES.
 inline std::string errno_text(int error) { return std::generic_category().message(error); }
 
-}  // namespace faultline::live
+}  // namespace faultline
