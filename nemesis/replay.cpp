@@ -23,7 +23,7 @@ struct Due {
 
 bool is_before(const Due& a, const Due& b) { return a.time < b.time; }
 
-struct Plan {
+struct Script {
   std::vector<Decision> decisions;
   HasHappened happened;
 };
@@ -33,7 +33,7 @@ struct Performance final : Generator::Node {
   Step op(const Context& context) const override;
   [[nodiscard]] std::optional<Generator> update(const Context& context, const Event& event) const override;
 
-  std::shared_ptr<const Plan> plan;
+  std::shared_ptr<const Script> script;
   std::vector<Due> due;              // by time
   std::vector<std::size_t> watched;  // wait for a frame, a call or a role
   std::vector<std::size_t> patient;  // wait for the heal of another
@@ -41,7 +41,7 @@ struct Performance final : Generator::Node {
  private:
   void add(Due one) { due.insert(std::upper_bound(due.begin(), due.end(), one, is_before), one); }
   [[nodiscard]] const EventTrigger& trigger(std::size_t decision) const {
-    return std::get<EventTrigger>(plan->decisions[decision].when);
+    return std::get<EventTrigger>(script->decisions[decision].when);
   }
   [[nodiscard]] bool sees_events();
   [[nodiscard]] Step ask(const Context& context) const;
@@ -51,7 +51,7 @@ struct Performance final : Generator::Node {
 // Moves those whose event has come; whether there were any.
 bool Performance::sees_events() {
   const auto moved = std::erase_if(watched, [&](std::size_t decision) {
-    const auto when = plan->happened(plan->decisions[decision].id);
+    const auto when = script->happened(script->decisions[decision].id);
     if (when) add({*when + trigger(decision).after, decision});
     return when.has_value();
   });
@@ -78,7 +78,7 @@ Step Performance::ask(const Context& context) const {
 
 Step Performance::perform(const Context& context) const {
   const auto [time, index, ends] = due.front();
-  const Decision& decision = plan->decisions[index];
+  const Decision& decision = script->decisions[index];
   auto rest = std::make_shared<Performance>(*this);
   rest->due.erase(rest->due.begin());
   const auto* on = std::get_if<EventTrigger>(&decision.when);
@@ -136,11 +136,11 @@ std::optional<EventTrigger> event_of(const Event& note, const Schedule& so_far) 
 }  // namespace
 
 Result<Generator> replay(const Schedule& schedule, HasHappened happened) {
-  auto plan = std::make_shared<const Plan>(Plan{schedule.decisions, std::move(happened)});
+  auto script = std::make_shared<const Script>(Script{schedule.decisions, std::move(happened)});
   Performance start;
   std::string unseen;
-  for (std::size_t i = 0; i < plan->decisions.size(); ++i) {
-    const Decision& decision = plan->decisions[i];
+  for (std::size_t i = 0; i < script->decisions.size(); ++i) {
+    const Decision& decision = script->decisions[i];
     if (const auto* at = std::get_if<Duration>(&decision.when)) {
       start.due.push_back({Instant(*at), i});
       if (decision.lasts && *decision.lasts < Duration::max() - *at)
@@ -152,13 +152,13 @@ Result<Generator> replay(const Schedule& schedule, HasHappened happened) {
       unseen += fmt::format("{}{}", unseen.empty() ? "" : ", ", decision.id);
     }
   }
-  if (!plan->happened && !unseen.empty()) {
+  if (!script->happened && !unseen.empty()) {
     return Error::bad_input(
         fmt::format("nobody watches here for the events that decisions of this schedule wait for: {}", unseen),
         "give these decisions an \"at\" instead of their \"on\"");
   }
   std::stable_sort(start.due.begin(), start.due.end(), is_before);
-  start.plan = std::move(plan);
+  start.script = std::move(script);
   return make_generator<Performance>(std::move(start));
 }
 

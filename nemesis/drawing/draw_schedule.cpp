@@ -68,7 +68,8 @@ void aim(Decision& decision, Rng& rng) {
   decision.fault.parameters = rest.empty() ? Value() : Value::map(std::move(rest));
 }
 
-void draw_package(const Package& package, const Taste* taste, const Clockwork& clockwork, std::vector<Drawn>& all) {
+void draw_package(const Package& package, const Weights* run_weights, const Clockwork& clockwork,
+                  std::vector<Drawn>& all) {
   const ScheduleOptions& options = clockwork.options;
   const Rng own = Rng(options.seed).fork("schedule").fork(package.name);
   const Duration end = options.begin + options.duration;
@@ -82,14 +83,15 @@ void draw_package(const Package& package, const Taste* taste, const Clockwork& c
     Drawing drawing = options.drawing;
     drawing.first = false;
     drawing.lasts = lasts;
-    drawing.taste = taste;
+    drawing.taste = run_weights;
     Decision decision{.when = Duration(at.count() / 1000 * 1000),
                       .lasts = std::min(lasts, end - at),
                       .fault = package.draw(drawing, stream)};
     const auto words = starts_of(package);
-    const auto weights = taste == nullptr ? Taste::const_iterator() : taste->find("start");
-    const std::string_view start =
-        taste == nullptr || weights == taste->end() ? pick(words, stream) : pick(words, weights->second, stream);
+    const auto weights = run_weights == nullptr ? Weights::const_iterator() : run_weights->find("start");
+    const std::string_view start = run_weights == nullptr || weights == run_weights->end()
+                                       ? pick(words, stream)
+                                       : pick(words, weights->second, stream);
     if (!options.frames.empty() && start != "time" && number > 0) {
       decision.when = draw_trigger(start, options, stream);
       aim(decision, stream);
@@ -129,8 +131,9 @@ Result<Schedule> draw_schedule(const Mix& mix, const ScheduleOptions& options) {
     const auto package = find_package(name);
     if (!package) return package.error();
     const auto found = mix.tastes.find(name);
-    const Taste* taste = found == mix.tastes.end() ? nullptr : &found->second;
-    name == "plays" ? draw_plays(options, taste, all) : draw_package(*package.value(), taste, clockwork, all);
+    const Weights* run_weights = found == mix.tastes.end() ? nullptr : &found->second;
+    name == "plays" ? draw_sequences(options, run_weights, all)
+                    : draw_package(*package.value(), run_weights, clockwork, all);
   }
   std::stable_sort(all.begin(), all.end(), [](const Drawn& a, const Drawn& b) { return a.at < b.at; });
   if (all.size() > options.limit) all.resize(options.limit);

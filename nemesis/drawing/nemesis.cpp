@@ -16,7 +16,7 @@ constexpr Duration shortest_wait = std::chrono::milliseconds(50);  // of a wait 
 struct Turn {
   const Package* package;
   Duration interval;
-  Taste taste;
+  Weights run_weights;
 };
 
 // The faults of some packages, one or two active at a time. A step down the deck is decided whenever the wait after the
@@ -130,7 +130,7 @@ struct Conductor final : Generator::Node {
     Rng stream = rng.fork(package.name).fork(drawn[turn]);
     drawing.first = drawn[turn] == 0;
     drawing.lasts = interval(turn);
-    drawing.taste = &(*turns)[turn].taste;
+    drawing.taste = &(*turns)[turn].run_weights;
     const Fault fault = package.draw(drawing, stream);
     ++drawn[turn];
     active.push_back({turn, fault.kind, to_value(fault)});
@@ -177,10 +177,10 @@ Result<std::vector<Turn>> turns_of(std::span<const std::string> names, const Nem
     if (std::any_of(turns.begin(), turns.end(), [&](const Turn& turn) { return turn.package == chosen; })) {
       return Error::bad_input(fmt::format("nemesis package {} is named twice", quoted(name)));
     }
-    const auto taste = options.tastes.find(name);
+    const auto run_weights = options.tastes.find(name);
     const auto own = options.intervals.find(name);
     turns.push_back({chosen, own == options.intervals.end() ? options.interval : own->second,
-                     taste == options.tastes.end() ? Taste() : taste->second});
+                     run_weights == options.tastes.end() ? Weights() : run_weights->second});
   }
   for (const auto& [name, interval] : options.intervals) {
     if (std::find(names.begin(), names.end(), name) == names.end()) {

@@ -1,4 +1,4 @@
-// The packages: which faults each draws, and what it leaves to taste.
+// The packages: which faults each draws, and what it leaves to chance.
 #include <faultline/nemesis.hpp>
 
 #include <algorithm>
@@ -75,14 +75,14 @@ constexpr std::array<Question, 5> crash_questions{
 constexpr std::array<Question, 4> clock_questions{
     {{"target", target_words}, {"clock", clock_words}, {"change", change_words}, {"size", sizes}}};
 constexpr std::array<Question, 3> disk_questions{{{"kind", disk_kinds}, {"target", target_words}, {"size", sizes}}};
-constexpr std::array<Choice, 8> plays{
+constexpr std::array<Choice, 8> sequences{
     {{"churn", 3}, {"lease", 2}, {"bounce", 2}, {"rot", 2}, {"change", 2}, {"deaf", 2}, {"tails", 2}, {"late", 2}}};
-constexpr std::array<Question, 1> play_questions{{{"play", plays}}};
+constexpr std::array<Question, 1> sequence_questions{{{"play", sequences}}};
 constexpr std::array<Question, 2> pressure_questions{{{"target", target_words}, {"size", sizes}}};
 
 // --- answers ---------------------------------------------------------------------------------------------------------
 
-// The answers of one fault: the run's taste where it has one.
+// The answers of one fault: the run's weights where it has any.
 class Answers {
  public:
   Answers(std::span<const Question> questions, const Drawing& drawing, Rng& rng)
@@ -295,7 +295,7 @@ Fault draw_pressure(const Drawing& drawing, Rng& rng) {
                     {{"target", target}, {"speed", static_cast<double>(static_cast<int>(1000 / slowness)) / 1000}});
 }
 
-// Of a nemesis that asks for one fault after the other, what most plays have in common; whole plays are in plays.cpp.
+// Of a nemesis that asks for one fault after the other, what most sequences have in common; whole sequences are in sequences.cpp.
 Fault draw_leader_lost(const Drawing&, Rng&) { return fault_with("partition", {{"shape", "primaries"}}); }
 
 constexpr std::array<Package, 17> all_packages{{
@@ -325,7 +325,7 @@ constexpr std::array<Package, 17> all_packages{{
     {"wipe", "wipe", "removes the data directory of a node", {}, draw_wipe},
     {"pressure", "pressure", "lets nodes run slowly", pressure_questions, draw_pressure},
     {"plays", "partition",
-     "faults that belong together: each new leader lost, leases under bent clocks, rot while down", play_questions,
+     "faults that belong together: each new leader lost, leases under bent clocks, rot while down", sequence_questions,
      draw_leader_lost},
 }};
 

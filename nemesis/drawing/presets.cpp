@@ -21,9 +21,9 @@ constexpr std::array<Word, 2> membership{"partition", "membership"};
 constexpr std::array<Word, 5> snapshot{"partition", "kill", "pause", "packet", "frames"};
 constexpr std::array<Word, 14> everything{"partition", "kill",  "pause", "membership", "directed", "clog", "packet",
                                           "frames",    "power", "crash", "clock",      "disk",     "wipe", "pressure"};
-constexpr std::array<Word, 15> and_plays{"partition", "kill",   "pause",  "membership", "directed",
-                                         "clog",      "packet", "frames", "power",      "crash",
-                                         "clock",     "disk",   "wipe",   "pressure",   "plays"};
+constexpr std::array<Word, 15> and_sequences{"partition", "kill",   "pause",  "membership", "directed",
+                                             "clog",      "packet", "frames", "power",      "crash",
+                                             "clock",     "disk",   "wipe",   "pressure",   "plays"};
 constexpr std::array<std::pair<Word, Word>, 1> lease{{{"reads", "lease"}}};
 constexpr std::array<std::pair<Word, Word>, 1> often{{{"snapshot_entries", "16"}}};
 
@@ -40,12 +40,12 @@ constexpr std::array<Preset, 13> all_presets{{
     {"membership", "members leaving and joining, networks cut", membership, false, {}},
     {"snapshot", "snapshots every few entries under cuts, kills, pauses and bad packets", snapshot, false, often},
     {"swarm", "a draw of everything there is, anew for each run", everything, true, {}},
-    {"default", "as swarm, and of faults that belong together", and_plays, true, {}},
+    {"default", "as swarm, and of faults that belong together", and_sequences, true, {}},
 }};
 
 // Other weights for each question; a word gets none once in four times.
-Taste draw_taste(const Package& package, Rng rng) {
-  Taste taste;
+Weights draw_weights(const Package& package, Rng rng) {
+  Weights run_weights;
   for (const Question& question : questions_of(package)) {
     Rng stream = rng.fork(question.name);
     std::vector<std::uint64_t> weights;
@@ -55,9 +55,9 @@ Taste draw_taste(const Package& package, Rng rng) {
       stream.pick(weights) = 1;
     // Events may never come, times always do: at least half of the decisions begin at one.
     if (question.name == "start") weights[0] = std::max(weights[0], weights[1] + weights[2]);
-    taste.emplace(question.name, std::move(weights));
+    run_weights.emplace(question.name, std::move(weights));
   }
-  return taste;
+  return run_weights;
 }
 
 std::vector<const Package*> among(std::span<const std::string> names) {
@@ -68,12 +68,12 @@ std::vector<const Package*> among(std::span<const std::string> names) {
   return chosen;
 }
 
-Result<Taste> taste_from_value(const Package& package, const Value& value) {
+Result<Weights> weights_from_value(const Package& package, const Value& value) {
   const std::vector<Question> questions = questions_of(package);
   std::vector<std::string_view> names;
   for (const Question& question : questions) names.push_back(question.name);
-  if (auto known = only_fields(value, fmt::format("taste of {}", package.name), names); !known) return known.error();
-  Taste taste;
+  if (auto known = only_fields(value, fmt::format("weights of {}", package.name), names); !known) return known.error();
+  Weights run_weights;
   for (const Question& question : questions) {
     const Value& answers = value.get(question.name);
     if (answers.is_null()) continue;
@@ -93,9 +93,9 @@ Result<Taste> taste_from_value(const Package& package, const Value& value) {
       total += weights.back();
     }
     if (total == 0) return Error::bad_input(what + " leaves no word any weight");
-    taste.emplace(question.name, std::move(weights));
+    run_weights.emplace(question.name, std::move(weights));
   }
-  return taste;
+  return run_weights;
 }
 
 }  // namespace
@@ -109,7 +109,7 @@ Mix draw_mix(const Rng& rng, std::span<const std::string> from, double quiet) {
   }
   if (mix.packages.empty() && !known.empty()) mix.packages.emplace_back(rng.fork("one").pick(known)->name);
   for (const Package* package : among(mix.packages))
-    mix.tastes.emplace(package->name, draw_taste(*package, rng.fork("taste").fork(package->name)));
+    mix.tastes.emplace(package->name, draw_weights(*package, rng.fork("taste").fork(package->name)));
   return mix;
 }
 
@@ -118,16 +118,17 @@ Mix mix_of(const Preset& preset, const Rng& rng) {
   Mix mix;
   if (preset.swarm) {
     mix = draw_mix(rng, names);
-    // A play shows most where nothing disturbs it.
-    if (const auto plays = mix.tastes.find("plays"); plays != mix.tastes.end() && rng.fork("undisturbed").chance(0.5))
-      mix = {.packages = {"plays"}, .tastes = {*plays}};
+    // A sequence shows most where nothing disturbs it.
+    if (const auto sequences = mix.tastes.find("plays");
+        sequences != mix.tastes.end() && rng.fork("undisturbed").chance(0.5))
+      mix = {.packages = {"plays"}, .tastes = {*sequences}};
     return mix;
   }
   for (const Package* package : among(names)) {
     mix.packages.emplace_back(package->name);
     // Half the runs keep the catalogue's own weights.
     if (rng.fork("own").chance(0.5))
-      mix.tastes.emplace(package->name, draw_taste(*package, rng.fork("taste").fork(package->name)));
+      mix.tastes.emplace(package->name, draw_weights(*package, rng.fork("taste").fork(package->name)));
   }
   return mix;
 }
@@ -136,11 +137,11 @@ Value to_value(const Mix& mix) {
   std::vector<Value::Entry> entries;
   for (const Package* package : among(mix.packages)) {
     std::vector<Value::Entry> questions;
-    const auto taste = mix.tastes.find(package->name);
+    const auto run_weights = mix.tastes.find(package->name);
     for (const Question& question : questions_of(*package)) {
-      if (taste == mix.tastes.end()) break;
-      const auto weights = taste->second.find(question.name);
-      if (weights == taste->second.end()) continue;
+      if (run_weights == mix.tastes.end()) break;
+      const auto weights = run_weights->second.find(question.name);
+      if (weights == run_weights->second.end()) continue;
       std::vector<Value::Entry> words;
       for (std::size_t i = 0; i < question.choices.size(); ++i)
         words.emplace_back(question.choices[i].word, static_cast<std::int64_t>(weights->second[i]));
@@ -154,7 +155,7 @@ Value to_value(const Mix& mix) {
 Result<Mix> mix_from_value(const Value& value) {
   if (!value.is_map()) return Error::bad_input("a mix of faults is no object: " + found(value));
   std::vector<std::string> names;
-  for (const auto& [name, taste] : value.as_map()) {
+  for (const auto& [name, run_weights] : value.as_map()) {
     if (!name.is_string()) return Error::bad_input("a mix has a package that is no string: " + name.to_string());
     if (const auto known = find_package(name.as_text()); !known) return known.error();
     names.emplace_back(name.as_text());
@@ -162,9 +163,9 @@ Result<Mix> mix_from_value(const Value& value) {
   Mix mix;
   for (const Package* package : among(names)) {
     mix.packages.emplace_back(package->name);
-    auto taste = taste_from_value(*package, value.get(package->name));
-    if (!taste) return taste.error();
-    if (!taste.value().empty()) mix.tastes.emplace(package->name, std::move(taste).value());
+    auto run_weights = weights_from_value(*package, value.get(package->name));
+    if (!run_weights) return run_weights.error();
+    if (!run_weights.value().empty()) mix.tastes.emplace(package->name, std::move(run_weights).value());
   }
   return mix;
 }

@@ -14,10 +14,10 @@ namespace {
 
 using Entries = std::vector<Value::Entry>;
 
-// One play: its times are in tenths of the election timeout, as all drawn ones.
-class Play {
+// One sequence: its times are in tenths of the election timeout, as all drawn ones.
+class Sequence {
  public:
-  Play(const ScheduleOptions& options, Rng rng, std::vector<Drawn>& all)
+  Sequence(const ScheduleOptions& options, Rng rng, std::vector<Drawn>& all)
       : options_(options), rng_(std::move(rng)), all_(all) {}
 
   void churn();
@@ -121,7 +121,7 @@ class Play {
   std::vector<Drawn>& all_;
 };
 
-Fault Play::loss_of(const NodeName& node, std::string_view way) {
+Fault Sequence::loss_of(const NodeName& node, std::string_view way) {
   if (way == "pause" || way == "kill") return on_node(way, node);
   if (way == "power") return on_node("kill", node, {{"disk", "lose_unsynced"}});
   // Together with a companion, who goes on to follow it.
@@ -129,7 +129,7 @@ Fault Play::loss_of(const NodeName& node, std::string_view way) {
   return cut_off(node, way == "mute", way == "deaf");
 }
 
-void Play::churn() {
+void Sequence::churn() {
   // How long a leader is let, and how long it stays away, is the run's liking: whether it is back in time to be elected once more, and
   // what it could still say before it was cut off, is what many a bug waits for.
   constexpr std::array<Choice, 4> stays{{{"messages", 2}, {"heartbeat", 2}, {"timeout", 1}, {"any", 1}}};
@@ -159,7 +159,7 @@ void Play::churn() {
   }
 }
 
-void Play::lease() {
+void Sequence::lease() {
   const std::optional<double>& drift = options_.drawing.drift;
   for (const NodeName& node : nodes()) {
     if (drift && *drift >= 0.002) {
@@ -186,7 +186,7 @@ void Play::lease() {
   }
 }
 
-void Play::bounce() {
+void Sequence::bounce() {
   if (nodes().size() < 3) return;
   for (const NodeName& leader : nodes()) {
     NodeName apart = rng_.pick(nodes());
@@ -212,7 +212,7 @@ void Play::bounce() {
   }
 }
 
-void Play::rot() {
+void Sequence::rot() {
   // On one disk only: of what is durable, a majority must stay as it was.
   const NodeName& node = rng_.pick(nodes());
   const auto times = static_cast<int>(rng_.between(1, 4));
@@ -236,7 +236,7 @@ void Play::rot() {
   }
 }
 
-void Play::change() {
+void Sequence::change() {
   const auto times = static_cast<int>(rng_.between(1, 3));
   for (int i = 0; i < times; ++i) {
     Duration at = sometime();
@@ -255,14 +255,14 @@ void Play::change() {
   }
 }
 
-void Play::deaf() {
+void Sequence::deaf() {
   const NodeName& node = rng_.pick(nodes());
   const bool hears = rng_.chance(0.35);
   const Duration at = options_.begin + options_.duration - std::min(options_.duration, tenths(20, 200));
   add_on({.what = RoleTrigger{"leader", {}, 1}, .after = at}, options_.duration, cut_off(node, hears, !hears));
 }
 
-void Play::tails() {
+void Sequence::tails() {
   // As many as a majority can do without.
   const std::size_t few = (nodes().size() - 1) / 2;
   if (few == 0 || options_.drawing.clients == 0) return;
@@ -292,7 +292,7 @@ void Play::tails() {
 }
 
 // First what comes is held back, then nobody hears it any more: what is acknowledged in between reaches it when another may lead.
-void Play::late() {
+void Sequence::late() {
   for (const NodeName& leader : nodes()) {
     std::vector<Value> links;
     for (const NodeName& other : nodes()) {
@@ -313,27 +313,27 @@ void Play::late() {
 
 }  // namespace
 
-void draw_plays(const ScheduleOptions& options, const Taste* taste, std::vector<Drawn>& all) {
+void draw_sequences(const ScheduleOptions& options, const Weights* run_weights, std::vector<Drawn>& all) {
   if (options.frames.empty() || options.nodes.size() < 2) return;
   const Package& package = *find_package("plays").value();
   const Question& question = package.questions.front();
   const Rng own = Rng(options.seed).fork("schedule").fork("plays");
   Rng stream = own.fork("which");
-  const auto weights = taste == nullptr ? Taste::const_iterator() : taste->find(question.name);
+  const auto weights = run_weights == nullptr ? Weights::const_iterator() : run_weights->find(question.name);
   const auto count = static_cast<int>(stream.between(1, 2));
   for (int i = 0; i < count; ++i) {
-    const std::string_view word = taste == nullptr || weights == taste->end()
+    const std::string_view word = run_weights == nullptr || weights == run_weights->end()
                                       ? pick(question.choices, stream)
                                       : pick(question.choices, weights->second, stream);
-    Play play(options, own.fork(static_cast<std::uint64_t>(i)), all);
-    if (word == "churn") play.churn();
-    if (word == "lease") play.lease();
-    if (word == "bounce") play.bounce();
-    if (word == "rot") play.rot();
-    if (word == "change") play.change();
-    if (word == "deaf") play.deaf();
-    if (word == "tails") play.tails();
-    if (word == "late") play.late();
+    Sequence sequence(options, own.fork(static_cast<std::uint64_t>(i)), all);
+    if (word == "churn") sequence.churn();
+    if (word == "lease") sequence.lease();
+    if (word == "bounce") sequence.bounce();
+    if (word == "rot") sequence.rot();
+    if (word == "change") sequence.change();
+    if (word == "deaf") sequence.deaf();
+    if (word == "tails") sequence.tails();
+    if (word == "late") sequence.late();
   }
 }
 

@@ -1,5 +1,5 @@
-// Plays: decisions that belong together, aimed at the moments when a consensus protocol is weakest. What independent faults meet by chance
-// once in thousands of runs, a play brings about in most: it names its nodes, and its decisions follow each other by events, or within a
+// Sequences: decisions that belong together, aimed at the moments when a consensus protocol is weakest. What independent faults meet by chance
+// once in thousands of runs, a sequence brings about in most: it names its nodes, and its decisions follow each other by events, or within a
 // few election timeouts.
 //
 //   churn   each new leader, soon after its election, is cut off, deaf or mute, paused, killed or without power for a while   Raft Figure 8
@@ -11,7 +11,7 @@
 //   tails   a leader goes on with a minority until they have a tail of their own; it is back, and leads again with others   Figure 7
 //   late    a leader gets all answers at once and late, when another may lead already                                        §8
 //
-// Only for worlds that know events: without frames of ScheduleOptions there are no plays.
+// Only for worlds that know events: without frames of ScheduleOptions there are no sequences.
 #pragma once
 
 #include <faultline/swarm.hpp>
@@ -23,7 +23,7 @@ struct Drawn {
   Decision decision;
 };
 
-// Appends the plays of one run. Each draws from a stream of its own.
-void draw_plays(const ScheduleOptions& options, const Taste* taste, std::vector<Drawn>& all);
+// Appends the sequences of one run. Each draws from a stream of its own.
+void draw_sequences(const ScheduleOptions& options, const Weights* run_weights, std::vector<Drawn>& all);
 
 }  // namespace faultline

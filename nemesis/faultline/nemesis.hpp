@@ -6,7 +6,7 @@
 // was resolved and what was done: {"kind":"partition","grudge":{…},"parameters":{…},"done":{"dropped_packets":812}},
 // with the extra `error` if it failed.
 //
-// A kind is what is done (a power loss is a kill whose disk forgets); a package is what may be asked for by name, with a taste for its
+// A kind is what is done (a power loss is a kill whose disk forgets); a package is what may be asked for by name, with weights for its
 // kinds, targets and sizes.
 //
 // To run several packages at once, kinds take turns: a shuffled deck, so that each kind comes early; sometimes a second
@@ -57,8 +57,9 @@ struct Question {
   std::span<const Choice> choices;
 };
 
-// How one run likes a package's faults: other weights for some of its questions, in the order of their choices.
-using Taste = std::map<std::string, std::vector<std::uint64_t>, std::less<>>;
+// The weights that one run gives to some questions of a package, in the order of their choices.
+using Weights = std::map<std::string, std::vector<std::uint64_t>, std::less<>>;
+using Taste = Weights;  // its name in version 0.1, as in the fields `taste` and `tastes`
 
 // What a package is told when it draws a fault.
 struct Drawing {
@@ -69,7 +70,7 @@ struct Drawing {
   std::vector<std::string> files;            // globs of the files a disk fault may be about; empty: any file
   std::optional<double> drift;               // what the system was promised of monotonic clocks; none: nothing
   std::size_t versions = 1;                  // of the daemon, that upgrades choose from
-  const Taste* taste = nullptr;              // null: the package's own weights
+  const Weights* taste = nullptr;            // null: the package's own weights
 };
 
 struct Package {
@@ -82,7 +83,7 @@ struct Package {
 };
 
 // partition, kill, rolling, upgrade, pause, membership: what live clusters take, too. directed, clog, packet, frames, power, crash, clock, disk, wipe,
-// pressure, plays.
+// pressure; and the sequences of faults that belong together, which stored scenarios call "plays".
 std::span<const Package> packages();
 // Bad input: an unknown name, with its nearest match.
 Result<const Package*> find_package(std::string_view name);
@@ -92,10 +93,10 @@ struct NemesisOptions {
   // The mean time a fault lasts; gaps last 0.6 of it. Both are drawn within 30 % of the mean; the first gap is half as
   // long.
   Duration interval = std::chrono::seconds(5);
-  std::map<std::string, Duration> intervals;         // by package, where it differs
-  double overlap = 0.25;                             // how often a second kind joins in the middle of a fault
-  std::map<std::string, Taste, std::less<>> tastes;  // by package, where it differs
-  Drawing drawing;                                   // `first`, `lasts` and `taste` are filled in for each fault
+  std::map<std::string, Duration> intervals;           // by package, where it differs
+  double overlap = 0.25;                               // how often a second kind joins in the middle of a fault
+  std::map<std::string, Weights, std::less<>> tastes;  // by package, where it differs
+  Drawing drawing;                                     // `first`, `lasts` and `taste` are filled in for each fault
 };
 
 struct Nemesis {

@@ -1,11 +1,11 @@
-// Swarm: which faults one run has, with which taste, and when, drawn from its seed alone; and the presets by name.
+// Swarm: which faults one run has, with which weights, and when, drawn from its seed alone; and the presets by name.
 //
 // Groce, Zhang, Eide, Chen, Regehr: "Swarm Testing", ISSTA 2012: runs that leave some features out find more than runs that mix all of
 // them. Each package is off with probability 1/2; the words of each question get random weights, some of them none; one run of twenty
 // has no fault at all.
 //
 // draw_schedule() turns a mix into decisions, all at once and before the run: printed, replayed, shrunk. Each decision draws from a
-// stream of its own (its package and number there), so that deleting one, or changing another package's taste, leaves it as it was.
+// stream of its own (its package and number there), so that deleting one, or changing another package's weights, leaves it as it was.
 // Selectors (a shape, a target) stay open until the decision fires.
 #pragma once
 
@@ -21,8 +21,8 @@
 namespace faultline {
 
 struct Mix {
-  std::vector<std::string> packages;                 // in the catalogue's order; empty: no faults
-  std::map<std::string, Taste, std::less<>> tastes;  // by package; absent: the package's own weights
+  std::vector<std::string> packages;                   // in the catalogue's order; empty: no faults
+  std::map<std::string, Weights, std::less<>> tastes;  // by package; absent: the package's own weights
   friend bool operator==(const Mix&, const Mix&) = default;
 };
 
@@ -58,7 +58,7 @@ struct Preset {
   std::string_view name;
   std::string_view description;
   std::span<const std::string_view> packages;
-  bool swarm;  // packages and tastes are drawn per run; else all of these, with tastes drawn per run
+  bool swarm;  // packages and weights are drawn per run; else all of these, with weights drawn per run
   // What else a simulated run is told, by the names of its options: {"snapshot_entries", "16"}.
   std::span<const std::pair<std::string_view, std::string_view>> settings;
 };
@@ -67,7 +67,7 @@ struct Preset {
 std::span<const Preset> presets();
 // Bad input: an unknown name, with its nearest match.
 Result<const Preset*> find_preset(std::string_view name);
-// All packages of the preset, or a draw of them, each with a taste of this run.
+// All packages of the preset, or a draw of them, each with weights of this run.
 Mix mix_of(const Preset& preset, const Rng& rng);
 
 }  // namespace faultline

@@ -1,4 +1,4 @@
-// index.html, the morning page: one file, no request, no script. First what broke and whether the night tested anything at all, then how to
+// index.html, the morning page: one file, no request, no script. First what broke and whether the campaign tested anything at all, then how to
 // repeat it, then the whole matrix, the trend and the coverage. Its content security policy allows its one style sheet and nothing else.
 #include <fmt/format.h>
 
@@ -18,7 +18,7 @@ using namespace reports;
 
 namespace {
 
-constexpr std::size_t most_findings = 200, most_drawn_nights = 60, most_probes = 100;
+constexpr std::size_t most_findings = 200, most_drawn_campaigns = 60, most_probes = 100;
 
 constexpr const char* campaign_rules = R"css(
 .matrix td,.matrix th{border:1px solid var(--line);padding:4px 8px;white-space:nowrap}
@@ -148,7 +148,7 @@ void write_findings(HtmlWriter& html, const CampaignReport& report, bool known) 
 
 void write_canaries(HtmlWriter& html, const CampaignReport& report) {
   if (report.canaries.empty()) return;
-  open_section(html, "Planted bugs: would the night have seen one?");
+  open_section(html, "Planted bugs: would the campaign have seen one?");
   open_table(html);
   heads(html, {"planted", "expected", "result", "found in", "instead"});
   html.open("tbody");
@@ -245,34 +245,35 @@ void write_gone(HtmlWriter& html, const CampaignReport& report) {
   html.close("ul").close("section").line_break();
 }
 
-void write_trend_picture(HtmlWriter& html, const std::vector<CampaignNight>& nights) {
+void write_trend_picture(HtmlWriter& html, const std::vector<CampaignNight>& campaigns) {
   constexpr double width = 760, height = 90, base = 76;
-  const std::size_t first = nights.size() > most_drawn_nights ? nights.size() - most_drawn_nights : 0;
+  const std::size_t first = campaigns.size() > most_drawn_campaigns ? campaigns.size() - most_drawn_campaigns : 0;
   std::size_t most = 1;
-  for (std::size_t n = first; n < nights.size(); ++n) most = std::max(most, nights[n].runs);
-  const double step = std::min(40.0, width / static_cast<double>(nights.size() - first));
+  for (std::size_t n = first; n < campaigns.size(); ++n) most = std::max(most, campaigns[n].runs);
+  const double step = std::min(40.0, width / static_cast<double>(campaigns.size() - first));
   html.open("svg", {{"class", "trend"},
                     {"viewBox", fmt::format("0 0 {:.0f} {:.0f}", width, height)},
                     {"role", "img"},
-                    {"aria-label", "runs per night, by verdict; the table below has the numbers"}});
+                    {"aria-label", "runs per campaign, by verdict; the table below has the numbers"}});
   html.empty("line", {{"x1", "0"}, {"y1", coordinate(base)}, {"x2", coordinate(width)}, {"y2", coordinate(base)}});
-  for (std::size_t n = first; n < nights.size(); ++n) {
-    const CampaignNight& night = nights[n];
-    const double tall = std::max(2.0, 60.0 * static_cast<double>(night.runs) / static_cast<double>(most));
-    const bool ours = night.verdict == "clean" || night.verdict == "violated" || night.verdict == "broken";
-    html.open("rect", {{"class", ours ? night.verdict : "unknown"},
+  for (std::size_t n = first; n < campaigns.size(); ++n) {
+    const CampaignNight& campaign = campaigns[n];
+    const double tall = std::max(2.0, 60.0 * static_cast<double>(campaign.runs) / static_cast<double>(most));
+    const bool ours = campaign.verdict == "clean" || campaign.verdict == "violated" || campaign.verdict == "broken";
+    html.open("rect", {{"class", ours ? campaign.verdict : "unknown"},
                        {"x", coordinate(static_cast<double>(n - first) * step + 1)},
                        {"y", coordinate(base - tall)},
                        {"width", coordinate(step - 2)},
                        {"height", coordinate(tall)}});
     html.open("title")
-        .value(outside(fmt::format("{}: {}, {} runs, {} new", night.utc, night.verdict, night.runs, night.fresh)))
+        .value(outside(
+            fmt::format("{}: {}, {} runs, {} new", campaign.utc, campaign.verdict, campaign.runs, campaign.fresh)))
         .close("title")
         .close("rect");
-    const std::string_view glyph = night.verdict == "clean"      ? "✓"
-                                   : night.verdict == "violated" ? "✗"
-                                   : night.verdict == "broken"   ? "!"
-                                                                 : "?";
+    const std::string_view glyph = campaign.verdict == "clean"      ? "✓"
+                                   : campaign.verdict == "violated" ? "✗"
+                                   : campaign.verdict == "broken"   ? "!"
+                                                                    : "?";
     html.open("text", {{"x", coordinate(static_cast<double>(n - first) * step + step / 2)},
                        {"y", coordinate(base + 12)},
                        {"text-anchor", "middle"}})
@@ -284,26 +285,26 @@ void write_trend_picture(HtmlWriter& html, const std::vector<CampaignNight>& nig
 
 void write_trend(HtmlWriter& html, const CampaignReport& report) {
   const CampaignCounts counts = campaign_counts(report);
-  std::vector<CampaignNight> nights = report.nights;
-  nights.push_back({.utc = report.utc,
-                    .verdict = campaign_verdict(report),
-                    .runs = counts.done,
-                    .valid = counts.valid,
-                    .findings = report.findings.size(),
-                    .fresh = counts.fresh,
-                    .known = counts.known,
-                    .unknown = counts.unknown,
-                    .broken = counts.broken,
-                    .seconds = report.seconds});
-  open_section(
-      html, nights.size() == 1 ? "Trend: this is the first night" : fmt::format("Trend over {} nights", nights.size()));
-  write_trend_picture(html, nights);
+  std::vector<CampaignNight> campaigns = report.nights;
+  campaigns.push_back({.utc = report.utc,
+                       .verdict = campaign_verdict(report),
+                       .runs = counts.done,
+                       .valid = counts.valid,
+                       .findings = report.findings.size(),
+                       .fresh = counts.fresh,
+                       .known = counts.known,
+                       .unknown = counts.unknown,
+                       .broken = counts.broken,
+                       .seconds = report.seconds});
+  open_section(html, campaigns.size() == 1 ? "Trend: this is the first campaign"
+                                           : fmt::format("Trend over {} campaigns", campaigns.size()));
+  write_trend_picture(html, campaigns);
   open_table(html, "long");
-  heads(html, {"night", "verdict", "runs", "valid", "findings", "new", "known", "undecided", "broken", "took"});
+  heads(html, {"campaign", "verdict", "runs", "valid", "findings", "new", "known", "undecided", "broken", "took"});
   html.open("tbody");
   constexpr std::size_t most_rows = 30;
-  for (std::size_t i = 0; i < std::min(nights.size(), most_rows); ++i) {
-    const CampaignNight& n = nights[nights.size() - 1 - i];
+  for (std::size_t i = 0; i < std::min(campaigns.size(), most_rows); ++i) {
+    const CampaignNight& n = campaigns[campaigns.size() - 1 - i];
     html.open("tr")
         .open("th", {{"scope", "row"}})
         .value(outside(n.utc))
@@ -319,7 +320,7 @@ void write_trend(HtmlWriter& html, const CampaignReport& report) {
 
 void write_coverage(HtmlWriter& html, const CampaignReport& report) {
   const CampaignCoverage& c = report.coverage;
-  open_section(html, "Coverage: did the night test anything?");
+  open_section(html, "Coverage: did the campaign test anything?");
   html.open("dl", {{"class", "config"}});
   fact(html, "operations", fmt::format("{} ({} ok)", grouped(c.operations), grouped(c.ok)));
   fact(html, "under a fault, live", grouped(c.under_fault));

@@ -26,7 +26,7 @@ std::string rate_text(const CampaignFinding& finding) {
   std::string text =
       fmt::format("{}{} of {}", finding.flaky ? "flaky: " : "", finding.failed, counted(finding.runs, "run"));
   if (finding.nights > 0)
-    text += fmt::format(", {} of {}", finding.nights_seen, counted(finding.nights, "earlier night"));
+    text += fmt::format(", {} of {}", finding.nights_seen, counted(finding.nights, "earlier campaign"));
   return text;
 }
 

@@ -1,10 +1,10 @@
-// The campaign's report: from what a night of runs showed to the morning page, junit.xml, summary.md and annotations.
+// The campaign's report: from what a campaign showed to the morning page, junit.xml, summary.md and annotations.
 //
-// A CampaignReport is plain data that somebody else has counted, sorted and compared with earlier nights; nothing is decided here but
-// how it is said and, from the counts, the verdict of the night. Pure: same input, same bytes. As in report.hpp every text may come from
+// A CampaignReport is plain data that somebody else has counted, sorted and compared with earlier campaigns; nothing is decided here but
+// how it is said and, from the counts, the verdict of the campaign. Pure: same input, same bytes. As in report.hpp every text may come from
 // a hostile system, and each format escapes it in its own way.
 //
-// The verdict of a night, the worst that holds: a violation that is not a known one (exit code 1); a canary that was not found, or a run
+// The verdict of a campaign, the worst that holds: a violation that is not a known one (exit code 1); a canary that was not found, or a run
 // that the harness could not finish (3); a run that is undecided or was not done (2); else clean (0).
 #pragma once
 
@@ -25,21 +25,21 @@ struct CampaignCell {
 };
 
 enum class FindingState : std::uint8_t {
-  fresh,   // in no earlier night, or there is none to compare with
-  again,   // in an earlier night too
+  fresh,   // in no earlier campaign, or there is none to compare with
+  again,   // in an earlier campaign too
   known,   // listed as known, until a date that has not passed
   overdue  // listed as known until a date that has passed
 };
 
 // All failing runs that failed in the same way: the same target, workload, class of anomaly and shape of the smallest scenario.
 struct CampaignFinding {
-  std::string id;  // short, the same every night
+  std::string id;  // short, the same every time
   std::string target, workload, anomaly, shape;
   FindingState state = FindingState::fresh;
   bool flaky = false;                // of a live target, and not in every run: a simulated run fails always or never
   std::size_t failed = 0, runs = 0;  // failing runs, of all runs of the cells it was seen in
-  std::size_t nights_seen = 0, nights = 0;  // of the earlier nights
-  std::string since;                        // the first night it was seen in, if that is an earlier one
+  std::size_t nights_seen = 0, nights = 0;  // of the earlier campaigns
+  std::string since;                        // the first campaign it was seen in, if that is an earlier one
   std::vector<std::string> mixes;           // the faults under which it was seen
   std::string why, until;                   // of a known one
   std::string sentence, story, repro;       // of its smallest run; story: one numbered sentence a line
@@ -55,7 +55,7 @@ struct CampaignCanary {
   std::string otherwise;  // what its runs failed with instead, or why they did not run
 };
 
-// What was known, was seen last night or is listed, and is not seen any more although its cells ran.
+// What was known, was seen last time or is listed, and is not seen any more although its cells ran.
 struct CampaignGone {
   std::string id, target, workload, anomaly, last_seen;
 };
@@ -118,7 +118,7 @@ std::string render_campaign_html(const CampaignReport& report);
 std::string render_campaign_markdown(const CampaignReport& report);
 // One testcase per cell, and one per canary.
 std::string render_campaign_junit(const CampaignReport& report);
-// Workflow commands of GitHub Actions, at most 10 lines; empty for a clean night.
+// Workflow commands of GitHub Actions, at most 10 lines; empty for a clean campaign.
 std::string render_campaign_annotations(const CampaignReport& report);
 std::string render_campaign_terminal(const CampaignReport& report, bool utf8);
 

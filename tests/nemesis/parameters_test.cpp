@@ -167,7 +167,7 @@ TEST(Packages, EveryFaultTheyDrawIsValidAndKeepsToTheModel) {
   for (const Package& package : packages()) {
     for (std::uint64_t seed = 0; seed < 3000; ++seed) {
       Rng rng(seed);
-      Taste taste;
+      Weights taste;
       for (const Question& question : package.questions) {
         for (std::size_t i = 0; i < question.choices.size(); ++i)
           taste[std::string(question.name)].push_back(1 + rng.below(3));
@@ -197,7 +197,7 @@ TEST(Packages, EveryFaultTheyDrawIsValidAndKeepsToTheModel) {
 }
 
 TEST(Packages, AWordWithoutWeightIsNeverDrawn) {
-  const Taste taste{{"shape", {0, 0, 0, 0, 0, 0, 1, 0}}};
+  const Weights taste{{"shape", {0, 0, 0, 0, 0, 0, 1, 0}}};
   for (std::uint64_t seed = 0; seed < 100; ++seed) {
     Rng rng(seed);
     const Fault fault = find_package("partition").value()->draw({.taste = &taste}, rng);

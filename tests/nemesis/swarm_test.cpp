@@ -47,7 +47,7 @@ TEST(Swarm, EachPackageIsOffHalfTheTimeAndOneRunOfTwentyIsQuiet) {
   for (const auto& [name, n] : on) EXPECT_NEAR(n, runs * 0.475, 130) << name;
 }
 
-TEST(Swarm, TastesHaveSilentWordsButNeverOnlySuch) {
+TEST(Swarm, WeightsHaveSilentWordsButNeverOnlySuch) {
   int silent = 0, words = 0;
   for (std::uint64_t seed = 0; seed < 500; ++seed) {
     for (const auto& [name, taste] : draw_mix(Rng(seed), all_names()).tastes) {
@@ -92,7 +92,7 @@ TEST(Swarm, AMixWithUnknownWordsIsRefusedByName) {
   };
   EXPECT_EQ(refused(R"({"kil":{}})"), "unknown nemesis package 'kil'\n  did you mean 'kill'?");
   EXPECT_EQ(refused(R"({"kill":{"shape":{"bridge":1}}})"),
-            "unknown field of taste of kill: 'shape'\n  known: target, start");
+            "unknown field of weights of kill: 'shape'\n  known: target, start");
   EXPECT_EQ(refused(R"({"partition":{"shape":{"brige":1}}})"),
             "unknown field of shape of partition: 'brige'\n  did you mean 'bridge'?");
   EXPECT_EQ(refused(R"({"partition":{"shape":{"bridge":0}}})"), "shape of partition leaves no word any weight");

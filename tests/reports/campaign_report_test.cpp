@@ -173,7 +173,7 @@ TEST(CampaignFormats, ThePageSaysStateRateAndHowToRepeat) {
   report.findings[0].since = "2026-11-01 02:00:00 UTC";
   const std::string html = render_campaign_html(report);
   for (const char* text :
-       {"2 of 10 runs, 2 of 5 earlier nights", "faultline replay runs/1", "First seen", "again", "Trend"})
+       {"2 of 10 runs, 2 of 5 earlier campaigns", "faultline replay runs/1", "First seen", "again", "Trend"})
     EXPECT_NE(html.find(text), std::string::npos) << text;
 }
 

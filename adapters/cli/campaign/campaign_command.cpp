@@ -1,7 +1,7 @@
 // faultline campaign: a TOML file of targets, workloads, mixes of faults and seeds, run unattended, and the page of the morning after.
 //
 // Order of safety: everything that can be wrong with the file or the machine is said before anything is made; the folder is printed first
-// and last; what is finished is on disk as it happens (night_folder.hpp); the pages are written when a failure is proved, and at every end,
+// and last; what is finished is on disk as it happens (folder.hpp); the pages are written when a failure is proved, and at every end,
 // also of an interrupted one.
 #include <faultline/text.hpp>
 
@@ -31,12 +31,12 @@ namespace faultline::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using night::Plan;
-using night::RunSpec;
+using campaign::Matrix;
+using campaign::RunSpec;
 
 // What `run` or `sim` would say to a run, before any of them begins.
-Result<void> possible(const Plan& plan, const RunSpec& run, Console& console) {
-  std::vector<std::string> words = night::command_of(plan, run);
+Result<void> possible(const Matrix& matrix, const RunSpec& run, Console& console) {
+  std::vector<std::string> words = campaign::command_of(matrix, run);
   const VerbSpec& verb = *find_verb(words[0]);
   words.erase(words.begin());
   auto settings = Settings::parse(verb, words);
@@ -45,7 +45,7 @@ Result<void> possible(const Plan& plan, const RunSpec& run, Console& console) {
   if (!kept_password().empty())
     return Error::bad_input("user: a campaign names no password",
                             "name the user alone, and give password-file, or ETCDCTL_PASSWORD in the environment");
-  if (plan.simulated(run)) {
+  if (matrix.simulated(run)) {
     auto simulated = sim_run_of(settings.value());
     if (!simulated) return simulated.error();
     simulated.value().seed = run.seed;
@@ -62,9 +62,9 @@ Result<void> possible(const Plan& plan, const RunSpec& run, Console& console) {
   return refuse_impossible(settings.value(), nullptr, nullptr, console);
 }
 
-void check_versions(const std::string& path, const Plan& plan, std::vector<std::string>& problems) {
-  for (const night::Target& target : plan.targets) {
-    for (const night::Version& version : target.versions) {
+void check_versions(const std::string& path, const Matrix& matrix, std::vector<std::string>& problems) {
+  for (const campaign::Subject& target : matrix.targets) {
+    for (const campaign::Version& version : target.versions) {
       if (::access(version.path.c_str(), X_OK) != 0)
         problems.push_back(fmt::format("{}:{}:{}: error: version {} of target '{}': there is no program or folder {}",
                                        path, target.place.line, target.place.column, version.name, target.name,
@@ -74,16 +74,16 @@ void check_versions(const std::string& path, const Plan& plan, std::vector<std::
 }
 
 // All problems at once; bad input counts before what the machine lacks.
-Result<void> check_runs(const std::string& path, const Plan& plan, Console& console) {
+Result<void> check_runs(const std::string& path, const Matrix& matrix, Console& console) {
   std::vector<std::string> problems;
-  check_versions(path, plan, problems);
+  check_versions(path, matrix, problems);
   bool bad_input = false;
-  std::set<std::pair<std::size_t, night::Options>> asked;  // many seeds share them
-  for (const RunSpec& run : plan.runs) {
+  std::set<std::pair<std::size_t, campaign::Options>> asked;  // many seeds share them
+  for (const RunSpec& run : matrix.runs) {
     if (!asked.emplace(run.target, run.options).second) continue;
-    const auto fine = possible(plan, run, console);
+    const auto fine = possible(matrix, run, console);
     if (fine) continue;
-    const night::Target& target = plan.targets[run.target];
+    const campaign::Subject& target = matrix.targets[run.target];
     const Error& error = fine.error();
     bad_input = bad_input || error.kind == ErrorKind::bad_input;
     std::string text = fmt::format("{}:{}:{}: error: target '{}': {}{}", path, target.place.line, target.place.column,
@@ -115,40 +115,41 @@ class CampaignVerb {
       return fail(
           Error::bad_input(toml.error().message, "give the path of a campaign, e.g. tests/campaigns/smoke.toml"),
           console_);
-    auto plan = night::read_plan(file, toml.value());
-    if (!plan) return fail(plan.error(), console_);
-    plan_ = std::move(plan).value();
-    if (settings_.given("parallel")) plan_.budget.parallel = settings_.number("parallel");
-    auto shard = night::shard_of(settings_.text("shard"), environment);
+    auto matrix = campaign::read_matrix(file, toml.value());
+    if (!matrix) return fail(matrix.error(), console_);
+    matrix_ = std::move(matrix).value();
+    if (settings_.given("parallel")) matrix_.budget.parallel = settings_.number("parallel");
+    auto shard = campaign::shard_of(settings_.text("shard"), environment);
     if (!shard) return fail(shard.error(), console_);
     shard_ = std::move(shard).value();
-    if (auto checked = check_runs(file, plan_, console_); !checked) return fail(checked.error(), console_);
-    history_ = settings_.given("history") ? settings_.text("history") : plan_.history;
-    if (!history_.empty()) pace_ = pace_of(read_nights(history_, plan_.name, &console_));
+    if (auto checked = check_runs(file, matrix_, console_); !checked) return fail(checked.error(), console_);
+    history_ = settings_.given("history") ? settings_.text("history") : matrix_.history;
+    if (!history_.empty()) pace_ = pace_of(read_past_campaigns(history_, matrix_.name, &console_));
     return settings_.flag("dry-run") ? dry_run() : run(toml.value());
   }
 
  private:
-  [[nodiscard]] std::string estimate_text(const NightEstimate& night) const {
-    return fmt::format("{} runs ({} live, {} simulated), about {}", night.live + night.simulated, night.live,
-                       night.simulated, time_words(night.seconds));
+  [[nodiscard]] std::string estimate_text(const CampaignEstimate& estimated) const {
+    return fmt::format("{} runs ({} live, {} simulated), about {}", estimated.live + estimated.simulated,
+                       estimated.live, estimated.simulated, time_words(estimated.seconds));
   }
-  [[nodiscard]] std::string disk_text(const NightEstimate& night) const {
+  [[nodiscard]] std::string disk_text(const CampaignEstimate& estimated) const {
     return fmt::format("disk: at most {} by runs under way, {} for runs that pass, {} for failures",
-                       bytes_text(night.working_bytes), bytes_text(night.kept_bytes), bytes_text(plan_.budget.disk));
+                       bytes_text(estimated.working_bytes), bytes_text(estimated.kept_bytes),
+                       bytes_text(matrix_.budget.disk));
   }
 
   int dry_run() {
-    const NightEstimate night = estimate_night(plan_, shard_, nullptr, pace_);
-    const Parallel parallel = parallel_of(plan_.budget);
-    std::vector<std::size_t> runs(plan_.cells.size(), 0);
-    for (const RunSpec& run : plan_.runs) runs[run.cell] += shard_.takes(run.index) ? 1 : 0;
+    const CampaignEstimate estimated = estimate_campaign(matrix_, shard_, nullptr, pace_);
+    const Parallel parallel = parallel_of(matrix_.budget);
+    std::vector<std::size_t> runs(matrix_.cells.size(), 0);
+    for (const RunSpec& run : matrix_.runs) runs[run.cell] += shard_.takes(run.index) ? 1 : 0;
     nlohmann::ordered_json cells = nlohmann::ordered_json::array();
     std::string text;
-    for (std::size_t c = 0; c < plan_.cells.size(); ++c) {
-      const night::Cell& cell = plan_.cells[c];
-      const night::Target& target = plan_.targets[cell.target];
-      const std::string canary = cell.canary == night::none ? "" : plan_.canaries[cell.canary].name;
+    for (std::size_t c = 0; c < matrix_.cells.size(); ++c) {
+      const campaign::Cell& cell = matrix_.cells[c];
+      const campaign::Subject& target = matrix_.targets[cell.target];
+      const std::string canary = cell.canary == campaign::none ? "" : matrix_.canaries[cell.canary].name;
       text += fmt::format("{:>5}  {} {} × {} × {}{}\n", runs[c], target.simulated ? "sim " : "live", target.name,
                           cell.workload, cell.nemesis, canary.empty() ? "" : "  planted: " + canary);
       cells.push_back({{"runs", runs[c]},
@@ -159,21 +160,21 @@ class CampaignVerb {
                        {"canary", canary}});
     }
     text += fmt::format("{}{}, {} at once ({} live)\n{}\n", shard_.whole() ? "" : "shard " + shard_.text() + ": ",
-                        estimate_text(night), parallel.all, parallel.live, disk_text(night));
+                        estimate_text(estimated), parallel.all, parallel.live, disk_text(estimated));
     if (console_.json()) {
       const nlohmann::ordered_json object{{"schema", 1},
-                                          {"campaign", plan_.name},
-                                          {"plan", plan_.hash},
+                                          {"campaign", matrix_.name},
+                                          {"plan", matrix_.hash},
                                           {"shard", shard_.text()},
-                                          {"runs", night.live + night.simulated},
-                                          {"live", night.live},
-                                          {"simulated", night.simulated},
-                                          {"seconds", night.seconds},
+                                          {"runs", estimated.live + estimated.simulated},
+                                          {"live", estimated.live},
+                                          {"simulated", estimated.simulated},
+                                          {"seconds", estimated.seconds},
                                           {"parallel", parallel.all},
                                           {"parallel_live", parallel.live},
-                                          {"bytes_working", night.working_bytes},
-                                          {"bytes_passed", night.kept_bytes},
-                                          {"bytes_failures", plan_.budget.disk},
+                                          {"bytes_working", estimated.working_bytes},
+                                          {"bytes_passed", estimated.kept_bytes},
+                                          {"bytes_failures", matrix_.budget.disk},
                                           {"cells", cells}};
       text = object.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
     }
@@ -182,47 +183,47 @@ class CampaignVerb {
   }
 
   // Before anything is made.
-  static Result<void> check_room(const fs::path& out, const NightEstimate& night) {
+  static Result<void> check_room(const fs::path& out, const CampaignEstimate& estimated) {
     std::error_code ignored;
     fs::path there = fs::absolute(out, ignored);
     while (!fs::exists(there, ignored) && there.has_relative_path()) there = there.parent_path();
-    const std::uint64_t free = free_bytes(there), needed = night.working_bytes + night.kept_bytes;
+    const std::uint64_t free = free_bytes(there), needed = estimated.working_bytes + estimated.kept_bytes;
     if (free >= needed) return {};
     return Error::environment(
         fmt::format("{}: {} are free, and the runs need {}", out.string(), bytes_text(free), bytes_text(needed)),
         "make room, lower budget.parallel, or choose another place with --out");
   }
 
-  Result<CampaignReport> write_pages(const NightPages& pages) {
-    auto results = index_results(pages.out / "results.jsonl", plan_);
+  Result<CampaignReport> write_pages(const CampaignPages& pages) {
+    auto results = index_results(pages.out / "results.jsonl", matrix_);
     if (!results) return results.error();
     const std::vector<Part> parts{{pages.out, std::move(results).value()}};
-    return write_night(plan_, parts, pages, console_);
+    return write_campaign_pages(matrix_, parts, pages, console_);
   }
 
   int run(const std::string& toml) {
     const fs::path out =
-        settings_.given("out") ? fs::path(settings_.text("out")) : fs::path("campaigns") / plan_.name / utc_compact();
+        settings_.given("out") ? fs::path(settings_.text("out")) : fs::path("campaigns") / matrix_.name / utc_compact();
     if (!fs::exists(out)) {
-      if (auto enough = check_room(out, estimate_night(plan_, shard_, nullptr, pace_)); !enough)
+      if (auto enough = check_room(out, estimate_campaign(matrix_, shard_, nullptr, pace_)); !enough)
         return fail(enough.error(), console_);
     }
-    auto opened = NightFolder::open(out, plan_, toml, shard_, utc_text());
+    auto opened = CampaignFolder::open(out, matrix_, toml, shard_, utc_text());
     if (!opened) return fail(opened.error(), console_);
-    NightFolder& folder = opened.value();
-    const NightEstimate night = estimate_night(plan_, shard_, &folder, pace_);
-    console_.note(fmt::format("campaign {}  {}{}", plan_.name, out.string(),
+    CampaignFolder& folder = opened.value();
+    const CampaignEstimate estimated = estimate_campaign(matrix_, shard_, &folder, pace_);
+    console_.note(fmt::format("campaign {}  {}{}", matrix_.name, out.string(),
                               shard_.whole() ? "" : fmt::format("  shard {} ({})", shard_.text(), shard_.origin)));
     if (folder.done_count() > 0)
-      console_.note(fmt::format("{} of {} runs are done already", folder.done_count(), plan_.runs.size()));
-    console_.note(estimate_text(night));
-    console_.note(fmt::format("{}; {} are free", disk_text(night), bytes_text(free_bytes(out))));
-    if (auto enough = check_room(out, night); !enough) return fail(enough.error(), console_);
+      console_.note(fmt::format("{} of {} runs are done already", folder.done_count(), matrix_.runs.size()));
+    console_.note(estimate_text(estimated));
+    console_.note(fmt::format("{}; {} are free", disk_text(estimated), bytes_text(free_bytes(out))));
+    if (auto enough = check_room(out, estimated); !enough) return fail(enough.error(), console_);
     // What cannot be written now is told when they are written for the last time.
-    const auto publish = [&](const std::vector<night::Record>& proved) {
+    const auto publish = [&](const std::vector<campaign::Record>& proved) {
       (void)write_pages({.out = out, .history = history_, .shard = shard_, .going_on = true, .proved = proved}).ok();
     };
-    NightEngine::End end = NightEngine(plan_, shard_, folder, pace_, console_, publish).run();
+    CampaignEngine::End end = CampaignEngine(matrix_, shard_, folder, pace_, console_, publish).run();
     if (end.failure) console_.error(end.failure->to_string());
     console_.phase("report");
     const auto report = write_pages({.out = out,
@@ -232,16 +233,16 @@ class CampaignVerb {
                                      .stopped = end.stopped,
                                      .proved = std::move(end.proved)});
     if (!report) return fail(report.error(), console_);
-    print_night(report.value(), out, console_);
+    print_campaign(report.value(), out, console_);
     if (settings_.flag("open")) open_in_browser(out / "index.html", console_);
-    const int code = night_exit_code(report.value());
+    const int code = campaign_exit_code(report.value());
     return end.failure && code != 1 ? end.failure->exit_code() : code;
   }
 
   const Settings& settings_;
   Console& console_;
-  Plan plan_;
-  night::Shard shard_;
+  Matrix matrix_;
+  campaign::Shard shard_;
   std::string history_;
   Pace pace_;
 };

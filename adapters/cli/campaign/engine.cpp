@@ -19,8 +19,8 @@ namespace faultline::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using night::Outcome;
-using night::RunSpec;
+using campaign::Outcome;
+using campaign::RunSpec;
 
 constexpr double default_seconds_simulated = 1, default_seconds_beside_live = 6;
 constexpr std::uint64_t mib = 1ULL << 20;
@@ -43,8 +43,8 @@ std::string in_one_line(const Error& error) {
 
 }  // namespace
 
-RunEstimate estimate_of(const night::Plan& plan, const RunSpec& run, const Pace& pace) {
-  if (plan.simulated(run)) {
+RunEstimate estimate_of(const campaign::Matrix& matrix, const RunSpec& run, const Pace& pace) {
+  if (matrix.simulated(run)) {
     return {.seconds = pace.simulated > 0 ? pace.simulated : default_seconds_simulated,
             .working_bytes = 2 * mib,
             .kept_bytes = 3 * 1024};
@@ -58,7 +58,7 @@ RunEstimate estimate_of(const night::Plan& plan, const RunSpec& run, const Pace&
           .kept_bytes = 24 * 1024};
 }
 
-Parallel parallel_of(const night::Budget& budget) {
+Parallel parallel_of(const campaign::Budget& budget) {
   Parallel parallel;
   parallel.all = budget.parallel > 0 ? budget.parallel : core_count();
   parallel.live = std::min(
@@ -66,48 +66,48 @@ Parallel parallel_of(const night::Budget& budget) {
   return parallel;
 }
 
-NightEstimate estimate_night(const night::Plan& plan, const night::Shard& shard, const NightFolder* folder,
-                             const Pace& pace) {
-  NightEstimate night;
-  const Parallel parallel = parallel_of(plan.budget);
+CampaignEstimate estimate_campaign(const campaign::Matrix& matrix, const campaign::Shard& shard,
+                                   const CampaignFolder* folder, const Pace& pace) {
+  CampaignEstimate estimated;
+  const Parallel parallel = parallel_of(matrix.budget);
   double live = 0, simulated = 0, longest = 0;
   std::uint64_t most_working = 0;
-  for (const RunSpec& run : plan.runs) {
+  for (const RunSpec& run : matrix.runs) {
     if (!shard.takes(run.index) || (folder != nullptr && folder->done(run.index))) continue;
-    const RunEstimate one = estimate_of(plan, run, pace);
-    plan.simulated(run) ? ++night.simulated : ++night.live;
-    (plan.simulated(run) ? simulated : live) += one.seconds;
+    const RunEstimate one = estimate_of(matrix, run, pace);
+    matrix.simulated(run) ? ++estimated.simulated : ++estimated.live;
+    (matrix.simulated(run) ? simulated : live) += one.seconds;
     longest = std::max(longest, one.seconds);
     most_working = std::max(most_working, one.working_bytes);
-    night.kept_bytes += one.kept_bytes;
+    estimated.kept_bytes += one.kept_bytes;
   }
-  night.seconds = std::max(
+  estimated.seconds = std::max(
       {longest, live / static_cast<double>(parallel.live), (live + simulated) / static_cast<double>(parallel.all)});
-  night.working_bytes = most_working * std::min(parallel.all, night.live + night.simulated);
-  return night;
+  estimated.working_bytes = most_working * std::min(parallel.all, estimated.live + estimated.simulated);
+  return estimated;
 }
 
-NightEngine::NightEngine(const night::Plan& plan, const night::Shard& shard, NightFolder& folder, const Pace& pace,
-                         Console& console, Publish publish)
-    : plan_(plan),
+CampaignEngine::CampaignEngine(const campaign::Matrix& matrix, const campaign::Shard& shard, CampaignFolder& folder,
+                               const Pace& pace, Console& console, Publish publish)
+    : matrix_(matrix),
       folder_(folder),
       console_(console),
       publish_(std::move(publish)),
-      parallel_(parallel_of(plan.budget)),
-      improving_(plan.budget, parallel_.all),
+      parallel_(parallel_of(matrix.budget)),
+      improving_(matrix.budget, parallel_.all),
       pace_(pace),
       program_(own_program()) {
-  for (const RunSpec& run : plan.runs) {
+  for (const RunSpec& run : matrix.runs) {
     if (!shard.takes(run.index)) continue;
     ++of_all_;
     if (folder.done(run.index)) continue;
-    (plan.simulated(run) ? simulated_ : live_).push_back(&run);
+    (matrix.simulated(run) ? simulated_ : live_).push_back(&run);
   }
-  working_bytes_ = estimate_night(plan, shard, &folder, pace).working_bytes;
+  working_bytes_ = estimate_campaign(matrix, shard, &folder, pace).working_bytes;
   kept_bytes_ = folder_bytes(folder.path() / "runs");
 }
 
-NightEngine::End NightEngine::run() {
+CampaignEngine::End CampaignEngine::run() {
   console_.phase("run", fmt::format("{} runs, {} at once, {} of them live", live_.size() + simulated_.size(),
                                     parallel_.all, parallel_.live));
   while (true) {
@@ -129,7 +129,7 @@ NightEngine::End NightEngine::run() {
         ++job;
         continue;
       }
-      running_live_ -= plan_.simulated(*job->spec) ? 0 : 1;
+      running_live_ -= matrix_.simulated(*job->spec) ? 0 : 1;
       job = jobs_.erase(job);
     }
     tell();
@@ -138,13 +138,13 @@ NightEngine::End NightEngine::run() {
   return end_;
 }
 
-void NightEngine::begin_runs() {
+void CampaignEngine::begin_runs() {
   while (end_.stopped.empty() && jobs_.size() < parallel_.all) {
     const bool live = !live_.empty() && running_live_ < parallel_.live;
     if (!live && simulated_.empty()) return;
-    if (watch_.elapsed() > plan_.budget.total) {
+    if (watch_.elapsed() > matrix_.budget.total) {
       end_.stopped = fmt::format("The budget of {} for all runs ended: {} runs were not begun.",
-                                 to_text(plan_.budget.total), live_.size() + simulated_.size());
+                                 to_text(matrix_.budget.total), live_.size() + simulated_.size());
       return;
     }
     auto& queue = live ? live_ : simulated_;
@@ -156,8 +156,8 @@ void NightEngine::begin_runs() {
 }
 
 // On a full disk runs break, which says nothing of them: the campaign stops instead, and goes on when there is room.
-bool NightEngine::is_full(const RunSpec& spec) {
-  const std::uint64_t free = free_bytes(folder_.path()), needed = estimate_of(plan_, spec, pace_).working_bytes;
+bool CampaignEngine::is_full(const RunSpec& spec) {
+  const std::uint64_t free = free_bytes(folder_.path()), needed = estimate_of(matrix_, spec, pace_).working_bytes;
   if (free >= needed) return false;
   fail_with(Error::environment(fmt::format("{}: No space left on device: {} are free, and a run needs {}",
                                            folder_.path().string(), bytes_text(free), bytes_text(needed)),
@@ -165,7 +165,7 @@ bool NightEngine::is_full(const RunSpec& spec) {
   return true;
 }
 
-bool NightEngine::begin(const RunSpec& spec) {
+bool CampaignEngine::begin(const RunSpec& spec) {
   Job& job = jobs_.emplace_back();
   job.spec = &spec;
   job.began = watch_.elapsed();
@@ -185,11 +185,11 @@ bool NightEngine::begin(const RunSpec& spec) {
     jobs_.pop_back();
     return false;
   }
-  running_live_ += plan_.simulated(spec) ? 0 : 1;
+  running_live_ += matrix_.simulated(spec) ? 0 : 1;
   return true;
 }
 
-bool NightEngine::start_run(Job& job) {
+bool CampaignEngine::start_run(Job& job) {
   // A run that outlives the process that began it may still write to its folder: another attempt takes another name.
   std::error_code error;
   const fs::path base = folder_.path() / "runs" / job.spec->id;
@@ -203,23 +203,23 @@ bool NightEngine::start_run(Job& job) {
   }
   job.step = Step::run;
   job.attempt_began = watch_.elapsed();
-  std::vector<std::string> words = night::command_of(plan_, *job.spec);
+  std::vector<std::string> words = campaign::command_of(matrix_, *job.spec);
   words.insert(words.end(), {"--json", "--quiet", "--out", job.folder.string()});
-  if (!plan_.simulated(*job.spec) && job.spec->options.count("memory-limit") == 0)
+  if (!matrix_.simulated(*job.spec) && job.spec->options.count("memory-limit") == 0)
     words.insert(words.end(),
                  {"--memory-limit",
                   fmt::format("{}MiB", std::max<std::uint64_t>(64, default_memory_limit() / parallel_.all / mib))});
-  return start(job, program_, std::move(words), "", plan_.budget.run);
+  return start(job, program_, std::move(words), "", matrix_.budget.run);
 }
 
-bool NightEngine::start(Job& job, const std::string& program, std::vector<std::string> words,
-                        const std::string& path_first, Duration limit) {
+bool CampaignEngine::start(Job& job, const std::string& program, std::vector<std::string> words,
+                           const std::string& path_first, Duration limit) {
   auto child = Child::start({.program = program,
                              .words = std::move(words),
                              .path_first = path_first,
                              .out = job.folder / "printed.json",
                              .err = job.folder / "said.txt",
-                             .ends_at_once = plan_.simulated(*job.spec) || job.step == Step::shrink});
+                             .ends_at_once = matrix_.simulated(*job.spec) || job.step == Step::shrink});
   if (!child) {
     fail_with(child.error());
     return false;
@@ -232,29 +232,29 @@ bool NightEngine::start(Job& job, const std::string& program, std::vector<std::s
 }
 
 // A child that takes too long is asked to end, then made to.
-void NightEngine::look_after(Job& job) {
+void CampaignEngine::look_after(Job& job) {
   constexpr std::array<Duration, 3> patience{std::chrono::seconds(0), std::chrono::seconds(20),
                                              std::chrono::seconds(30)};
   if (job.warned >= static_cast<int>(patience.size()) || watch_.elapsed() < job.deadline + patience[job.warned]) return;
   const bool at_once =
-      plan_.simulated(*job.spec) || job.step == Step::shrink || ++job.warned == static_cast<int>(patience.size());
+      matrix_.simulated(*job.spec) || job.step == Step::shrink || ++job.warned == static_cast<int>(patience.size());
   if (at_once) job.warned = static_cast<int>(patience.size());
   job.child->signal(at_once ? SIGKILL : SIGTERM);
 }
 
-void NightEngine::stop_children() {
+void CampaignEngine::stop_children() {
   told_interrupts_ = interrupts();
   for (Job& job : jobs_) {
-    if (job.child) job.child->signal(plan_.simulated(*job.spec) || job.step == Step::shrink ? SIGKILL : SIGTERM);
+    if (job.child) job.child->signal(matrix_.simulated(*job.spec) || job.step == Step::shrink ? SIGKILL : SIGTERM);
   }
 }
 
-std::string NightEngine::printed(const Job& job) const {
+std::string CampaignEngine::printed(const Job& job) const {
   const auto text = read_file(job.folder / "printed.json");
   return text ? text.value() : "";
 }
 
-bool NightEngine::go_on(Job& job, const ChildEnd& end) {
+bool CampaignEngine::go_on(Job& job, const ChildEnd& end) {
   // Of an interrupted run nothing is known: it is run anew when the campaign goes on.
   if (end_.interrupted || end_.failure) return false;
   const Duration took = watch_.elapsed() - job.step_began;
@@ -268,18 +268,18 @@ bool NightEngine::go_on(Job& job, const ChildEnd& end) {
   return goes_on;
 }
 
-bool NightEngine::after_run(Job& job, const ChildEnd& end) {
+bool CampaignEngine::after_run(Job& job, const ChildEnd& end) {
   const std::string output = printed(job);
   const std::string earlier = job.record.measured.earlier;
-  job.record = night::read_outcome(plan_, *job.spec, end.exit_code, output);
+  job.record = campaign::read_outcome(matrix_, *job.spec, end.exit_code, output);
   job.record.measured.earlier = earlier;
   job.record.measured.attempts = job.attempt;
   job.record.measured.seconds = seconds_of(watch_.elapsed() - job.attempt_began);
-  job.directory = night::directory_in(plan_, *job.spec, output);
+  job.directory = campaign::directory_in(matrix_, *job.spec, output);
   if (job.warned > 0) {
     job.record.outcome = Outcome::broken;
     job.record.classes.clear();
-    job.record.sentence = fmt::format("it took longer than {} (budget.run)", to_text(plan_.budget.run));
+    job.record.sentence = fmt::format("it took longer than {} (budget.run)", to_text(matrix_.budget.run));
   } else if (end.signal != 0) {
     job.record.outcome = Outcome::broken;
     job.record.sentence = fmt::format("signal {} ended it", end.signal);
@@ -291,34 +291,34 @@ bool NightEngine::after_run(Job& job, const ChildEnd& end) {
   }
   if (job.record.outcome == Outcome::broken && is_full(*job.spec)) return false;
   // Options that make no sense do not make more the second time.
-  if (job.record.outcome == Outcome::broken && end.exit_code != 64 && job.attempt <= plan_.budget.retries)
+  if (job.record.outcome == Outcome::broken && end.exit_code != 64 && job.attempt <= matrix_.budget.retries)
     return try_again(job);
-  if (job.record.outcome != Outcome::invalid || job.spec->canary != night::none) return false;
+  if (job.record.outcome != Outcome::invalid || job.spec->canary != campaign::none) return false;
   tell_failure(job);
   remember(job);
-  return plan_.budget.candidates > 0 && begin_shrink(job);
+  return matrix_.budget.candidates > 0 && begin_shrink(job);
 }
 
-bool NightEngine::try_again(Job& job) {
+bool CampaignEngine::try_again(Job& job) {
   job.record.measured.earlier = clip(job.record.sentence, 400);
   ++job.attempt;
   return start_run(job);
 }
 
-bool NightEngine::room() const { return free_bytes(folder_.path()) > 2 * working_bytes_; }
+bool CampaignEngine::room() const { return free_bytes(folder_.path()) > 2 * working_bytes_; }
 
 // Failures keep everything, as long as there is room; what is expected may take half of it. What passed keeps its summary.
-void NightEngine::keep(Job& job) {
+void CampaignEngine::keep(Job& job) {
   std::error_code ignored;
   const fs::path base = folder_.path() / "runs" / job.spec->id;
   fs::remove_all(job.folder / "versions", ignored);
   fs::remove(job.folder / "latest", ignored);  // a link helps nobody in an artefact store
   const bool failed = job.record.outcome != Outcome::valid && !job.record.vacuous;
   const bool expected =
-      job.spec->canary != night::none ||
-      (failed && night::known_for(plan_, plan_.cells[job.spec->cell], job.record.anomaly()) != nullptr);
+      job.spec->canary != campaign::none ||
+      (failed && campaign::known_for(matrix_, matrix_.cells[job.spec->cell], job.record.anomaly()) != nullptr);
   const std::uint64_t bytes = folder_bytes(base);
-  const std::uint64_t most = expected ? plan_.budget.disk / 2 : plan_.budget.disk;
+  const std::uint64_t most = expected ? matrix_.budget.disk / 2 : matrix_.budget.disk;
   const bool whole = failed && kept_bytes_ + bytes <= most && room();
   if (whole) {
     kept_bytes_ += bytes;
@@ -337,28 +337,29 @@ void NightEngine::keep(Job& job) {
   if (fs::is_empty(base, ignored)) fs::remove(base, ignored);
 }
 
-double NightEngine::Mean::of(const std::deque<const RunSpec*>& left, const night::Plan& plan, const Pace& pace) const {
+double CampaignEngine::Mean::of(const std::deque<const RunSpec*>& left, const campaign::Matrix& matrix,
+                                const Pace& pace) const {
   if (runs > 0) return seconds / static_cast<double>(runs);
-  return left.empty() ? 0 : estimate_of(plan, *left.front(), pace).seconds;
+  return left.empty() ? 0 : estimate_of(matrix, *left.front(), pace).seconds;
 }
 
-void NightEngine::finish(Job& job) {
-  Mean& mean = plan_.simulated(*job.spec) ? mean_simulated_ : mean_live_;
+void CampaignEngine::finish(Job& job) {
+  Mean& mean = matrix_.simulated(*job.spec) ? mean_simulated_ : mean_live_;
   mean.seconds += seconds_of(watch_.elapsed() - job.began);
   ++mean.runs;
   job.record.measured.began_ms = job.began_ms;
   job.record.measured.ended_ms = now_ms();
   keep(job);
   if (auto written = folder_.append(job.record); !written) return fail_with(written.error());
-  has_news_ = has_news_ || (job.record.outcome == Outcome::invalid && job.spec->canary == night::none);
+  has_news_ = has_news_ || (job.record.outcome == Outcome::invalid && job.spec->canary == campaign::none);
   forget(job);
 }
 
-std::vector<night::Record> NightEngine::proved() const {
-  std::vector<night::Record> records;
+std::vector<campaign::Record> CampaignEngine::proved() const {
+  std::vector<campaign::Record> records;
   for (const Job& job : jobs_) {
     if (job.step == Step::run) continue;
-    night::Record& record = records.emplace_back(job.record);
+    campaign::Record& record = records.emplace_back(job.record);
     record.measured.began_ms = job.began_ms;
     record.measured.ended_ms = now_ms();
     record.measured.directory =
@@ -368,8 +369,8 @@ std::vector<night::Record> NightEngine::proved() const {
   return records;
 }
 
-// At once if there is a failure on it that was not, else now and then. Of a long night it takes a while: never more than a twentieth.
-void NightEngine::publish() {
+// At once if there is a failure on it that was not, else now and then. Of a long campaign it takes a while: never more than a twentieth.
+void CampaignEngine::publish() {
   constexpr Duration oldest = std::chrono::minutes(1);
   const Duration now = watch_.elapsed();
   if (jobs_.empty() || end_.interrupted || now < next_page_ || (!has_news_ && now < page_written_ + oldest)) return;
@@ -379,7 +380,7 @@ void NightEngine::publish() {
   next_page_ = page_written_ + (page_written_ - now) * 20;
 }
 
-void NightEngine::fail_with(Error error) {
+void CampaignEngine::fail_with(Error error) {
   if (!end_.failure) {
     end_.stopped = "It stopped: " + in_one_line(error);
     end_.proved = proved();
@@ -388,12 +389,12 @@ void NightEngine::fail_with(Error error) {
   stop_children();
 }
 
-void NightEngine::tell() {
+void CampaignEngine::tell() {
   const std::size_t done = folder_.done_count();
-  double left = static_cast<double>(simulated_.size()) * mean_simulated_.of(simulated_, plan_, pace_) +
-                static_cast<double>(live_.size()) * mean_live_.of(live_, plan_, pace_);
+  double left = static_cast<double>(simulated_.size()) * mean_simulated_.of(simulated_, matrix_, pace_) +
+                static_cast<double>(live_.size()) * mean_live_.of(live_, matrix_, pace_);
   for (const Job& job : jobs_)
-    left += std::max(0.0, estimate_of(plan_, *job.spec, pace_).seconds - seconds_of(watch_.elapsed() - job.began));
+    left += std::max(0.0, estimate_of(matrix_, *job.spec, pace_).seconds - seconds_of(watch_.elapsed() - job.began));
   const auto seconds = static_cast<std::uint64_t>(left / static_cast<double>(std::max<std::size_t>(1, parallel_.all)));
   const std::string now = jobs_.empty() ? "" : "  " + jobs_.front().spec->id;
   console_.progress(fmt::format("{}/{} runs  {} failed  {} under way  eta {}:{:02}{}", done, of_all_, failed_,

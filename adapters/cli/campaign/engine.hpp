@@ -1,9 +1,9 @@
 // The engine of a campaign: starts runs, as many at once as the budget says, looks after them, and writes down what each showed.
 //
-// Every run is a child process in a folder of its own (night_process.hpp), and goes through the same steps: the run, again if the harness
+// Every run is a child process in a folder of its own (process.hpp), and goes through the same steps: the run, again if the harness
 // could not finish it (a violation is never tried again), shrinking if it failed, the search for the first failing version if there are
 // several; then its line in results.jsonl. A failure is told when it is proved, before all that makes it smaller, which takes at most half
-// of the night (night/improving.hpp). Order of starting: as in the plan, live runs first, since they take longest. Nothing is kept in
+// of the campaign (ledger/improving.hpp). Order of starting: as in the matrix, live runs first, since they take longest. Nothing is kept in
 // memory of a run that is done.
 //
 // One thread. Time is this machine's; what is found does not depend on it, but for what does not fit into a budget.
@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "campaign/ledger/improving.hpp"
-#include "campaign/ledger/plan.hpp"
+#include "campaign/ledger/matrix.hpp"
 #include "campaign/ledger/record.hpp"
 #include "campaign/ledger/shard.hpp"
 #include "console.hpp"
@@ -35,46 +35,46 @@ struct RunEstimate {
   double seconds = 0;
   std::uint64_t working_bytes = 0, kept_bytes = 0;
 };
-// Seconds per run of earlier nights; 0: not known.
+// Seconds per run of earlier campaigns; 0: not known.
 struct Pace {
   double simulated = 0, beside_live = 0;  // beside_live: what a live run takes besides its time limit
 };
-RunEstimate estimate_of(const night::Plan& plan, const night::RunSpec& run, const Pace& pace);
+RunEstimate estimate_of(const campaign::Matrix& matrix, const campaign::RunSpec& run, const Pace& pace);
 
-struct NightEstimate {
+struct CampaignEstimate {
   std::size_t live = 0, simulated = 0;
   double seconds = 0;
   std::uint64_t working_bytes = 0, kept_bytes = 0;
 };
 // Of the runs that are not done.
-NightEstimate estimate_night(const night::Plan& plan, const night::Shard& shard, const NightFolder* folder,
-                             const Pace& pace);
+CampaignEstimate estimate_campaign(const campaign::Matrix& matrix, const campaign::Shard& shard,
+                                   const CampaignFolder* folder, const Pace& pace);
 
 struct Parallel {
   std::size_t all = 1, live = 1;
 };
-Parallel parallel_of(const night::Budget& budget);
+Parallel parallel_of(const campaign::Budget& budget);
 
-class NightEngine {
+class CampaignEngine {
  public:
-  // Writes the pages of what is done and of failures that are proved but not yet in results.jsonl, in order of the plan.
-  using Publish = std::function<void(const std::vector<night::Record>& proved)>;
+  // Writes the pages of what is done and of failures that are proved but not yet in results.jsonl, in order of the matrix.
+  using Publish = std::function<void(const std::vector<campaign::Record>& proved)>;
 
-  NightEngine(const night::Plan& plan, const night::Shard& shard, NightFolder& folder, const Pace& pace,
-              Console& console, Publish publish);
+  CampaignEngine(const campaign::Matrix& matrix, const campaign::Shard& shard, CampaignFolder& folder, const Pace& pace,
+                 Console& console, Publish publish);
 
   struct End {
     bool interrupted = false;
-    std::string stopped;                // why not all runs were done
-    std::optional<Error> failure;       // of the harness itself: a full disk
-    std::vector<night::Record> proved;  // failures that were still being made smaller, in order of the plan
+    std::string stopped;                   // why not all runs were done
+    std::optional<Error> failure;          // of the harness itself: a full disk
+    std::vector<campaign::Record> proved;  // failures that were still being made smaller, in order of the matrix
   };
   End run();
 
  private:
   enum class Step : std::uint8_t { run, shrink, faults, version };
   struct Job {
-    const night::RunSpec* spec = nullptr;
+    const campaign::RunSpec* spec = nullptr;
     Step step = Step::run;
     std::size_t attempt = 1;
     std::filesystem::path folder;  // of this attempt
@@ -82,7 +82,7 @@ class NightEngine {
     Duration deadline{}, began{}, attempt_began{}, step_began{};
     Duration allowed{};  // to improve a failure, in this step
     int warned = 0;      // signals sent since the deadline
-    night::Record record;
+    campaign::Record record;
     std::string directory;                     // the run's, absolute or as the user would name it
     std::size_t low = 0, high = 0, probe = 0;  // versions: the first failing one is in [low, high]
     std::uint64_t began_ms = 0;
@@ -92,13 +92,13 @@ class NightEngine {
   struct Mean {
     double seconds = 0;
     std::size_t runs = 0;
-    [[nodiscard]] double of(const std::deque<const night::RunSpec*>& left, const night::Plan& plan,
+    [[nodiscard]] double of(const std::deque<const campaign::RunSpec*>& left, const campaign::Matrix& matrix,
                             const Pace& pace) const;
   };
 
   void begin_runs();
-  bool is_full(const night::RunSpec& spec);
-  bool begin(const night::RunSpec& spec);
+  bool is_full(const campaign::RunSpec& spec);
+  bool begin(const campaign::RunSpec& spec);
   bool start(Job& job, const std::string& program, std::vector<std::string> words, const std::string& path_first,
              Duration limit);
   bool start_run(Job& job);
@@ -121,7 +121,7 @@ class NightEngine {
   bool recall(Job& job);
   void forget(const Job& job);
   void tell_failure(const Job& job);
-  [[nodiscard]] std::vector<night::Record> proved() const;
+  [[nodiscard]] std::vector<campaign::Record> proved() const;
   void publish();
   // What making failures smaller may still take.
   [[nodiscard]] Duration time_to_improve() const;
@@ -131,14 +131,14 @@ class NightEngine {
   [[nodiscard]] bool room() const;
   [[nodiscard]] std::string printed(const Job& job) const;
 
-  const night::Plan& plan_;
-  NightFolder& folder_;
+  const campaign::Matrix& matrix_;
+  CampaignFolder& folder_;
   Console& console_;
   Publish publish_;
   Parallel parallel_;
-  night::ImprovingTime improving_;
+  campaign::ImprovingTime improving_;
   Stopwatch watch_;
-  std::deque<const night::RunSpec*> live_, simulated_;
+  std::deque<const campaign::RunSpec*> live_, simulated_;
   std::list<Job> jobs_;
   std::size_t running_live_ = 0, of_all_ = 0, failed_ = 0;
   Mean mean_live_, mean_simulated_;

@@ -16,8 +16,8 @@ namespace faultline::cli {
 namespace {
 
 namespace fs = std::filesystem;
-using night::Outcome;
-using night::RunSpec;
+using campaign::Outcome;
+using campaign::RunSpec;
 
 constexpr Duration worthwhile = std::chrono::seconds(1);
 
@@ -29,36 +29,36 @@ std::string duration_words(Duration d) {
   return fmt::format("{}ms", std::chrono::duration_cast<std::chrono::milliseconds>(d).count());
 }
 
-fs::path proved_file(const NightFolder& folder, const RunSpec& run) {
+fs::path proved_file(const CampaignFolder& folder, const RunSpec& run) {
   return folder.path() / "runs" / run.id / "proved.jsonl";
 }
 
 }  // namespace
 
 // Of each kind the first; the page has all.
-void NightEngine::tell_failure(const Job& job) {
+void CampaignEngine::tell_failure(const Job& job) {
   has_news_ = true;
-  const night::Cell& cell = plan_.cells[job.spec->cell];
-  if (night::known_for(plan_, cell, job.record.anomaly()) != nullptr) return;
+  const campaign::Cell& cell = matrix_.cells[job.spec->cell];
+  if (campaign::known_for(matrix_, cell, job.record.anomaly()) != nullptr) return;
   ++failed_;
   const std::string text = fmt::format("{}  {}", job.spec->id, harmless_line(clip(job.record.sentence, 300)));
   const std::string kind =
-      fmt::format("{}\n{}\n{}", plan_.targets[cell.target].name, cell.workload, job.record.anomaly());
+      fmt::format("{}\n{}\n{}", matrix_.targets[cell.target].name, cell.workload, job.record.anomaly());
   told_.insert(kind).second ? console_.note("✗ " + text) : console_.log(text);
 }
 
 // Simulated ones fail again whenever they are run.
-void NightEngine::remember(const Job& job) {
-  if (plan_.simulated(*job.spec) || job.directory.empty()) return;
-  night::Record record = job.record;
+void CampaignEngine::remember(const Job& job) {
+  if (matrix_.simulated(*job.spec) || job.directory.empty()) return;
+  campaign::Record record = job.record;
   record.measured.directory = fs::path(job.directory).lexically_relative(folder_.path()).string();
-  (void)write_file(proved_file(folder_, *job.spec), night::to_line(record, true)).ok();  // else it is run anew
+  (void)write_file(proved_file(folder_, *job.spec), campaign::to_line(record, true)).ok();  // else it is run anew
 }
 
-bool NightEngine::recall(Job& job) {
-  if (plan_.simulated(*job.spec)) return false;
+bool CampaignEngine::recall(Job& job) {
+  if (matrix_.simulated(*job.spec)) return false;
   const auto line = read_file(proved_file(folder_, *job.spec));
-  auto record = line ? night::record_from(line.value()) : Result<night::Record>(line.error());
+  auto record = line ? campaign::record_from(line.value()) : Result<campaign::Record>(line.error());
   if (!record || record.value().index != job.spec->index || record.value().run != job.spec->id) return false;
   job.record = std::move(record).value();
   job.attempt = job.record.measured.attempts;
@@ -72,54 +72,55 @@ bool NightEngine::recall(Job& job) {
   return true;
 }
 
-void NightEngine::forget(const Job& job) {
+void CampaignEngine::forget(const Job& job) {
   std::error_code ignored;
   fs::remove(proved_file(folder_, *job.spec), ignored);
 }
 
-bool NightEngine::begin_shrink(Job& job) {
-  job.allowed = std::min(plan_.budget.shrink, time_to_improve());
+bool CampaignEngine::begin_shrink(Job& job) {
+  job.allowed = std::min(matrix_.budget.shrink, time_to_improve());
   if (job.directory.empty() || job.allowed < worthwhile) return begin_version(job);
   std::vector<std::string> words{"shrink",  job.directory,  "--json",
                                  "--quiet", "--time-limit", duration_words(job.allowed)};
-  if (plan_.simulated(*job.spec)) words.insert(words.end(), {"--candidates", std::to_string(plan_.budget.candidates)});
+  if (matrix_.simulated(*job.spec))
+    words.insert(words.end(), {"--candidates", std::to_string(matrix_.budget.candidates)});
   job.step = Step::shrink;
   return start(job, program_, std::move(words), "", job.allowed * 2 + std::chrono::seconds(30));
 }
 
-bool NightEngine::after_shrink(Job& job) {
+bool CampaignEngine::after_shrink(Job& job) {
   const fs::path directory = job.directory;
-  if (plan_.simulated(*job.spec)) {
+  if (matrix_.simulated(*job.spec)) {
     if (const auto scenario = read_file(directory / "scenario.json"))
-      night::add_scenario(job.record, printed(job), scenario.value());
+      campaign::add_scenario(job.record, printed(job), scenario.value());
   } else if (const auto minimal = read_file(directory / "minimal.jsonl")) {
-    night::add_minimal(job.record, minimal.value());
+    campaign::add_minimal(job.record, minimal.value());
   }
   return begin_faults(job);
 }
 
 // Runs it again and again with fewer faults: minutes, which a failure that everybody knows is not worth.
-bool NightEngine::begin_faults(Job& job) {
+bool CampaignEngine::begin_faults(Job& job) {
   const RunSpec& spec = *job.spec;
-  const bool known = night::known_for(plan_, plan_.cells[spec.cell], job.record.anomaly()) != nullptr;
-  job.allowed = std::min(plan_.budget.shrink_live, time_to_improve());
-  if (plan_.simulated(spec) || known || job.allowed < worthwhile) return begin_version(job);
+  const bool known = campaign::known_for(matrix_, matrix_.cells[spec.cell], job.record.anomaly()) != nullptr;
+  job.allowed = std::min(matrix_.budget.shrink_live, time_to_improve());
+  if (matrix_.simulated(spec) || known || job.allowed < worthwhile) return begin_version(job);
   job.step = Step::faults;
   std::vector<std::string> words{"shrink", job.directory, "--faults", "--json", "--quiet"};
-  words.insert(words.end(),
-               {"--time-limit", duration_words(job.allowed), "--candidates", std::to_string(plan_.budget.candidates)});
+  words.insert(words.end(), {"--time-limit", duration_words(job.allowed), "--candidates",
+                             std::to_string(matrix_.budget.candidates)});
   return start(job, program_, std::move(words), "", job.allowed + std::chrono::minutes(1));
 }
 
-bool NightEngine::after_faults(Job& job) {
-  night::add_faults(job.record, printed(job));
+bool CampaignEngine::after_faults(Job& job) {
+  campaign::add_faults(job.record, printed(job));
   return begin_version(job);
 }
 
 // The first of the versions that fails, by halving: what fails once is taken to fail ever after. The last one is asked first: the failure
 // may be of something that no version has.
-bool NightEngine::begin_version(Job& job) {
-  const auto& versions = plan_.targets[job.spec->target].versions;
+bool CampaignEngine::begin_version(Job& job) {
+  const auto& versions = matrix_.targets[job.spec->target].versions;
   if (versions.empty()) return false;
   job.step = Step::version;
   job.low = 0;
@@ -128,11 +129,11 @@ bool NightEngine::begin_version(Job& job) {
   return start_version(job);
 }
 
-bool NightEngine::start_version(Job& job) {
+bool CampaignEngine::start_version(Job& job) {
   std::error_code ignored;
-  const auto& versions = plan_.targets[job.spec->target].versions;
+  const auto& versions = matrix_.targets[job.spec->target].versions;
   job.allowed = {};
-  const Duration needed = as_duration(estimate_of(plan_, *job.spec, pace_).seconds);
+  const Duration needed = as_duration(estimate_of(matrix_, *job.spec, pace_).seconds);
   if (time_to_improve() < needed) {
     if (job.high < versions.size()) job.record.first_failing = versions[job.high].name + " or earlier";
     return false;
@@ -140,15 +141,15 @@ bool NightEngine::start_version(Job& job) {
   job.allowed = needed;
   const std::string& path = versions[job.probe].path;
   const bool searched = fs::is_directory(path, ignored);
-  std::vector<std::string> words = night::command_of(plan_, *job.spec);
+  std::vector<std::string> words = campaign::command_of(matrix_, *job.spec);
   words.insert(words.end(), {"--json", "--quiet", "--out", (job.folder / "versions").string()});
-  return start(job, searched ? program_ : path, std::move(words), searched ? path : "", plan_.budget.run);
+  return start(job, searched ? program_ : path, std::move(words), searched ? path : "", matrix_.budget.run);
 }
 
-bool NightEngine::after_version(Job& job, const ChildEnd& end) {
-  const auto& versions = plan_.targets[job.spec->target].versions;
-  const night::Record seen = night::read_outcome(plan_, *job.spec, end.exit_code, printed(job));
-  const bool fails = seen.outcome == Outcome::invalid && night::same_class(seen.anomaly(), job.record.anomaly());
+bool CampaignEngine::after_version(Job& job, const ChildEnd& end) {
+  const auto& versions = matrix_.targets[job.spec->target].versions;
+  const campaign::Record seen = campaign::read_outcome(matrix_, *job.spec, end.exit_code, printed(job));
+  const bool fails = seen.outcome == Outcome::invalid && campaign::same_class(seen.anomaly(), job.record.anomaly());
   if (job.high == versions.size()) {
     if (!fails) {
       job.record.first_failing = fmt::format("later than {}", versions.back().name);
@@ -168,18 +169,18 @@ bool NightEngine::after_version(Job& job, const ChildEnd& end) {
   return start_version(job);
 }
 
-Duration NightEngine::time_to_improve() const {
+Duration CampaignEngine::time_to_improve() const {
   double to_run = 0;
   Duration promised{};
   for (const auto* queue : {&live_, &simulated_}) {
     if (!queue->empty())
-      to_run += static_cast<double>(queue->size()) * estimate_of(plan_, *queue->front(), pace_).seconds;
+      to_run += static_cast<double>(queue->size()) * estimate_of(matrix_, *queue->front(), pace_).seconds;
   }
   for (const Job& job : jobs_) {
     promised += job.allowed;
-    to_run += job.step == Step::run ? estimate_of(plan_, *job.spec, pace_).seconds : 0;
+    to_run += job.step == Step::run ? estimate_of(matrix_, *job.spec, pace_).seconds : 0;
   }
-  const double until_end = std::max(0.0, seconds_of(plan_.budget.total - watch_.elapsed()));
+  const double until_end = std::max(0.0, seconds_of(matrix_.budget.total - watch_.elapsed()));
   return improving_.left(as_duration(std::min(to_run, until_end * static_cast<double>(parallel_.all))), promised);
 }
 

@@ -49,15 +49,15 @@ Result<void> write_all(int file, const fs::path& path, std::string_view bytes) {
 
 std::string results_header(const ResultsHeader& header, const std::string& name) {
   const nlohmann::ordered_json object{
-      {"schema", 1}, {"campaign", name}, {"plan", header.plan}, {"shard", header.shard}, {"began", header.began}};
+      {"schema", 1}, {"campaign", name}, {"plan", header.matrix}, {"shard", header.shard}, {"began", header.began}};
   return object.dump() + "\n";
 }
 
-Result<ResultsIndex> index_results(const fs::path& path, const night::Plan& plan) {
+Result<ResultsIndex> index_results(const fs::path& path, const campaign::Matrix& matrix) {
   std::ifstream file(path, std::ios::binary);
   if (!file) return cannot(path, "read it");
   ResultsIndex index{.path = path, .header = {}, .entries = {}};
-  std::vector<bool> seen(plan.runs.size(), false);
+  std::vector<bool> seen(matrix.runs.size(), false);
   std::string line;
   for (std::size_t number = 1; std::getline(file, line) && !file.eof(); ++number) {
     const std::uint64_t size = line.size() + 1;
@@ -65,15 +65,15 @@ Result<ResultsIndex> index_results(const fs::path& path, const night::Plan& plan
       auto header = read_header(path, line);
       if (!header) return header.error();
       index.header = std::move(header).value();
-      if (index.header.plan != plan.hash) {
+      if (index.header.matrix != matrix.hash) {
         return Error::bad_input(fmt::format("{}: these are results of another plan ({}, not {})", path.string(),
-                                            index.header.plan, plan.hash),
+                                            index.header.matrix, matrix.hash),
                                 "name another folder with --out, or give back the campaign file it began with");
       }
     } else {
-      auto record = night::record_from(line);
-      if (!record || record.value().index >= plan.runs.size() ||
-          plan.runs[record.value().index].id != record.value().run)
+      auto record = campaign::record_from(line);
+      if (!record || record.value().index >= matrix.runs.size() ||
+          matrix.runs[record.value().index].id != record.value().run)
         return Error::environment(fmt::format("{}:{}: this is no result of this plan", path.string(), number),
                                   "take the line away; its run is done again");
       if (seen[record.value().index])
@@ -95,31 +95,31 @@ Result<std::string> line_at(const ResultsIndex& index, const ResultsIndex::Entry
   return line;
 }
 
-Result<NightFolder> NightFolder::open(const fs::path& path, const night::Plan& plan, std::string_view toml,
-                                      const night::Shard& shard, const std::string& utc) {
+Result<CampaignFolder> CampaignFolder::open(const fs::path& path, const campaign::Matrix& matrix, std::string_view toml,
+                                            const campaign::Shard& shard, const std::string& utc) {
   std::error_code error;
   fs::create_directories(path / "runs", error);
   if (error) {
     return Error::environment(fmt::format("{}: cannot create the folder: {}", path.string(), error.message()),
                               "choose a writable one with --out");
   }
-  NightFolder folder;
+  CampaignFolder folder;
   folder.path_ = path;
-  folder.done_.assign(plan.runs.size(), false);
+  folder.done_.assign(matrix.runs.size(), false);
   const fs::path results = path / "results.jsonl";
   folder.file_ = ::open(results.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   if (folder.file_ < 0) return cannot(results, "open it");
   if (::flock(folder.file_, LOCK_EX | LOCK_NB) != 0)
     return Error::environment(fmt::format("{}: another campaign works in this folder", path.string()),
                               "wait for it, or name another folder with --out");
-  auto index = index_results(results, plan);
+  auto index = index_results(results, matrix);
   if (!index) return index.error();
   folder.size_ = index.value().whole;
   if (::ftruncate(folder.file_, static_cast<off_t>(folder.size_)) != 0) return cannot(results, "cut its torn end");
   if (folder.size_ == 0) {
-    folder.header_ = {plan.hash, shard.text(), utc};
+    folder.header_ = {matrix.hash, shard.text(), utc};
     if (auto copied = write_file(path / "campaign.toml", toml); !copied) return copied.error();
-    const std::string line = results_header(folder.header_, plan.name);
+    const std::string line = results_header(folder.header_, matrix.name);
     if (auto written = write_all(folder.file_, results, line); !written) {
       ::unlink(results.c_str());
       return written.error();
@@ -141,7 +141,7 @@ Result<NightFolder> NightFolder::open(const fs::path& path, const night::Plan& p
   return folder;
 }
 
-NightFolder::NightFolder(NightFolder&& other) noexcept
+CampaignFolder::CampaignFolder(CampaignFolder&& other) noexcept
     : path_(std::move(other.path_)),
       header_(std::move(other.header_)),
       done_(std::move(other.done_)),
@@ -149,13 +149,13 @@ NightFolder::NightFolder(NightFolder&& other) noexcept
       file_(std::exchange(other.file_, -1)),
       size_(other.size_) {}
 
-NightFolder::~NightFolder() {
+CampaignFolder::~CampaignFolder() {
   if (file_ >= 0) ::close(file_);
 }
 
-Result<void> NightFolder::append(const night::Record& record) {
+Result<void> CampaignFolder::append(const campaign::Record& record) {
   FL_ASSERT(!done_[record.index]);
-  const std::string line = night::to_line(record, true);
+  const std::string line = campaign::to_line(record, true);
   if (auto written = write_all(file_, path_ / "results.jsonl", line); !written) {
     // Best effort: a torn line is taken away by whoever opens the folder next, too.
     if (::ftruncate(file_, static_cast<off_t>(size_)) != 0) return written;

@@ -1,6 +1,6 @@
 // The folder of a campaign, which is its memory: what is done is what results.jsonl says.
 //
-//   campaign.toml   the plan, as it was given          results.jsonl   a line about the campaign, then one per finished run, synced
+//   campaign.toml   the matrix, as it was given          results.jsonl   a line about the campaign, then one per finished run, synced
 //   runs/ID/…       run directories, of failures whole, of live runs that passed verdict and summary
 //   index.html  campaign.json  junit.xml  summary.md  annotations.txt    written at every end, and anew by `merge`
 //
@@ -17,14 +17,14 @@
 #include <string_view>
 #include <vector>
 
-#include "campaign/ledger/plan.hpp"
+#include "campaign/ledger/matrix.hpp"
 #include "campaign/ledger/record.hpp"
 #include "campaign/ledger/shard.hpp"
 
 namespace faultline::cli {
 
 struct ResultsHeader {
-  std::string plan, shard, began;  // hash; "2/4" or empty; "2026-11-20 02:14:06 UTC"
+  std::string matrix, shard, began;  // hash; "2/4" or empty; "2026-11-20 02:14:06 UTC"
 };
 
 std::string results_header(const ResultsHeader& header, const std::string& name);  // the first line
@@ -41,20 +41,20 @@ struct ResultsIndex {
   std::uint64_t whole = 0;     // bytes up to the end of the last whole line
 };
 
-// Reads headers and places of all lines; the error names file and line. Bad input: results of another plan.
-Result<ResultsIndex> index_results(const std::filesystem::path& path, const night::Plan& plan);
+// Reads headers and places of all lines; the error names file and line. Bad input: results of another matrix.
+Result<ResultsIndex> index_results(const std::filesystem::path& path, const campaign::Matrix& matrix);
 Result<std::string> line_at(const ResultsIndex& index, const ResultsIndex::Entry& entry);
 
-class NightFolder {
+class CampaignFolder {
  public:
   // Makes the folder or goes on in it. Bad input: it is another campaign's, or another shard's. Environment: another process works in
   // it, or it cannot be written.
-  static Result<NightFolder> open(const std::filesystem::path& path, const night::Plan& plan, std::string_view toml,
-                                  const night::Shard& shard, const std::string& utc);
-  NightFolder(NightFolder&& other) noexcept;
-  NightFolder(const NightFolder&) = delete;
-  NightFolder& operator=(const NightFolder&) = delete;
-  ~NightFolder();
+  static Result<CampaignFolder> open(const std::filesystem::path& path, const campaign::Matrix& matrix,
+                                     std::string_view toml, const campaign::Shard& shard, const std::string& utc);
+  CampaignFolder(CampaignFolder&& other) noexcept;
+  CampaignFolder(const CampaignFolder&) = delete;
+  CampaignFolder& operator=(const CampaignFolder&) = delete;
+  ~CampaignFolder();
 
   [[nodiscard]] const std::filesystem::path& path() const { return path_; }
   [[nodiscard]] const ResultsHeader& header() const { return header_; }
@@ -62,10 +62,10 @@ class NightFolder {
   [[nodiscard]] std::size_t done_count() const { return count_; }
 
   // On the disk when it returns. After a failure (a full disk) the file is as it was before.
-  Result<void> append(const night::Record& record);
+  Result<void> append(const campaign::Record& record);
 
  private:
-  NightFolder() = default;
+  CampaignFolder() = default;
 
   std::filesystem::path path_;
   ResultsHeader header_;

@@ -1,7 +1,7 @@
 // faultline merge: one result of many folders, the same whatever the split and the order.
 //
 // The folders are shards of one campaign (or one whole one, whose pages are written anew). results.jsonl of the merged folder has their
-// lines in the order of the plan; the run directories that were kept are copied, up to the campaign's disk budget.
+// lines in the order of the matrix; the run directories that were kept are copied, up to the campaign's disk budget.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -20,24 +20,24 @@ namespace {
 
 namespace fs = std::filesystem;
 
-Result<night::Plan> plan_in(const fs::path& folder, std::string& toml) {
+Result<campaign::Matrix> plan_in(const fs::path& folder, std::string& toml) {
   auto text = read_file(folder / "campaign.toml");
   if (!text) {
     return Error::bad_input(fmt::format("{}: no folder of a campaign: it has no campaign.toml", folder.string()),
                             "give the folders that `faultline campaign --out` wrote");
   }
   toml = std::move(text).value();
-  return night::read_plan((folder / "campaign.toml").string(), toml);
+  return campaign::read_matrix((folder / "campaign.toml").string(), toml);
 }
 
-Result<std::vector<Part>> parts_of(const std::vector<std::string>& folders, const night::Plan& plan) {
+Result<std::vector<Part>> parts_of(const std::vector<std::string>& folders, const campaign::Matrix& matrix) {
   std::vector<Part> parts;
   std::vector<std::string> problems;
   for (const std::string& folder : folders) {
-    auto results = index_results(fs::path(folder) / "results.jsonl", plan);
+    auto results = index_results(fs::path(folder) / "results.jsonl", matrix);
     if (!results) {
       problems.push_back(results.error().to_string());
-    } else if (results.value().header.plan.empty()) {
+    } else if (results.value().header.matrix.empty()) {
       problems.push_back(fmt::format("{}: its results.jsonl is empty", folder));
     } else {
       parts.push_back({folder, std::move(results).value()});
@@ -47,16 +47,16 @@ Result<std::vector<Part>> parts_of(const std::vector<std::string>& folders, cons
   return parts;
 }
 
-Result<void> copy_kept(const night::Plan& plan, const std::vector<Part>& parts, const std::vector<Placed>& placed,
-                       const fs::path& out) {
+Result<void> copy_kept(const campaign::Matrix& matrix, const std::vector<Part>& parts,
+                       const std::vector<Placed>& placed, const fs::path& out) {
   std::uint64_t bytes = 0;
   for (const Placed& one : placed) {
-    const fs::path from = parts[one.part].folder / "runs" / plan.runs[one.entry.run].id,
-                   to = out / "runs" / plan.runs[one.entry.run].id;
+    const fs::path from = parts[one.part].folder / "runs" / matrix.runs[one.entry.run].id,
+                   to = out / "runs" / matrix.runs[one.entry.run].id;
     std::error_code error;
     if (!fs::exists(from, error) || fs::equivalent(from, to, error)) continue;
     bytes += folder_bytes(from);
-    if (bytes > plan.budget.disk) return {};
+    if (bytes > matrix.budget.disk) return {};
     fs::create_directories(to, error);
     fs::copy(from, to,
              fs::copy_options::recursive | fs::copy_options::overwrite_existing | fs::copy_options::copy_symlinks,
@@ -68,11 +68,11 @@ Result<void> copy_kept(const night::Plan& plan, const std::vector<Part>& parts, 
   return {};
 }
 
-Result<void> write_results(const night::Plan& plan, const std::vector<Part>& parts, const std::vector<Placed>& placed,
-                           const fs::path& out) {
+Result<void> write_results(const campaign::Matrix& matrix, const std::vector<Part>& parts,
+                           const std::vector<Placed>& placed, const fs::path& out) {
   std::string began = parts.front().results.header.began;
   for (const Part& part : parts) began = std::min(began, part.results.header.began);
-  std::string text = results_header({plan.hash, "", began}, plan.name);
+  std::string text = results_header({matrix.hash, "", began}, matrix.name);
   for (const Placed& one : placed) {
     auto line = line_at(parts[one.part].results, one.entry);
     if (!line) return line.error();
@@ -81,10 +81,10 @@ Result<void> write_results(const night::Plan& plan, const std::vector<Part>& par
   return write_file(out / "results.jsonl", text);
 }
 
-Result<void> refuse_other(const fs::path& out, const night::Plan& plan) {
+Result<void> refuse_other(const fs::path& out, const campaign::Matrix& matrix) {
   std::error_code ignored;
   if (!fs::exists(out / "results.jsonl", ignored)) return {};
-  if (auto there = index_results(out / "results.jsonl", plan); !there) return there.error();
+  if (auto there = index_results(out / "results.jsonl", matrix); !there) return there.error();
   return {};
 }
 
@@ -93,13 +93,13 @@ Result<void> refuse_other(const fs::path& out, const night::Plan& plan) {
 int merge_command(const Settings& settings, Console& console) {
   const fs::path out = settings.text("out");
   std::string toml;
-  const auto plan = plan_in(settings.arguments()[0], toml);
-  if (!plan) return fail(plan.error(), console);
-  auto parts = parts_of(settings.arguments(), plan.value());
+  const auto matrix = plan_in(settings.arguments()[0], toml);
+  if (!matrix) return fail(matrix.error(), console);
+  auto parts = parts_of(settings.arguments(), matrix.value());
   if (!parts) return fail(parts.error(), console);
-  const auto placed = in_order(plan.value(), parts.value());
+  const auto placed = in_order(matrix.value(), parts.value());
   if (!placed) return fail(placed.error(), console);
-  if (auto fine = refuse_other(out, plan.value()); !fine) return fail(fine.error(), console);
+  if (auto fine = refuse_other(out, matrix.value()); !fine) return fail(fine.error(), console);
   std::error_code error;
   fs::create_directories(out / "runs", error);
   if (error)
@@ -108,17 +108,17 @@ int merge_command(const Settings& settings, Console& console) {
                 console);
   console.phase("merge", fmt::format("{} runs of {} folders", placed.value().size(), parts.value().size()));
   for (const auto& written :
-       {write_file(out / "campaign.toml", toml), copy_kept(plan.value(), parts.value(), placed.value(), out),
-        write_results(plan.value(), parts.value(), placed.value(), out)}) {
+       {write_file(out / "campaign.toml", toml), copy_kept(matrix.value(), parts.value(), placed.value(), out),
+        write_results(matrix.value(), parts.value(), placed.value(), out)}) {
     if (!written) return fail(written.error(), console);
   }
-  const std::string history = settings.given("history") ? settings.text("history") : plan.value().history;
-  const auto report =
-      write_night(plan.value(), parts.value(), {.out = out, .history = history, .shard = {}, .stopped = {}}, console);
+  const std::string history = settings.given("history") ? settings.text("history") : matrix.value().history;
+  const auto report = write_campaign_pages(matrix.value(), parts.value(),
+                                           {.out = out, .history = history, .shard = {}, .stopped = {}}, console);
   if (!report) return fail(report.error(), console);
-  print_night(report.value(), out, console);
+  print_campaign(report.value(), out, console);
   if (settings.flag("open")) open_in_browser(out / "index.html", console);
-  return night_exit_code(report.value());
+  return campaign_exit_code(report.value());
 }
 
 }  // namespace faultline::cli

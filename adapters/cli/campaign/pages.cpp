@@ -41,23 +41,23 @@ struct Times {
   double simulated = 0, beside_live = 0;
   std::size_t simulated_runs = 0, live_runs = 0;
 
-  void add(const night::Plan& plan, const night::RunSpec& run, double seconds) {
-    if (plan.simulated(run)) {
+  void add(const campaign::Matrix& matrix, const campaign::RunSpec& run, double seconds) {
+    if (matrix.simulated(run)) {
       ++simulated_runs;
       simulated += seconds;
       return;
     }
     const Pace nothing{.simulated = 1, .beside_live = 1e-9};
     ++live_runs;
-    beside_live += std::max(0.0, seconds - estimate_of(plan, run, nothing).seconds);
+    beside_live += std::max(0.0, seconds - estimate_of(matrix, run, nothing).seconds);
   }
 };
 
 // Each as far as it goes; the first problem.
-Result<void> write_pages(const fs::path& out, const night::Plan& plan, const CampaignReport& report,
+Result<void> write_pages(const fs::path& out, const campaign::Matrix& matrix, const CampaignReport& report,
                          const std::vector<std::string>& lines) {
   const std::vector<std::pair<const char*, std::string>> files{
-      {"campaign.json", night::result_json(plan, report, lines)},
+      {"campaign.json", campaign::result_json(matrix, report, lines)},
       {"junit.xml", render_campaign_junit(report)},
       {"summary.md", render_campaign_markdown(report)},
       {"annotations.txt", render_campaign_annotations(report)},
@@ -70,20 +70,21 @@ Result<void> write_pages(const fs::path& out, const night::Plan& plan, const Cam
   return first_problem;
 }
 
-Result<void> write_own_night(const fs::path& folder, const CampaignReport& report, const Times& times) {
-  night::Night night = night::night_of(report);
+Result<void> write_to_history(const fs::path& folder, const CampaignReport& report, const Times& times) {
+  campaign::PastCampaign past = campaign::past_of(report);
   if (times.simulated_runs > 0)
-    night.seconds_per_simulated = times.simulated / static_cast<double>(times.simulated_runs);
-  if (times.live_runs > 0) night.seconds_beside_live = times.beside_live / static_cast<double>(times.live_runs);
+    past.seconds_per_simulated = times.simulated / static_cast<double>(times.simulated_runs);
+  if (times.live_runs > 0) past.seconds_beside_live = times.beside_live / static_cast<double>(times.live_runs);
   std::error_code error;
   fs::create_directories(folder, error);
-  return write_file(folder / fmt::format("{}-{}.json", compact(report.utc), report.name), night::to_json(night));
+  return write_file(folder / fmt::format("{}-{}.json", compact(report.utc), report.name), campaign::to_json(past));
 }
 
 }  // namespace
 
-std::vector<night::Night> read_nights(const fs::path& folder, const std::string& campaign, Console* console) {
-  std::vector<night::Night> nights;
+std::vector<campaign::PastCampaign> read_past_campaigns(const fs::path& folder, const std::string& campaign,
+                                                        Console* console) {
+  std::vector<campaign::PastCampaign> earlier;
   std::error_code ignored;
   std::vector<fs::path> files;
   for (fs::directory_iterator at(folder, ignored), end; !ignored && at != end; at.increment(ignored)) {
@@ -92,22 +93,22 @@ std::vector<night::Night> read_nights(const fs::path& folder, const std::string&
   std::sort(files.begin(), files.end());
   for (const fs::path& file : files) {
     const auto text = read_file(file);
-    auto night = text ? night::night_from(text.value()) : Result<night::Night>(text.error());
-    if (!night) {
-      if (console != nullptr) console->note(fmt::format("{}: passed over: {}", file.string(), night.error().message));
-    } else if (night.value().name == campaign) {
-      nights.push_back(std::move(night).value());
+    auto past = text ? campaign::past_from(text.value()) : Result<campaign::PastCampaign>(text.error());
+    if (!past) {
+      if (console != nullptr) console->note(fmt::format("{}: passed over: {}", file.string(), past.error().message));
+    } else if (past.value().name == campaign) {
+      earlier.push_back(std::move(past).value());
     }
   }
-  return nights;
+  return earlier;
 }
 
-Pace pace_of(const std::vector<night::Night>& nights) {
-  if (nights.empty()) return {};
-  return {.simulated = nights.back().seconds_per_simulated, .beside_live = nights.back().seconds_beside_live};
+Pace pace_of(const std::vector<campaign::PastCampaign>& earlier) {
+  if (earlier.empty()) return {};
+  return {.simulated = earlier.back().seconds_per_simulated, .beside_live = earlier.back().seconds_beside_live};
 }
 
-Result<std::vector<Placed>> in_order(const night::Plan& plan, const std::vector<Part>& parts) {
+Result<std::vector<Placed>> in_order(const campaign::Matrix& matrix, const std::vector<Part>& parts) {
   std::vector<Placed> all;
   for (std::size_t p = 0; p < parts.size(); ++p) {
     for (const ResultsIndex::Entry& entry : parts[p].results.entries) all.push_back({p, entry});
@@ -124,38 +125,38 @@ Result<std::vector<Placed>> in_order(const night::Plan& plan, const std::vector<
     for (const Placed* placed : {&other, &one}) {
       const auto line = line_at(parts[placed->part].results, placed->entry);
       if (!line) return line.error();
-      const auto record = night::record_from(line.value());
+      const auto record = campaign::record_from(line.value());
       if (!record) return record.error();
-      texts.push_back(night::to_line(record.value(), !plan.simulated(plan.runs[one.entry.run])));
+      texts.push_back(campaign::to_line(record.value(), !matrix.simulated(matrix.runs[one.entry.run])));
     }
     if (texts[0] == texts[1]) continue;
     return Error::bad_input(
         fmt::format("{} and {} both have run {}, with different results", parts[other.part].folder.string(),
-                    parts[one.part].folder.string(), plan.runs[one.entry.run].id),
-        "merge the shards of one night: each run belongs to one of them");
+                    parts[one.part].folder.string(), matrix.runs[one.entry.run].id),
+        "merge the shards of one campaign: each run belongs to one of them");
   }
   return distinct;
 }
 
-Result<CampaignReport> write_night(const night::Plan& plan, const std::vector<Part>& parts, const NightPages& pages,
-                                   Console& console) {
-  auto placed = in_order(plan, parts);
+Result<CampaignReport> write_campaign_pages(const campaign::Matrix& matrix, const std::vector<Part>& parts,
+                                            const CampaignPages& pages, Console& console) {
+  auto placed = in_order(matrix, parts);
   if (!placed) return placed.error();
   const std::string began = earliest(parts);
-  night::Triage triage(plan, pages.shard, began.substr(0, 10), pages.out.string());
+  campaign::Triage triage(matrix, pages.shard, began.substr(0, 10), pages.out.string());
   std::vector<std::string> lines;
   Times times;
-  const auto add = [&](const night::Record& record) {
-    const night::RunSpec& run = plan.runs[record.index];
+  const auto add = [&](const campaign::Record& record) {
+    const campaign::RunSpec& run = matrix.runs[record.index];
     triage.add(record);
-    lines.push_back(night::to_line(record, !plan.simulated(run)));
-    times.add(plan, run, record.measured.seconds);
+    lines.push_back(campaign::to_line(record, !matrix.simulated(run)));
+    times.add(matrix, run, record.measured.seconds);
   };
   auto proved = pages.proved.begin();
   for (const Placed& one : placed.value()) {
     const auto line = line_at(parts[one.part].results, one.entry);
     if (!line) return line.error();
-    const auto record = night::record_from(line.value());
+    const auto record = campaign::record_from(line.value());
     if (!record) return record.error();
     while (proved != pages.proved.end() && proved->index < record.value().index) add(*proved++);
     add(record.value());
@@ -170,26 +171,27 @@ Result<CampaignReport> write_night(const night::Plan& plan, const std::vector<Pa
   report.tool = tool_versions();
   const bool remembers = !pages.history.empty() && pages.shard.whole();
   if (remembers) {
-    std::vector<night::Night> nights = read_nights(pages.history, plan.name, pages.going_on ? nullptr : &console);
-    std::erase_if(nights, [&](const night::Night& night) { return night.counts.utc >= began; });
-    night::compare(report, nights);
+    std::vector<campaign::PastCampaign> earlier =
+        read_past_campaigns(pages.history, matrix.name, pages.going_on ? nullptr : &console);
+    std::erase_if(earlier, [&](const campaign::PastCampaign& past) { return past.counts.utc >= began; });
+    campaign::compare(report, earlier);
   }
   const auto note = [&](const Result<void>& written) {
     if (written) return;
     if (!pages.going_on) console.error(written.error().to_string());
     report.unwritten.push_back(written.error().message);
   };
-  note(write_pages(pages.out, plan, report, lines));
-  if (remembers && !pages.interrupted && !pages.going_on) note(write_own_night(pages.history, report, times));
+  note(write_pages(pages.out, matrix, report, lines));
+  if (remembers && !pages.interrupted && !pages.going_on) note(write_to_history(pages.history, report, times));
   return report;
 }
 
-int night_exit_code(const CampaignReport& report) {
+int campaign_exit_code(const CampaignReport& report) {
   const int code = campaign_exit_code(report);
   return code == 0 && !report.unwritten.empty() ? 3 : code;
 }
 
-void print_night(const CampaignReport& report, const fs::path& out, Console& console) {
+void print_campaign(const CampaignReport& report, const fs::path& out, Console& console) {
   if (!console.json()) {
     console.result(render_campaign_terminal(report, console.style().utf8) +
                    fmt::format("report: {}\n", (out / "index.html").string()));
@@ -198,7 +200,7 @@ void print_night(const CampaignReport& report, const fs::path& out, Console& con
   const CampaignCounts counts = campaign_counts(report);
   nlohmann::ordered_json object{{"schema", 1},
                                 {"verdict", campaign_verdict(report)},
-                                {"exit_code", night_exit_code(report)},
+                                {"exit_code", campaign_exit_code(report)},
                                 {"reason", campaign_headline(report) + ": " + campaign_sentence(report)},
                                 {"campaign", report.name},
                                 {"directory", out.string()},

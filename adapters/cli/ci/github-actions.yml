@@ -1,4 +1,4 @@
-# A night on GitHub Actions: four machines, one result. Copy to .github/workflows/campaign.yml.
+# A nightly campaign on GitHub Actions: four machines, one result. Copy to .github/workflows/campaign.yml.
 #
 # Each machine of the matrix does its shard (FAULTLINE_SHARD); what a shard finds fails the merge, so that one job says it all. Files of
 # earlier nights, for trends and "new since", live in the branch `nights`, which the first night makes.

@@ -1,4 +1,4 @@
-# A night on GitLab CI: four machines, one result. Include it from .gitlab-ci.yml and give it a schedule.
+# A nightly campaign on GitLab CI: four machines, one result. Include it from .gitlab-ci.yml and give it a schedule.
 #
 # `parallel` numbers the jobs by CI_NODE_INDEX and CI_NODE_TOTAL, which the campaign reads by itself. The cache carries the files of
 # earlier nights. GitLab shows junit.xml of the merged result.

@@ -1,4 +1,4 @@
-# A night on Kubernetes: an indexed Job, one completion per shard, and a Job that merges once all are complete.
+# A nightly campaign on Kubernetes: an indexed Job, one completion per shard, and a Job that merges once all are complete.
 #
 # Kubernetes sets JOB_COMPLETION_INDEX by itself; JOB_COMPLETIONS has to say the same as `completions`. The claim has to be one that all
 # pods can mount (ReadWriteMany) and hold campaign.toml. A pod that was evicted is started again and goes on where it stopped.

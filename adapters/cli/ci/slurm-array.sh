@@ -1,5 +1,5 @@
 #!/bin/bash
-# A night on a SLURM cluster: one task of the array per shard, and one job behind them that merges.
+# A nightly campaign on a SLURM cluster: one task of the array per shard, and one job behind them that merges.
 #
 #   sbatch --array=1-16 slurm-array.sh              CAMPAIGN, FAULTLINE and NIGHT may be set before
 #

@@ -178,7 +178,7 @@ std::vector<OptionSpec> campaign_options() {
   return {
       {"out", text, "DIR", "", "the campaign's folder; named again, it goes on there [campaigns/NAME/UTC]", ""},
       {"shard", text, "I/N", "", "do only these runs; default: as the environment of the CI says, else all", ""},
-      {"history", text, "DIR", "", "folder with a small file per night, for trends; default: as in the file", ""},
+      {"history", text, "DIR", "", "folder with a small file per campaign, for trends; default: as in the file", ""},
       {"parallel", number, "N", "", "runs at once; default: as in the file, else one per core", ""},
       {"dry-run", flag, "", "", "print the plan, its time and its disk use, and run nothing", ""},
   };
@@ -187,7 +187,7 @@ std::vector<OptionSpec> campaign_options() {
 std::vector<OptionSpec> merge_options() {
   return {
       {"out", text, "DIR", "merged", "where the merged result goes", ""},
-      {"history", text, "DIR", "", "folder with a small file per night, for trends; default: as in the file", ""},
+      {"history", text, "DIR", "", "folder with a small file per campaign, for trends; default: as in the file", ""},
   };
 }
 
@@ -249,7 +249,7 @@ const std::vector<VerbSpec>& verb_table() {
        serve_options()},
       {"campaign", "FILE.toml", "matrices of runs, unattended: what broke, since when, how to repeat it",
        "faultline campaign tests/campaigns/smoke.toml", 1, 1, campaign_options()},
-      {"merge", "DIR…", "one result of the shards of a campaign", "faultline merge shard-1 shard-2 --out night", 1,
+      {"merge", "DIR…", "one result of the shards of a campaign", "faultline merge shard-1 shard-2 --out merged", 1,
        many, merge_options()},
       {"doctor", "", "say what this machine can do, what is missing and what adds it", "faultline doctor --heal", 0, 0,
        with_access(

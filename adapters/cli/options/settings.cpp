@@ -120,7 +120,7 @@ void Settings::assign(std::string_view name, const std::string& text, const std:
 namespace {
 
 // Of a question that the package leaves to chance: what is wrong with the answer, empty if nothing. None: it asks no such question.
-std::optional<std::string> taste_problem(std::string_view package, std::string_view name, const std::string& text) {
+std::optional<std::string> answer_problem(std::string_view package, std::string_view name, const std::string& text) {
   const auto known = find_package(package);
   if (!known) return std::nullopt;
   for (const Question& question : known.value()->questions) {
@@ -156,7 +156,7 @@ void Settings::assign_dotted(const std::string& name, const std::string& text, c
     problems.push_back(fmt::format("{}: error: unknown key '{}': {}", place, name, *why));
     return;
   }
-  if (const auto problem = taste_problem(parts[1], parts[2], text)) {
+  if (const auto problem = answer_problem(parts[1], parts[2], text)) {
     if (!problem->empty()) problems.push_back(fmt::format("{}: error: {} = {}", place, name, *problem));
     if (problem->empty()) nemesis_[parts[1] + "." + parts[2]] = text;
     return;

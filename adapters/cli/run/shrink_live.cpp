@@ -15,7 +15,7 @@
 #include <algorithm>
 #include <cmath>
 
-#include "campaign/ledger/plan.hpp"
+#include "campaign/ledger/matrix.hpp"
 #include "campaign/process.hpp"
 #include "commands.hpp"
 #include "files.hpp"

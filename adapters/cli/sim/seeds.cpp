@@ -68,9 +68,9 @@ std::string difference(const SimRun& run, const SimResult& first, const SimResul
                      first.hash, second.hash, first.steps, second.steps);
 }
 
-Campaign::Campaign(Options options) : options_(std::move(options)), stop_at_(options_.last - options_.first) {}
+Seeds::Seeds(Options options) : options_(std::move(options)), stop_at_(options_.last - options_.first) {}
 
-void Campaign::work() {
+void Seeds::work() {
   for (;;) {
     const std::uint64_t offset = next_.fetch_add(1);
     if (offset > stop_at_.load() || interrupted_.load()) return;
@@ -86,7 +86,7 @@ void Campaign::work() {
   }
 }
 
-void Campaign::take(SeedResult result, const std::map<std::string, std::uint64_t>& probes) {
+void Seeds::take(SeedResult result, const std::map<std::string, std::uint64_t>& probes) {
   const std::uint64_t offset = result.seed - options_.first;
   const bool bad = result.bad();
   const bool ends = (bad && !options_.keep_going) || result.bad_input;
@@ -99,7 +99,7 @@ void Campaign::take(SeedResult result, const std::map<std::string, std::uint64_t
   if (ends) stop_at_ = std::min(stop_at_.load(), offset);
 }
 
-CampaignResult Campaign::run() {
+SeedsResult Seeds::run() {
   std::vector<std::jthread> threads;
   const auto wanted = std::min<std::uint64_t>(options_.threads, options_.last - options_.first + 1);
   std::atomic<unsigned> alive{static_cast<unsigned>(wanted)};
@@ -115,7 +115,7 @@ CampaignResult Campaign::run() {
     if (options_.progress) options_.progress(finished_.load(), bad_.load());
   }
   threads.clear();
-  CampaignResult result{.seeds = std::move(results_), .probes = std::move(probes_counted_)};
+  SeedsResult result{.seeds = std::move(results_), .probes = std::move(probes_counted_)};
   result.interrupted = interrupted_.load();
   // Seeds beyond the one that ended it were under way by chance: they do not count.
   const std::uint64_t stopped = stop_at_.load();

@@ -1,4 +1,4 @@
-// Campaign: many seeds of one simulated run, on all cores, and what they showed, the same whatever the number of threads.
+// Seeds: many seeds of one simulated run, on all cores, and what they showed, the same whatever the number of threads.
 //
 // Seeds are handed out in order. When one fails, no larger one begins, those under way are finished, and the smallest that failed
 // counts: what is told does not depend on who was faster. One seed of twenty runs twice, and everything it did must be the same.
@@ -39,13 +39,13 @@ struct SeedResult {
   [[nodiscard]] bool bad() const { return !signature.empty() || !failure.empty() || !mismatch.empty(); }
 };
 
-struct CampaignResult {
+struct SeedsResult {
   std::vector<SeedResult> seeds;                // in order, from the first; those that count
   std::map<std::string, std::uint64_t> probes;  // hits, of all of them
   bool interrupted = false;
 };
 
-class Campaign {
+class Seeds {
  public:
   struct Options {
     std::uint64_t first = 0, last = 0;
@@ -55,8 +55,8 @@ class Campaign {
     std::function<bool()> interrupted;                                    // polled
     std::function<void(std::uint64_t done, std::uint64_t bad)> progress;  // from the calling thread
   };
-  explicit Campaign(Options options);
-  CampaignResult run();
+  explicit Seeds(Options options);
+  SeedsResult run();
 
  private:
   void work();

@@ -65,7 +65,7 @@ struct Totals {
   Duration virtual_time{};
 };
 
-Totals totals_of(const CampaignResult& result) {
+Totals totals_of(const SeedsResult& result) {
   Totals all;
   for (const SeedResult& seed : result.seeds) {
     ++all.seeds;
@@ -105,18 +105,18 @@ class SimVerb {
     console_.note(fmt::format("seeds {}..{}", range.value().first, range.value().last));
     console_.phase("sim");
     const Stopwatch watch;
-    Campaign campaign({.first = range.value().first,
-                       .last = range.value().last,
-                       .run = run_,
-                       .keep_going = settings_.flag("keep-going"),
-                       .threads = threads(),
-                       .interrupted = [] { return interrupts() > 0; },
-                       .progress =
-                           [&](std::uint64_t done, std::uint64_t bad) {
-                             console_.progress(fmt::format("{}/{} seeds  {} failed", done,
-                                                           range.value().last - range.value().first + 1, bad));
-                           }});
-    result_ = campaign.run();
+    Seeds seeds({.first = range.value().first,
+                 .last = range.value().last,
+                 .run = run_,
+                 .keep_going = settings_.flag("keep-going"),
+                 .threads = threads(),
+                 .interrupted = [] { return interrupts() > 0; },
+                 .progress =
+                     [&](std::uint64_t done, std::uint64_t bad) {
+                       console_.progress(fmt::format("{}/{} seeds  {} failed", done,
+                                                     range.value().last - range.value().first + 1, bad));
+                     }});
+    result_ = seeds.run();
     totals_ = totals_of(result_);
     if (!result_.seeds.empty() && result_.seeds.back().bad_input)
       return fail(Error::bad_input(result_.seeds.back().failure), console_);
@@ -284,7 +284,7 @@ class SimVerb {
   const Settings& settings_;
   Console& console_;
   SimRun run_;
-  CampaignResult result_;
+  SeedsResult result_;
   Totals totals_;
   std::vector<Failure> failures_;
 };

@@ -143,7 +143,7 @@ Result<void> DiskService::write_down() const {
 
 Result<Json> DiskService::rot(const Json& request) {
   Rng rng = draws_of(request);
-  const RotPlan plan{
+  const RotSpec plan{
       .cuts = request.at("cuts").get<bool>(), .amount = request.at("amount").get<std::uint64_t>(), .file = {}};
   const auto edits = plan_rot(data_, plan, from_hex(request.at("file").get<std::string>()).value_or(""), rng);
   if (!edits) return edits.error();

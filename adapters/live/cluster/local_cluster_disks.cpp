@@ -295,7 +295,7 @@ bool LocalCluster::may_rot(std::size_t node) const {
 }
 
 Result<Value> LocalCluster::apply_rot(const Fault& fault) {
-  const RotPlan plan = rot_of(fault).value();
+  const RotSpec plan = rot_of(fault).value();
   Active active{.fault = fault, .nodes = {}, .before = {}, .reads = {}, .disk = std::make_shared<ActiveDisk>()};
   Fields skipped, files;
   std::uint64_t amount = 0;

@@ -102,7 +102,7 @@ struct Daemon::Run {
   Leftovers* leftovers = nullptr;  // null once the Daemon is gone
   std::optional<Leftovers::Id> intent;
 
-  void supervise(const SpawnPlan& plan);
+  void supervise(const SpawnSpec& plan);
   void reap(pid_t pid);
   int signal_group(int number);
   bool wait_for_end(Duration limit);
@@ -121,7 +121,7 @@ int Daemon::Run::signal_group(int number) {
   return error;
 }
 
-void Daemon::Run::supervise(const SpawnPlan& plan) {
+void Daemon::Run::supervise(const SpawnSpec& plan) {
   auto spawned = spawn(plan);
   {
     const std::lock_guard lock(mutex);
@@ -193,7 +193,7 @@ Result<void> Daemon::start(const Launch& launch) {
     if (!opened) return opened.error();
     space = std::move(opened).value();
   }
-  SpawnPlan plan{.command = spec_.command,
+  SpawnSpec plan{.command = spec_.command,
                  .environment = spec_.environment,
                  .working_directory = spec_.working_directory.string(),
                  .output = log.value().get(),

@@ -81,7 +81,7 @@ std::optional<fs::path> rotting_file(const fs::path& folder, const std::string& 
   return rng.pick(found);
 }
 
-Result<std::vector<FileEdit>> plan_rot(const fs::path& data, const RotPlan& plan, const fs::path& file, Rng& rng) {
+Result<std::vector<FileEdit>> plan_rot(const fs::path& data, const RotSpec& plan, const fs::path& file, Rng& rng) {
   const Descriptor open(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat status {};
   if (!open || ::fstat(open.get(), &status) != 0) return failed("open", file);

@@ -139,9 +139,9 @@ Result<DiskRule> disk_rule_of(const Fault& fault) {
   return read.done(std::move(rule));
 }
 
-Result<RotPlan> rot_of(const Fault& fault) {
+Result<RotSpec> rot_of(const Fault& fault) {
   Reader read(fault);
-  RotPlan plan{.cuts = fault.kind == "truncate", .amount = 1, .file = read.word("file", "")};
+  RotSpec plan{.cuts = fault.kind == "truncate", .amount = 1, .file = read.word("file", "")};
   plan.amount = plan.cuts ? read.size("bytes", 1) : read.count("bits", 1);
   return read.done(std::move(plan));
 }
@@ -160,7 +160,7 @@ Result<DiskSupervisor::ChildStep> LocalDisk::prepare() {
   return supervisor_->expect();
 }
 
-Result<std::vector<FileEdit>> LocalFiles::rot(const RotPlan& plan, const fs::path& file, Rng& rng) {
+Result<std::vector<FileEdit>> LocalFiles::rot(const RotSpec& plan, const fs::path& file, Rng& rng) {
   auto edits = plan_rot(data_, plan, file, rng);
   if (!edits) return edits.error();
   if (auto made = make_edits(edits.value()); !made) return made.error();

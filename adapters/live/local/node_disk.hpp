@@ -23,7 +23,7 @@ namespace faultline::live {
 Result<DiskLoss> disk_loss_of(const Fault& fault);
 // io_error, fsync_error, enospc, slow_disk, crash_point (whose `crash` is left empty).
 Result<DiskRule> disk_rule_of(const Fault& fault);
-Result<RotPlan> rot_of(const Fault& fault);   // bit_flip, truncate
+Result<RotSpec> rot_of(const Fault& fault);   // bit_flip, truncate
 Result<double> speed_of(const Fault& fault);  // pressure
 
 // Of a daemon on this machine.
@@ -50,7 +50,7 @@ class LocalFiles final : public DiskFiles {
   std::optional<std::filesystem::path> pick(const std::string& glob, pid_t process, Rng& rng) override {
     return rotting_file(data_, glob, process, rng);
   }
-  Result<std::vector<FileEdit>> rot(const RotPlan& plan, const std::filesystem::path& file, Rng& rng) override;
+  Result<std::vector<FileEdit>> rot(const RotSpec& plan, const std::filesystem::path& file, Rng& rng) override;
   Result<bool> take_back(const FileEdit& edit) override { return live::take_back(edit); }
 
  private:

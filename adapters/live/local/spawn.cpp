@@ -47,7 +47,7 @@ struct Failure {
 };
 
 // Everything the child needs, made before the fork.
-struct ChildPlan {
+struct ChildSpec {
   const char* program;
   char* const* arguments;
   char* const* environment;
@@ -63,7 +63,7 @@ void lift(int& descriptor) {
   if (descriptor >= 0 && descriptor < 3) descriptor = ::fcntl(descriptor, F_DUPFD, 3);
 }
 
-[[noreturn]] void give_up(const ChildPlan& plan, Step step) {
+[[noreturn]] void give_up(const ChildSpec& plan, Step step) {
   const Failure failure{step, errno};
   [[maybe_unused]] const auto n = ::write(plan.failure, &failure, sizeof failure);
   ::_exit(126);
@@ -75,7 +75,7 @@ void mark_close_on_exec() {
   for (int fd = 3; fd < most; ++fd) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
 }
 
-[[noreturn]] void run_child(ChildPlan plan) {
+[[noreturn]] void run_child(ChildSpec plan) {
   for (int* descriptor : {&plan.input, &plan.output, &plan.errors, &plan.name_space, &plan.gate, &plan.gate_writer,
                           &plan.failure, &plan.before_exec_descriptor}) {
     lift(*descriptor);
@@ -139,7 +139,7 @@ Result<Pipe> make_pipe() {
 }
 
 // Forks with all signals blocked, so that no handler of the harness runs in the child.
-pid_t fork_quietly(const ChildPlan& plan) {
+pid_t fork_quietly(const ChildSpec& plan) {
   sigset_t all;
   sigset_t before;
   ::sigfillset(&all);
@@ -186,7 +186,7 @@ Result<std::string> find_program(const std::string& name) {
   return Error::environment("program '" + name + "' not found in PATH", "install the package that holds it");
 }
 
-Result<GatedChild> spawn(const SpawnPlan& plan) {
+Result<GatedChild> spawn(const SpawnSpec& plan) {
   FL_ASSERT(!plan.command.empty());
   auto program = find_program(plan.command.front());
   if (!program) return program.error();
@@ -202,7 +202,7 @@ Result<GatedChild> spawn(const SpawnPlan& plan) {
   const auto argument_pointers = pointers(arguments);
   const auto environment_pointers = pointers(environment);
   const auto or_nothing = [&](int descriptor) { return descriptor >= 0 ? descriptor : nothing.get(); };
-  const ChildPlan child{.program = program.value().c_str(),
+  const ChildSpec child{.program = program.value().c_str(),
                         .arguments = argument_pointers.data(),
                         .environment = environment_pointers.data(),
                         .working_directory = plan.working_directory.empty() ? nullptr : plan.working_directory.c_str(),

@@ -18,7 +18,7 @@
 
 namespace faultline::live {
 
-struct SpawnPlan {
+struct SpawnSpec {
   std::vector<std::string> command;                // argv; the first is a path or found in PATH
   std::map<std::string, std::string> environment;  // in addition to the harness's own
   std::string working_directory;                   // empty: the harness's own
@@ -49,7 +49,7 @@ class GatedChild {
   std::string program_;
 };
 
-Result<GatedChild> spawn(const SpawnPlan& plan);
+Result<GatedChild> spawn(const SpawnSpec& plan);
 
 // The absolute path of a program: as given if it holds a slash, else from PATH and then the system's own directories.
 Result<std::string> find_program(const std::string& name);

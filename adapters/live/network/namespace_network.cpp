@@ -175,7 +175,7 @@ Result<void> NamespaceNetwork::connect_node(std::size_t index) {
                                "addr add " + address(index) + "/16 dev eth0\nlink set lo up\nlink set eth0 up\n",
                                namespace_path(space));
   if (!addressed) return addressed.error();
-  FilterPlan plan{.name = filter_name(), .harness = harness_address, .sources = {}};
+  FilterSpec plan{.name = filter_name(), .harness = harness_address, .sources = {}};
   for (std::size_t i = 0; i < options_.nodes.size(); ++i) plan.sources.push_back(address(i));
   filters_.emplace_back(tool_, std::move(plan), namespace_path(space));
   dropped_.emplace_back(Cuts());

@@ -56,7 +56,7 @@ Sounding Train::result() const {
   return result;
 }
 
-Sounding sound(const SoundingPlan& plan, const std::function<void(std::string_view)>& send,
+Sounding sound(const SoundingSpec& plan, const std::function<void(std::string_view)>& send,
                const std::function<std::optional<std::string>(Duration)>& receive) {
   std::uint64_t secret = 0;
   FL_ASSERT(::getrandom(&secret, sizeof secret, 0) == sizeof secret);

@@ -33,7 +33,7 @@ class Train {
   std::vector<Duration> took_;
 };
 
-struct SoundingPlan {
+struct SoundingSpec {
   std::int64_t count = 100;
   Duration pace{};                                  // from one probe to the next
   Duration limit = std::chrono::seconds(2);         // for all
@@ -41,7 +41,7 @@ struct SoundingPlan {
 };
 
 // `send` hands one probe to the network; `receive` waits at most so long for one and returns nothing if none came.
-Sounding sound(const SoundingPlan& plan, const std::function<void(std::string_view)>& send,
+Sounding sound(const SoundingSpec& plan, const std::function<void(std::string_view)>& send,
                const std::function<std::optional<std::string>(Duration)>& receive);
 
 // Whether the train fared as on a link without faults: all arrived, once, in order, intact, and about as soon as `before`, the baseline.

@@ -61,7 +61,7 @@ std::optional<std::filesystem::path> RemoteFiles::pick(const std::string& glob, 
   return agent::from_hex(reply.value()["file"].get<std::string>());
 }
 
-Result<std::vector<FileEdit>> RemoteFiles::rot(const RotPlan& plan, const std::filesystem::path& file, Rng& rng) {
+Result<std::vector<FileEdit>> RemoteFiles::rot(const RotSpec& plan, const std::filesystem::path& file, Rng& rng) {
   const auto reply =
       ask(node_, "rot",
           {{"file", agent::to_hex(file.string())}, {"cuts", plan.cuts}, {"amount", plan.amount}, {"seed", rng.next()}});

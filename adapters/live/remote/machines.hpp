@@ -120,7 +120,7 @@ class RemoteFiles final : public DiskFiles {
   explicit RemoteFiles(RemoteNode& node) : node_(node) {}
 
   std::optional<std::filesystem::path> pick(const std::string& glob, pid_t process, Rng& rng) override;
-  Result<std::vector<FileEdit>> rot(const RotPlan& plan, const std::filesystem::path& file, Rng& rng) override;
+  Result<std::vector<FileEdit>> rot(const RotSpec& plan, const std::filesystem::path& file, Rng& rng) override;
   Result<bool> take_back(const FileEdit& edit) override;
 
  private:

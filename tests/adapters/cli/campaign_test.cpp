@@ -25,19 +25,19 @@ SimRun stale_run() {
   return run;
 }
 
-CampaignResult run(SimRun what, std::uint64_t first, std::uint64_t last, unsigned threads, bool keep_going) {
+SeedsResult run(SimRun what, std::uint64_t first, std::uint64_t last, unsigned threads, bool keep_going) {
   return Campaign({.first = first, .last = last, .run = std::move(what), .keep_going = keep_going, .threads = threads})
       .run();
 }
 
-std::vector<std::uint64_t> hashes(const CampaignResult& result) {
+std::vector<std::uint64_t> hashes(const SeedsResult& result) {
   std::vector<std::uint64_t> all;
   for (const SeedResult& seed : result.seeds) all.push_back(seed.hash);
   return all;
 }
 
 TEST(Campaign, TellsTheSameWhateverTheNumberOfThreads) {
-  const CampaignResult one = run(short_run(), 1, 24, 1, false), four = run(short_run(), 1, 24, 4, false);
+  const SeedsResult one = run(short_run(), 1, 24, 1, false), four = run(short_run(), 1, 24, 4, false);
   ASSERT_EQ(one.seeds.size(), 24U);
   EXPECT_EQ(hashes(one), hashes(four));
   EXPECT_EQ(one.probes, four.probes);
@@ -45,14 +45,14 @@ TEST(Campaign, TellsTheSameWhateverTheNumberOfThreads) {
 }
 
 TEST(Campaign, StopsAtTheSmallestSeedThatFailed) {
-  const CampaignResult all = run(stale_run(), 1, 16, 3, true);
+  const SeedsResult all = run(stale_run(), 1, 16, 3, true);
   ASSERT_EQ(all.seeds.size(), 16U);
   const auto first = std::find_if(all.seeds.begin(), all.seeds.end(), [](const SeedResult& s) { return s.bad(); });
   ASSERT_NE(first, all.seeds.end()) << "local reads under partitions are stale";
   EXPECT_FALSE(first->signature.empty());
   EXPECT_FALSE(first->sentence.empty());
   for (const unsigned threads : {1U, 3U}) {
-    const CampaignResult stopped = run(stale_run(), 1, 16, threads, false);
+    const SeedsResult stopped = run(stale_run(), 1, 16, threads, false);
     ASSERT_EQ(stopped.seeds.size(), static_cast<std::size_t>(first - all.seeds.begin()) + 1);
     EXPECT_EQ(stopped.seeds.back().signature, first->signature);
   }
@@ -79,7 +79,7 @@ TEST(Campaign, ADifferenceBetweenTwoRunsIsNamed) {
 }
 
 TEST(Campaign, AnInterruptEndsIt) {
-  const CampaignResult result =
+  const SeedsResult result =
       Campaign({.first = 1, .last = 1'000'000, .run = short_run(), .threads = 2, .interrupted = [] { return true; }})
           .run();
   EXPECT_TRUE(result.interrupted);
@@ -89,7 +89,7 @@ TEST(Campaign, AnInterruptEndsIt) {
 TEST(Campaign, OptionsThatMakeNoSenseEndItAtOnce) {
   SimRun wrong = short_run();
   wrong.workload = "registr";
-  const CampaignResult result = run(wrong, 1, 100, 2, true);
+  const SeedsResult result = run(wrong, 1, 100, 2, true);
   ASSERT_FALSE(result.seeds.empty());
   EXPECT_TRUE(result.seeds.back().bad_input);
   EXPECT_LT(result.seeds.size(), 10U);

@@ -8,12 +8,12 @@
 
 #include "adapters/cli/campaign/ledger/earlier.hpp"
 #include "adapters/cli/campaign/ledger/improving.hpp"
-#include "adapters/cli/campaign/ledger/plan.hpp"
+#include "adapters/cli/campaign/ledger/matrix.hpp"
 #include "adapters/cli/campaign/ledger/record.hpp"
 #include "adapters/cli/campaign/ledger/shard.hpp"
 #include "adapters/cli/campaign/ledger/triage.hpp"
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 namespace {
 
 constexpr const char* small = R"(
@@ -30,44 +30,44 @@ seeds = "1..3"
 nodes = [3, 5]
 )";
 
-Plan plan_of(const std::string& toml) {
-  auto plan = read_plan("x.toml", toml);
-  EXPECT_TRUE(plan.ok()) << plan.error().to_string();
-  return std::move(plan).value();
+Matrix matrix_of(const std::string& toml) {
+  auto matrix = read_matrix("x.toml", toml);
+  EXPECT_TRUE(matrix.ok()) << matrix.error().to_string();
+  return std::move(matrix).value();
 }
 
 std::string problems_of(const std::string& toml) {
-  const auto plan = read_plan("x.toml", toml);
-  EXPECT_FALSE(plan.ok());
-  return plan.ok() ? "" : plan.error().message;
+  const auto matrix = read_matrix("x.toml", toml);
+  EXPECT_FALSE(matrix.ok());
+  return matrix.ok() ? "" : matrix.error().message;
 }
 
 TEST(CampaignPlan, MultipliesEveryListAndNamesEveryRunOnce) {
-  const Plan plan = plan_of(small);
-  EXPECT_EQ(plan.runs.size(), 2U * 2 * 2 * 2 * 3);
-  EXPECT_EQ(plan.cells.size(), 16U);
+  const Matrix matrix = matrix_of(small);
+  EXPECT_EQ(matrix.runs.size(), 2U * 2 * 2 * 2 * 3);
+  EXPECT_EQ(matrix.cells.size(), 16U);
   std::set<std::string> ids;
-  for (const RunSpec& run : plan.runs) EXPECT_TRUE(ids.insert(run.id).second);
-  EXPECT_EQ(plan.runs[0].id, "00001-a-register-partition-nodes-3-1");
+  for (const RunSpec& run : matrix.runs) EXPECT_TRUE(ids.insert(run.id).second);
+  EXPECT_EQ(matrix.runs[0].id, "00001-a-register-partition-nodes-3-1");
   const std::vector<std::string> words{"sim",       "--seeds", "1..1", "--threads",  "1",       "--nemesis",
                                        "partition", "--nodes", "3",    "--workload", "register"};
-  EXPECT_EQ(command_of(plan, plan.runs[0]), words);
-  EXPECT_EQ(plan.runs[9].options.at("nemesis"), "kill,pause");
+  EXPECT_EQ(command_of(matrix, matrix.runs[0]), words);
+  EXPECT_EQ(matrix.runs[9].options.at("nemesis"), "kill,pause");
 }
 
 TEST(CampaignPlan, IsTheSameEveryTimeAndItsHashKnowsEveryOption) {
-  EXPECT_EQ(plan_of(small).hash, plan_of(small).hash);
+  EXPECT_EQ(matrix_of(small).hash, matrix_of(small).hash);
   std::string other = small;
   other.replace(other.find("1..3"), 4, "1..2");
-  EXPECT_NE(plan_of(small).hash, plan_of(other).hash);
+  EXPECT_NE(matrix_of(small).hash, matrix_of(other).hash);
   // What is known to fail may be listed while a night goes on.
   const std::string known =
       std::string(small) + "[[known]]\ntarget = \"a\"\nclass = \"L\"\nuntil = 2027-01-01\nwhy = \"x\"\n";
-  EXPECT_EQ(plan_of(small).hash, plan_of(known).hash);
+  EXPECT_EQ(matrix_of(small).hash, matrix_of(known).hash);
 }
 
 TEST(CampaignPlan, SwarmDrawsBySeedAloneAndUsesEveryChoice) {
-  const Plan plan = plan_of(R"(
+  const Matrix matrix = matrix_of(R"(
 name = "swarm"
 [matrix]
 target = "sim"
@@ -76,25 +76,26 @@ seeds = "1..60"
 swarm = { nodes = [3, 5, 7], nemesis = ["kill", "pause", "partition"] }
 )");
   std::set<std::string> nodes, mixes;
-  for (const RunSpec& run : plan.runs) {
+  for (const RunSpec& run : matrix.runs) {
     nodes.insert(run.options.at("nodes"));
     mixes.insert(run.options.at("nemesis"));
   }
   EXPECT_EQ(nodes.size(), 3U);
   EXPECT_EQ(mixes.size(), 7U);  // all but none of them
-  EXPECT_EQ(plan.cells.size(), 1U);
+  EXPECT_EQ(matrix.cells.size(), 1U);
 }
 
 TEST(CampaignPlan, ATargetWithoutTableIsSpokenOfWhereItIsNamed) {
-  const Plan plan = plan_of("name = \"p\"\n[matrix]\ntarget = [\"sim\"]\nseeds = [1]\n");
-  EXPECT_EQ(plan.targets[plan.runs[0].target].place.line, 3U);
-  EXPECT_EQ(plan.targets[plan.runs[0].target].place.column, 11U);
+  const Matrix matrix = matrix_of("name = \"p\"\n[matrix]\ntarget = [\"sim\"]\nseeds = [1]\n");
+  EXPECT_EQ(matrix.targets[matrix.runs[0].target].place.line, 3U);
+  EXPECT_EQ(matrix.targets[matrix.runs[0].target].place.column, 11U);
 }
 
 TEST(CampaignPlan, PresetsOfTheSimulatorStandAmongTheMixes) {
-  const Plan plan = plan_of("name = \"p\"\n[matrix]\ntarget = \"sim\"\nnemesis = \"preset:swarm\"\nseeds = \"1..1\"\n");
-  EXPECT_EQ(plan.runs[0].options.at("preset"), "swarm");
-  EXPECT_EQ(plan.runs[0].options.count("nemesis"), 0U);
+  const Matrix matrix =
+      matrix_of("name = \"p\"\n[matrix]\ntarget = \"sim\"\nnemesis = \"preset:swarm\"\nseeds = \"1..1\"\n");
+  EXPECT_EQ(matrix.runs[0].options.at("preset"), "swarm");
+  EXPECT_EQ(matrix.runs[0].options.count("nemesis"), 0U);
 }
 
 TEST(CampaignPlan, EveryProblemIsToldAtOnceWithItsPlace) {
@@ -220,21 +221,21 @@ TEST(CampaignRecord, ALineReadsBackAndASimulatedOneHasNoTraceOfTheMachine) {
 }
 
 TEST(CampaignRecord, OnlyAResultThatAgreesWithItsExitCodeCounts) {
-  const Plan plan = plan_of(small);
+  const Matrix matrix = matrix_of(small);
   const auto outcome = [&](int code, std::string_view printed) {
-    return read_outcome(plan, plan.runs[0], code, printed).outcome;
+    return read_outcome(matrix, matrix.runs[0], code, printed).outcome;
   };
   EXPECT_EQ(outcome(0, R"({"exit_code":0,"operations":5})"), Outcome::valid);
   EXPECT_EQ(outcome(0, R"({"exit_code":1,"operations":5})"), Outcome::broken);
   EXPECT_EQ(outcome(0, ""), Outcome::broken);
   EXPECT_EQ(outcome(139, R"({"exit_code":0})"), Outcome::broken);
   EXPECT_EQ(outcome(3, R"({"schema":1,"error":"no etcd"})"), Outcome::broken);
-  EXPECT_EQ(read_outcome(plan, plan.runs[0], 3, R"({"schema":1,"error":"no etcd"})").sentence, "no etcd");
+  EXPECT_EQ(read_outcome(matrix, matrix.runs[0], 3, R"({"schema":1,"error":"no etcd"})").sentence, "no etcd");
   const Record failed =
-      read_outcome(plan, plan.runs[0], 1,
+      read_outcome(matrix, matrix.runs[0], 1,
                    R"({"exit_code":1,"failures":[{"seed":1,"detectors":["I:RD"],"reason":"n1","run":"o/x"}]})");
   EXPECT_EQ(failed.anomaly(), "I:RD");
-  EXPECT_EQ(directory_in(plan, plan.runs[0], R"({"failures":[{"run":"o/x"}]})"), "o/x");
+  EXPECT_EQ(directory_in(matrix, matrix.runs[0], R"({"failures":[{"run":"o/x"}]})"), "o/x");
 }
 
 TEST(CampaignRecord, TheShapeIsOfTheSmallestScenario) {
@@ -262,10 +263,10 @@ TEST(CampaignRecord, TheShapeIsOfTheSmallestScenario) {
 }
 
 TEST(Record, OfASimulatedRunTellsItsLeadersAndWhichOfItsFaultsBit) {
-  const auto plan = read_plan("x.toml", "name = \"x\"\n[matrix]\ntarget = \"sim\"\nseeds = [1]\n");
-  ASSERT_TRUE(plan.ok());
+  const auto matrix = read_matrix("x.toml", "name = \"x\"\n[matrix]\ntarget = \"sim\"\nseeds = [1]\n");
+  ASSERT_TRUE(matrix.ok());
   const Record record =
-      read_outcome(plan.value(), plan.value().runs.front(), 0,
+      read_outcome(matrix.value(), matrix.value().runs.front(), 0,
                    R"({"exit_code":0,"leader_changes":3,"faults":[{"kind":"kill","count":4,"runs":1,"bit":1},
                                         {"kind":"clock","count":2,"runs":1,"bit":0}]})");
   EXPECT_EQ(record.leader_changes, 3U);
@@ -294,107 +295,108 @@ seeds = "1..2"
 expect = ["stale-read"]
 )";
 
-Record failure(const Plan& plan, std::size_t index, const std::string& anomaly, const std::string& shape) {
+Record failure(const Matrix& matrix, std::size_t index, const std::string& anomaly, const std::string& shape) {
   return {.index = index,
-          .run = plan.runs[index].id,
+          .run = matrix.runs[index].id,
           .outcome = Outcome::invalid,
           .classes = {anomaly},
           .sentence = "s",
           .shape = shape};
 }
 
-Record passed(const Plan& plan, std::size_t index) {
-  return {.index = index, .run = plan.runs[index].id, .outcome = Outcome::valid};
+Record passed(const Matrix& matrix, std::size_t index) {
+  return {.index = index, .run = matrix.runs[index].id, .outcome = Outcome::valid};
 }
 
-CampaignReport triage_all(const Plan& plan, const std::map<std::size_t, Record>& failures, const std::string& today) {
-  Triage triage(plan, Shard{}, today, "night");
-  for (const RunSpec& run : plan.runs) {
+CampaignReport triage_all(const Matrix& matrix, const std::map<std::size_t, Record>& failures,
+                          const std::string& today) {
+  Triage triage(matrix, Shard{}, today, "night");
+  for (const RunSpec& run : matrix.runs) {
     const auto found = failures.find(run.index);
-    triage.add(found == failures.end() ? passed(plan, run.index) : found->second);
+    triage.add(found == failures.end() ? passed(matrix, run.index) : found->second);
   }
   return triage.report();
 }
 
-std::size_t first_of(const Plan& plan, const std::string& mix) {
-  for (const RunSpec& run : plan.runs) {
-    if (plan.cells[run.cell].nemesis == mix) return run.index;
+std::size_t first_of(const Matrix& matrix, const std::string& mix) {
+  for (const RunSpec& run : matrix.runs) {
+    if (matrix.cells[run.cell].nemesis == mix) return run.index;
   }
   return none;
 }
 
 TEST(CampaignTriage, TheSameSignatureIsOneFindingAndAnotherShapeIsAnother) {
-  const Plan plan = plan_of(triaged);
-  const std::size_t p = first_of(plan, "partition");
-  const CampaignReport report = triage_all(plan,
-                                           {{p, failure(plan, p, "I:RD", "partition")},
-                                            {p + 1, failure(plan, p + 1, "I:RD", "partition")},
-                                            {p + 2, failure(plan, p + 2, "I:RD", "no fault")}},
+  const Matrix matrix = matrix_of(triaged);
+  const std::size_t p = first_of(matrix, "partition");
+  const CampaignReport report = triage_all(matrix,
+                                           {{p, failure(matrix, p, "I:RD", "partition")},
+                                            {p + 1, failure(matrix, p + 1, "I:RD", "partition")},
+                                            {p + 2, failure(matrix, p + 2, "I:RD", "no fault")}},
                                            "2026-11-20");
   ASSERT_EQ(report.findings.size(), 2U);
   EXPECT_EQ(report.findings[0].failed, 2U);
   EXPECT_EQ(report.findings[0].runs, 3U);
-  EXPECT_EQ(report.cells[plan.runs[p].cell].violated, 3U);
+  EXPECT_EQ(report.cells[matrix.runs[p].cell].violated, 3U);
   EXPECT_FALSE(report.findings[0].flaky);
   EXPECT_EQ(campaign_exit_code(report), 1);
 }
 
 TEST(CampaignTriage, ALiveFailureThatDoesNotAlwaysComeIsFlaky) {
-  const Plan plan = plan_of("name = \"f\"\n[matrix]\ntarget = \"etcd\"\nnemesis = \"kill\"\nseeds = \"1..3\"\n");
-  EXPECT_TRUE(triage_all(plan, {{0, failure(plan, 0, "stale-read", "read")}}, "2026-11-20").findings[0].flaky);
+  const Matrix matrix = matrix_of("name = \"f\"\n[matrix]\ntarget = \"etcd\"\nnemesis = \"kill\"\nseeds = \"1..3\"\n");
+  EXPECT_TRUE(triage_all(matrix, {{0, failure(matrix, 0, "stale-read", "read")}}, "2026-11-20").findings[0].flaky);
   std::map<std::size_t, Record> always;
-  for (std::size_t i = 0; i < 3; ++i) always[i] = failure(plan, i, "stale-read", "read");
-  EXPECT_FALSE(triage_all(plan, always, "2026-11-20").findings[0].flaky);
+  for (std::size_t i = 0; i < 3; ++i) always[i] = failure(matrix, i, "stale-read", "read");
+  EXPECT_FALSE(triage_all(matrix, always, "2026-11-20").findings[0].flaky);
 }
 
 TEST(CampaignTriage, AKnownFailureIsNoneUntilItsDayHasPassedAndOnlyWhereItIsListed) {
-  const Plan plan = plan_of(triaged);
-  const std::size_t k = first_of(plan, "kill"), p = first_of(plan, "partition"), c = first_of(plan, "pause");
-  const std::map<std::size_t, Record> night{{k, failure(plan, k, "H:stale-read", "kill")},
-                                            {c, failure(plan, c, "stale-read", "")}};
-  const CampaignReport before = triage_all(plan, night, "2026-12-01");
+  const Matrix matrix = matrix_of(triaged);
+  const std::size_t k = first_of(matrix, "kill"), p = first_of(matrix, "partition"), c = first_of(matrix, "pause");
+  const std::map<std::size_t, Record> past{{k, failure(matrix, k, "H:stale-read", "kill")},
+                                           {c, failure(matrix, c, "stale-read", "")}};
+  const CampaignReport before = triage_all(matrix, past, "2026-12-01");
   ASSERT_EQ(before.findings.size(), 1U);
   EXPECT_EQ(before.findings[0].state, FindingState::known);
   EXPECT_EQ(campaign_exit_code(before), 0);
-  const CampaignReport after = triage_all(plan, night, "2026-12-02");
+  const CampaignReport after = triage_all(matrix, past, "2026-12-02");
   EXPECT_EQ(after.findings[0].state, FindingState::overdue);
   EXPECT_EQ(campaign_exit_code(after), 1);
-  const CampaignReport elsewhere = triage_all(plan, {{p, failure(plan, p, "stale-read", "kill")}}, "2026-11-20");
+  const CampaignReport elsewhere = triage_all(matrix, {{p, failure(matrix, p, "stale-read", "kill")}}, "2026-11-20");
   EXPECT_EQ(elsewhere.findings[0].state, FindingState::fresh);
   EXPECT_EQ(elsewhere.known_unseen.size(), 1U);
 }
 
 TEST(CampaignTriage, APlantedBugHasToBeFoundAsItself) {
-  const Plan plan = plan_of(triaged);
-  const std::size_t c = first_of(plan, "pause");
-  EXPECT_EQ(campaign_exit_code(triage_all(plan, {}, "2026-11-20")), 3);
-  const CampaignReport otherwise = triage_all(plan, {{c, failure(plan, c, "lost-write", "")}}, "2026-11-20");
+  const Matrix matrix = matrix_of(triaged);
+  const std::size_t c = first_of(matrix, "pause");
+  EXPECT_EQ(campaign_exit_code(triage_all(matrix, {}, "2026-11-20")), 3);
+  const CampaignReport otherwise = triage_all(matrix, {{c, failure(matrix, c, "lost-write", "")}}, "2026-11-20");
   EXPECT_EQ(campaign_exit_code(otherwise), 3);
   EXPECT_EQ(otherwise.canaries[0].otherwise, "lost-write");
-  EXPECT_EQ(campaign_exit_code(triage_all(plan, {{c, failure(plan, c, "H:stale-read", "")}}, "2026-11-20")), 0);
+  EXPECT_EQ(campaign_exit_code(triage_all(matrix, {{c, failure(matrix, c, "H:stale-read", "")}}, "2026-11-20")), 0);
 }
 
 TEST(CampaignTriage, ACellWhoseFaultsNeverBitHasTestedNothing) {
-  const Plan plan = plan_of(triaged);
-  const std::size_t p = first_of(plan, "partition"), c = first_of(plan, "pause");
-  std::map<std::size_t, Record> night{{c, failure(plan, c, "stale-read", "")}};
+  const Matrix matrix = matrix_of(triaged);
+  const std::size_t p = first_of(matrix, "partition"), c = first_of(matrix, "pause");
+  std::map<std::size_t, Record> past{{c, failure(matrix, c, "stale-read", "")}};
   for (std::size_t i = p; i < p + 2; ++i)
-    night[i] = {.index = i, .run = plan.runs[i].id, .outcome = Outcome::unknown, .vacuous = true};
-  EXPECT_EQ(campaign_exit_code(triage_all(plan, night, "2026-11-20")), 0);
-  night[p + 2] = {.index = p + 2, .run = plan.runs[p + 2].id, .outcome = Outcome::unknown, .vacuous = true};
-  EXPECT_EQ(campaign_exit_code(triage_all(plan, night, "2026-11-20")), 2);
+    past[i] = {.index = i, .run = matrix.runs[i].id, .outcome = Outcome::unknown, .vacuous = true};
+  EXPECT_EQ(campaign_exit_code(triage_all(matrix, past, "2026-11-20")), 0);
+  past[p + 2] = {.index = p + 2, .run = matrix.runs[p + 2].id, .outcome = Outcome::unknown, .vacuous = true};
+  EXPECT_EQ(campaign_exit_code(triage_all(matrix, past, "2026-11-20")), 2);
 }
 
 TEST(CampaignNights, TellWhatIsNewWhatIsOldAndWhatIsGone) {
-  const Plan plan = plan_of(triaged);
-  const std::size_t p = first_of(plan, "partition"), c = first_of(plan, "pause");
-  const Record found = failure(plan, c, "stale-read", "");
-  CampaignReport first = triage_all(plan, {{c, found}, {p, failure(plan, p, "L", "partition")}}, "2026-11-18");
+  const Matrix matrix = matrix_of(triaged);
+  const std::size_t p = first_of(matrix, "partition"), c = first_of(matrix, "pause");
+  const Record found = failure(matrix, c, "stale-read", "");
+  CampaignReport first = triage_all(matrix, {{c, found}, {p, failure(matrix, p, "L", "partition")}}, "2026-11-18");
   first.utc = "2026-11-18 02:00:00 UTC";
-  const auto past = night_from(to_json(night_of(first)));
+  const auto past = past_from(to_json(past_of(first)));
   ASSERT_TRUE(past.ok());
   CampaignReport second = triage_all(
-      plan, {{c, found}, {p, failure(plan, p, "L", "partition")}, {p + 1, failure(plan, p + 1, "I:RD", "kill")}},
+      matrix, {{c, found}, {p, failure(matrix, p, "L", "partition")}, {p + 1, failure(matrix, p + 1, "I:RD", "kill")}},
       "2026-11-19");
   compare(second, {past.value()});
   std::map<std::string, FindingState> states;
@@ -402,23 +404,23 @@ TEST(CampaignNights, TellWhatIsNewWhatIsOldAndWhatIsGone) {
   EXPECT_EQ(states["L"], FindingState::again);
   EXPECT_EQ(states["I:RD"], FindingState::fresh);
   EXPECT_TRUE(second.gone.empty());
-  CampaignReport third = triage_all(plan, {{c, found}}, "2026-11-20");
+  CampaignReport third = triage_all(matrix, {{c, found}}, "2026-11-20");
   compare(third, {past.value()});
   ASSERT_EQ(third.gone.size(), 1U);
   EXPECT_EQ(third.gone[0].anomaly, "L");
   EXPECT_EQ(third.nights.size(), 1U);
   for (const char* text : {"", "[]", "{\"schema\":2}", "{\"schema\":1,\"name\":7}"})
-    EXPECT_FALSE(night_from(text).ok()) << text;
+    EXPECT_FALSE(past_from(text).ok()) << text;
 }
 
-TEST(CampaignResult, IsTheSameForAnyMachineAndHoldsEveryRun) {
-  const Plan plan = plan_of(triaged);
-  const CampaignReport report = triage_all(plan, {}, "2026-11-20");
+TEST(SeedsResult, IsTheSameForAnyMachineAndHoldsEveryRun) {
+  const Matrix matrix = matrix_of(triaged);
+  const CampaignReport report = triage_all(matrix, {}, "2026-11-20");
   std::vector<std::string> lines;
-  for (const RunSpec& run : plan.runs) lines.push_back(to_line(passed(plan, run.index), false));
-  const std::string text = result_json(plan, report, lines);
-  EXPECT_EQ(text, result_json(plan, report, lines));
-  for (const RunSpec& run : plan.runs) EXPECT_NE(text.find(run.id), std::string::npos);
+  for (const RunSpec& run : matrix.runs) lines.push_back(to_line(passed(matrix, run.index), false));
+  const std::string text = result_json(matrix, report, lines);
+  EXPECT_EQ(text, result_json(matrix, report, lines));
+  for (const RunSpec& run : matrix.runs) EXPECT_NE(text.find(run.id), std::string::npos);
 }
 
 TEST(CampaignBudget, WhatMakesFailuresSmallerTakesAtMostAsLongAsTheRuns) {
@@ -436,4 +438,4 @@ TEST(CampaignBudget, WhatMakesFailuresSmallerTakesAtMostAsLongAsTheRuns) {
 }
 
 }  // namespace
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign

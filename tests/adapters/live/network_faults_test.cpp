@@ -415,7 +415,7 @@ TEST(TrafficFaults, WorkForAUserWithoutRights) {
 }
 
 TEST(PacketQueue, BatchesOfBothTools) {
-  const FilterPlan plan{.name = "faultline_x", .harness = {}, .sources = {"10.99.0.1", "10.99.0.2"}};
+  const FilterSpec plan{.name = "faultline_x", .harness = {}, .sources = {"10.99.0.1", "10.99.0.2"}};
   EXPECT_EQ(
       iptables_queue_rules(plan, {1}),
       "*mangle\n:faultline_x_q - [0:0]\n-A faultline_x_q -s 10.99.0.2 -m mark ! --mark 17996 -j NFQUEUE --queue-num 9 "

@@ -238,7 +238,7 @@ TEST(MakeNetwork, ChoosesNamespacesForRootAndTheProxyForOthersAndSaysSo) {
 }
 
 TEST(PacketFilter, BatchesAndListingsOfBothTools) {
-  const FilterPlan plan{.name = "faultline_x", .harness = "10.99.0.254", .sources = {"10.99.0.1", "10.99.0.2"}};
+  const FilterSpec plan{.name = "faultline_x", .harness = "10.99.0.254", .sources = {"10.99.0.1", "10.99.0.2"}};
   EXPECT_EQ(nft_rules(plan, {}), "flush chain ip faultline_x input\n");
   EXPECT_EQ(nft_rules(plan, {.sources = {1}}),
             "flush chain ip faultline_x input\n"
@@ -247,7 +247,7 @@ TEST(PacketFilter, BatchesAndListingsOfBothTools) {
   EXPECT_EQ(iptables_rules(plan, {.sources = {0}}),
             "*filter\n:faultline_x - [0:0]\n-A faultline_x -s 10.99.0.254 -j ACCEPT\n-A faultline_x -s 10.99.0.1 -j "
             "DROP\nCOMMIT\n");
-  FilterPlan of_clients = plan;
+  FilterSpec of_clients = plan;
   of_clients.sources = {};
   of_clients.clients = "10.99.0.254";
   of_clients.client_port = 2379;

@@ -1,5 +1,5 @@
 // How long a campaign may run failures again, to make them small and to find the first version that has them: as long as its runs take, so
-// at most half of the night. A campaign that is shorter than what one failure may take has that, on each of its `parallel` processes. Pure.
+// at most half of the campaign. A campaign that is shorter than what one failure may take has that, on each of its `parallel` processes. Pure.
 #pragma once
 
 #include <faultline/time.hpp>
@@ -7,9 +7,9 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "plan.hpp"
+#include "matrix.hpp"
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 
 class ImprovingTime {
  public:
@@ -29,4 +29,4 @@ class ImprovingTime {
   Duration least_, ran_{}, improved_{};
 };
 
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign

@@ -10,7 +10,7 @@
 
 #include "options/units.hpp"
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 
 namespace {
 
@@ -206,7 +206,7 @@ Result<Record> record_from(std::string_view line) {
   return record;
 }
 
-Record read_outcome(const Plan& plan, const RunSpec& run, int exit_code, std::string_view printed) {
+Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std::string_view printed) {
   Record record{.index = run.index, .run = run.id, .faults = asked_faults(run)};
   const Json object = Json::parse(printed, nullptr, false);
   if (!object.is_object()) {
@@ -231,16 +231,16 @@ Record read_outcome(const Plan& plan, const RunSpec& run, int exit_code, std::st
     if (record.sentence.empty()) record.sentence = fmt::format("it ended with exit code {}", exit_code);
     return record;
   }
-  plan.simulated(run) ? read_simulated(record, object) : read_live(record, object);
+  matrix.simulated(run) ? read_simulated(record, object) : read_live(record, object);
   if (record.outcome == Outcome::invalid && record.classes.empty()) record.classes.push_back("not-linearizable");
   if (record.outcome != Outcome::invalid) record.classes.clear();
   return record;
 }
 
-std::string directory_in(const Plan& plan, const RunSpec& run, std::string_view printed) {
+std::string directory_in(const Matrix& matrix, const RunSpec& run, std::string_view printed) {
   const Json object = Json::parse(printed, nullptr, false);
   if (!object.is_object()) return {};
-  if (!plan.simulated(run)) return text_in(object, "run");
+  if (!matrix.simulated(run)) return text_in(object, "run");
   for (const Json& failure : list_in(object, "failures")) return text_in(failure, "run");
   return {};
 }
@@ -306,4 +306,4 @@ void add_faults(Record& record, std::string_view printed) {
       text + fmt::format("fails in {} of {} runs", number_in(object, "failed"), number_in(object, "measured"));
 }
 
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign

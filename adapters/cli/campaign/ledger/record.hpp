@@ -18,9 +18,9 @@
 #include <string_view>
 #include <vector>
 
-#include "plan.hpp"
+#include "matrix.hpp"
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 
 enum class Outcome : std::uint8_t { valid, invalid, unknown, broken };
 std::string_view to_string(Outcome outcome);
@@ -63,9 +63,9 @@ Result<Record> record_from(std::string_view line);
 
 // What a run printed (one JSON object) and its exit code, as a record without shape. A broken run says so: exit codes 3, 64 and any that
 // does not belong to what was printed, and output that cannot be read.
-Record read_outcome(const Plan& plan, const RunSpec& run, int exit_code, std::string_view printed);
+Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std::string_view printed);
 // The run directory that the output names; empty: none.
-std::string directory_in(const Plan& plan, const RunSpec& run, std::string_view printed);
+std::string directory_in(const Matrix& matrix, const RunSpec& run, std::string_view printed);
 
 // From what `faultline shrink` printed and the scenario it wrote (simulated) or the minimal history (live).
 void add_scenario(Record& record, std::string_view printed, std::string_view scenario);
@@ -73,4 +73,4 @@ void add_minimal(Record& record, std::string_view history);
 // From what `faultline shrink --faults` printed of a live run. The shape stays that of the history: which faults are left is partly luck.
 void add_faults(Record& record, std::string_view printed);
 
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign

@@ -7,7 +7,7 @@
 #include <charconv>
 #include <cstdint>
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 
 namespace {
 
@@ -73,4 +73,4 @@ Result<Shard> shard_of(std::string_view flag, const Environment& environment) {
   return Shard{};
 }
 
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign

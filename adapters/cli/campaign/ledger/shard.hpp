@@ -1,4 +1,4 @@
-// Shards: which runs of a plan belong to this machine. Stateless: run k belongs to shard k mod n, so neighbouring seeds spread over all
+// Shards: which runs of a matrix belong to this machine. Stateless: run k belongs to shard k mod n, so neighbouring seeds spread over all
 // machines, and nobody has to hand out work.
 //
 // The number comes from --shard i/n (from 1), or from the environment, the first of these that is set:
@@ -18,7 +18,7 @@
 #include <string>
 #include <string_view>
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 
 struct Shard {
   std::size_t index = 0, count = 1;  // from 0
@@ -34,4 +34,4 @@ using Environment = std::function<std::optional<std::string>(std::string_view na
 
 Result<Shard> shard_of(std::string_view flag, const Environment& environment);
 
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign

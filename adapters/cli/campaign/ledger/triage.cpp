@@ -12,7 +12,7 @@
 #include "options/units.hpp"
 #include "spelling.hpp"
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 
 namespace {
 
@@ -23,7 +23,7 @@ void remember(std::vector<std::string>& list, const std::string& text, std::size
 }
 
 // The earlier of two versions, in the order of the target's list.
-std::string earlier_version(const Target& target, const std::string& a, const std::string& b) {
+std::string earlier_version(const Subject& target, const std::string& a, const std::string& b) {
   for (const Version& version : target.versions) {
     if (version.name == a || version.name == b) return version.name;
   }
@@ -52,24 +52,24 @@ std::string signature_id(std::string_view target, std::string_view workload, std
   return fmt::format("{:08x}", mix64(h) >> 32);
 }
 
-Triage::Triage(const Plan& plan, const Shard& shard, std::string today, std::string folder)
-    : plan_(plan),
+Triage::Triage(const Matrix& matrix, const Shard& shard, std::string today, std::string folder)
+    : matrix_(matrix),
       today_(std::move(today)),
       folder_(std::move(folder)),
-      done_(plan.cells.size(), 0),
+      done_(matrix.cells.size(), 0),
       shard_whole_(shard.whole()) {
-  for (const Cell& cell : plan.cells) {
-    const Target& target = plan.targets[cell.target];
+  for (const Cell& cell : matrix.cells) {
+    const Subject& target = matrix.targets[cell.target];
     report_.cells.push_back({.target = target.name,
                              .workload = cell.workload,
                              .nemesis = cell.nemesis,
                              .simulated = target.simulated,
                              .canary = cell.canary != none});
   }
-  for (const RunSpec& run : plan.runs) report_.cells[run.cell].runs += shard.takes(run.index) ? 1 : 0;
-  for (const Canary& canary : plan.canaries)
+  for (const RunSpec& run : matrix.runs) report_.cells[run.cell].runs += shard.takes(run.index) ? 1 : 0;
+  for (const Canary& canary : matrix.canaries)
     report_.canaries.push_back({.name = canary.name, .expected = join(canary.expect, ", "), .otherwise = {}});
-  for (const RunSpec& run : plan.runs) {
+  for (const RunSpec& run : matrix.runs) {
     if (run.canary != none && shard.takes(run.index)) ++report_.canaries[run.canary].runs;
   }
 }
@@ -109,11 +109,11 @@ void Triage::add_coverage(const Record& record, bool simulated) {
 }
 
 void Triage::add(const Record& record) {
-  FL_ASSERT(record.index < plan_.runs.size());
-  const RunSpec& run = plan_.runs[record.index];
+  FL_ASSERT(record.index < matrix_.runs.size());
+  const RunSpec& run = matrix_.runs[record.index];
   CampaignCell& cell = report_.cells[run.cell];
   ++done_[run.cell];
-  add_coverage(record, plan_.simulated(run));
+  add_coverage(record, matrix_.simulated(run));
   add_slow(record);
   if (record.measured.attempts > 1) add_note(report_.retried, record, record.measured.earlier);
   switch (record.outcome) {
@@ -136,7 +136,7 @@ void Triage::add(const Record& record) {
   }
   if (run.canary == none) return;
   CampaignCanary& canary = report_.canaries[run.canary];
-  const auto& expect = plan_.canaries[run.canary].expect;
+  const auto& expect = matrix_.canaries[run.canary].expect;
   const bool found = std::any_of(record.classes.begin(), record.classes.end(), [&](const std::string& seen) {
     return std::any_of(expect.begin(), expect.end(),
                        [&](const std::string& wanted) { return same_class(seen, wanted); });
@@ -149,11 +149,11 @@ void Triage::add(const Record& record) {
 }
 
 void Triage::add_finding(const Record& record, const RunSpec& run) {
-  const Cell& cell = plan_.cells[run.cell];
-  const Target& target = plan_.targets[run.target];
+  const Cell& cell = matrix_.cells[run.cell];
+  const Subject& target = matrix_.targets[run.target];
   const std::string shape = record.shape.empty() ? "not shrunk" : record.shape;
   const std::string id = signature_id(target.name, cell.workload, record.anomaly(), shape);
-  const Known* known = known_for(plan_, cell, record.anomaly());
+  const Known* known = known_for(matrix_, cell, record.anomaly());
   const bool accepted = known != nullptr && today_ <= known->until;
   ++(accepted ? report_.cells[run.cell].known : report_.cells[run.cell].violated);
   // A failure that is known under one mix of faults alone is another finding under the others.
@@ -170,7 +170,7 @@ void Triage::add_finding(const Record& record, const RunSpec& run) {
     finding.sentence = record.sentence;
     finding.story = record.story;
     finding.shrunk = record.shrunk;
-    finding.repro = repro_of(plan_, run, record, folder_);
+    finding.repro = repro_of(matrix_, run, record, folder_);
     if (!record.measured.directory.empty()) finding.page = record.measured.directory + "/report.html";
   }
   ++finding.failed;
@@ -205,7 +205,7 @@ CampaignReport Triage::report() const {
                    [](const CampaignFinding& a, const CampaignFinding& b) {
                      return std::tuple(rank(a.state), a.run_ids.front()) < std::tuple(rank(b.state), b.run_ids.front());
                    });
-  for (const Known& known : plan_.known) {
+  for (const Known& known : matrix_.known) {
     const bool seen = std::any_of(report.findings.begin(), report.findings.end(), [&](const CampaignFinding& f) {
       return !f.why.empty() && f.target == known.target && (known.workload.empty() || f.workload == known.workload) &&
              std::any_of(known.classes.begin(), known.classes.end(),
@@ -215,24 +215,24 @@ CampaignReport Triage::report() const {
       report.known_unseen.push_back({known.target, known.workload, join(known.classes, ", "), known.until, known.why});
   }
   report.seconds = std::max(0.0, end_ms_ - begin_ms_) / 1000;
-  report.name = plan_.name;
+  report.name = matrix_.name;
   return report;
 }
 
-std::string repro_of(const Plan& plan, const RunSpec& run, const Record& record, std::string_view folder) {
+std::string repro_of(const Matrix& matrix, const RunSpec& run, const Record& record, std::string_view folder) {
   const std::string& kept = record.measured.directory;
   if (!kept.empty()) return command_on("replay", folder.empty() ? kept : fmt::format("{}/{}", folder, kept));
   std::string command = called_as();
-  for (const std::string& word : command_of(plan, run)) command += " " + shell_word(word);
+  for (const std::string& word : command_of(matrix, run)) command += " " + shell_word(word);
   return command;
 }
 
-std::string result_json(const Plan& plan, const CampaignReport& report, const std::vector<std::string>& runs) {
+std::string result_json(const Matrix& matrix, const CampaignReport& report, const std::vector<std::string>& runs) {
   using Json = nlohmann::ordered_json;
   const CampaignCounts counts = campaign_counts(report);
   Json object{{"schema", 1},
-              {"campaign", plan.name},
-              {"plan", plan.hash},
+              {"campaign", matrix.name},
+              {"plan", matrix.hash},
               {"verdict", campaign_verdict(report)},
               {"exit_code", campaign_exit_code(report)},
               {"runs", counts.runs},
@@ -293,4 +293,4 @@ std::string result_json(const Plan& plan, const CampaignReport& report, const st
   return text + "\n ]\n}\n";
 }
 
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign

@@ -1,7 +1,7 @@
-// Triage: from the records of a campaign, in the order of its plan, to what the morning page says.
+// Triage: from the records of a campaign, in the order of its matrix, to what the morning page says.
 //
 // Failures are one finding if they agree in target, workload, class of anomaly and shape of the smallest scenario; the id of a finding is
-// a hash of these, the same every night and on every machine. A finding that is listed as known is no failure before its date has passed.
+// a hash of these, the same every time and on every machine. A finding that is listed as known is no failure before its date has passed.
 // Runs of a canary are apart: what they find is what was planted. Memory: findings and cells, not runs. Pure.
 #pragma once
 
@@ -14,11 +14,11 @@
 #include <string_view>
 #include <vector>
 
-#include "plan.hpp"
+#include "matrix.hpp"
 #include "record.hpp"
 #include "shard.hpp"
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 
 // "a3f81c02": of target, workload, class and shape.
 std::string signature_id(std::string_view target, std::string_view workload, std::string_view anomaly,
@@ -27,10 +27,10 @@ std::string signature_id(std::string_view target, std::string_view workload, std
 class Triage {
  public:
   // `today`, "2026-11-20", decides which known failures are overdue; `folder` is the campaign's, as the user would name it.
-  // REQUIRES: `plan` outlives it.
-  Triage(const Plan& plan, const Shard& shard, std::string today, std::string folder);
+  // REQUIRES: `matrix` outlives it.
+  Triage(const Matrix& matrix, const Shard& shard, std::string today, std::string folder);
 
-  // REQUIRES: `record` is of the plan, and comes after all of smaller index.
+  // REQUIRES: `record` is of the matrix, and comes after all of smaller index.
   void add(const Record& record);
 
   // Cells, findings, canaries, coverage, slowest, unknowns, broken; name and times are the caller's.
@@ -42,7 +42,7 @@ class Triage {
   void add_note(std::vector<CampaignRunNote>& notes, const Record& record, const std::string& text) const;
   void add_slow(const Record& record);
 
-  const Plan& plan_;
+  const Matrix& matrix_;
   std::string today_, folder_;
   CampaignReport report_;
   std::map<std::string, CampaignFinding> findings_;  // by id
@@ -53,10 +53,10 @@ class Triage {
 };
 
 // How a person repeats one run: the replay of its directory if that was kept, else its command.
-std::string repro_of(const Plan& plan, const RunSpec& run, const Record& record, std::string_view folder);
+std::string repro_of(const Matrix& matrix, const RunSpec& run, const Record& record, std::string_view folder);
 
-// campaign.json, the result that is the same whatever the split and the order: everything of the plan and its records but what was
+// campaign.json, the result that is the same whatever the split and the order: everything of the matrix and its records but what was
 // measured, which is left to live runs. `runs` holds the lines of all done runs in order, by to_line().
-std::string result_json(const Plan& plan, const CampaignReport& report, const std::vector<std::string>& runs);
+std::string result_json(const Matrix& matrix, const CampaignReport& report, const std::vector<std::string>& runs);
 
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign

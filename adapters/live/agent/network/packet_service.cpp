@@ -75,7 +75,7 @@ Result<Json> PacketService::filter(const Json& request) {
   auto intent = journal_.intend_filter(filter_tool_, name_);
   if (!intent) return intent.error();
   filter_intent_ = intent.value();
-  FilterPlan plan{.name = name_, .harness = harness_, .sources = sources_};
+  FilterSpec plan{.name = name_, .harness = harness_, .sources = sources_};
   if (request.contains("clients")) {
     plan.clients = request["clients"].at("from").get<std::string>();
     plan.client_port = request["clients"].at("port").get<std::uint16_t>();

@@ -17,7 +17,7 @@
 
 namespace faultline::live {
 
-struct RotPlan {
+struct RotSpec {
   bool cuts = false;
   std::uint64_t amount = 1;  // bits to flip, bytes to cut off
   std::string file;
@@ -40,7 +40,7 @@ struct FileEdit {
 std::optional<std::filesystem::path> rotting_file(const std::filesystem::path& data, const std::string& glob,
                                                   pid_t process, Rng& rng);
 // What is to be done to the file, in this order; nothing is changed.
-Result<std::vector<FileEdit>> plan_rot(const std::filesystem::path& data, const RotPlan& plan,
+Result<std::vector<FileEdit>> plan_rot(const std::filesystem::path& data, const RotSpec& plan,
                                        const std::filesystem::path& file, Rng& rng);
 // REQUIRES for these: the daemon is down.
 Result<void> make_edits(const std::vector<FileEdit>& edits);

@@ -105,7 +105,7 @@ struct DiskFiles {
   virtual ~DiskFiles() = default;
   virtual std::optional<std::filesystem::path> pick(const std::string& glob, pid_t process, Rng& rng) = 0;
   // REQUIRES: the daemon is down. The error says what could not be changed.
-  virtual Result<std::vector<FileEdit>> rot(const RotPlan& plan, const std::filesystem::path& file, Rng& rng) = 0;
+  virtual Result<std::vector<FileEdit>> rot(const RotSpec& plan, const std::filesystem::path& file, Rng& rng) = 0;
   virtual Result<bool> take_back(const FileEdit& edit) = 0;
 };
 

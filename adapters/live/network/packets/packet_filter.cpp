@@ -20,7 +20,7 @@ Result<FilterTool> choose_filter_tool() {
 
 const char* to_string(FilterTool tool) { return tool == FilterTool::nft ? "nft" : "iptables"; }
 
-std::string nft_setup(const FilterPlan& plan) {
+std::string nft_setup(const FilterSpec& plan) {
   std::string text = "table ip " + plan.name + " {\n";
   for (std::size_t i = 0; i < plan.sources.size(); ++i) text += "  counter " + counter_name(i) + " { }\n";
   text += "  counter from_others { }\n";
@@ -29,7 +29,7 @@ std::string nft_setup(const FilterPlan& plan) {
   return text + "}\n";
 }
 
-std::string nft_rules(const FilterPlan& plan, const Dropped& dropped) {
+std::string nft_rules(const FilterSpec& plan, const Dropped& dropped) {
   const std::string chain = "ip " + plan.name + " input";
   const std::string output = "ip " + plan.name + " output";
   std::string text = "flush chain " + chain + "\n";
@@ -52,14 +52,14 @@ std::string nft_rules(const FilterPlan& plan, const Dropped& dropped) {
   return text;
 }
 
-std::string iptables_setup(const FilterPlan& plan) {
+std::string iptables_setup(const FilterSpec& plan) {
   std::string text = "*filter\n:" + plan.name + " - [0:0]\n-I INPUT 1 -j " + plan.name + "\n";
   if (const std::string output = output_name(plan.name); !plan.clients.empty())
     text += ":" + output + " - [0:0]\n-I OUTPUT 1 -j " + output + "\n";
   return text + "COMMIT\n";
 }
 
-std::string iptables_rules(const FilterPlan& plan, const Dropped& dropped) {
+std::string iptables_rules(const FilterSpec& plan, const Dropped& dropped) {
   const std::string output = output_name(plan.name);
   std::string text = "*filter\n:" + plan.name + " - [0:0]\n";  // declaring a chain of one's own empties it
   if (!plan.clients.empty()) text += ":" + output + " - [0:0]\n";
@@ -127,7 +127,7 @@ Result<bool> remove_filter(const std::string& tool, const std::string& name) {
   return true;
 }
 
-PacketFilter::PacketFilter(FilterTool tool, FilterPlan plan, std::string name_space)
+PacketFilter::PacketFilter(FilterTool tool, FilterSpec plan, std::string name_space)
     : tool_(tool), plan_(std::move(plan)), name_space_(std::move(name_space)) {}
 
 Result<void> PacketFilter::set_up() {

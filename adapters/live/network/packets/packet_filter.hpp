@@ -23,7 +23,7 @@ Result<FilterTool> choose_filter_tool();
 const char* to_string(FilterTool tool);
 
 // Addresses of everybody, so that counters can be declared once: they survive a change of rules.
-struct FilterPlan {
+struct FilterSpec {
   std::string name;                  // of table or chain: letters, digits, underscore
   std::string harness;               // IPv4 address never dropped, but for connections of clients
   std::vector<std::string> sources;  // IPv4 addresses that may be dropped
@@ -34,7 +34,7 @@ struct FilterPlan {
 
 // What is dropped: in, and of connections of clients also out.
 struct Dropped {
-  std::set<std::size_t> sources;                              // positions in FilterPlan::sources
+  std::set<std::size_t> sources;                              // positions in FilterSpec::sources
   std::set<std::string> others;                               // further addresses, counted together
   std::set<std::pair<std::uint16_t, std::uint16_t>> clients;  // ranges of ports they come from, counted with the others
 
@@ -43,10 +43,10 @@ struct Dropped {
 };
 
 // The batches, as text for `nft -f -` and `iptables-restore --noflush`.
-std::string nft_setup(const FilterPlan& plan);
-std::string nft_rules(const FilterPlan& plan, const Dropped& dropped);
-std::string iptables_setup(const FilterPlan& plan);
-std::string iptables_rules(const FilterPlan& plan, const Dropped& dropped);
+std::string nft_setup(const FilterSpec& plan);
+std::string nft_rules(const FilterSpec& plan, const Dropped& dropped);
+std::string iptables_setup(const FilterSpec& plan);
+std::string iptables_rules(const FilterSpec& plan, const Dropped& dropped);
 // The chain of what goes out.
 std::string output_name(const std::string& name);
 // The sum of "packets N" in `nft list counters`, and of "[N:B] -A NAME … -j DROP" in `iptables-save -c`.
@@ -60,7 +60,7 @@ Result<bool> remove_filter(const std::string& tool, const std::string& name);
 class PacketFilter {
  public:
   // `name_space`: path of the node's network namespace.
-  PacketFilter(FilterTool tool, FilterPlan plan, std::string name_space);
+  PacketFilter(FilterTool tool, FilterSpec plan, std::string name_space);
 
   Result<void> set_up();
   // From now on exactly these are dropped.
@@ -72,7 +72,7 @@ class PacketFilter {
 
  private:
   FilterTool tool_;
-  FilterPlan plan_;
+  FilterSpec plan_;
   std::string name_space_;
   std::int64_t dropped_before_ = 0;  // iptables: by rules that are gone
 };

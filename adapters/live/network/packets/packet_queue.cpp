@@ -27,7 +27,7 @@ Result<void> try_rules(FilterTool tool) {
   if (::unshare(CLONE_NEWNET) != 0) {
     return Error::environment("cannot make a network namespace: " + errno_text(errno), "run as root");
   }
-  const FilterPlan plan{.name = "faultline_try", .harness = "10.99.0.254", .sources = {"10.99.0.1"}};
+  const FilterSpec plan{.name = "faultline_try", .harness = "10.99.0.254", .sources = {"10.99.0.1"}};
   auto loaded = tool == FilterTool::nft
                     ? run_checked({"nft", "-f", "-"}, nft_queue_rules(plan, {0}), "")
                     : run_checked({"iptables-restore", "--noflush"}, iptables_queue_rules(plan, {0}), "");
@@ -44,7 +44,7 @@ std::size_t header_bytes(std::string_view packet) {
 
 }  // namespace
 
-std::string nft_queue_rules(const FilterPlan& plan, const std::set<std::size_t>& queued) {
+std::string nft_queue_rules(const FilterSpec& plan, const std::set<std::size_t>& queued) {
   const std::string table = "ip " + queue_name(plan.name);
   // Declaring and flushing first makes the batch idempotent; a hook behind that of the cuts.
   std::string text = "add table " + table + "\nadd chain " + table +
@@ -57,7 +57,7 @@ std::string nft_queue_rules(const FilterPlan& plan, const std::set<std::size_t>&
   return text;
 }
 
-std::string iptables_queue_rules(const FilterPlan& plan, const std::set<std::size_t>& queued) {
+std::string iptables_queue_rules(const FilterSpec& plan, const std::set<std::size_t>& queued) {
   const std::string chain = queue_name(plan.name);
   std::string text = "*mangle\n:" + chain + " - [0:0]\n";  // declaring a chain of one's own empties it
   for (const auto i : queued) {
@@ -260,8 +260,8 @@ PacketQueue::~PacketQueue() { stop(); }
 
 void PacketQueue::stop() { judge_.reset(); }
 
-FilterPlan PacketQueue::plan() const {
-  FilterPlan plan{.name = name_, .harness = {}, .sources = {}};
+FilterSpec PacketQueue::plan() const {
+  FilterSpec plan{.name = name_, .harness = {}, .sources = {}};
   for (const Place& place : places_) plan.sources.push_back(place.address);
   return plan;
 }

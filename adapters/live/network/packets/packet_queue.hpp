@@ -36,8 +36,8 @@ namespace faultline::live {
 Result<FilterTool> choose_queue_tool();
 
 // The batches, as text for `nft -f -` and `iptables-restore --noflush`. `queued`: positions in plan.sources.
-std::string nft_queue_rules(const FilterPlan& plan, const std::set<std::size_t>& queued);
-std::string iptables_queue_rules(const FilterPlan& plan, const std::set<std::size_t>& queued);
+std::string nft_queue_rules(const FilterSpec& plan, const std::set<std::size_t>& queued);
+std::string iptables_queue_rules(const FilterSpec& plan, const std::set<std::size_t>& queued);
 
 std::string queue_name(const std::string& name);
 
@@ -75,7 +75,7 @@ class PacketQueue {
   Result<void> start();
   Result<void> load_all(const Pairs& faults);
   Result<void> load(std::size_t place, const std::set<std::size_t>& queued);
-  [[nodiscard]] FilterPlan plan() const;
+  [[nodiscard]] FilterSpec plan() const;
 
   FilterTool tool_;
   std::string name_;

@@ -87,7 +87,7 @@ struct SimRun {
   std::optional<Duration> operation_timeout;
 
   // The faults: one of these decides. A schedule is performed as it is; else one is drawn from the mix; else the mix is drawn from the
-  // packages named (all of them, with tastes drawn); else from the preset; else from the preset `default`.
+  // packages named (all of them, with weights drawn); else from the preset; else from the preset `default`.
   std::optional<Schedule> schedule;
   std::optional<Mix> mix;
   std::optional<std::vector<std::string>> nemesis;  // packages; empty: no faults

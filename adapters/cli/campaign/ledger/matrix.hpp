@@ -1,6 +1,6 @@
-// The plan of a campaign: from a TOML file to the list of its runs, in an order that depends on nothing but the file.
+// The matrix of a campaign: from a TOML file to the list of its runs, in an order that depends on nothing but the file.
 //
-//   name = "nightly"                          history = "nights"           # a folder with one small file per night
+//   name = "nightly"                          history = "nights"           # a folder with one small file per campaign
 //   [budget]  run = "2m"  total = "55m"  parallel = 4  parallel-live = 2  retries = 1  shrink = "60s"  candidates = 200  shrink-live = "5m"  disk = "2GiB"
 //   [targets.raft-sim]   world = "sim"        # any option of `faultline sim` (of `run` for world = "live") may follow
 //   versions = ["0.1=/opt/0.1/faultline", "0.2=/opt/0.2/faultline"]        # oldest first: which is the first that fails?
@@ -29,7 +29,7 @@
 #include <utility>
 #include <vector>
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 
 // Of the file: 1-based.
 struct Place {
@@ -43,7 +43,7 @@ struct Version {
   std::string path;  // a faultline program, or a folder that is searched first for the programs of the system
 };
 
-struct Target {
+struct Subject {
   std::string name;
   bool simulated = false;
   Options options;
@@ -92,10 +92,10 @@ struct Cell {
   std::string workload, nemesis;  // nemesis with further lists behind it: "kill nodes=5"
 };
 
-struct Plan {
+struct Matrix {
   std::string name, history;  // history: as written; empty: none
   Budget budget;
-  std::vector<Target> targets;
+  std::vector<Subject> targets;
   std::vector<Canary> canaries;
   std::vector<Known> known;
   std::vector<Cell> cells;
@@ -106,14 +106,14 @@ struct Plan {
 };
 
 // `path` is for messages. Bad input: all problems, one a line.
-Result<Plan> read_plan(std::string_view path, std::string_view bytes);
+Result<Matrix> read_matrix(std::string_view path, std::string_view bytes);
 
 // What follows `faultline`, but for --json and --out.
-std::vector<std::string> command_of(const Plan& plan, const RunSpec& run);
+std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run);
 
 // The known failure that covers this, whatever its date; nullptr: none.
-const Known* known_for(const Plan& plan, const Cell& cell, std::string_view anomaly);
+const Known* known_for(const Matrix& matrix, const Cell& cell, std::string_view anomaly);
 // "H:stale-read" of the simulator is the same class as "stale-read".
 bool same_class(std::string_view a, std::string_view b);
 
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign

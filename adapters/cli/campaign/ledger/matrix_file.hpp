@@ -1,5 +1,5 @@
 // The TOML of a campaign as it stands in the file: tables and lists with their places, checked against the table of options, not yet
-// multiplied. plan.hpp describes the keys. Pure; private to this folder.
+// multiplied. matrix.hpp describes the keys. Pure; private to this folder.
 #pragma once
 
 #include <cstddef>
@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "plan.hpp"
+#include "matrix.hpp"
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 
 struct Item {
   std::string text;
@@ -35,15 +35,15 @@ struct Problem {
   std::string text;
 };
 
-struct PlanFile {
-  Plan plan;  // without cells and runs
+struct MatrixFile {
+  Matrix matrix;  // without cells and runs
   std::vector<Block> blocks;
   std::vector<Problem> problems;
 };
 
-PlanFile read_plan_file(std::string_view path, std::string_view bytes);
+MatrixFile read_matrix_file(std::string_view path, std::string_view bytes);
 
 // Why this option cannot have this text for that target; empty: it can.
-std::string why_not_for(const Target& target, std::string_view option, std::string_view text);
+std::string why_not_for(const Subject& target, std::string_view option, std::string_view text);
 
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign

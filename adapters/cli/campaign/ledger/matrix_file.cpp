@@ -1,4 +1,4 @@
-#include "plan_file.hpp"
+#include "matrix_file.hpp"
 
 #include <faultline/text.hpp>
 
@@ -14,7 +14,7 @@
 #include "options/options.hpp"
 #include "options/units.hpp"
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 
 namespace {
 
@@ -45,16 +45,16 @@ bool is_own(std::string_view name) {
 
 class Reader {
  public:
-  explicit Reader(PlanFile& file) : file_(file) {}
+  explicit Reader(MatrixFile& file) : file_(file) {}
 
   void read(const toml::table& table) {
     for (const auto& [key, node] : table) {
       const std::string name(key.str());
       if (name == "name") {
-        if (const auto text = string_of(node, "name")) file_.plan.name = *text;
-        if (!plain(file_.plan.name)) problem(place_of(node.source()), "name: letters, digits, '-', '_' and '.' only");
+        if (const auto text = string_of(node, "name")) file_.matrix.name = *text;
+        if (!plain(file_.matrix.name)) problem(place_of(node.source()), "name: letters, digits, '-', '_' and '.' only");
       } else if (name == "history") {
-        if (const auto text = string_of(node, "history")) file_.plan.history = *text;
+        if (const auto text = string_of(node, "history")) file_.matrix.history = *text;
       } else if (name == "budget") {
         if (const auto* budget = table_of(node, "budget")) read_budget(*budget);
       } else if (name == "targets") {
@@ -153,7 +153,7 @@ class Reader {
 
   // nullptr: it is none.
   Duration* limit_of(std::string_view name) {
-    Budget& budget = file_.plan.budget;
+    Budget& budget = file_.matrix.budget;
     if (name == "run") return &budget.run;
     if (name == "total") return &budget.total;
     if (name == "shrink") return &budget.shrink;
@@ -161,7 +161,7 @@ class Reader {
   }
 
   void read_budget(const toml::table& table) {
-    Budget& budget = file_.plan.budget;
+    Budget& budget = file_.matrix.budget;
     for (const auto& [key, node] : table) {
       const std::string name(key.str());
       const Place place = place_of(node.source());
@@ -205,7 +205,7 @@ class Reader {
     for (const auto& [key, node] : table) {
       const auto* keys = table_of(node, fmt::format("targets.{}", key.str()));
       if (keys == nullptr) continue;
-      Target target{.name = std::string(key.str()), .options = {}, .versions = {}, .place = place_of(key.source())};
+      Subject target{.name = std::string(key.str()), .options = {}, .versions = {}, .place = place_of(key.source())};
       if (!plain(target.name))
         problem(target.place,
                 fmt::format("targets.{}: letters, digits, '-', '_' and '.' only", escape_controls(target.name)));
@@ -217,11 +217,11 @@ class Reader {
                   fmt::format("world = \"{}\" is neither \"live\" nor \"sim\"", escape_controls(*text)));
       }
       for (const auto& [option, setting] : *keys) read_target_key(target, std::string(option.str()), option, setting);
-      file_.plan.targets.push_back(std::move(target));
+      file_.matrix.targets.push_back(std::move(target));
     }
   }
 
-  void read_target_key(Target& target, const std::string& name, const toml::key& key, const toml::node& node) {
+  void read_target_key(Subject& target, const std::string& name, const toml::key& key, const toml::node& node) {
     if (name == "world") return;
     if (name == "versions") return read_versions(target, node);
     const OptionSpec* option = find_option(verb_of(target.simulated), name);
@@ -233,7 +233,7 @@ class Reader {
     target.options[name] = *text;
   }
 
-  void read_versions(Target& target, const toml::node& node) {
+  void read_versions(Subject& target, const toml::node& node) {
     for (const Item& item : texts_of(node, "versions")) {
       const std::size_t equals = item.text.find('=');
       if (equals == 0 || equals == std::string::npos || equals + 1 == item.text.size()) {
@@ -406,16 +406,16 @@ class Reader {
             place_of(table.source()),
             fmt::format("known: no {}: a known failure says what it is, why it is accepted and until when", needed));
     }
-    file_.plan.known.push_back(std::move(known));
+    file_.matrix.known.push_back(std::move(known));
   }
 
-  PlanFile& file_;
+  MatrixFile& file_;
   std::vector<Item> known_targets_;
 };
 
 }  // namespace
 
-std::string why_not_for(const Target& target, std::string_view option, std::string_view text) {
+std::string why_not_for(const Subject& target, std::string_view option, std::string_view text) {
   const OptionSpec* spec = find_option(verb_of(target.simulated), option);
   if (spec == nullptr) {
     return fmt::format("target '{}' is {}, and {} runs have no such option", target.name,
@@ -424,8 +424,8 @@ std::string why_not_for(const Target& target, std::string_view option, std::stri
   return why_not(*spec, text).value_or("");
 }
 
-PlanFile read_plan_file(std::string_view path, std::string_view bytes) {
-  PlanFile file;
+MatrixFile read_matrix_file(std::string_view path, std::string_view bytes) {
+  MatrixFile file;
   toml::table table;
   try {
     table = toml::parse(bytes, path);
@@ -436,15 +436,15 @@ PlanFile read_plan_file(std::string_view path, std::string_view bytes) {
   Reader reader(file);
   reader.read(table);
   for (const char* name : {"raft", "etcd", "redis", "sim"}) {
-    const auto same = [&](const Target& target) { return target.name == name; };
-    if (std::any_of(file.plan.targets.begin(), file.plan.targets.end(), same)) continue;
-    Target target{
+    const auto same = [&](const Subject& target) { return target.name == name; };
+    if (std::any_of(file.matrix.targets.begin(), file.matrix.targets.end(), same)) continue;
+    Subject target{
         .name = name, .simulated = name == std::string_view("sim"), .options = {}, .versions = {}, .place = {}};
     target.options["target"] = target.simulated ? "raft" : name;
-    file.plan.targets.push_back(std::move(target));
+    file.matrix.targets.push_back(std::move(target));
   }
   std::vector<std::string_view> names;
-  for (const Target& target : file.plan.targets) names.push_back(target.name);
+  for (const Subject& target : file.matrix.targets) names.push_back(target.name);
   for (const Item& item : reader.known_targets()) {
     if (!item.text.empty() && std::find(names.begin(), names.end(), item.text) == names.end()) {
       file.problems.push_back({item.place, fmt::format("known: there is no target '{}'{}", escape_controls(item.text),
@@ -454,4 +454,4 @@ PlanFile read_plan_file(std::string_view path, std::string_view bytes) {
   return file;
 }
 
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign

@@ -1,4 +1,4 @@
-#include "plan.hpp"
+#include "matrix.hpp"
 
 #include <faultline/rng.hpp>
 #include <faultline/text.hpp>
@@ -8,11 +8,11 @@
 #include <algorithm>
 #include <set>
 
+#include "matrix_file.hpp"
 #include "options/options.hpp"
 #include "options/units.hpp"
-#include "plan_file.hpp"
 
-namespace faultline::cli::night {
+namespace faultline::cli::campaign {
 
 namespace {
 
@@ -39,25 +39,25 @@ std::uint64_t fnv(std::uint64_t hash, std::string_view text) {
 
 class Expansion {
  public:
-  explicit Expansion(PlanFile& file) : file_(file), plan_(file.plan) {}
+  explicit Expansion(MatrixFile& file) : file_(file), matrix_(file.matrix) {}
 
   void go() {
     for (const Block& block : file_.blocks) expand(block);
-    if (file_.problems.empty()) plan_.hash = hash();
+    if (file_.problems.empty()) matrix_.hash = hash();
   }
 
  private:
   void problem(Place place, std::string text) { file_.problems.push_back({place, std::move(text)}); }
 
   std::size_t target_named(const Item& item) {
-    for (std::size_t t = 0; t < plan_.targets.size(); ++t) {
-      if (plan_.targets[t].name != item.text) continue;
+    for (std::size_t t = 0; t < matrix_.targets.size(); ++t) {
+      if (matrix_.targets[t].name != item.text) continue;
       // One that needs no table is spoken of where it is first named.
-      if (plan_.targets[t].place.line == 0) plan_.targets[t].place = item.place;
+      if (matrix_.targets[t].place.line == 0) matrix_.targets[t].place = item.place;
       return t;
     }
     std::vector<std::string_view> names;
-    for (const Target& target : plan_.targets) names.push_back(target.name);
+    for (const Subject& target : matrix_.targets) names.push_back(target.name);
     const std::string_view near = nearest(item.text, names);
     problem(item.place,
             fmt::format("there is no target '{}'{}; targets are: {}", escape_controls(item.text),
@@ -65,7 +65,7 @@ class Expansion {
     return none;
   }
 
-  bool fits(const Target& target, std::string_view option, const Item& item) {
+  bool fits(const Subject& target, std::string_view option, const Item& item) {
     std::string why = why_not_for(target, option, item.text);
     if (why.empty()) return true;
     // The same text is refused once, however many targets share it.
@@ -78,13 +78,13 @@ class Expansion {
     return false;
   }
 
-  bool mix_fits(const Target& target, const Item& mix) {
+  bool mix_fits(const Subject& target, const Item& mix) {
     if (!std::string_view(mix.text).starts_with(preset_prefix)) return fits(target, "nemesis", mix);
     return fits(target, "preset", {mix.text.substr(preset_prefix.size()), mix.place});
   }
 
   // One node has nobody to be cut off from.
-  static std::string_view usual_faults(const Target& target) {
+  static std::string_view usual_faults(const Subject& target) {
     const auto is = [&](const char* option, std::string_view text) {
       const auto found = target.options.find(option);
       return found != target.options.end() && found->second == text;
@@ -92,7 +92,7 @@ class Expansion {
     return is("target", "redis") || is("nodes", "1") ? "kill,pause" : "partition,kill,pause";
   }
 
-  bool block_fits(const Block& block, const Target& target) {
+  bool block_fits(const Block& block, const Subject& target) {
     bool fine = true;
     for (const Item& workload : block.workloads) fine = fits(target, "workload", workload) && fine;
     for (const Item& mix : block.mixes) fine = mix_fits(target, mix) && fine;
@@ -110,15 +110,15 @@ class Expansion {
     const bool is_usual = block.mixes.empty();
     std::size_t canary = none;
     if (!block.canary.empty()) {
-      canary = plan_.canaries.size();
-      plan_.canaries.push_back({.name = block.canary, .expect = {}});
-      for (const Item& item : block.expect) plan_.canaries.back().expect.push_back(item.text);
+      canary = matrix_.canaries.size();
+      matrix_.canaries.push_back({.name = block.canary, .expect = {}});
+      for (const Item& item : block.expect) matrix_.canaries.back().expect.push_back(item.text);
     }
     for (const Item& named : block.targets) {
       const std::size_t target = target_named(named);
       if (target == none) continue;
-      if (is_usual) block.mixes = {{std::string(usual_faults(plan_.targets[target])), block.place}};
-      if (!block_fits(block, plan_.targets[target])) continue;
+      if (is_usual) block.mixes = {{std::string(usual_faults(matrix_.targets[target])), block.place}};
+      if (!block_fits(block, matrix_.targets[target])) continue;
       for (const Item& workload : block.workloads) {
         for (const Item& mix : block.mixes)
           expand_lists(block, {.target = target, .canary = canary, .workload = workload.text, .nemesis = mix.text});
@@ -131,7 +131,7 @@ class Expansion {
     std::vector<std::size_t> turn(block.lists.size(), 0);
     while (true) {
       Cell cell = base;
-      Options options = plan_.targets[base.target].options;
+      Options options = matrix_.targets[base.target].options;
       options["workload"] = base.workload;
       const bool preset = std::string_view(base.nemesis).starts_with(preset_prefix);
       options[preset ? "preset" : "nemesis"] = preset ? base.nemesis.substr(preset_prefix.size()) : base.nemesis;
@@ -149,17 +149,17 @@ class Expansion {
   }
 
   void add_runs(const Block& block, const Cell& cell, const Options& options) {
-    if (plan_.runs.size() + block.seeds.size() > most_runs) {
+    if (matrix_.runs.size() + block.seeds.size() > most_runs) {
       if (!too_many_)
         problem(block.place, fmt::format("more than {} runs: shorten a list or the range of seeds", most_runs));
       too_many_ = true;
       return;
     }
-    const std::size_t number = plan_.cells.size();
-    plan_.cells.push_back(cell);
-    const std::string& target = plan_.targets[cell.target].name;
+    const std::size_t number = matrix_.cells.size();
+    matrix_.cells.push_back(cell);
+    const std::string& target = matrix_.targets[cell.target].name;
     for (const std::uint64_t seed : block.seeds) {
-      RunSpec run{.index = plan_.runs.size(),
+      RunSpec run{.index = matrix_.runs.size(),
                   .target = cell.target,
                   .cell = number,
                   .canary = cell.canary,
@@ -173,7 +173,7 @@ class Expansion {
         problem(block.place, fmt::format("the run {} × {} × {} with seed {} is in the campaign twice", target,
                                          cell.workload, cell.nemesis, seed));
       }
-      plan_.runs.push_back(std::move(run));
+      matrix_.runs.push_back(std::move(run));
     }
   }
 
@@ -196,21 +196,21 @@ class Expansion {
   }
 
   std::string hash() const {
-    std::uint64_t h = fnv(0xcbf29ce484222325ULL, plan_.name);
-    h = fnv(h, std::to_string(plan_.budget.candidates));
-    for (const Target& target : plan_.targets) {
+    std::uint64_t h = fnv(0xcbf29ce484222325ULL, matrix_.name);
+    h = fnv(h, std::to_string(matrix_.budget.candidates));
+    for (const Subject& target : matrix_.targets) {
       for (const Version& version : target.versions) h = fnv(fnv(h, version.name), version.path);
     }
-    for (const Canary& canary : plan_.canaries) h = fnv(h, canary.name + "=" + join(canary.expect, ","));
-    for (const RunSpec& run : plan_.runs) {
+    for (const Canary& canary : matrix_.canaries) h = fnv(h, canary.name + "=" + join(canary.expect, ","));
+    for (const RunSpec& run : matrix_.runs) {
       h = fnv(h, run.id);
-      for (const std::string& word : command_of(plan_, run)) h = fnv(h, word);
+      for (const std::string& word : command_of(matrix_, run)) h = fnv(h, word);
     }
     return fmt::format("{:016x}", mix64(h));
   }
 
-  PlanFile& file_;
-  Plan& plan_;
+  MatrixFile& file_;
+  Matrix& matrix_;
   std::set<std::pair<std::size_t, std::size_t>> told_;
   std::set<std::string> keys_;
   bool too_many_ = false, twice_ = false;
@@ -218,10 +218,10 @@ class Expansion {
 
 }  // namespace
 
-Result<Plan> read_plan(std::string_view path, std::string_view bytes) {
-  PlanFile file = read_plan_file(path, bytes);
+Result<Matrix> read_matrix(std::string_view path, std::string_view bytes) {
+  MatrixFile file = read_matrix_file(path, bytes);
   Expansion(file).go();
-  if (file.problems.empty()) return std::move(file.plan);
+  if (file.problems.empty()) return std::move(file.matrix);
   std::stable_sort(file.problems.begin(), file.problems.end(), [](const Problem& a, const Problem& b) {
     return std::pair(a.place.line, a.place.column) < std::pair(b.place.line, b.place.column);
   });
@@ -231,8 +231,8 @@ Result<Plan> read_plan(std::string_view path, std::string_view bytes) {
   return Error::bad_input(join(lines, "\n"));
 }
 
-std::vector<std::string> command_of(const Plan& plan, const RunSpec& run) {
-  const bool simulated = plan.simulated(run);
+std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run) {
+  const bool simulated = matrix.simulated(run);
   std::vector<std::string> words{simulated ? "sim" : "run"};
   const std::string seed = std::to_string(run.seed);
   words.insert(words.end(), simulated ? std::initializer_list<std::string>{"--seeds", seed + ".." + seed}
@@ -250,9 +250,9 @@ std::vector<std::string> command_of(const Plan& plan, const RunSpec& run) {
   return words;
 }
 
-const Known* known_for(const Plan& plan, const Cell& cell, std::string_view anomaly) {
-  for (const Known& known : plan.known) {
-    if (known.target != plan.targets[cell.target].name) continue;
+const Known* known_for(const Matrix& matrix, const Cell& cell, std::string_view anomaly) {
+  for (const Known& known : matrix.known) {
+    if (known.target != matrix.targets[cell.target].name) continue;
     if (!known.workload.empty() && known.workload != cell.workload) continue;
     if (!known.nemesis.empty() && known.nemesis != cell.nemesis) continue;
     if (std::any_of(known.classes.begin(), known.classes.end(),
@@ -269,4 +269,4 @@ bool same_class(std::string_view a, std::string_view b) {
   return a == b;
 }
 
-}  // namespace faultline::cli::night
+}  // namespace faultline::cli::campaign
