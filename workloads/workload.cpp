@@ -25,16 +25,6 @@ constexpr double put_share = 0.125;  // of kv-append's writes: appends must have
 constexpr double set_read_share = 0.1;  // of the reads that others would do: each returns a whole set
 constexpr std::int64_t longest_ttl_ms = 3'600'000;
 
-constexpr std::array<WorkloadInfo, 7> all{{
-    {"register", "register", "reads and writes of unique values on many keys"},
-    {"cas-register", "cas-register", "reads, writes and compare-and-sets of few values on many keys"},
-    {"kv-append", "kv", "gets, puts and appends of unique tokens on many keys"},
-    {"set", "set", "additions of unique elements to many sets, and reads of whole sets"},
-    {"lock", "mutex", "few locks with leases, taken, held and let go"},
-    {"fenced-lock", "fencing", "the same, and what a lock protects refuses tokens older than one it has seen"},
-    {"lease", "lease", "keys with leases, kept alive for a while, and read until they are gone"},
-}};
-
 struct Slot {
   std::uint64_t key = 0;
   std::uint64_t operations = 0;
@@ -127,7 +117,7 @@ std::function<Generator(const History&)> final_reads_of_sets(std::size_t keys) {
   };
 }
 
-Result<void> check_options(std::string_view name, const WorkloadOptions& options) {
+Result<void> check_options(const WorkloadOptions& options) {
   const auto refuse = [](std::string message, std::string remedy) {
     return Error::bad_input(std::move(message), std::move(remedy));
   };
@@ -144,65 +134,121 @@ Result<void> check_options(std::string_view name, const WorkloadOptions& options
   if (options.ttl < std::chrono::seconds(1) || options.ttl > std::chrono::milliseconds(longest_ttl_ms)) {
     return refuse(fmt::format("ttl = {} is out of range", to_text(options.ttl)), "choose 1s to 1h");
   }
-  if (name == "cas-register" && options.value_count < 2) {
-    return refuse(fmt::format("{} values are too few for cas-register", options.value_count), "choose at least 2");
-  }
   return {};
 }
 
-Generator stateful_work(std::string_view name, const Rng& rng, const WorkloadOptions& options) {
-  const std::int64_t ttl_ms = std::chrono::duration_cast<std::chrono::milliseconds>(options.ttl).count();
-  if (name == "lease") return lease_work(rng.fork("operations"), {.keys = options.keys, .ttl_ms = ttl_ms});
-  return lock_work(rng.fork("operations"), {.locks = options.keys, .ttl_ms = ttl_ms, .fenced = name == "fenced-lock"});
+// --- the workloads ---------------------------------------------------------------------------------------------------
+
+// What the clients do, as fast as they are asked; and what they read in the end, if anything.
+struct Work {
+  Generator operations;
+  std::function<Generator(const History&)> final_reads;
+};
+
+Work on_registers(const Rng& rng, const WorkloadOptions& options, std::uint64_t ops_per_key, KeyDraw draw) {
+  Generator all = on_live_keys(rng.fork("operations"), options, ops_per_key, "r", std::move(draw));
+  if (options.readers > 0 && ops_per_key == 0)
+    all = reserve({{static_cast<Worker>(options.readers), reads_of(rng.fork("readers"), options)}}, all);
+  return {std::move(all), final_reads_of("read", options.keys)};
+}
+
+std::uint64_t lifetime_of_keys(const WorkloadOptions& options) { return options.ops_per_key.value_or(200); }
+
+std::int64_t ttl_ms_of(const WorkloadOptions& options) {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(options.ttl).count();
+}
+
+Result<Work> use_registers(const Rng& rng, const WorkloadOptions& options) {
+  return on_registers(rng, options, options.ops_per_key.value_or(0), register_draw(options));
+}
+
+Result<Work> use_cas_registers(const Rng& rng, const WorkloadOptions& options) {
+  if (options.value_count < 2)
+    return Error::bad_input(fmt::format("{} values are too few for cas-register", options.value_count),
+                            "choose at least 2");
+  return on_registers(rng, options, lifetime_of_keys(options), cas_draw(options));
+}
+
+Result<Work> use_strings(const Rng& rng, const WorkloadOptions& options) {
+  return Work{on_live_keys(rng.fork("operations"), options, lifetime_of_keys(options), "k", append_draw(options)),
+              final_reads_of("get", options.keys)};
+}
+
+Result<Work> use_sets(const Rng& rng, const WorkloadOptions& options) {
+  return Work{on_live_keys(rng.fork("operations"), options, lifetime_of_keys(options), "s", set_draw(options)),
+              final_reads_of_sets(options.keys)};
+}
+
+template <bool Fenced>
+Result<Work> use_locks(const Rng& rng, const WorkloadOptions& options) {
+  return Work{
+      lock_work(rng.fork("operations"), {.locks = options.keys, .ttl_ms = ttl_ms_of(options), .fenced = Fenced})};
+}
+
+Result<Work> use_leases(const Rng& rng, const WorkloadOptions& options) {
+  return Work{lease_work(rng.fork("operations"), {.keys = options.keys, .ttl_ms = ttl_ms_of(options)})};
+}
+
+struct WorkloadRow {
+  WorkloadInfo info;
+  Result<Work> (*work)(const Rng& rng, const WorkloadOptions& options);
+};
+
+// The command line, campaigns, targets and the simulator know a workload by its row alone.
+constexpr WorkloadRow workload_rows[] = {
+    {{"register", "register", "reads and writes of unique values on many keys"}, use_registers},
+    {{"cas-register", "cas-register", "reads, writes and compare-and-sets of few values on many keys"},
+     use_cas_registers},
+    {{"kv-append", "kv", "gets, puts and appends of unique tokens on many keys"}, use_strings},
+    {{"set", "set", "additions of unique elements to many sets, and reads of whole sets", Objects::sets}, use_sets},
+    {{"lock", "mutex", "few locks with leases, taken, held and let go", Objects::locks}, use_locks<false>},
+    {{"fenced-lock", "fencing", "the same, and what a lock protects refuses tokens older than one it has seen",
+      Objects::locks},
+     use_locks<true>},
+    {{"lease", "lease", "keys with leases, kept alive for a while, and read until they are gone", Objects::leases},
+     use_leases},
+};
+
+Result<const WorkloadRow*> row_of(std::string_view name) {
+  std::vector<std::string_view> names;
+  for (const WorkloadRow& row : workload_rows) {
+    if (row.info.name == name) return &row;
+    names.push_back(row.info.name);
+  }
+  const std::string_view near = nearest(name, names);
+  return Error::bad_input(
+      fmt::format("unknown workload '{}'", escape_controls(clip(name, 80))),
+      near.empty() ? fmt::format("known: {}", fmt::join(names, ", ")) : fmt::format("did you mean '{}'?", near));
 }
 
 }  // namespace
 
-std::span<const WorkloadInfo> workloads() { return all; }
+std::span<const WorkloadInfo> workloads() {
+  static constexpr auto infos = [] {
+    std::array<WorkloadInfo, std::size(workload_rows)> all{};
+    for (std::size_t i = 0; i < all.size(); ++i) all[i] = workload_rows[i].info;
+    return all;
+  }();
+  return infos;
+}
+
+Result<WorkloadInfo> find_workload(std::string_view name) {
+  const auto row = row_of(name);
+  if (!row) return row.error();
+  return row.value()->info;
+}
 
 Result<Workload> make_workload(std::string_view name, const WorkloadOptions& options) {
-  const auto info = std::find_if(all.begin(), all.end(), [&](const WorkloadInfo& w) { return w.name == name; });
-  if (info == all.end()) {
-    std::vector<std::string_view> names;
-    for (const WorkloadInfo& w : all) names.push_back(w.name);
-    const std::string_view near = nearest(name, names);
-    return Error::bad_input(
-        fmt::format("unknown workload '{}'", escape_controls(clip(name, 80))),
-        near.empty() ? fmt::format("known: {}", fmt::join(names, ", ")) : fmt::format("did you mean '{}'?", near));
-  }
-  if (const auto checked = check_options(name, options); !checked) return checked.error();
-
+  const auto row = row_of(name);
+  if (!row) return row.error();
+  if (const auto checked = check_options(options); !checked) return checked.error();
   const Rng rng = Rng(options.seed).fork("workload").fork(name);
+  auto work = row.value()->work(rng, options);
+  if (!work) return work.error();
   const auto interval = Duration(std::llround(1e9 / options.rate));
-  if (name == "lock" || name == "fenced-lock" || name == "lease") {
-    return Workload{.info = *info,
-                    .clients = stagger(rng.fork("pace"), interval, stateful_work(name, rng, options)),
-                    .final_reads = nullptr};
-  }
-  const bool is_kv = name == "kv-append";
-  const std::uint64_t ops_per_key = options.ops_per_key.value_or(name == "register" ? 0 : 200);
-  const bool is_set = name == "set";
-  const KeyDraw draw = is_kv                    ? append_draw(options)
-                       : is_set                 ? set_draw(options)
-                       : name == "cas-register" ? cas_draw(options)
-                                                : register_draw(options);
-  Generator operations_on_keys = on_live_keys(rng.fork("operations"), options, ops_per_key,
-                                              is_kv    ? "k"
-                                              : is_set ? "s"
-                                                       : "r",
-                                              draw);
-  if (options.readers > 0 && ops_per_key == 0 && !is_kv && !is_set) {
-    operations_on_keys =
-        reserve({{static_cast<Worker>(options.readers), reads_of(rng.fork("readers"), options)}}, operations_on_keys);
-  }
-  Workload made{.info = *info,
-                .clients = stagger(rng.fork("pace"), interval, std::move(operations_on_keys)),
-                .final_reads = nullptr};
-  if (options.final_reads) {
-    made.final_reads =
-        is_set ? final_reads_of_sets(options.keys) : final_reads_of(is_kv ? "get" : "read", options.keys);
-  }
-  return made;
+  return Workload{.info = row.value()->info,
+                  .clients = stagger(rng.fork("pace"), interval, std::move(work.value().operations)),
+                  .final_reads = options.final_reads ? std::move(work.value().final_reads) : nullptr};
 }
 
 Result<double> parse_rate(std::string_view text) {

@@ -49,10 +49,14 @@ struct WorkloadOptions {
   bool final_reads = true;
 };
 
+// What the keys of a workload stand for: a client performs `read` differently on each.
+enum class Objects : std::uint8_t { values, sets, locks, leases };
+
 struct WorkloadInfo {
   std::string_view name;
   std::string_view model;  // as check() knows it
   std::string_view description;
+  Objects objects = Objects::values;
 };
 
 struct Workload {
@@ -64,6 +68,8 @@ struct Workload {
 };
 
 std::span<const WorkloadInfo> workloads();
+// Bad input: an unknown name, with its nearest match.
+Result<WorkloadInfo> find_workload(std::string_view name);
 
 // Bad input: an unknown name (with its nearest match), options out of range.
 Result<Workload> make_workload(std::string_view name, const WorkloadOptions& options);

@@ -36,11 +36,6 @@ RunInfo run_info(const std::filesystem::path& directory, const Settings& setting
   return info;
 }
 
-std::string model_of(std::string_view workload) {
-  for (const WorkloadInfo& info : workloads()) {
-    if (info.name == workload) return std::string(info.model);
-  }
-  FL_ASSERT(false && "a workload of the option table has no entry");
-}
+std::string model_of(std::string_view workload) { return std::string(find_workload(workload).value().model); }
 
 }  // namespace faultline::cli

@@ -287,7 +287,7 @@ Result<std::unique_ptr<live::Target>> make_target(const Settings& settings, cons
   const std::string reads = settings.text("reads");
   const auto etcd_reads = reads == "serializable" ? etcd::Reads::serializable : etcd::Reads::linearizable;
   const Duration timeout = settings.duration("operation-timeout");
-  const etcd::Objects objects = etcd::objects_of(settings.text("workload"));
+  const Objects objects = find_workload(settings.text("workload")).value().objects;
   if (settings.given("endpoints") && settings.text("target") == "redis") {
     redis::EndpointOptions options = redis_endpoint_options(settings);
     options.sets = settings.text("workload") == "set";

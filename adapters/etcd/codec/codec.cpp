@@ -120,12 +120,6 @@ Result<Request> cas_request(std::string_view key, const Value& input) {
 
 std::string_view to_string(Reads reads) { return reads == Reads::linearizable ? "linearizable" : "serializable"; }
 
-Objects objects_of(std::string_view workload) {
-  if (workload == "set") return Objects::sets;
-  if (workload == "lock" || workload == "fenced-lock") return Objects::locks;
-  return workload == "lease" ? Objects::leases : Objects::values;
-}
-
 Result<Conversation> Conversation::start(const Event& invocation, const CodecOptions& options) {
   const auto key_text = to_stored(invocation.key);
   if (!key_text) return key_text.error();

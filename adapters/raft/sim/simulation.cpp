@@ -48,7 +48,7 @@ ClusterOptions cluster_options(const SimRun& run) {
   options.keep_revisions = *run.keep_revisions;
   options.wal = {.segment_bytes = *run.segment_bytes, .sync = *run.fsync};
   options.client.codec.reads = *run.serializable ? etcd::Reads::serializable : etcd::Reads::linearizable;
-  options.client.codec.objects = etcd::objects_of(*run.workload);
+  options.client.codec.objects = find_workload(*run.workload).value().objects;
   options.client.operation_timeout = *run.operation_timeout;
   if (*run.retries) options.client.repeat_after = *run.operation_timeout / 4;
   options.watched = run.detectors == Detectors::all;

@@ -1,99 +1,441 @@
-#include "adapters/cli/sim/seeds.hpp"
-
+// The pure half of campaigns: plans, shards, records, triage and nights.
 #include <gtest/gtest.h>
 
-namespace faultline::cli {
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+
+#include "adapters/cli/campaign/ledger/earlier.hpp"
+#include "adapters/cli/campaign/ledger/improving.hpp"
+#include "adapters/cli/campaign/ledger/matrix.hpp"
+#include "adapters/cli/campaign/ledger/record.hpp"
+#include "adapters/cli/campaign/ledger/shard.hpp"
+#include "adapters/cli/campaign/ledger/triage.hpp"
+
+namespace faultline::cli::campaign {
 namespace {
 
-using raft::sim::SimRun;
+constexpr const char* small = R"(
+name = "small"
+[targets.a]
+world = "sim"
+[targets.b]
+reads = "local"
+[matrix]
+target = ["a", "b"]
+workload = ["register", "cas-register"]
+nemesis = ["partition", ["kill", "pause"]]
+seeds = "1..3"
+nodes = [3, 5]
+)";
 
-SimRun short_run() {
-  SimRun run;
-  run.nodes = 3;
-  run.duration = std::chrono::seconds(2);
-  run.rate = 50;
-  run.workload = "register";
-  return run;
+Matrix matrix_of(const std::string& toml) {
+  auto matrix = read_matrix("x.toml", toml);
+  EXPECT_TRUE(matrix.ok()) << matrix.error().to_string();
+  return std::move(matrix).value();
 }
 
-// Stale by configuration: some seeds fail, some do not.
-SimRun stale_run() {
-  SimRun run = short_run();
-  run.reads = "local";
-  run.nemesis = {"partition"};
-  run.duration = std::chrono::seconds(8);
-  return run;
+std::string problems_of(const std::string& toml) {
+  const auto matrix = read_matrix("x.toml", toml);
+  EXPECT_FALSE(matrix.ok());
+  return matrix.ok() ? "" : matrix.error().message;
 }
 
-SeedsResult run(SimRun what, std::uint64_t first, std::uint64_t last, unsigned threads, bool keep_going) {
-  return Campaign({.first = first, .last = last, .run = std::move(what), .keep_going = keep_going, .threads = threads})
-      .run();
+TEST(CampaignPlan, MultipliesEveryListAndNamesEveryRunOnce) {
+  const Matrix matrix = matrix_of(small);
+  EXPECT_EQ(matrix.runs.size(), 2U * 2 * 2 * 2 * 3);
+  EXPECT_EQ(matrix.cells.size(), 16U);
+  std::set<std::string> ids;
+  for (const RunSpec& run : matrix.runs) EXPECT_TRUE(ids.insert(run.id).second);
+  EXPECT_EQ(matrix.runs[0].id, "00001-a-register-partition-nodes-3-1");
+  const std::vector<std::string> words{"sim",       "--seeds", "1..1", "--threads",  "1",       "--nemesis",
+                                       "partition", "--nodes", "3",    "--workload", "register"};
+  EXPECT_EQ(command_of(matrix, matrix.runs[0]), words);
+  EXPECT_EQ(matrix.runs[9].options.at("nemesis"), "kill,pause");
 }
 
-std::vector<std::uint64_t> hashes(const SeedsResult& result) {
-  std::vector<std::uint64_t> all;
-  for (const SeedResult& seed : result.seeds) all.push_back(seed.hash);
-  return all;
+TEST(CampaignPlan, IsTheSameEveryTimeAndItsHashKnowsEveryOption) {
+  EXPECT_EQ(matrix_of(small).hash, matrix_of(small).hash);
+  std::string other = small;
+  other.replace(other.find("1..3"), 4, "1..2");
+  EXPECT_NE(matrix_of(small).hash, matrix_of(other).hash);
+  // What is known to fail may be listed while a night goes on.
+  const std::string known =
+      std::string(small) + "[[known]]\ntarget = \"a\"\nclass = \"L\"\nuntil = 2027-01-01\nwhy = \"x\"\n";
+  EXPECT_EQ(matrix_of(small).hash, matrix_of(known).hash);
 }
 
-TEST(Campaign, TellsTheSameWhateverTheNumberOfThreads) {
-  const SeedsResult one = run(short_run(), 1, 24, 1, false), four = run(short_run(), 1, 24, 4, false);
-  ASSERT_EQ(one.seeds.size(), 24U);
-  EXPECT_EQ(hashes(one), hashes(four));
-  EXPECT_EQ(one.probes, four.probes);
-  EXPECT_FALSE(one.interrupted);
-}
-
-TEST(Campaign, StopsAtTheSmallestSeedThatFailed) {
-  const SeedsResult all = run(stale_run(), 1, 16, 3, true);
-  ASSERT_EQ(all.seeds.size(), 16U);
-  const auto first = std::find_if(all.seeds.begin(), all.seeds.end(), [](const SeedResult& s) { return s.bad(); });
-  ASSERT_NE(first, all.seeds.end()) << "local reads under partitions are stale";
-  EXPECT_FALSE(first->signature.empty());
-  EXPECT_FALSE(first->sentence.empty());
-  for (const unsigned threads : {1U, 3U}) {
-    const SeedsResult stopped = run(stale_run(), 1, 16, threads, false);
-    ASSERT_EQ(stopped.seeds.size(), static_cast<std::size_t>(first - all.seeds.begin()) + 1);
-    EXPECT_EQ(stopped.seeds.back().signature, first->signature);
+TEST(CampaignPlan, SwarmDrawsBySeedAloneAndUsesEveryChoice) {
+  const Matrix matrix = matrix_of(R"(
+name = "swarm"
+[matrix]
+target = "sim"
+nemesis = "partition"
+seeds = "1..60"
+swarm = { nodes = [3, 5, 7], nemesis = ["kill", "pause", "partition"] }
+)");
+  std::set<std::string> nodes, mixes;
+  for (const RunSpec& run : matrix.runs) {
+    nodes.insert(run.options.at("nodes"));
+    mixes.insert(run.options.at("nemesis"));
   }
+  EXPECT_EQ(nodes.size(), 3U);
+  EXPECT_EQ(mixes.size(), 7U);  // all but none of them
+  EXPECT_EQ(matrix.cells.size(), 1U);
 }
 
-TEST(Campaign, OneSeedOfTwentyRunsTwice) {
-  int twice = 0;
-  for (std::uint64_t seed = 0; seed < 100'000; ++seed) twice += runs_twice(seed);
-  EXPECT_NEAR(twice, 5000, 250);
+TEST(CampaignPlan, ATargetWithoutTableIsSpokenOfWhereItIsNamed) {
+  const Matrix matrix = matrix_of("name = \"p\"\n[matrix]\ntarget = [\"sim\"]\nseeds = [1]\n");
+  EXPECT_EQ(matrix.targets[matrix.runs[0].target].place.line, 3U);
+  EXPECT_EQ(matrix.targets[matrix.runs[0].target].place.column, 11U);
 }
 
-TEST(Campaign, ADifferenceBetweenTwoRunsIsNamed) {
-  SimRun seeded = short_run();
-  seeded.seed = 3;
-  const auto result = raft::sim::run_simulation(seeded);
-  EXPECT_EQ(difference(seeded, result, result), "");
-  auto other = result;
-  other.hash ^= 1;
-  EXPECT_NE(difference(seeded, result, other).find("two more did not"), std::string::npos);
-  other = result;
-  ++other.draws.begin()->second;
-  EXPECT_NE(difference(seeded, result, other).find("the stream '" + other.draws.begin()->first + "'"),
+TEST(CampaignPlan, PresetsOfTheSimulatorStandAmongTheMixes) {
+  const Matrix matrix =
+      matrix_of("name = \"p\"\n[matrix]\ntarget = \"sim\"\nnemesis = \"preset:swarm\"\nseeds = \"1..1\"\n");
+  EXPECT_EQ(matrix.runs[0].options.at("preset"), "swarm");
+  EXPECT_EQ(matrix.runs[0].options.count("nemesis"), 0U);
+}
+
+TEST(CampaignPlan, EveryProblemIsToldAtOnceWithItsPlace) {
+  EXPECT_EQ(
+      problems_of(R"(name = "x"
+histroy = "nights"
+[budget]
+run = "30"
+[targets.a]
+world = "sim"
+time-limt = "5s"
+[matrix]
+target = ["a", "other"]
+nemesis = ["frames", "flood"]
+seeds = "3..1"
+network = "proxy"
+)"),
+      "x.toml:2:1: error: unknown key 'histroy'; did you mean 'history'?\n"
+      "x.toml:4:7: error: budget.run = \"30\": a duration needs a unit: \"30s\", \"5m\"\n"
+      "x.toml:7:1: error: unknown key 'time-limt'; did you mean 'time-limit'?\n"
+      "x.toml:9:16: error: there is no target 'other'; targets are: a, raft, etcd, redis, sim\n"
+      "x.toml:10:22: error: nemesis = flood: 'flood' is none of partition, kill, rolling, pause, membership, directed, "
+      "clog, packet, frames, "
+      "power, crash, clock, disk, wipe, pressure, none (target 'a', simulated)\n"
+      "x.toml:11:9: error: seeds = \"3..1\" ends before it begins\n"
+      "x.toml:12:11: error: network = proxy: target 'a' is simulated, and simulated runs have no such option; "
+      "give it to others in a "
+      "[[matrix]] of its own");
+}
+
+TEST(CampaignPlan, ImpossibleMatricesAreRefused) {
+  const std::string head = "name = \"x\"\n[matrix]\ntarget = \"sim\"\n";
+  EXPECT_NE(problems_of(head + "seeds = []\n").find("x.toml:4:9: error: seeds"), std::string::npos);
+  EXPECT_NE(problems_of(head + "seeds = \"1..3\"\nworkload = []\n").find("an empty list leaves nothing to run"),
+            std::string::npos);
+  EXPECT_NE(problems_of(head + "seeds = [1, 1]\n").find("in the campaign twice"), std::string::npos);
+  EXPECT_NE(problems_of(head + "seeds = \"1..900000\"\n").find("more than 100000 runs"), std::string::npos);
+  EXPECT_NE(problems_of(head + "seeds = \"1..3\"\nseed = 7\n").find("decided by the campaign"), std::string::npos);
+  EXPECT_NE(problems_of("name = \"x\"\n").find("nothing is to be run"), std::string::npos);
+  EXPECT_NE(problems_of("name = \n").find("x.toml:1:"), std::string::npos);
+  EXPECT_NE(problems_of(head + "seeds = \"1..2\"\n[[canary]]\nname = \"c\"\ntarget = \"sim\"\nseeds = \"1..2\"\n")
+                .find("what has to be found"),
+            std::string::npos);
+  EXPECT_NE(problems_of(
+                head + "seeds = \"1..2\"\n[[known]]\ntarget = \"simm\"\nclass = \"L\"\nuntil = \"soon\"\nwhy = \"x\"\n")
+                .find("did you mean 'sim'?"),
             std::string::npos);
 }
 
-TEST(Campaign, AnInterruptEndsIt) {
-  const SeedsResult result =
-      Campaign({.first = 1, .last = 1'000'000, .run = short_run(), .threads = 2, .interrupted = [] { return true; }})
-          .run();
-  EXPECT_TRUE(result.interrupted);
-  EXPECT_LT(result.seeds.size(), 1000U);
+Result<Shard> shard_in(const std::map<std::string, std::string>& variables, std::string_view flag = "") {
+  return shard_of(flag, [&](std::string_view name) -> std::optional<std::string> {
+    const auto found = variables.find(std::string(name));
+    return found == variables.end() ? std::nullopt : std::optional<std::string>(found->second);
+  });
 }
 
-TEST(Campaign, OptionsThatMakeNoSenseEndItAtOnce) {
-  SimRun wrong = short_run();
-  wrong.workload = "registr";
-  const SeedsResult result = run(wrong, 1, 100, 2, true);
-  ASSERT_FALSE(result.seeds.empty());
-  EXPECT_TRUE(result.seeds.back().bad_input);
-  EXPECT_LT(result.seeds.size(), 10U);
+TEST(CampaignShard, EveryRunBelongsToExactlyOneShard) {
+  for (const std::size_t count : {1U, 4U, 16U, 7U}) {
+    for (std::size_t run = 0; run < 100; ++run) {
+      std::size_t takers = 0;
+      for (std::size_t index = 0; index < count; ++index)
+        takers += Shard{.index = index, .count = count, .origin = {}}.takes(run) ? 1 : 0;
+      EXPECT_EQ(takers, 1U);
+    }
+  }
+}
+
+TEST(CampaignShard, ComesFromTheEnvironmentOfEachEngine) {
+  EXPECT_EQ(shard_in({}).value().text(), "");
+  EXPECT_EQ(shard_in({{"FAULTLINE_SHARD", "2/4"}}).value().text(), "2/4");
+  EXPECT_EQ(shard_in({{"FAULTLINE_SHARD_INDEX", "0"}, {"FAULTLINE_SHARD_COUNT", "3"}}).value().text(), "1/3");
+  EXPECT_EQ(shard_in({{"CI_NODE_INDEX", "4"}, {"CI_NODE_TOTAL", "4"}}).value().text(), "4/4");
+  EXPECT_EQ(shard_in({{"CI_NODE_TOTAL", "1"}}).value().text(), "");
+  EXPECT_EQ(shard_in({{"JOB_COMPLETION_INDEX", "15"}, {"JOB_COMPLETIONS", "16"}}).value().text(), "16/16");
+  EXPECT_EQ(shard_in({{"SLURM_ARRAY_TASK_ID", "3"}, {"SLURM_ARRAY_TASK_COUNT", "4"}, {"SLURM_ARRAY_TASK_MIN", "1"}})
+                .value()
+                .text(),
+            "3/4");
+  EXPECT_EQ(shard_in({{"SLURM_ARRAY_TASK_ID", "14"},
+                      {"SLURM_ARRAY_TASK_COUNT", "3"},
+                      {"SLURM_ARRAY_TASK_MIN", "10"},
+                      {"SLURM_ARRAY_TASK_STEP", "2"}})
+                .value()
+                .text(),
+            "3/3");
+  EXPECT_EQ(shard_in({{"SLURM_ARRAY_TASK_ID", "3"}}, "1/1").value().text(), "");
+}
+
+TEST(CampaignShard, WhatDoesNotSayWhichShardIsAnError) {
+  for (const char* flag : {"0/4", "5/4", "1", "1/", "x/y", "1/4/2", "-1/4"})
+    EXPECT_FALSE(shard_in({}, flag).ok()) << flag;
+  EXPECT_FALSE(shard_in({{"JOB_COMPLETION_INDEX", "3"}}).ok());
+  EXPECT_FALSE(shard_in({{"JOB_COMPLETION_INDEX", "4"}, {"JOB_COMPLETIONS", "4"}}).ok());
+  EXPECT_FALSE(shard_in({{"CI_NODE_INDEX", "0"}, {"CI_NODE_TOTAL", "4"}}).ok());
+  EXPECT_FALSE(shard_in({{"SLURM_ARRAY_TASK_ID", "5"},
+                         {"SLURM_ARRAY_TASK_COUNT", "2"},
+                         {"SLURM_ARRAY_TASK_MIN", "0"},
+                         {"SLURM_ARRAY_TASK_STEP", "2"}})
+                   .ok());
+}
+
+TEST(CampaignRecord, ALineReadsBackAndASimulatedOneHasNoTraceOfTheMachine) {
+  Record record{.index = 3,
+                .run = "00004-a",
+                .outcome = Outcome::invalid,
+                .classes = {"I:RD", "H:stale-read"},
+                .sentence = "n1 \"answers\"\n"};
+  record.faults = {{"partition", 2, true}};
+  record.probes = {{"log suffix cut", 4}};
+  record.hash = "12ab";
+  record.shape = "partition";
+  record.measured = {
+      .seconds = 1.5, .attempts = 2, .directory = "runs/x", .earlier = "signal 9", .began_ms = 5, .ended_ms = 9};
+  const std::string line = to_line(record, true);
+  EXPECT_EQ(std::count(line.begin(), line.end(), '\n'), 1);
+  const auto back = record_from(line);
+  ASSERT_TRUE(back.ok());
+  EXPECT_EQ(to_line(back.value(), true), line);
+  Record elsewhere = record;
+  elsewhere.measured = {};
+  EXPECT_EQ(to_line(record, false), to_line(elsewhere, false));
+  EXPECT_FALSE(record_from(line.substr(0, line.size() / 2)).ok());
+}
+
+TEST(CampaignRecord, OnlyAResultThatAgreesWithItsExitCodeCounts) {
+  const Matrix matrix = matrix_of(small);
+  const auto outcome = [&](int code, std::string_view printed) {
+    return read_outcome(matrix, matrix.runs[0], code, printed).outcome;
+  };
+  EXPECT_EQ(outcome(0, R"({"exit_code":0,"operations":5})"), Outcome::valid);
+  EXPECT_EQ(outcome(0, R"({"exit_code":1,"operations":5})"), Outcome::broken);
+  EXPECT_EQ(outcome(0, ""), Outcome::broken);
+  EXPECT_EQ(outcome(139, R"({"exit_code":0})"), Outcome::broken);
+  EXPECT_EQ(outcome(3, R"({"schema":1,"error":"no etcd"})"), Outcome::broken);
+  EXPECT_EQ(read_outcome(matrix, matrix.runs[0], 3, R"({"schema":1,"error":"no etcd"})").sentence, "no etcd");
+  const Record failed =
+      read_outcome(matrix, matrix.runs[0], 1,
+                   R"({"exit_code":1,"failures":[{"seed":1,"detectors":["I:RD"],"reason":"n1","run":"o/x"}]})");
+  EXPECT_EQ(failed.anomaly(), "I:RD");
+  EXPECT_EQ(directory_in(matrix, matrix.runs[0], R"({"failures":[{"run":"o/x"}]})"), "o/x");
+}
+
+TEST(CampaignRecord, TheShapeIsOfTheSmallestScenario) {
+  Record record;
+  add_scenario(
+      record, R"({"nodes":3,"concurrency":1,"one_minimal":true,"story":["1. a","2. b"]})",
+      R"({"run":{"schedule":{"decisions":[{"fault":{"kind":"partition"}},{"fault":{"kind":"kill"}},{"fault":{"kind":"partition"}}]}}})");
+  EXPECT_EQ(record.shape, "kill+partition");
+  EXPECT_EQ(record.shrunk, "3 decisions, 3 nodes, 1 client; nothing can be left out");
+  EXPECT_EQ(record.story, "1. a\n2. b\n");
+  Record live;
+  add_minimal(live,
+              "{\"type\":\"invoke\",\"f\":\"write\"}\n{\"type\":\"ok\",\"f\":\"write\"}\n{\"type\":\"invoke\",\"f\":"
+              "\"write\"}\n{\"type\":\"invoke\",\"f\":\"read\"}\n");
+  EXPECT_EQ(live.shape, "write read");
+  add_faults(
+      live,
+      R"({"exit_code":1,"decisions":1,"removed":3,"measured":3,"failed":2,"kinds":["partition"],"repro":"faultline run s"})");
+  EXPECT_EQ(live.shape, "write read") << "the history's";
+  EXPECT_EQ(live.shrunk, "3 operations; 1 of 4 faults needed (partition); fails in 2 of 3 runs");
+  EXPECT_EQ(live.story, "With the fewest faults: faultline run s\n");
+  Record luck;
+  add_faults(luck, R"({"exit_code":2,"measured":3,"failed":0})");
+  EXPECT_EQ(luck.shrunk, "fails in 0 of 3 runs");
+}
+
+TEST(Record, OfASimulatedRunTellsItsLeadersAndWhichOfItsFaultsBit) {
+  const auto matrix = read_matrix("x.toml", "name = \"x\"\n[matrix]\ntarget = \"sim\"\nseeds = [1]\n");
+  ASSERT_TRUE(matrix.ok());
+  const Record record =
+      read_outcome(matrix.value(), matrix.value().runs.front(), 0,
+                   R"({"exit_code":0,"leader_changes":3,"faults":[{"kind":"kill","count":4,"runs":1,"bit":1},
+                                        {"kind":"clock","count":2,"runs":1,"bit":0}]})");
+  EXPECT_EQ(record.leader_changes, 3U);
+  ASSERT_EQ(record.faults.size(), 2U);
+  EXPECT_TRUE(record.faults[0].bit);
+  EXPECT_FALSE(record.faults[1].bit) << record.faults[1].kind;
+}
+
+constexpr const char* triaged = R"(
+name = "triaged"
+[matrix]
+target = "sim"
+nemesis = ["partition", "kill"]
+seeds = "1..3"
+[[known]]
+target = "sim"
+nemesis = "kill"
+class = "stale-read"
+until = 2026-12-01
+why = "accepted"
+[[canary]]
+name = "planted"
+target = "sim"
+nemesis = "pause"
+seeds = "1..2"
+expect = ["stale-read"]
+)";
+
+Record failure(const Matrix& matrix, std::size_t index, const std::string& anomaly, const std::string& shape) {
+  return {.index = index,
+          .run = matrix.runs[index].id,
+          .outcome = Outcome::invalid,
+          .classes = {anomaly},
+          .sentence = "s",
+          .shape = shape};
+}
+
+Record passed(const Matrix& matrix, std::size_t index) {
+  return {.index = index, .run = matrix.runs[index].id, .outcome = Outcome::valid};
+}
+
+CampaignReport triage_all(const Matrix& matrix, const std::map<std::size_t, Record>& failures,
+                          const std::string& today) {
+  Triage triage(matrix, Shard{}, today, "night");
+  for (const RunSpec& run : matrix.runs) {
+    const auto found = failures.find(run.index);
+    triage.add(found == failures.end() ? passed(matrix, run.index) : found->second);
+  }
+  return triage.report();
+}
+
+std::size_t first_of(const Matrix& matrix, const std::string& mix) {
+  for (const RunSpec& run : matrix.runs) {
+    if (matrix.cells[run.cell].nemesis == mix) return run.index;
+  }
+  return none;
+}
+
+TEST(CampaignTriage, TheSameSignatureIsOneFindingAndAnotherShapeIsAnother) {
+  const Matrix matrix = matrix_of(triaged);
+  const std::size_t p = first_of(matrix, "partition");
+  const CampaignReport report = triage_all(matrix,
+                                           {{p, failure(matrix, p, "I:RD", "partition")},
+                                            {p + 1, failure(matrix, p + 1, "I:RD", "partition")},
+                                            {p + 2, failure(matrix, p + 2, "I:RD", "no fault")}},
+                                           "2026-11-20");
+  ASSERT_EQ(report.findings.size(), 2U);
+  EXPECT_EQ(report.findings[0].failed, 2U);
+  EXPECT_EQ(report.findings[0].runs, 3U);
+  EXPECT_EQ(report.cells[matrix.runs[p].cell].violated, 3U);
+  EXPECT_FALSE(report.findings[0].flaky);
+  EXPECT_EQ(campaign_exit_code(report), 1);
+}
+
+TEST(CampaignTriage, ALiveFailureThatDoesNotAlwaysComeIsFlaky) {
+  const Matrix matrix = matrix_of("name = \"f\"\n[matrix]\ntarget = \"etcd\"\nnemesis = \"kill\"\nseeds = \"1..3\"\n");
+  EXPECT_TRUE(triage_all(matrix, {{0, failure(matrix, 0, "stale-read", "read")}}, "2026-11-20").findings[0].flaky);
+  std::map<std::size_t, Record> always;
+  for (std::size_t i = 0; i < 3; ++i) always[i] = failure(matrix, i, "stale-read", "read");
+  EXPECT_FALSE(triage_all(matrix, always, "2026-11-20").findings[0].flaky);
+}
+
+TEST(CampaignTriage, AKnownFailureIsNoneUntilItsDayHasPassedAndOnlyWhereItIsListed) {
+  const Matrix matrix = matrix_of(triaged);
+  const std::size_t k = first_of(matrix, "kill"), p = first_of(matrix, "partition"), c = first_of(matrix, "pause");
+  const std::map<std::size_t, Record> past{{k, failure(matrix, k, "H:stale-read", "kill")},
+                                           {c, failure(matrix, c, "stale-read", "")}};
+  const CampaignReport before = triage_all(matrix, past, "2026-12-01");
+  ASSERT_EQ(before.findings.size(), 1U);
+  EXPECT_EQ(before.findings[0].state, FindingState::known);
+  EXPECT_EQ(campaign_exit_code(before), 0);
+  const CampaignReport after = triage_all(matrix, past, "2026-12-02");
+  EXPECT_EQ(after.findings[0].state, FindingState::overdue);
+  EXPECT_EQ(campaign_exit_code(after), 1);
+  const CampaignReport elsewhere = triage_all(matrix, {{p, failure(matrix, p, "stale-read", "kill")}}, "2026-11-20");
+  EXPECT_EQ(elsewhere.findings[0].state, FindingState::fresh);
+  EXPECT_EQ(elsewhere.known_unseen.size(), 1U);
+}
+
+TEST(CampaignTriage, APlantedBugHasToBeFoundAsItself) {
+  const Matrix matrix = matrix_of(triaged);
+  const std::size_t c = first_of(matrix, "pause");
+  EXPECT_EQ(campaign_exit_code(triage_all(matrix, {}, "2026-11-20")), 3);
+  const CampaignReport otherwise = triage_all(matrix, {{c, failure(matrix, c, "lost-write", "")}}, "2026-11-20");
+  EXPECT_EQ(campaign_exit_code(otherwise), 3);
+  EXPECT_EQ(otherwise.canaries[0].otherwise, "lost-write");
+  EXPECT_EQ(campaign_exit_code(triage_all(matrix, {{c, failure(matrix, c, "H:stale-read", "")}}, "2026-11-20")), 0);
+}
+
+TEST(CampaignTriage, ACellWhoseFaultsNeverBitHasTestedNothing) {
+  const Matrix matrix = matrix_of(triaged);
+  const std::size_t p = first_of(matrix, "partition"), c = first_of(matrix, "pause");
+  std::map<std::size_t, Record> past{{c, failure(matrix, c, "stale-read", "")}};
+  for (std::size_t i = p; i < p + 2; ++i)
+    past[i] = {.index = i, .run = matrix.runs[i].id, .outcome = Outcome::unknown, .vacuous = true};
+  EXPECT_EQ(campaign_exit_code(triage_all(matrix, past, "2026-11-20")), 0);
+  past[p + 2] = {.index = p + 2, .run = matrix.runs[p + 2].id, .outcome = Outcome::unknown, .vacuous = true};
+  EXPECT_EQ(campaign_exit_code(triage_all(matrix, past, "2026-11-20")), 2);
+}
+
+TEST(CampaignNights, TellWhatIsNewWhatIsOldAndWhatIsGone) {
+  const Matrix matrix = matrix_of(triaged);
+  const std::size_t p = first_of(matrix, "partition"), c = first_of(matrix, "pause");
+  const Record found = failure(matrix, c, "stale-read", "");
+  CampaignReport first = triage_all(matrix, {{c, found}, {p, failure(matrix, p, "L", "partition")}}, "2026-11-18");
+  first.utc = "2026-11-18 02:00:00 UTC";
+  const auto past = past_from(to_json(past_of(first)));
+  ASSERT_TRUE(past.ok());
+  CampaignReport second = triage_all(
+      matrix, {{c, found}, {p, failure(matrix, p, "L", "partition")}, {p + 1, failure(matrix, p + 1, "I:RD", "kill")}},
+      "2026-11-19");
+  compare(second, {past.value()});
+  std::map<std::string, FindingState> states;
+  for (const CampaignFinding& finding : second.findings) states[finding.anomaly] = finding.state;
+  EXPECT_EQ(states["L"], FindingState::again);
+  EXPECT_EQ(states["I:RD"], FindingState::fresh);
+  EXPECT_TRUE(second.gone.empty());
+  CampaignReport third = triage_all(matrix, {{c, found}}, "2026-11-20");
+  compare(third, {past.value()});
+  ASSERT_EQ(third.gone.size(), 1U);
+  EXPECT_EQ(third.gone[0].anomaly, "L");
+  EXPECT_EQ(third.nights.size(), 1U);
+  for (const char* text : {"", "[]", "{\"schema\":2}", "{\"schema\":1,\"name\":7}"})
+    EXPECT_FALSE(past_from(text).ok()) << text;
+}
+
+TEST(SeedsResult, IsTheSameForAnyMachineAndHoldsEveryRun) {
+  const Matrix matrix = matrix_of(triaged);
+  const CampaignReport report = triage_all(matrix, {}, "2026-11-20");
+  std::vector<std::string> lines;
+  for (const RunSpec& run : matrix.runs) lines.push_back(to_line(passed(matrix, run.index), false));
+  const std::string text = result_json(matrix, report, lines);
+  EXPECT_EQ(text, result_json(matrix, report, lines));
+  for (const RunSpec& run : matrix.runs) EXPECT_NE(text.find(run.id), std::string::npos);
+}
+
+TEST(CampaignBudget, WhatMakesFailuresSmallerTakesAtMostAsLongAsTheRuns) {
+  using std::chrono::hours, std::chrono::minutes;
+  const Budget budget{.shrink = minutes(1), .shrink_live = minutes(5)};
+  ImprovingTime time(budget, 2);
+  EXPECT_EQ(time.left(hours(8), {}), hours(8));
+  time.ran(hours(3));
+  time.improved(hours(2));
+  EXPECT_EQ(time.left(hours(5), minutes(30)), hours(8) - hours(2) - minutes(30));
+  time.improved(hours(6));
+  EXPECT_EQ(time.left(hours(5), minutes(1)), Duration::zero());
+  // One failure has its share in a short campaign, too, on each process.
+  EXPECT_EQ(ImprovingTime(budget, 2).left(minutes(1), minutes(6)), minutes(6));
 }
 
 }  // namespace
-}  // namespace faultline::cli
+}  // namespace faultline::cli::campaign

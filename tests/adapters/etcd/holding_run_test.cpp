@@ -25,7 +25,8 @@ Generator clocks_jump() {
 
 Verdict verdict_of(std::string_view name, bool jump) {
   const Folder folder;
-  const auto target = make_etcd_target({.nodes = 3, .run_directory = folder.run(), .objects = objects_of(name)});
+  const auto target =
+      make_etcd_target({.nodes = 3, .run_directory = folder.run(), .objects = find_workload(name).value().objects});
   const auto up = target->set_up();
   EXPECT_TRUE(up.ok()) << up.error().to_string();
   const auto workload = make_workload(name, {.seed = 3, .rate = 100, .ttl = 30s});

@@ -33,6 +33,7 @@
 
 #include <faultline/event.hpp>
 #include <faultline/result.hpp>
+#include <faultline/workload.hpp>
 
 namespace faultline::etcd {
 
@@ -41,10 +42,6 @@ enum class Reads : std::uint8_t {
   serializable,  // answered by the node alone: stale on a node that is cut off, by design
 };
 std::string_view to_string(Reads reads);
-
-// What the operations are about: read and write mean something else for each.
-enum class Objects : std::uint8_t { values, sets, locks, leases };
-Objects objects_of(std::string_view workload);
 
 struct CodecOptions {
   Reads reads = Reads::linearizable;  // of read and get

@@ -48,7 +48,7 @@ History stalled_run(Generator clients, std::string_view name) {
   options.network = live::NetworkKind::proxy;
   options.binary = FL_RAFTD;
   options.concurrency = 10;
-  options.objects = etcd::objects_of(name);
+  options.objects = find_workload(name).value().objects;
   const auto target = make_target(std::move(options));
   const auto up = target->set_up();
   EXPECT_TRUE(up.ok()) << up.error().to_string();

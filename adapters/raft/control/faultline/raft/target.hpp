@@ -31,7 +31,7 @@ struct TargetOptions {
   Duration election_timeout = std::chrono::milliseconds(1000);
   std::string reads = "index";    // index, lease, local: raftd's --reads
   double max_clock_drift = 0.01;  // for lease reads
-  etcd::Objects objects = etcd::Objects::values;
+  Objects objects = Objects::values;
   bool serializable = false;  // clients ask for reads of any node's own state
   bool fsync = true;
   bool pre_vote = true;
