@@ -54,12 +54,9 @@ std::string kind_of(std::string_view f) {
 
 // Whether a fault of this kind may be one of the package's.
 bool draws(const Package& package, std::string_view kind) {
-  constexpr std::array<std::string_view, 6> of_disks{"io_error",  "fsync_error", "enospc",
-                                                     "slow_disk", "bit_flip",    "truncate"};
-  if (package.name == "plays") return true;
-  if (package.name == "clog") return kind == "clog" || kind == "swizzle_clog";
-  if (package.name == "disk") return std::find(of_disks.begin(), of_disks.end(), kind) != of_disks.end();
-  return package.kind == kind;
+  const Kind* known = find_kind(kind);
+  return package.name == sequences_package || package.kind == kind ||
+         (known != nullptr && known->package == package.name);
 }
 
 std::int64_t amount(const Value& counter) {

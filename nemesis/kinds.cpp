@@ -1,13 +1,19 @@
-// The kinds: what can be done to a system, and what shows that it bit.
+// The kinds: what can be done to a system, which parameters it takes, and what shows that it bit.
+#include <faultline/action.hpp>
 #include <faultline/nemesis.hpp>
 
 #include <algorithm>
 #include <array>
 
+#include "drawing/draw.hpp"
+#include "parameters.hpp"
+#include "strict.hpp"
+
 namespace faultline {
 
 namespace {
 
+namespace shows {
 constexpr std::array<Evidence, 3> partition{{{"dropped_packets", "packets dropped"},
                                              {"held_bytes", "bytes held back"},
                                              {"cut_connections", "connections cut"}}};
@@ -38,28 +44,225 @@ constexpr std::array<Evidence, 1> bit_flip{{{"flipped_bits", "bits flipped"}}};
 constexpr std::array<Evidence, 1> truncated{{{"truncated_bytes", "bytes cut off"}}};
 constexpr std::array<Evidence, 1> wipe{{{"wiped", "data directories removed"}}};
 constexpr std::array<Evidence, 1> pressure{{{"slowed_events", "events slowed down"}}};
+}  // namespace shows
 
-constexpr std::array<Kind, 19> all_kinds{{
-    {"partition", "orange", "cuts the network between nodes, in all shapes", partition},
-    {"kill", "vermillion", "kills daemons (SIGKILL, or a power loss) and starts them again", kill},
-    {"restart", "vermillion", "stops daemons and starts them again, each once the one before is ready", restart},
-    {"upgrade", "bluish-green", "goes on with another version of the daemon, node by node", upgrade},
-    {"pause", "sky-blue", "stops daemons (SIGSTOP) and lets them go on", pause},
-    {"membership", "bluish-green", "removes a member or adds a new one, then brings the old ones back", membership},
-    {"clog", "orange", "holds what a link carries and delivers it late", clog},
-    {"swizzle_clog", "orange", "clogs nodes one after the other, and unclogs them in another order", clog},
-    {"packet", "yellow", "delays, loses, doubles, reorders, corrupts packets, or limits their rate", packet},
-    {"crash_point", "vermillion", "kills a daemon before or after its n-th call of the disk", crash_point},
-    {"clock", "reddish-purple", "sets, bends or stops the clocks of nodes", clock_reads},
-    {"io_error", "blue", "lets calls of the disk fail", io_error},
-    {"fsync_error", "blue", "lets a sync fail, its pages dropped or kept", fsync_error},
-    {"enospc", "blue", "fills the disk", enospc},
-    {"slow_disk", "blue", "slows the disk down", slow_disk},
-    {"bit_flip", "black", "flips bits on the disk", bit_flip},
-    {"truncate", "black", "cuts off the ends of files", truncated},
-    {"wipe", "black", "removes the data directory of a node", wipe},
-    {"pressure", "yellow", "lets nodes run slowly", pressure},
-}};
+// --- parameters ------------------------------------------------------------------------------------------------------
+
+using TwoWords = std::array<std::string_view, 2>;
+constexpr Parameters::Range a_probability{0, 1, "probability from 0 to 1", "0.1"};
+
+// Of an enumeration whose words are in its order.
+template <class Enum>
+Enum one_of(Parameters& p, std::string_view name, Parameters::Words words, Enum otherwise) {
+  return static_cast<Enum>(p.word(name, words).value_or(static_cast<std::size_t>(otherwise)));
+}
+
+std::size_t needed_word(Parameters& p, std::string_view name, Parameters::Words words) {
+  p.need(name, {}, words);
+  return p.word(name, words).value_or(0);
+}
+
+action::Errno errno_of(Parameters& p) {
+  constexpr std::array<std::string_view, 4> names{"EIO", "ENOSPC", "EROFS", "EDQUOT"};
+  constexpr std::array<int, 4> numbers{EIO, ENOSPC, EROFS, EDQUOT};
+  const auto at = p.word("errno", names);
+  return at ? action::Errno{names[*at], numbers[*at]} : action::Errno();
+}
+
+// Named, or so many `pairs` that resolve() draws.
+std::vector<action::Link> links_of(Parameters& p) {
+  auto links = p.links();
+  p.count("pairs");
+  return links;
+}
+
+action::Restart restart_of(Parameters& p) {
+  return {.grace = p.duration("grace"), .down = p.duration("down").value_or(action::Restart().down)};
+}
+
+template <class Action>
+action::Any without_parameters(Parameters&) {
+  return Action();
+}
+
+action::Any read_partition(Parameters& p) {
+  p.allow({"shape", "of"});
+  action::Partition partition{p.clients()};
+  p.allow({"fallback"});
+  return partition;
+}
+
+action::Any read_clog(Parameters& p) { return action::Clog{links_of(p)}; }
+
+action::Any read_swizzle_clog(Parameters& p) {
+  action::SwizzleClog swizzle{p.clogs()};
+  p.duration("window");
+  return swizzle;
+}
+
+action::Any read_packet(Parameters& p) {
+  constexpr std::array<std::string_view, 7> effects{"delay",   "jitter",  "loss", "duplicate",
+                                                    "reorder", "corrupt", "rate"};
+  action::Packet packet{.rules = {.delay = p.duration("delay").value_or(Duration()),
+                                  .jitter = p.duration("jitter").value_or(Duration()),
+                                  .loss = p.number("loss", a_probability).value_or(0),
+                                  .duplicate = p.number("duplicate", a_probability).value_or(0),
+                                  .reorder = p.number("reorder", a_probability).value_or(0),
+                                  .corrupt = p.number("corrupt", a_probability).value_or(0)}};
+  if (const auto rate = p.throughput("rate")) packet.rules.rate = std::max<std::uint64_t>(*rate, 1);
+  packet.links = links_of(p);
+  if (std::none_of(effects.begin(), effects.end(), [&](std::string_view name) { return p.has(name); }))
+    p.refuse(Error::bad_input("a packet fault does nothing", "give one of " + joined(effects)));
+  return packet;
+}
+
+action::Any read_kill(Parameters& p) {
+  return action::Kill{one_of(p, "disk", action::power_loss_words, action::Kill().loss)};
+}
+
+action::Any read_restart(Parameters& p) { return restart_of(p); }
+
+action::Any read_upgrade(Parameters& p) {
+  p.need("to");
+  return action::Upgrade{p.count("to").value_or(1), restart_of(p)};
+}
+
+action::Any read_pressure(Parameters& p) {
+  p.need("speed");
+  return action::Pressure{p.number("speed", {0.001, 1, "factor from 0.001 to 1", "0.1"}).value_or(1)};
+}
+
+action::Any read_membership(Parameters& p) {
+  return action::Membership{.grows = needed_word(p, "change", TwoWords{"shrink", "grow"}) == 1};
+}
+
+action::Any read_clock(Parameters& p) {
+  using Change = action::Clock::Change;
+  constexpr std::array<std::string_view, 3> clocks{"wall", "mono", "both"};
+  constexpr std::array<std::string_view, 4> changes{"jump", "rate", "strobe", "freeze"};
+  const std::string_view which = clocks[needed_word(p, "clock", clocks)];
+  const action::Clock clock{
+      .wall = which != "mono",
+      .mono = which != "wall",
+      .change = static_cast<Change>(needed_word(p, "change", changes)),
+      .by = p.skew("by").value_or(Duration()),
+      .rate = p.number("rate", {0, 100, "rate from 0 to 100", "0.3: three tenths as fast"}).value_or(1),
+      .period = p.duration("period").value_or(Duration())};
+  if (clock.change == Change::jump) p.need("by", "a clock that jumps");
+  if (clock.change == Change::rate) p.need("rate", "a clock of another rate");
+  if (clock.change == Change::strobe) {
+    for (const char* name : {"by", "period"}) p.need(name, "a clock that is strobed");
+  }
+  return clock;
+}
+
+action::Any read_crash_point(Parameters& p) {
+  const action::CrashPoint usual;
+  return action::CrashPoint{.call = one_of(p, "call", action::disk_call_words, usual.call),
+                            .nth = p.count("nth").value_or(usual.nth),
+                            .after = p.word("edge", TwoWords{"before", "after"}) == 1U,
+                            .file = p.file(),
+                            .loss = one_of(p, "disk", action::power_loss_words, usual.loss)};
+}
+
+action::Any read_io_error(Parameters& p) {
+  const bool reads = needed_word(p, "call", TwoWords{"read", "write"}) == 0;
+  return action::IoError{.call = reads ? action::DiskCall::read : action::DiskCall::write,
+                         .error = errno_of(p),
+                         .probability = p.number("probability", a_probability).value_or(1),
+                         .file = p.file()};
+}
+
+action::Any read_fsync_error(Parameters& p) {
+  return action::FsyncError{.error = errno_of(p),
+                            .drops_pages = p.word("pages", TwoWords{"drop", "keep"}) != 1U,
+                            .nth = p.count("nth").value_or(1),
+                            .file = p.file()};
+}
+
+action::Any read_enospc(Parameters& p) {
+  p.need("bytes");
+  return action::FullDisk{p.size("bytes").value_or(0)};
+}
+
+action::Any read_slow_disk(Parameters& p) {
+  p.need("latency");
+  return action::SlowDisk{p.duration("latency").value_or(Duration())};
+}
+
+action::Any read_bit_flip(Parameters& p) { return action::BitFlip{p.count("bits").value_or(1), p.file()}; }
+
+action::Any read_truncate(Parameters& p) {
+  p.need("bytes");
+  return action::Truncate{p.size("bytes").value_or(1), p.file()};
+}
+
+// --- the table -------------------------------------------------------------------------------------------------------
+
+struct KindRow {
+  Kind kind;
+  action::Any (*read)(Parameters&);
+  bool has_target = true;
+};
+
+constexpr KindRow kind_rows[] = {
+    {{"partition", "orange", "cuts the network between nodes, in all shapes", shows::partition, "partition"},
+     read_partition,
+     false},
+    {{"kill", "vermillion", "kills daemons (SIGKILL, or a power loss) and starts them again", shows::kill, "kill"},
+     read_kill},
+    {{"restart", "vermillion", "stops daemons and starts them again, each once the one before is ready", shows::restart,
+      "rolling"},
+     read_restart},
+    {{"upgrade", "bluish-green", "goes on with another version of the daemon, node by node", shows::upgrade, "upgrade"},
+     read_upgrade},
+    {{"pause", "sky-blue", "stops daemons (SIGSTOP) and lets them go on", shows::pause, "pause"},
+     without_parameters<action::Pause>},
+    {{"membership", "bluish-green", "removes a member or adds a new one, then brings the old ones back",
+      shows::membership, "membership"},
+     read_membership},
+    {{"clog", "orange", "holds what a link carries and delivers it late", shows::clog, "clog"}, read_clog},
+    {{"swizzle_clog", "orange", "clogs nodes one after the other, and unclogs them in another order", shows::clog,
+      "clog"},
+     read_swizzle_clog,
+     false},
+    {{"packet", "yellow", "delays, loses, doubles, reorders, corrupts packets, or limits their rate", shows::packet,
+      "packet"},
+     read_packet},
+    {{"crash_point", "vermillion", "kills a daemon before or after its n-th call of the disk", shows::crash_point,
+      "crash"},
+     read_crash_point},
+    {{"clock", "reddish-purple", "sets, bends or stops the clocks of nodes", shows::clock_reads, "clock"}, read_clock},
+    {{"io_error", "blue", "lets calls of the disk fail", shows::io_error, "disk"}, read_io_error},
+    {{"fsync_error", "blue", "lets a sync fail, its pages dropped or kept", shows::fsync_error, "disk"},
+     read_fsync_error},
+    {{"enospc", "blue", "fills the disk", shows::enospc, "disk"}, read_enospc},
+    {{"slow_disk", "blue", "slows the disk down", shows::slow_disk, "disk"}, read_slow_disk},
+    {{"bit_flip", "black", "flips bits on the disk", shows::bit_flip, "disk"}, read_bit_flip},
+    {{"truncate", "black", "cuts off the ends of files", shows::truncated, "disk"}, read_truncate},
+    {{"wipe", "black", "removes the data directory of a node", shows::wipe, "wipe"}, without_parameters<action::Wipe>},
+    {{"pressure", "yellow", "lets nodes run slowly", shows::pressure, "pressure"}, read_pressure},
+};
+static_assert(std::size(kind_rows) == std::variant_size_v<action::Any>, "every action has one row");
+
+constexpr auto all_kinds = [] {
+  std::array<Kind, std::size(kind_rows)> all{};
+  for (std::size_t i = 0; i < all.size(); ++i) all[i] = kind_rows[i].kind;
+  return all;
+}();
+
+Result<void> names_known_nodes(const Fault& fault, const std::vector<NodeName>& nodes) {
+  for (const NodeName& node : fault.nodes) {
+    if (auto known = known_node(node, nodes); !known) return known;
+  }
+  for (const auto& [node, dropped] : fault.grudge) {
+    if (auto known = known_node(node, nodes); !known) return known;
+    for (const NodeName& from : dropped) {
+      if (auto known = known_node(from, nodes); !known) return known;
+    }
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -69,6 +272,46 @@ const Kind* find_kind(std::string_view name) {
   const auto found =
       std::find_if(all_kinds.begin(), all_kinds.end(), [&](const Kind& kind) { return kind.name == name; });
   return found == all_kinds.end() ? nullptr : &*found;
+}
+
+Result<action::DiskCall> action::find_disk_call(std::string_view word) {
+  const auto at = std::find(disk_call_words.begin(), disk_call_words.end(), word);
+  if (at != disk_call_words.end()) return static_cast<DiskCall>(at - disk_call_words.begin());
+  return Error::bad_input("unknown call " + quoted(word), "known: " + joined(disk_call_words));
+}
+
+Result<action::Any> action::read(const Fault& fault, const std::vector<NodeName>& nodes) {
+  const Kind* kind = find_kind(fault.kind);
+  if (kind == nullptr) {
+    std::vector<std::string_view> known;
+    for (const Kind& each : all_kinds) known.push_back(each.name);
+    return unknown_word("kind of fault", fault.kind, known);
+  }
+  const KindRow& row = kind_rows[kind - all_kinds.data()];
+  Parameters parameters(fault, nodes);
+  Any asked = row.read(parameters);
+  if (row.has_target) parameters.allow({"target", "fallback"});
+  if (auto fine = parameters.outcome(); !fine) return fine.error();
+  if (auto known = names_known_nodes(fault, nodes); !known) return known.error();
+  return asked;
+}
+
+Fault action::with_defaults(Fault fault) {
+  const auto asked = read(fault);
+  if (!asked) return fault;
+  std::vector<Value::Entry> entries;
+  if (const auto* crash = std::get_if<CrashPoint>(&asked.value())) {
+    entries.emplace_back("disk", power_loss_words[static_cast<std::size_t>(crash->loss)]);
+  } else if (std::holds_alternative<Restart>(asked.value()) || std::holds_alternative<Upgrade>(asked.value())) {
+    entries.emplace_back("down", exact(Restart().down));
+  } else {
+    return fault;
+  }
+  // Of equal keys the last one wins: what the fault says itself.
+  if (fault.parameters.is_map())
+    entries.insert(entries.end(), fault.parameters.as_map().begin(), fault.parameters.as_map().end());
+  fault.parameters = Value::map(std::move(entries));
+  return fault;
 }
 
 }  // namespace faultline

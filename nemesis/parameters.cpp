@@ -1,10 +1,6 @@
 #include "parameters.hpp"
 
-#include <faultline/time.hpp>
-
-#include <array>
 #include <charconv>
-#include <optional>
 
 #include "strict.hpp"
 
@@ -12,296 +8,199 @@ namespace faultline {
 
 namespace {
 
-enum class Type : std::uint8_t {
-  word,         // one of `words`
-  open,         // checked with targets and shapes, or merely told
-  duration,     // "50ms", not negative
-  skew,         // a duration that may be negative
-  probability,  // 0 to 1
-  factor,       // above 0, at most 1
-  rate,         // of a clock: 0 to 100
-  count,        // a whole number from 1
-  size,         // "64KiB"
-  throughput,   // "1MB/s"
-  glob,         // of files
-  links,        // [["n1","n2"],["c0","n1"],…]
-  clogs,        // [{"node":"n1","from":"0.3s","to":"2.1s"},…]
-  clients,      // {"n1":["c0"]}, or how many there are
-};
+std::string_view string_in(const Value& value) { return value.is_string() ? value.as_text() : std::string_view(); }
 
-struct Parameter {
-  std::string_view name;
-  Type type;
-  std::span<const std::string_view> words = {};
-  bool required = false;
-};
-
-using Words2 = std::array<std::string_view, 2>;
-using Words4 = std::array<std::string_view, 4>;
-constexpr Words4 disks{"keep", "lose_unsynced", "torn", "reordered"};
-constexpr std::array<std::string_view, 9> disk_calls{"open",     "read",   "write",  "allocate", "fsync",
-                                                     "truncate", "rename", "unlink", "mkdir"};
-constexpr Words2 edges{"before", "after"};
-constexpr std::array<std::string_view, 3> clocks{"wall", "mono", "both"};
-constexpr Words4 changes{"jump", "rate", "strobe", "freeze"};
-constexpr Words2 calls{"read", "write"};
-constexpr std::array<std::string_view, 4> errnos{"EIO", "ENOSPC", "EROFS", "EDQUOT"};
-constexpr Words2 pages{"drop", "keep"};
-
-constexpr Parameter target{"target", Type::open}, fallback{"fallback", Type::open}, file{"file", Type::glob};
-
-constexpr Parameter partition_parameters[] = {
-    {"shape", Type::open}, {"of", Type::open}, {"clients", Type::clients}, fallback};
-constexpr Parameter kill_parameters[] = {{"disk", Type::word, disks}, target, fallback};
-constexpr Parameter restart_parameters[] = {{"grace", Type::duration}, {"down", Type::duration}, target, fallback};
-constexpr Parameter upgrade_parameters[] = {
-    {"to", Type::count, {}, true}, {"grace", Type::duration}, {"down", Type::duration}, target, fallback};
-constexpr Parameter target_parameters[] = {target, fallback};
-constexpr Parameter membership_parameters[] = {{"change", Type::open}, target, fallback};
-constexpr Parameter clog_parameters[] = {{"links", Type::links}, {"pairs", Type::count}, target, fallback};
-constexpr Parameter swizzle_parameters[] = {{"clogs", Type::clogs}, {"window", Type::duration}};
-constexpr Parameter packet_parameters[] = {{"delay", Type::duration},
-                                           {"jitter", Type::duration},
-                                           {"loss", Type::probability},
-                                           {"duplicate", Type::probability},
-                                           {"reorder", Type::probability},
-                                           {"corrupt", Type::probability},
-                                           {"rate", Type::throughput},
-                                           {"links", Type::links},
-                                           {"pairs", Type::count},
-                                           target,
-                                           fallback};
-constexpr Parameter crash_parameters[] = {{"call", Type::word, disk_calls},
-                                          {"nth", Type::count},
-                                          {"edge", Type::word, edges},
-                                          file,
-                                          {"disk", Type::word, disks},
-                                          target,
-                                          fallback};
-constexpr Parameter clock_parameters[] = {{"clock", Type::word, clocks, true},
-                                          {"change", Type::word, changes, true},
-                                          {"by", Type::skew},
-                                          {"rate", Type::rate},
-                                          {"period", Type::duration},
-                                          target,
-                                          fallback};
-constexpr Parameter io_parameters[] = {{"call", Type::word, calls, true},
-                                       {"errno", Type::word, errnos},
-                                       {"probability", Type::probability},
-                                       file,
-                                       target,
-                                       fallback};
-constexpr Parameter fsync_parameters[] = {
-    {"errno", Type::word, errnos}, {"pages", Type::word, pages}, {"nth", Type::count}, file, target, fallback};
-constexpr Parameter enospc_parameters[] = {{"bytes", Type::size, {}, true}, target, fallback};
-constexpr Parameter slow_parameters[] = {{"latency", Type::duration, {}, true}, target, fallback};
-constexpr Parameter flip_parameters[] = {{"bits", Type::count}, file, target, fallback};
-constexpr Parameter truncate_parameters[] = {{"bytes", Type::size, {}, true}, file, target, fallback};
-constexpr Parameter pressure_parameters[] = {{"speed", Type::factor, {}, true}, target, fallback};
-
-struct KindParameters {
-  std::string_view kind;
-  std::span<const Parameter> parameters;
-};
-constexpr std::array<KindParameters, 19> all_parameters{{
-    {"partition", partition_parameters}, {"kill", kill_parameters},
-    {"restart", restart_parameters},     {"upgrade", upgrade_parameters},
-    {"pause", target_parameters},        {"membership", membership_parameters},
-    {"clog", clog_parameters},           {"swizzle_clog", swizzle_parameters},
-    {"packet", packet_parameters},       {"crash_point", crash_parameters},
-    {"clock", clock_parameters},         {"io_error", io_parameters},
-    {"fsync_error", fsync_parameters},   {"enospc", enospc_parameters},
-    {"slow_disk", slow_parameters},      {"bit_flip", flip_parameters},
-    {"truncate", truncate_parameters},   {"wipe", target_parameters},
-    {"pressure", pressure_parameters},
-}};
-
-// --- values ----------------------------------------------------------------------------------------------------------
-
-Error wrong(std::string_view kind, std::string_view name, const Value& value, std::string_view needed,
-            std::string_view example) {
-  return Error::bad_input(fmt::format("{} of {} is {}: {}", name, kind, needed, found(value)),
-                          fmt::format("e.g. {}", example));
-}
-
-std::optional<double> real(const Value& value) {
-  if (value.is_real()) return value.as_real();
-  if (value.is_integer()) return static_cast<double>(value.as_integer());
+// "64KiB": a whole number and its unit.
+std::optional<std::uint64_t> bytes_in(std::string_view text) {
+  constexpr std::pair<std::string_view, std::uint64_t> units[] = {
+      {"B", 1},         {"KB", 1000},     {"MB", 1000'000}, {"GB", 1000'000'000},
+      {"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}};
+  std::uint64_t n = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
+  if (error != std::errc{} || n > (std::uint64_t{1} << 30)) return std::nullopt;
+  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
+  for (const auto& [unit, size] : units) {
+    if (unit == text) return n * size;
+  }
   return std::nullopt;
 }
 
-// "64KiB": a whole number and its unit.
-bool is_size(std::string_view text) {
-  constexpr std::array<std::string_view, 7> units{"B", "KB", "MB", "GB", "KiB", "MiB", "GiB"};
-  std::uint64_t n = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), n);
-  if (error != std::errc{} || n > (std::uint64_t{1} << 30)) return false;
-  text.remove_prefix(static_cast<std::size_t>(end - text.data()));
-  return std::find(units.begin(), units.end(), text) != units.end();
+std::optional<Duration> duration_in(std::string_view text) {
+  if (text.empty() || text.starts_with('-')) return std::nullopt;
+  const auto parsed = parse_duration(text);
+  return parsed ? std::optional(parsed.value()) : std::nullopt;
 }
 
-bool is_duration(const Value& value, bool may_be_negative) {
-  if (!value.is_string()) return false;
-  std::string_view text = value.as_text();
-  if (may_be_negative && text.starts_with('-')) text.remove_prefix(1);
-  return !text.starts_with('-') && parse_duration(text).ok();
-}
-
-bool is_client(std::string_view name) {
-  return name.size() > 1 && name.starts_with('c') && name.find_first_not_of("0123456789", 1) == std::string_view::npos;
-}
-
-Result<void> check_links(const Value& value, const std::vector<NodeName>& nodes) {
-  const Error shape = Error::bad_input("'links' is no list of pairs of nodes: " + found(value),
-                                       R"(e.g. [["n1","n2"],["c0","n1"]]: from n1 to n2, from client c0 to n1)");
-  if (!value.is_list() || value.as_list().empty()) return shape;
+Result<std::vector<action::Link>> links_in(const Value& value, const std::vector<NodeName>& nodes) {
+  std::vector<action::Link> links;
+  if (value.is_null()) return links;
+  const auto misshapen = [&] {
+    return Error::bad_input("'links' is no list of pairs of nodes: " + found(value),
+                            R"(e.g. [["n1","n2"],["c0","n1"]]: from n1 to n2, from client c0 to n1)");
+  };
+  if (!value.is_list() || value.as_list().empty()) return misshapen();
   for (const Value& link : value.as_list()) {
-    if (!link.is_pair()) return shape;
+    if (!link.is_pair()) return misshapen();
     const auto ends = node_list(link, "a link");
     if (!ends) return ends.error();
     for (const NodeName& end : ends.value()) {
-      if (is_client(end)) continue;
-      if (auto known = known_node(end, nodes); !known) return known;
+      if (action::worker_of(end)) continue;
+      if (auto known = known_node(end, nodes); !known) return known.error();
     }
+    links.emplace_back(ends.value()[0], ends.value()[1]);
   }
-  return {};
+  return links;
 }
 
-Result<void> check_clogs(const Value& value, const std::vector<NodeName>& nodes) {
+Result<std::vector<action::SwizzleClog::Turn>> clogs_in(const Value& value, const std::vector<NodeName>& nodes) {
   static constexpr std::array<std::string_view, 4> fields{"node", "from", "to", "links"};
+  std::vector<action::SwizzleClog::Turn> turns;
+  if (value.is_null()) return turns;
   if (!value.is_list()) return Error::bad_input("'clogs' is no list: " + found(value));
   for (const Value& clog : value.as_list()) {
-    if (auto known = only_fields(clog, "a clog", fields); !known) return known;
+    if (auto known = only_fields(clog, "a clog", fields); !known) return known.error();
     const Value& node = clog.get("node");
     if (!node.is_string()) return Error::bad_input("a clog needs its node: " + found(clog));
-    if (auto known = known_node(node.as_text(), nodes); !known) return known;
-    if (!is_duration(clog.get("from"), false) || !is_duration(clog.get("to"), false)) {
+    if (auto known = known_node(node.as_text(), nodes); !known) return known.error();
+    const auto from = duration_in(string_in(clog.get("from"))), to = duration_in(string_in(clog.get("to")));
+    if (!from || !to) {
       return Error::bad_input("a clog needs 'from' and 'to': " + found(clog),
                               R"(e.g. {"node":"n1","from":"0.3s","to":"2.1s"})");
     }
+    auto links = links_in(clog.get("links"), nodes);
+    if (!links) return links.error();
+    turns.push_back({NodeName(node.as_text()), *from, *to, std::move(links).value()});
   }
-  return {};
+  return turns;
 }
 
-Result<void> check_clients(const Value& value, const std::vector<NodeName>& nodes) {
-  if (value.is_integer() && value.as_integer() >= 1) return {};
+Result<std::vector<std::pair<NodeName, std::size_t>>> clients_in(const Value& value,
+                                                                 const std::vector<NodeName>& nodes) {
+  std::vector<std::pair<NodeName, std::size_t>> cuts;
+  if (value.is_null() || (value.is_integer() && value.as_integer() >= 1)) return cuts;
   if (!value.is_map()) {
     return Error::bad_input("'clients' is neither a map nor a number: " + found(value),
                             R"(e.g. {"n1":["c0"]}: c0 is cut off from n1)");
   }
   for (const auto& [node, list] : value.as_map()) {
-    if (!node.is_string()) return Error::bad_input("'clients' has a key that is no node: " + node.to_string());
-    if (auto known = known_node(node.as_text(), nodes); !known) return known;
-    if (const auto names = node_list(list, "clients of " + quoted(node.as_text())); !names) return names.error();
+    if (!node.is_string()) return Error::bad_input("'clients' has a key that is no node: " + found(node));
+    if (auto known = known_node(node.as_text(), nodes); !known) return known.error();
+    const auto names = node_list(list, "clients of " + quoted(node.as_text()));
+    if (!names) return names.error();
+    for (const std::string_view name : names.value()) {
+      const auto worker = action::worker_of(name);
+      if (!worker)
+        return Error::bad_input("unknown client " + quoted(name), "clients are named c0, c1, … by their workers");
+      cuts.emplace_back(node.as_text(), *worker);
+    }
   }
-  return {};
-}
-
-Result<void> check_number(std::string_view kind, const Parameter& parameter, const Value& value) {
-  const std::optional<double> number = real(value);
-  switch (parameter.type) {
-    case Type::probability:
-      if (number && *number >= 0 && *number <= 1) return {};
-      return wrong(kind, parameter.name, value, "no probability from 0 to 1", "0.1");
-    case Type::factor:
-      if (number && *number > 0 && *number <= 1) return {};
-      return wrong(kind, parameter.name, value, "no factor above 0 and at most 1", "0.1");
-    case Type::rate:
-      if (number && *number >= 0 && *number <= 100) return {};
-      return wrong(kind, parameter.name, value, "no rate from 0 to 100", "0.3: three tenths as fast");
-    default: FL_ASSERT(parameter.type == Type::count);
-  }
-  if (value.is_integer() && value.as_integer() >= 1) return {};
-  return wrong(kind, parameter.name, value, "no whole number from 1", "3");
-}
-
-Result<void> check_text(std::string_view kind, const Parameter& parameter, const Value& value) {
-  const std::string_view text = value.is_string() ? value.as_text() : std::string_view();
-  switch (parameter.type) {
-    case Type::word:
-      if (text.empty()) return wrong(kind, parameter.name, value, "no word", joined(parameter.words));
-      if (std::find(parameter.words.begin(), parameter.words.end(), text) != parameter.words.end()) return {};
-      return unknown_word(fmt::format("{} of {}", parameter.name, kind), text, parameter.words);
-    case Type::duration:
-      if (is_duration(value, false)) return {};
-      return wrong(kind, parameter.name, value, "no duration with a unit", "\"50ms\"");
-    case Type::skew:
-      if (is_duration(value, true)) return {};
-      return wrong(kind, parameter.name, value, "no duration with a unit", "\"-2s\"");
-    case Type::size:
-      if (is_size(text)) return {};
-      return wrong(kind, parameter.name, value, "no size with a unit, at most 1GiB", "\"64KiB\"");
-    case Type::throughput:
-      if (text.ends_with("/s") && is_size(text.substr(0, text.size() - 2))) return {};
-      return wrong(kind, parameter.name, value, "no rate with a unit", "\"1MB/s\"");
-    default: FL_ASSERT(parameter.type == Type::glob);
-  }
-  if (!text.empty()) return {};
-  return wrong(kind, parameter.name, value, "no pattern of files", "\"wal/*\"");
-}
-
-Result<void> check_one(std::string_view kind, const Parameter& parameter, const Value& value,
-                       const std::vector<NodeName>& nodes) {
-  switch (parameter.type) {
-    case Type::open: return {};
-    case Type::links: return check_links(value, nodes);
-    case Type::clogs: return check_clogs(value, nodes);
-    case Type::clients: return check_clients(value, nodes);
-    case Type::probability:
-    case Type::factor:
-    case Type::rate:
-    case Type::count: return check_number(kind, parameter, value);
-    default: return check_text(kind, parameter, value);
-  }
-}
-
-// --- what belongs together -------------------------------------------------------------------------------------------
-
-Result<void> needs(const Fault& fault, std::string_view name, std::string_view why) {
-  if (!fault.parameters.get(name).is_null()) return {};
-  return Error::bad_input(fmt::format("{} needs '{}'", why, name));
-}
-
-Result<void> check_clock(const Fault& fault) {
-  const std::string_view change = fault.parameters.get("change").as_text();
-  if (change == "jump") return needs(fault, "by", "a clock that jumps");
-  if (change == "rate") return needs(fault, "rate", "a clock of another rate");
-  if (change == "freeze") return {};
-  if (auto by = needs(fault, "by", "a clock that is strobed"); !by) return by;
-  return needs(fault, "period", "a clock that is strobed");
-}
-
-Result<void> check_packet(const Fault& fault) {
-  for (const std::string_view name : {"delay", "jitter", "loss", "duplicate", "reorder", "corrupt", "rate"}) {
-    if (!fault.parameters.get(name).is_null()) return {};
-  }
-  return Error::bad_input("a packet fault does nothing",
-                          "give one of delay, jitter, loss, duplicate, reorder, corrupt, rate");
+  return cuts;
 }
 
 }  // namespace
 
-Result<void> check_parameters(const Fault& fault, const std::vector<NodeName>& nodes) {
-  const auto known = std::find_if(all_parameters.begin(), all_parameters.end(),
-                                  [&](const KindParameters& kind) { return kind.kind == fault.kind; });
-  FL_ASSERT(known != all_parameters.end());
-  std::vector<std::string_view> names;
-  for (const Parameter& parameter : known->parameters) names.push_back(parameter.name);
-  if (!fault.parameters.is_null()) {
-    auto checked = only_fields(fault.parameters, fmt::format("parameters of {}", fault.kind), names);
-    if (!checked) return checked;
+std::optional<std::size_t> action::worker_of(std::string_view client) {
+  if (!client.starts_with('c')) return std::nullopt;
+  std::size_t worker = 0;
+  const auto [end, error] = std::from_chars(client.data() + 1, client.data() + client.size(), worker);
+  return error == std::errc{} && end == client.data() + client.size() ? std::optional(worker) : std::nullopt;
+}
+
+const Value& Parameters::ask(std::string_view name) {
+  asked_.push_back(name);
+  return fault_.parameters.get(name);
+}
+
+template <class T>
+std::optional<T> Parameters::expect(std::string_view name, std::optional<T> read, std::string_view needed,
+                                    std::string_view example) {
+  if (!read && has(name)) {
+    refuse(Error::bad_input(
+        fmt::format("{} of {} is no {}: {}", name, fault_.kind, needed, found(fault_.parameters.get(name))),
+        fmt::format("e.g. {}", example)));
   }
-  for (const Parameter& parameter : known->parameters) {
-    const Value& value = fault.parameters.get(parameter.name);
-    if (value.is_null()) {
-      if (!parameter.required) continue;
-      return Error::bad_input(fmt::format("{} needs '{}'", fault.kind, parameter.name),
-                              parameter.words.empty() ? "" : "known: " + joined(parameter.words));
-    }
-    if (auto checked = check_one(fault.kind, parameter, value, nodes); !checked) return checked;
+  return read;
+}
+
+template <class T>
+T Parameters::take(Result<T> read) {
+  if (read) return std::move(read).value();
+  refuse(read.error());
+  return {};
+}
+
+void Parameters::allow(std::initializer_list<std::string_view> names) { asked_.insert(asked_.end(), names); }
+
+void Parameters::need(std::string_view name, std::string_view who, Words known) {
+  if (has(name)) return;
+  refuse(Error::bad_input(fmt::format("{} needs '{}'", who.empty() ? fault_.kind : who, name),
+                          known.empty() ? "" : "known: " + joined(known)));
+}
+
+void Parameters::refuse(Error error) {
+  if (!error_) error_ = std::move(error);
+}
+
+std::optional<std::size_t> Parameters::word(std::string_view name, Words known) {
+  const std::string_view text = string_in(ask(name));
+  if (text.empty()) return expect<std::size_t>(name, std::nullopt, "word", joined(known));
+  const auto at = std::find(known.begin(), known.end(), text);
+  if (at != known.end()) return at - known.begin();
+  refuse(unknown_word(fmt::format("{} of {}", name, fault_.kind), text, known));
+  return std::nullopt;
+}
+
+std::optional<Duration> Parameters::duration(std::string_view name) {
+  return expect(name, duration_in(string_in(ask(name))), "duration with a unit", "\"50ms\"");
+}
+
+std::optional<Duration> Parameters::skew(std::string_view name) {
+  const std::string_view text = string_in(ask(name));
+  const bool negative = text.starts_with('-');
+  const auto amount = expect(name, duration_in(text.substr(negative ? 1 : 0)), "duration with a unit", "\"-2s\"");
+  return amount && negative ? -*amount : amount;
+}
+
+std::optional<double> Parameters::number(std::string_view name, const Range& range) {
+  const Value& value = ask(name);
+  std::optional<double> read;
+  if (value.is_real()) read = value.as_real();
+  if (value.is_integer()) read = static_cast<double>(value.as_integer());
+  const bool fits = read && *read >= range.least && *read <= range.most;
+  return expect(name, fits ? read : std::nullopt, range.words, range.example);
+}
+
+std::optional<std::uint64_t> Parameters::count(std::string_view name) {
+  const Value& value = ask(name);
+  if (value.is_integer() && value.as_integer() >= 1) return value.as_integer();
+  return expect<std::uint64_t>(name, std::nullopt, "whole number from 1", "3");
+}
+
+std::optional<std::uint64_t> Parameters::size(std::string_view name) {
+  return expect(name, bytes_in(string_in(ask(name))), "size with a unit, at most 1GiB", "\"64KiB\"");
+}
+
+std::optional<std::uint64_t> Parameters::throughput(std::string_view name) {
+  const std::string_view text = string_in(ask(name));
+  const auto bytes = text.ends_with("/s") ? bytes_in(text.substr(0, text.size() - 2)) : std::nullopt;
+  return expect(name, bytes, "rate with a unit", "\"1MB/s\"");
+}
+
+std::string Parameters::file() {
+  const std::string_view glob = string_in(ask("file"));
+  if (glob.empty()) expect<bool>("file", std::nullopt, "pattern of files", "\"wal/*\"");
+  return std::string(glob);
+}
+
+std::vector<action::Link> Parameters::links() { return take(links_in(ask("links"), nodes_)); }
+std::vector<action::SwizzleClog::Turn> Parameters::clogs() { return take(clogs_in(ask("clogs"), nodes_)); }
+std::vector<std::pair<NodeName, std::size_t>> Parameters::clients() { return take(clients_in(ask("clients"), nodes_)); }
+
+Result<void> Parameters::outcome() const {
+  if (!fault_.parameters.is_null()) {
+    if (auto known = only_fields(fault_.parameters, "parameters of " + fault_.kind, asked_); !known) return known;
   }
-  if (fault.kind == "clock") return check_clock(fault);
-  return fault.kind == "packet" ? check_packet(fault) : Result<void>();
+  return error_ ? Result<void>(*error_) : Result<void>();
 }
 
 }  // namespace faultline

@@ -1,4 +1,5 @@
 // Schedules and runs: the schedule a run performed, and the run that performs a schedule.
+#include <faultline/action.hpp>
 #include <faultline/grudge.hpp>
 #include <faultline/nemesis.hpp>
 #include <faultline/schedule.hpp>
@@ -219,7 +220,12 @@ Schedule read_notes(const History& history, std::uint64_t seed, bool keeps_roles
 }  // namespace
 
 Schedule schedule_from_history(const History& history, std::uint64_t seed) { return read_notes(history, seed, false); }
-Schedule schedule_to_repeat(const History& history, std::uint64_t seed) { return read_notes(history, seed, true); }
+
+Schedule schedule_to_repeat(const History& history, std::uint64_t seed) {
+  Schedule schedule = read_notes(history, seed, true);
+  for (Decision& decision : schedule.decisions) decision.fault = action::with_defaults(std::move(decision.fault));
+  return schedule;
+}
 
 Schedule aimed_at_roles(Schedule schedule) {
   for (Decision& decision : schedule.decisions) decision.fault = aimed_again(decision.fault);

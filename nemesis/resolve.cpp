@@ -1,11 +1,11 @@
 // Selectors resolve when a decision fires: which nodes, which grudge.
+#include <faultline/action.hpp>
 #include <faultline/grudge.hpp>
 #include <faultline/nemesis.hpp>
 
 #include <algorithm>
 #include <array>
 
-#include "parameters.hpp"
 #include "strict.hpp"
 
 namespace faultline {
@@ -118,10 +118,8 @@ Result<void> validate_target(const Fault& fault, const Nodes& nodes) {
 // A cluster grows by a node that is not in it: the port knows which. It shrinks by nodes it has, one or its leader, for
 // with fewer than a majority left it could not even be healed.
 Result<void> validate_membership(const Fault& fault, const Nodes& nodes) {
-  static constexpr std::array<std::string_view, 2> changes{"shrink", "grow"};
   static constexpr std::array<std::string_view, 2> few{"one", "primaries"};
   const Value& change = fault.parameters.get("change");
-  if (auto known = validate_word(change, "change", changes); !known) return known;
   const Value& target = fault.parameters.get("target");
   if (change.as_text() == "grow") {
     if (target.is_null() && fault.grudge.empty()) return {};
@@ -224,21 +222,7 @@ bool needs_primaries(const Fault& fault) {
 }
 
 Result<void> validate(const Fault& fault, const Nodes& nodes) {
-  if (find_kind(fault.kind) == nullptr) {
-    std::vector<std::string_view> known;
-    for (const Kind& kind : kinds()) known.push_back(kind.name);
-    return unknown_word("kind of fault", fault.kind, known);
-  }
-  if (auto checked = check_parameters(fault, nodes); !checked) return checked;
-  for (const NodeName& node : fault.nodes) {
-    if (auto known = known_node(node, nodes); !known) return known;
-  }
-  for (const auto& [node, dropped] : fault.grudge) {
-    if (auto known = known_node(node, nodes); !known) return known;
-    for (const NodeName& from : dropped) {
-      if (auto known = known_node(from, nodes); !known) return known;
-    }
-  }
+  if (const auto asked = action::read(fault, nodes); !asked) return asked.error();
   if (fault.kind == "partition") return validate_partition(fault);
   return fault.kind == "membership" ? validate_membership(fault, nodes) : validate_target(fault, nodes);
 }

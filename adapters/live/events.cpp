@@ -8,11 +8,9 @@ namespace {
 
 // Kinds that are applied without the help of the daemon that is held.
 bool can_wait_for(const Decision& decision) {
-  constexpr std::array<std::string_view, 14> kinds{"partition", "packet",      "clog",     "swizzle_clog", "kill",
-                                                   "wipe",      "crash_point", "io_error", "fsync_error",  "enospc",
-                                                   "slow_disk", "bit_flip",    "truncate", "pressure"};
+  constexpr std::array<std::string_view, 5> need_the_daemon{"restart", "upgrade", "pause", "membership", "clock"};
   return std::get<EventTrigger>(decision.when).after <= Duration::zero() &&
-         std::find(kinds.begin(), kinds.end(), decision.fault.kind) != kinds.end();
+         std::find(need_the_daemon.begin(), need_the_daemon.end(), decision.fault.kind) == need_the_daemon.end();
 }
 
 }  // namespace

@@ -18,11 +18,15 @@
 #include "clock.hpp"
 #include "disk/disk_image.hpp"
 #include "disk/node_disk.hpp"
+#include "history/base/glob.hpp"
 #include "links.hpp"
-#include "plan.hpp"
 #include "queue.hpp"
 
 namespace faultline::sim {
+
+// Places of the network: nodes first (founders, spares), then clients by worker.
+using Place = std::uint32_t;
+using PlacePair = std::pair<Place, Place>;  // from, to
 
 using Fields = std::vector<Value::Entry>;
 inline Value number(std::uint64_t n) { return static_cast<std::int64_t>(n); }
@@ -42,7 +46,8 @@ struct Active {
 
   std::uint64_t id = 0;
   Fault fault;
-  Plan plan;
+  action::Any asked;
+  std::vector<NodeIndex> aimed_at;  // the nodes that the fault names
   std::vector<On> on;
   std::vector<NodeIndex> down;       // nodes it keeps down
   std::vector<std::uint32_t> links;  // it lies on
@@ -148,7 +153,7 @@ struct Watched {
   State state = State::waiting;
   std::uint64_t seen = 0;  // triggers that matched
   NodeIndex from = no_node, to = no_node;
-  std::optional<Call> call;
+  std::optional<action::DiskCall> call;
   std::uint64_t fault = 0;  // the Active
   Fault resolved;
 };
@@ -168,7 +173,8 @@ struct Engine {
   void check(NodeIndex node);
 
   // --- nodes (nodes.cpp) -----------------------------------------------------------------------------------------------------------
-  bool boot(NodeIndex index);  // false: it refused to start, or did not survive it
+  bool boot(NodeIndex index);                                    // false: it refused to start, or did not survive it
+  [[nodiscard]] NodeIndex index_of(const NodeName& name) const;  // no_node: there is none
   void end_boot(NodeIndex index, Happening::Kind kind, std::string why, PowerLoss loss, std::uint64_t fault);
   void doom(NodeIndex index, Happening::Kind kind, std::string why, PowerLoss loss, std::uint64_t fault);
   void arm(NodeIndex index);
@@ -207,10 +213,12 @@ struct Engine {
   void finish_event(Event completion);
 
   // --- disk calls (node_disk.cpp) -----------------------------------------------------------------------------------------------------
-  std::optional<std::string> before_call(NodeIndex node, Call call, const std::string& path);
-  std::optional<std::string> after_call(NodeIndex node, Call call, const std::string& path);
+  std::optional<std::string> before_call(NodeIndex node, action::DiskCall call, const std::string& path);
+  std::optional<std::string> after_call(NodeIndex node, action::DiskCall call, const std::string& path);
 
   // --- faults (faults.cpp, heal.cpp) ----------------------------------------------------------------------------------------------------
+  // What the fault asks for, if this world can do that.
+  [[nodiscard]] Result<action::Any> accept(const Fault& fault) const;
   Result<Value> apply(const Fault& fault);
   Result<Value> heal(const Fault& fault);
   Result<Value> heal_active(std::uint64_t id);
@@ -247,7 +255,7 @@ struct Engine {
   template <class Meets>
   void fire(std::vector<std::size_t>& waiting, bool at_once, Meets&& meets);
   void watch_frame(NodeIndex from, NodeIndex to, std::string_view kind);
-  void watch_call(NodeIndex node, Call call, const std::string& path, bool after);
+  void watch_call(NodeIndex node, action::DiskCall call, const std::string& path, bool after);
   void watch_role(NodeIndex node, std::string_view role);
   void note_decision(const Watched& watched, std::string_view prefix, const Result<Value>& done);
 

@@ -37,7 +37,7 @@ struct Application {
     std::vector<std::shared_ptr<Inode>> found;
     for (const auto& [path, inode] : engine.nodes[node].image.files()) {
       const bool is_free = inode->open == 0 && !inode->was_open;
-      if (matches(glob, path) && !inode->bytes().empty() && (is_free || engine.options.beyond_model))
+      if (glob_matches(glob, path) && !inode->bytes().empty() && (is_free || engine.options.beyond_model))
         found.push_back(inode);
     }
     if (found.empty()) return nullptr;
@@ -72,31 +72,53 @@ struct Application {
     return Value::map(std::move(fields));
   }
 
-  Result<Value> operator()(const PartitionPlan& plan);
-  Result<Value> operator()(const ClogPlan& plan);
-  Result<Value> operator()(const SwizzlePlan& plan);
-  Result<Value> operator()(const PacketPlan& plan);
-  Result<Value> operator()(const KillPlan& plan);
-  Result<Value> operator()(const RestartPlan& plan);
-  Result<Value> operator()(const PausePlan& plan);
-  Result<Value> operator()(const ClockPlan& plan);
-  Result<Value> operator()(const BitFlipPlan& plan);
-  Result<Value> operator()(const TruncatePlan& plan);
-  Result<Value> operator()(const WipePlan& plan);
-  Result<Value> operator()(const MembershipPlan& plan);
-  Result<Value> operator()(const PressurePlan& plan);
-  Result<Value> operator()(const CrashPlan& plan) { return lay_on_disks("armed", &plan); }
-  Result<Value> operator()(const IoErrorPlan& plan) { return lay_on_disks("affected", &plan); }
-  Result<Value> operator()(const SyncErrorPlan& plan) { return lay_on_disks("affected", &plan); }
-  Result<Value> operator()(const SpacePlan& plan) { return lay_on_disks("affected", &plan); }
-  Result<Value> operator()(const SlowDiskPlan& plan) { return lay_on_disks("affected", &plan); }
+  Result<Value> operator()(const action::Partition& asked);
+  Result<Value> operator()(const action::Clog& asked);
+  Result<Value> operator()(const action::SwizzleClog& asked);
+  Result<Value> operator()(const action::Packet& asked);
+  Result<Value> operator()(const action::Kill& asked);
+  Result<Value> operator()(const action::Restart& asked);
+  Result<Value> operator()(const action::Upgrade&) { FL_ASSERT(false && "Engine::accept refuses it"); }
+  Result<Value> operator()(const action::Pause& asked);
+  Result<Value> operator()(const action::Clock& asked);
+  Result<Value> operator()(const action::BitFlip& asked);
+  Result<Value> operator()(const action::Truncate& asked);
+  Result<Value> operator()(const action::Wipe& asked);
+  Result<Value> operator()(const action::Membership& asked);
+  Result<Value> operator()(const action::Pressure& asked);
+  Result<Value> operator()(const action::CrashPoint& asked) { return lay_on_disks("armed", &asked); }
+  Result<Value> operator()(const action::IoError& asked) { return lay_on_disks("affected", &asked); }
+  Result<Value> operator()(const action::FsyncError& asked) { return lay_on_disks("affected", &asked); }
+  Result<Value> operator()(const action::FullDisk& asked) { return lay_on_disks("affected", &asked); }
+  Result<Value> operator()(const action::SlowDisk& asked) { return lay_on_disks("affected", &asked); }
 
+  [[nodiscard]] std::optional<Place> place_of_worker(std::size_t worker) const;
+  [[nodiscard]] std::vector<PlacePair> pairs_of(const std::vector<action::Link>& links) const;
   void take_links(const std::vector<PlacePair>& pairs);
-  template <class PlanOfDisk>
-  Result<Value> lay_on_disks(std::string_view counter, const PlanOfDisk* plan);
+  template <class DiskAction>
+  Result<Value> lay_on_disks(std::string_view counter, const DiskAction* asked);
 };
 
 // --- network --------------------------------------------------------------------------------------------------------------
+
+// A client beyond the run's concurrency is nobody: a schedule stays valid when a run has fewer.
+std::optional<Place> Application::place_of_worker(std::size_t worker) const {
+  if (worker >= engine.options.concurrency) return std::nullopt;
+  return static_cast<Place>(engine.nodes.size() + worker);
+}
+
+std::vector<PlacePair> Application::pairs_of(const std::vector<action::Link>& links) const {
+  const auto place_of = [&](const std::string& end) {
+    const NodeIndex node = engine.index_of(end);
+    return node != no_node ? std::optional<Place>(node) : place_of_worker(action::worker_of(end).value());
+  };
+  std::vector<PlacePair> pairs;
+  for (const action::Link& link : links) {
+    const auto from = place_of(link.first), to = place_of(link.second);
+    if (from && to && *from != *to) pairs.emplace_back(*from, *to);
+  }
+  return pairs;
+}
 
 // The links named, or all of the nodes'.
 void Application::take_links(const std::vector<PlacePair>& pairs) {
@@ -104,7 +126,7 @@ void Application::take_links(const std::vector<PlacePair>& pairs) {
   for (const auto& [from, to] : pairs) {
     if (const std::uint32_t link = engine.link_between(from, to); link != Engine::no_link) links.push_back(link);
   }
-  for (const NodeIndex node : pairs.empty() ? active.plan.nodes : std::vector<NodeIndex>()) {
+  for (const NodeIndex node : pairs.empty() ? active.aimed_at : std::vector<NodeIndex>()) {
     const auto its = engine.links_of(node);
     links.insert(links.end(), its.begin(), its.end());
   }
@@ -113,29 +135,39 @@ void Application::take_links(const std::vector<PlacePair>& pairs) {
   active.before = engine.sum(links);
 }
 
-Result<Value> Application::operator()(const PartitionPlan& plan) {
-  if (!plan.cuts.empty()) take_links(plan.cuts);
+Result<Value> Application::operator()(const action::Partition& asked) {
+  std::vector<PlacePair> cuts;
+  for (const auto& [node, sources] : active.fault.grudge) {
+    for (const NodeName& source : sources) {
+      if (source != node) cuts.emplace_back(engine.index_of(source), engine.index_of(node));
+    }
+  }
+  for (const auto& [node, worker] : asked.clients) {
+    const auto client = place_of_worker(worker);
+    if (client) cuts.insert(cuts.end(), {{*client, engine.index_of(node)}, {engine.index_of(node), *client}});
+  }
+  if (!cuts.empty()) take_links(cuts);
   for (const std::uint32_t link : active.links) ++engine.links[link].cuts;
   return Value::map({{"dropped_pairs", number(active.links.size())}});
 }
 
-Result<Value> Application::operator()(const ClogPlan& plan) {
-  take_links(plan.links);
+Result<Value> Application::operator()(const action::Clog& asked) {
+  take_links(pairs_of(asked.links));
   for (const std::uint32_t link : active.links) engine.clog(link);
   return Value::map({{"clogged_links", number(active.links.size())}});
 }
 
-Result<Value> Application::operator()(const SwizzlePlan& plan) {
-  active.swizzled.assign(plan.clogs.size(), 0);
-  for (std::uint32_t i = 0; i < plan.clogs.size(); ++i) {
-    for (const std::uint32_t link : engine.links_of(plan.clogs[i].node)) active.links.push_back(link);
+Result<Value> Application::operator()(const action::SwizzleClog& asked) {
+  active.swizzled.assign(asked.turns.size(), 0);
+  for (std::uint32_t i = 0; i < asked.turns.size(); ++i) {
+    for (const std::uint32_t link : engine.links_of(engine.index_of(asked.turns[i].node))) active.links.push_back(link);
     for (const auto& [kind, at] :
-         {std::pair(Item::Kind::clog_begin, plan.clogs[i].from), std::pair(Item::Kind::clog_end, plan.clogs[i].to)}) {
+         {std::pair(Item::Kind::clog_begin, asked.turns[i].from), std::pair(Item::Kind::clog_end, asked.turns[i].to)}) {
       Item item;
       item.kind = kind;
       item.number = i;
       item.id = active.id;
-      engine.queue.push(engine.now + at, std::move(item));
+      engine.queue.push(engine.now + at.count(), std::move(item));
     }
   }
   std::sort(active.links.begin(), active.links.end());
@@ -144,18 +176,18 @@ Result<Value> Application::operator()(const SwizzlePlan& plan) {
   return Value::map({{"clogged_links", number(active.links.size())}});
 }
 
-Result<Value> Application::operator()(const PacketPlan& plan) {
-  take_links(plan.links);
-  active.packet = std::make_unique<PacketFault>(PacketFault{plan.rules, active.rng.fork("packets")});
+Result<Value> Application::operator()(const action::Packet& asked) {
+  take_links(pairs_of(asked.links));
+  active.packet = std::make_unique<PacketFault>(PacketFault{asked.rules, active.rng.fork("packets")});
   for (const std::uint32_t link : active.links) engine.links[link].faults.push_back(active.packet.get());
   return Value::map({{"affected_links", number(active.links.size())}});
 }
 
 // --- processes --------------------------------------------------------------------------------------------------------------
 
-Result<Value> Application::operator()(const KillPlan& plan) {
+Result<Value> Application::operator()(const action::Kill& asked) {
   Fields killed;
-  for (const NodeIndex node : active.plan.nodes) {
+  for (const NodeIndex node : active.aimed_at) {
     if (!is_up(node)) {
       // A second kill of a node that is down by the nemesis keeps it down until both are healed.
       if (engine.is_held_down(node)) active.down.push_back(node);
@@ -164,7 +196,7 @@ Result<Value> Application::operator()(const KillPlan& plan) {
     take(node);
     active.down.push_back(node);
     killed.emplace_back(name(node), number(engine.nodes[node].boot));
-    engine.doom(node, Happening::Kind::killed, "killed", plan.loss, active.id);
+    engine.doom(node, Happening::Kind::killed, "killed", asked.loss, active.id);
   }
   auto result = taken("killed", std::move(killed));
   if (!result || active.loss.pages + active.loss.entries == 0) return result;
@@ -177,9 +209,9 @@ Result<Value> Application::operator()(const KillPlan& plan) {
 }
 
 // The first goes down when this event is over, the others each in its turn.
-Result<Value> Application::operator()(const RestartPlan&) {
+Result<Value> Application::operator()(const action::Restart&) {
   std::vector<Value> waiting;
-  for (const NodeIndex node : active.plan.nodes) {
+  for (const NodeIndex node : active.aimed_at) {
     if (is_up(node)) waiting.push_back(name(node));
   }
   Item item;
@@ -189,9 +221,9 @@ Result<Value> Application::operator()(const RestartPlan&) {
   return taken("restarting", std::move(waiting));
 }
 
-Result<Value> Application::operator()(const PausePlan&) {
+Result<Value> Application::operator()(const action::Pause&) {
   Fields paused;
-  for (const NodeIndex node : active.plan.nodes) {
+  for (const NodeIndex node : active.aimed_at) {
     if (!is_up(node)) continue;
     Node& at = engine.nodes[node];
     take(node).before = at.held_events;
@@ -201,10 +233,10 @@ Result<Value> Application::operator()(const PausePlan&) {
   return taken("paused", std::move(paused));
 }
 
-Result<Value> Application::operator()(const PressurePlan& plan) {
+Result<Value> Application::operator()(const action::Pressure& asked) {
   std::vector<Value> slowed;
-  const auto cost = static_cast<Ticks>(static_cast<double>(engine.options.event_cost.count()) / plan.speed);
-  for (const NodeIndex node : active.plan.nodes) {
+  const auto cost = static_cast<Ticks>(static_cast<double>(engine.options.event_cost.count()) / asked.speed);
+  for (const NodeIndex node : active.aimed_at) {
     if (!is_member(node)) continue;
     Node& at = engine.nodes[node];
     take(node).before = at.slowed_events;
@@ -216,26 +248,26 @@ Result<Value> Application::operator()(const PressurePlan& plan) {
 
 // --- clocks ---------------------------------------------------------------------------------------------------------------------
 
-void change_clock(VirtualClock& clock, const ClockPlan& plan, Ticks now) {
-  switch (plan.change) {
-    case ClockPlan::Change::jump: return clock.jump(now, plan.by);
-    case ClockPlan::Change::rate: return clock.run_at(now, plan.rate);
-    case ClockPlan::Change::strobe: return clock.strobe(now, plan.by, plan.period);
-    case ClockPlan::Change::freeze: return clock.freeze(now);
+void change_clock(VirtualClock& clock, const action::Clock& asked, Ticks now) {
+  switch (asked.change) {
+    case action::Clock::Change::jump: return clock.jump(now, asked.by.count());
+    case action::Clock::Change::rate: return clock.run_at(now, rate_of_factor(asked.rate));
+    case action::Clock::Change::strobe: return clock.strobe(now, asked.by.count(), asked.period.count());
+    case action::Clock::Change::freeze: return clock.freeze(now);
   }
 }
 
-Result<Value> Application::operator()(const ClockPlan& plan) {
+Result<Value> Application::operator()(const action::Clock& asked) {
   std::vector<Value> skewed;
-  for (const NodeIndex node : active.plan.nodes) {
+  for (const NodeIndex node : active.aimed_at) {
     if (!is_member(node)) continue;
     Node& at = engine.nodes[node];
     Active::On& on = take(node);
     on.before = at.clock_reads;
     on.wall_skew = at.wall.skew(engine.now);
     on.mono_skew = at.mono.skew(engine.now);
-    if (plan.wall) change_clock(at.wall, plan, engine.now);
-    if (plan.mono) change_clock(at.mono, plan, engine.now);
+    if (asked.wall) change_clock(at.wall, asked, engine.now);
+    if (asked.mono) change_clock(at.mono, asked, engine.now);
     engine.arm(node);
     skewed.push_back(name(node));
   }
@@ -244,27 +276,28 @@ Result<Value> Application::operator()(const ClockPlan& plan) {
 
 // --- disks ------------------------------------------------------------------------------------------------------------------------
 
-template <class PlanOfDisk>
-Result<Value> Application::lay_on_disks(std::string_view counter, const PlanOfDisk* plan) {
+template <class DiskAction>
+Result<Value> Application::lay_on_disks(std::string_view counter, const DiskAction* asked) {
   std::vector<Value> hit;
-  for (const NodeIndex node : active.plan.nodes) {
-    if (std::is_same_v<PlanOfDisk, CrashPlan> ? !is_up(node) : !is_member(node)) continue;
+  for (const NodeIndex node : active.aimed_at) {
+    if (std::is_same_v<DiskAction, action::CrashPoint> ? !is_up(node) : !is_member(node)) continue;
     Active::On& on = take(node);
-    if constexpr (std::is_same_v<PlanOfDisk, SpacePlan>) on.space = plan->bytes;
+    if constexpr (std::is_same_v<DiskAction, action::FullDisk>) on.space = asked->bytes;
     engine.nodes[node].disk_faults.push_back(&active);
-    constexpr bool harmless = std::is_same_v<PlanOfDisk, CrashPlan> || std::is_same_v<PlanOfDisk, SlowDiskPlan>;
+    constexpr bool harmless =
+        std::is_same_v<DiskAction, action::CrashPoint> || std::is_same_v<DiskAction, action::SlowDisk>;
     if (!harmless) engine.nodes[node].has_suffered = true;
     hit.push_back(name(node));
   }
   return taken(counter, std::move(hit));
 }
 
-Result<Value> Application::operator()(const BitFlipPlan& plan) {
+Result<Value> Application::operator()(const action::BitFlip& asked) {
   std::int64_t flipped = 0;
   Fields files;
-  for (const NodeIndex node : active.plan.nodes) {
+  for (const NodeIndex node : active.aimed_at) {
     if (!may_rot(node)) continue;
-    const auto file = rotting_file(node, plan.file);
+    const auto file = rotting_file(node, asked.file);
     if (!file) {
       skip(node, "has no such file that is closed");
       continue;
@@ -272,7 +305,7 @@ Result<Value> Application::operator()(const BitFlipPlan& plan) {
     take(node);
     engine.nodes[node].is_rotten = engine.nodes[node].has_suffered = true;
     files.emplace_back(name(node), file->path);
-    for (std::uint64_t i = 0; i < plan.bits; ++i, ++flipped) {
+    for (std::uint64_t i = 0; i < asked.bits; ++i, ++flipped) {
       file->flip_bit(active.rng.below(file->bytes().size()), static_cast<unsigned>(active.rng.below(8)));
     }
   }
@@ -280,12 +313,12 @@ Result<Value> Application::operator()(const BitFlipPlan& plan) {
   return with_skipped({{"flipped_bits", flipped}, {"files", Value::map(std::move(files))}});
 }
 
-Result<Value> Application::operator()(const TruncatePlan& plan) {
+Result<Value> Application::operator()(const action::Truncate& asked) {
   std::uint64_t bytes = 0;
   Fields files;
-  for (const NodeIndex node : active.plan.nodes) {
+  for (const NodeIndex node : active.aimed_at) {
     if (!may_rot(node)) continue;
-    const auto file = rotting_file(node, plan.file);
+    const auto file = rotting_file(node, asked.file);
     if (!file) {
       skip(node, "has no such file that is closed");
       continue;
@@ -293,7 +326,7 @@ Result<Value> Application::operator()(const TruncatePlan& plan) {
     take(node);
     engine.nodes[node].is_rotten = engine.nodes[node].has_suffered = true;
     files.emplace_back(name(node), file->path);
-    const std::uint64_t less = std::min<std::uint64_t>(plan.bytes, file->bytes().size());
+    const std::uint64_t less = std::min<std::uint64_t>(asked.bytes, file->bytes().size());
     bytes += less;
     file->cut(file->bytes().size() - less);
   }
@@ -301,9 +334,9 @@ Result<Value> Application::operator()(const TruncatePlan& plan) {
   return with_skipped({{"truncated_bytes", number(bytes)}, {"files", Value::map(std::move(files))}});
 }
 
-Result<Value> Application::operator()(const WipePlan&) {
+Result<Value> Application::operator()(const action::Wipe&) {
   std::vector<Value> wiped;
-  for (const NodeIndex node : active.plan.nodes) {
+  for (const NodeIndex node : active.aimed_at) {
     Node& at = engine.nodes[node];
     if (!may_rot(node)) continue;
     if (engine.running == node) {
@@ -322,19 +355,19 @@ Result<Value> Application::operator()(const WipePlan&) {
 
 // --- members ------------------------------------------------------------------------------------------------------------------------
 
-Result<Value> Application::operator()(const MembershipPlan& plan) {
+Result<Value> Application::operator()(const action::Membership& asked) {
   std::vector<MemberTask::Step> steps;
-  if (!plan.grows) {
-    for (const NodeIndex node : active.plan.nodes) steps.push_back({node, false});
+  if (!asked.grows) {
+    for (const NodeIndex node : active.aimed_at) steps.push_back({node, false});
   }
-  for (auto node = static_cast<NodeIndex>(engine.options.nodes.size()); plan.grows && node < engine.nodes.size();
+  for (auto node = static_cast<NodeIndex>(engine.options.nodes.size()); asked.grows && node < engine.nodes.size();
        ++node) {
     if (engine.nodes[node].standing != Node::Standing::outside || !steps.empty()) continue;
     steps.push_back({node, true});
   }
   if (steps.empty()) return Error::environment("no spare node is left to be added");
   for (const MemberTask::Step& step : steps) take(step.node);
-  engine.change(std::move(steps), plan.grows ? "added" : "removed");
+  engine.change(std::move(steps), asked.grows ? "added" : "removed");
   return Value::map({});
 }
 
@@ -353,21 +386,21 @@ bool Engine::is_held_down(NodeIndex node) const {
 
 Result<Value> Engine::apply(const Fault& fault) {
   if (is_frozen) return Error::environment("the faults of this run are frozen");
-  if (auto supported = port.supports(fault); !supported) return supported.error();
-  auto plan = read_plan(fault, options);
-  if (!plan) return plan.error();
+  auto asked = accept(fault);
+  if (!asked) return asked.error();
   const std::uint64_t content = to_value(fault).hash();
   auto record = std::make_unique<Active>();
   record->id = ++last_active;
   record->fault = fault;
-  record->plan = std::move(plan).value();
+  record->asked = std::move(asked).value();
+  for (const NodeName& name : fault.nodes) record->aimed_at.push_back(index_of(name));
   record->rng = root.fork("fault").fork(content).fork(same_faults[content]++);
   active.push_back(std::move(record));
   Active& mine = *active.back();
   hash.mix(content);
   happen(Happening::Kind::fault, no_node, to_value(fault).to_string());
   Application application{*this, mine, {}};
-  auto done = std::visit(application, mine.plan.what);
+  auto done = std::visit(application, mine.asked);
   // What no node took is still there if it keeps nodes down that others hold.
   if (!done && mine.down.empty()) std::erase_if(active, [&](const auto& each) { return each.get() == &mine; });
   return done;
@@ -396,13 +429,13 @@ void Engine::advance_restart(const Item& item) {
     return node.is_up && node.pauses == 0 && node.daemon && node.daemon->leads();
   });
   if (fault->next > 0 && !serves && now < fault->deadline) return go_on(options.membership_interval.count());
-  while (fault->next < fault->plan.nodes.size()) {
-    const NodeIndex node = fault->plan.nodes[fault->next++];
+  while (fault->next < fault->aimed_at.size()) {
+    const NodeIndex node = fault->aimed_at[fault->next++];
     const Node& at = nodes[node];
     if (!at.is_up || at.is_doomed || at.standing != Node::Standing::member) continue;
     fault->down.push_back(node);
     doom(node, Happening::Kind::killed, "stopped", PowerLoss::keep, fault->id);
-    return go_on(std::get<RestartPlan>(fault->plan.what).down);
+    return go_on(std::get<action::Restart>(fault->asked).down.count());
   }
 }
 
@@ -413,8 +446,8 @@ void Engine::swizzle(const Item& item) {
   if ((fault->swizzled[item.number] != 0) == begins) return;
   note_event(item);
   fault->swizzled[item.number] = begins ? 1 : 0;
-  const auto& plan = std::get<SwizzlePlan>(fault->plan.what);
-  for (const std::uint32_t link : links_of(plan.clogs[item.number].node)) begins ? clog(link) : unclog(link);
+  const auto& asked = std::get<action::SwizzleClog>(fault->asked);
+  for (const std::uint32_t link : links_of(index_of(asked.turns[item.number].node))) begins ? clog(link) : unclog(link);
 }
 
 }  // namespace faultline::sim

@@ -31,12 +31,12 @@ struct Healing {
   [[nodiscard]] Ticks cost_by_others(NodeIndex node) const {
     Ticks cost = 0;
     for (const auto& other : engine.active) {
-      const auto* plan = std::get_if<PressurePlan>(&other->plan.what);
-      if (plan == nullptr) continue;
+      const auto* asked = std::get_if<action::Pressure>(&other->asked);
+      if (asked == nullptr) continue;
       for (const Active::On& on : other->on) {
         if (on.node == node)
           cost =
-              std::max(cost, static_cast<Ticks>(static_cast<double>(engine.options.event_cost.count()) / plan->speed));
+              std::max(cost, static_cast<Ticks>(static_cast<double>(engine.options.event_cost.count()) / asked->speed));
       }
     }
     return cost;
@@ -58,22 +58,22 @@ struct Healing {
     add("undone_entries", active.loss.entries);
   }
 
-  void operator()(const PartitionPlan&) {
+  void operator()(const action::Partition&) {
     for (const std::uint32_t link : active.links) --engine.links[link].cuts;
     add("dropped_packets", counters().dropped);
   }
-  void operator()(const ClogPlan&) {
+  void operator()(const action::Clog&) {
     for (const std::uint32_t link : active.links) engine.unclog(link);
     add("held_packets", counters().held);
   }
-  void operator()(const SwizzlePlan& plan) {
-    for (std::size_t i = 0; i < plan.clogs.size(); ++i) {
+  void operator()(const action::SwizzleClog& asked) {
+    for (std::size_t i = 0; i < asked.turns.size(); ++i) {
       if (std::exchange(active.swizzled[i], 0) == 0) continue;
-      for (const std::uint32_t link : engine.links_of(plan.clogs[i].node)) engine.unclog(link);
+      for (const std::uint32_t link : engine.links_of(engine.index_of(asked.turns[i].node))) engine.unclog(link);
     }
     add("held_packets", counters().held);
   }
-  void operator()(const PacketPlan&) {
+  void operator()(const action::Packet&) {
     for (const std::uint32_t link : active.links) {
       std::erase(engine.links[link].faults, active.packet.get());
       if (engine.links[link].faults.empty()) engine.links[link].free_at = 0;
@@ -86,11 +86,11 @@ struct Healing {
       if (n > 0) add(name, n);
     }
   }
-  void operator()(const KillPlan&) {
+  void operator()(const action::Kill&) {
     for (const NodeIndex node : active.down) start(node);
     tell_loss();
   }
-  void operator()(const CrashPlan&) {
+  void operator()(const action::CrashPoint&) {
     release_disks();
     Fields crashed;
     for (const auto& [node, boot] : active.crashed) crashed.emplace_back(engine.nodes[node].name, number(boot));
@@ -99,11 +99,12 @@ struct Healing {
     for (const NodeIndex node : active.down) start(node);
   }
   // Those whose turn did not come stay as they are.
-  void operator()(const RestartPlan&) {
+  void operator()(const action::Restart&) {
     for (const auto& [node, boot] : active.restarted) restarted.emplace_back(engine.nodes[node].name, number(boot));
     for (const NodeIndex node : active.down) start(node);
   }
-  void operator()(const PausePlan&) {
+  void operator()(const action::Upgrade&) {}  // it is never applied
+  void operator()(const action::Pause&) {
     Fields resumed;
     std::uint64_t held = 0;
     for (const Active::On& on : active.on) {
@@ -118,61 +119,61 @@ struct Healing {
     fields.emplace_back("resumed", Value::map(std::move(resumed)));
     add("held_events", held);
   }
-  void operator()(const ClockPlan& plan) {
+  void operator()(const action::Clock& asked) {
     std::uint64_t reads = 0, skew = 0;
-    const bool strobes = plan.change == ClockPlan::Change::strobe;
+    const bool strobes = asked.change == action::Clock::Change::strobe;
     for (const Active::On& on : active.on) {
       Node& node = node_of(on);
       reads += node.clock_reads - on.before;
-      if (plan.wall) skew = std::max(skew, milliseconds(node.wall.skew(engine.now) - on.wall_skew));
-      if (plan.mono) skew = std::max(skew, milliseconds(node.mono.skew(engine.now) - on.mono_skew));
-      if (strobes) skew = std::max(skew, milliseconds(plan.by));
+      if (asked.wall) skew = std::max(skew, milliseconds(node.wall.skew(engine.now) - on.wall_skew));
+      if (asked.mono) skew = std::max(skew, milliseconds(node.mono.skew(engine.now) - on.mono_skew));
+      if (strobes) skew = std::max(skew, milliseconds(asked.by.count()));
       // Others that lie on the same clock end with it: a clock is right or it is not.
-      if (plan.wall) node.wall.correct(engine.now);
+      if (asked.wall) node.wall.correct(engine.now);
       // Where a monotonic clock stands means nothing; it must only go at its rate, and never back.
-      if (plan.mono) node.mono.steady(engine.now);
+      if (asked.mono) node.mono.steady(engine.now);
       engine.arm(on.node);
     }
     add("skew_ms", skew);
     add("clock_reads", reads);
   }
-  void operator()(const IoErrorPlan&) {
+  void operator()(const action::IoError&) {
     release_disks();
     add("io_errors", active.count);
     start_those_down();
   }
-  void operator()(const SyncErrorPlan&) {
+  void operator()(const action::FsyncError&) {
     release_disks();
     add("failed_syncs", active.count);
     add("dropped_pages", active.pages);
     start_those_down();
   }
-  void operator()(const SpacePlan&) {
+  void operator()(const action::FullDisk&) {
     release_disks();
     add("refused_writes", active.count);
     start_those_down();
   }
-  void operator()(const SlowDiskPlan&) {
+  void operator()(const action::SlowDisk&) {
     release_disks();
     add("slowed_calls", active.count);
   }
-  void operator()(const BitFlipPlan&) { start_those_down(); }
-  void operator()(const TruncatePlan&) { start_those_down(); }
-  void operator()(const WipePlan&) {
+  void operator()(const action::BitFlip&) { start_those_down(); }
+  void operator()(const action::Truncate&) { start_those_down(); }
+  void operator()(const action::Wipe&) {
     for (const NodeIndex node : active.down) start(node);
   }
-  void operator()(const MembershipPlan& plan) {
+  void operator()(const action::Membership& asked) {
     std::vector<MemberTask::Step> steps;
     for (const Active::On& on : active.on) {
       const bool held = std::any_of(engine.active.begin(), engine.active.end(), [&](const auto& other) {
-        return std::holds_alternative<MembershipPlan>(other->plan.what) &&
+        return std::holds_alternative<action::Membership>(other->asked) &&
                std::any_of(other->on.begin(), other->on.end(), [&](const auto& o) { return o.node == on.node; });
       });
-      if (!held) steps.push_back({on.node, !plan.grows});
+      if (!held) steps.push_back({on.node, !asked.grows});
     }
-    if (!steps.empty()) engine.change(std::move(steps), plan.grows ? "left" : "returned", true);
+    if (!steps.empty()) engine.change(std::move(steps), asked.grows ? "left" : "returned", true);
   }
-  void operator()(const PressurePlan&) {
+  void operator()(const action::Pressure&) {
     std::uint64_t slowed = 0;
     for (const Active::On& on : active.on) {
       Node& node = node_of(on);
@@ -221,7 +222,7 @@ Result<Value> Engine::heal_active(std::uint64_t id) {
   hash.mix(id);
   happen(Happening::Kind::healed, no_node, to_value(healed->fault).to_string());
   Healing healing{*this, *healed, {}, {}, {}};
-  std::visit(healing, healed->plan.what);
+  std::visit(healing, healed->asked);
   return healing.finish();
 }
 

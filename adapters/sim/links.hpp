@@ -1,6 +1,7 @@
 // Link: one direction between two places of the network, with the faults that lie on it and what they did.
 #pragma once
 
+#include <faultline/action.hpp>
 #include <faultline/rng.hpp>
 
 #include <cstdint>
@@ -24,13 +25,8 @@ struct LinkCounters {
 };
 
 // A packet fault on links; one stream of its own.
-struct PacketRules {
-  Ticks delay = 0, jitter = 0;
-  double loss = 0, duplicate = 0, reorder = 0, corrupt = 0;
-  std::uint64_t rate = 0;  // bytes a second; 0: no limit
-};
 struct PacketFault {
-  PacketRules rules;
+  action::Packet::Rules rules;
   Rng rng{0};
 };
 

@@ -61,15 +61,15 @@ void Engine::transmit(std::uint32_t index, Item&& item) {
 bool Engine::cross_faults(Link& link, Item& item, Ticks& arrival, bool& out_of_order) {
   constexpr Ticks longest_backlog = 2'000'000'000;
   for (PacketFault* fault : link.faults) {
-    const PacketRules& rules = fault->rules;
+    const action::Packet::Rules& rules = fault->rules;
     const bool damaged = rules.corrupt > 0 && fault->rng.chance(rules.corrupt);
     if ((rules.loss > 0 && fault->rng.chance(rules.loss)) || (damaged && link.is_client)) {
       ++link.counters.lost;
       ++counters.dropped;
       return false;
     }
-    if (rules.delay > 0 || rules.jitter > 0) {
-      arrival += draw_delay(fault->rng, rules.delay, rules.jitter);
+    if (rules.delay.count() > 0 || rules.jitter.count() > 0) {
+      arrival += draw_delay(fault->rng, rules.delay.count(), rules.jitter.count());
       ++link.counters.delayed;
     }
     if (rules.rate > 0) {
@@ -96,13 +96,15 @@ bool Engine::cross_faults(Link& link, Item& item, Ticks& arrival, bool& out_of_o
       copy.kind = item.kind;
       copy.node = item.node, copy.peer = item.peer, copy.number = item.number, copy.link = item.link;
       copy.bytes = item.bytes;
-      queue.push(arrival + draw_delay(fault->rng, rules.delay, std::max(rules.jitter, options.network.jitter.count())),
+      queue.push(arrival + draw_delay(fault->rng, rules.delay.count(),
+                                      std::max(rules.jitter.count(), options.network.jitter.count())),
                  std::move(copy));
       ++link.counters.duplicated;
     }
     if (rules.reorder > 0 && fault->rng.chance(rules.reorder)) {
       // Late enough to be passed, often by several.
-      const Ticks late = std::max({rules.delay + rules.jitter, options.network.delay.count(), Ticks{1}});
+      const Ticks late =
+          std::max({rules.delay.count() + rules.jitter.count(), options.network.delay.count(), Ticks{1}});
       arrival += static_cast<Ticks>(1 + fault->rng.below(8)) * late;
       out_of_order = true;
       ++link.counters.reordered;

@@ -328,4 +328,9 @@ void Surroundings::exit(std::string why) {
   engine_.doom(node_, Happening::Kind::exited, std::move(why), PowerLoss::keep, 0);
 }
 
+NodeIndex Engine::index_of(const NodeName& name) const {
+  const auto found = std::find_if(nodes.begin(), nodes.end(), [&](const Node& node) { return node.name == name; });
+  return found == nodes.end() ? no_node : static_cast<NodeIndex>(found - nodes.begin());
+}
+
 }  // namespace faultline::sim

@@ -84,22 +84,16 @@ Result<void> Engine::watch(const Schedule& schedule) {
     Watched one;
     one.decision = decision;
     const auto* trigger = std::get_if<EventTrigger>(&decision.when);
-    const auto index_of = [&](const NodeName& name) {
-      const auto found = std::find_if(nodes.begin(), nodes.end(), [&](const Node& node) { return node.name == name; });
-      return found == nodes.end() ? no_node : static_cast<NodeIndex>(found - nodes.begin());
-    };
     NodeName unknown;
     if (const auto* frame = trigger ? std::get_if<FrameTrigger>(&trigger->what) : nullptr) {
       one.from = index_of(frame->from), one.to = index_of(frame->to);
       unknown = one.from == no_node ? frame->from : one.to == no_node ? frame->to : "";
     } else if (const auto* call = trigger ? std::get_if<CallTrigger>(&trigger->what) : nullptr) {
       one.from = index_of(call->node);
-      one.call = call_of(call->call);
       unknown = one.from == no_node ? call->node : "";
-      if (!one.call) {
-        return refuse(Error::bad_input(fmt::format("unknown call '{}'", call->call),
-                                       "known: open, read, write, allocate, fsync, truncate, rename, unlink, mkdir"));
-      }
+      const auto known = action::find_disk_call(call->call);
+      if (!known) return refuse(known.error());
+      one.call = known.value();
     } else if (const auto* role = trigger ? std::get_if<RoleTrigger>(&trigger->what) : nullptr) {
       one.from = role->node.empty() ? no_node : index_of(role->node);
       unknown = !role->node.empty() && one.from == no_node ? role->node : "";
@@ -227,11 +221,11 @@ void Engine::watch_frame(NodeIndex from, NodeIndex to, std::string_view kind) {
 }
 
 // At the edge itself: the call under way already meets the fault.
-void Engine::watch_call(NodeIndex node, Call call, const std::string& path, bool after) {
+void Engine::watch_call(NodeIndex node, action::DiskCall call, const std::string& path, bool after) {
   fire(call_triggers, true, [&](Watched& each) {
     if (each.call != call || each.from != node) return false;
     const auto& asked_for = trigger_of<CallTrigger>(each);
-    return asked_for.after == after && matches(asked_for.file, path) && ++each.seen == asked_for.nth;
+    return asked_for.after == after && glob_matches(asked_for.file, path) && ++each.seen == asked_for.nth;
   });
 }
 

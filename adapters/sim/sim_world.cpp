@@ -63,13 +63,8 @@ std::vector<NodeName> SimWorld::primaries() {
 }
 
 Result<void> SimWorld::supports(const Fault& fault) const {
-  const auto plan = read_plan(fault, engine_->options);
-  if (!plan) return plan.error();
-  if (std::holds_alternative<MembershipPlan>(plan.value().what) && !engine_->system.changes_members()) {
-    return Error::bad_input(
-        "fault 'membership' is not available: this system's members cannot be changed while it runs", "leave it out");
-  }
-  return {};
+  const auto asked = engine_->accept(fault);
+  return asked ? Result<void>() : asked.error();
 }
 
 Result<Value> SimWorld::apply(const Fault& fault) { return engine_->apply(fault); }

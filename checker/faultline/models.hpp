@@ -122,7 +122,6 @@ struct FunctionSpec {
 };
 
 // The model's function of that name, or nullptr.
-// The model's function of that name, or nullptr.
 const FunctionSpec* find_function(std::span<const FunctionSpec> functions, std::string_view f);
 
 // A model accepts the functions that it lists.

@@ -132,8 +132,8 @@ Result<Schedule> draw_schedule(const Mix& mix, const ScheduleOptions& options) {
     if (!package) return package.error();
     const auto found = mix.tastes.find(name);
     const Weights* run_weights = found == mix.tastes.end() ? nullptr : &found->second;
-    name == "plays" ? draw_sequences(options, run_weights, all)
-                    : draw_package(*package.value(), run_weights, clockwork, all);
+    name == sequences_package ? draw_sequences(options, run_weights, all)
+                              : draw_package(*package.value(), run_weights, clockwork, all);
   }
   std::stable_sort(all.begin(), all.end(), [](const Drawn& a, const Drawn& b) { return a.at < b.at; });
   if (all.size() > options.limit) all.resize(options.limit);

@@ -298,7 +298,7 @@ Fault draw_pressure(const Drawing& drawing, Rng& rng) {
 // Of a nemesis that asks for one fault after the other, what most sequences have in common; whole sequences are in sequences.cpp.
 Fault draw_leader_lost(const Drawing&, Rng&) { return fault_with("partition", {{"shape", "primaries"}}); }
 
-constexpr std::array<Package, 17> all_packages{{
+constexpr Package all_packages[] = {
     {"partition", "partition", "cuts the network between nodes, in all shapes", partition_questions, draw_partition},
     {"kill", "kill", "kills daemons (SIGKILL) and starts them again", target_questions, draw_kill},
     {"rolling", "restart", "restarts daemons (SIGTERM) one after the other, each once the one before is ready",
@@ -324,10 +324,10 @@ constexpr std::array<Package, 17> all_packages{{
      draw_disk},
     {"wipe", "wipe", "removes the data directory of a node", {}, draw_wipe},
     {"pressure", "pressure", "lets nodes run slowly", pressure_questions, draw_pressure},
-    {"plays", "partition",
+    {sequences_package, "partition",
      "faults that belong together: each new leader lost, leases under bent clocks, rot while down", sequence_questions,
      draw_leader_lost},
-}};
+};
 
 }  // namespace
 

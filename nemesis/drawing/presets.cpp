@@ -23,7 +23,7 @@ constexpr std::array<Word, 14> everything{"partition", "kill",  "pause", "member
                                           "frames",    "power", "crash", "clock",      "disk",     "wipe", "pressure"};
 constexpr std::array<Word, 15> and_sequences{"partition", "kill",   "pause",  "membership", "directed",
                                              "clog",      "packet", "frames", "power",      "crash",
-                                             "clock",     "disk",   "wipe",   "pressure",   "plays"};
+                                             "clock",     "disk",   "wipe",   "pressure",   sequences_package};
 constexpr std::array<std::pair<Word, Word>, 1> lease{{{"reads", "lease"}}};
 constexpr std::array<std::pair<Word, Word>, 1> often{{{"snapshot_entries", "16"}}};
 
@@ -119,9 +119,9 @@ Mix mix_of(const Preset& preset, const Rng& rng) {
   if (preset.swarm) {
     mix = draw_mix(rng, names);
     // A sequence shows most where nothing disturbs it.
-    if (const auto sequences = mix.tastes.find("plays");
+    if (const auto sequences = mix.tastes.find(sequences_package);
         sequences != mix.tastes.end() && rng.fork("undisturbed").chance(0.5))
-      mix = {.packages = {"plays"}, .tastes = {*sequences}};
+      mix = {.packages = {sequences->first}, .tastes = {*sequences}};
     return mix;
   }
   for (const Package* package : among(names)) {

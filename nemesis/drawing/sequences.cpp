@@ -315,9 +315,9 @@ void Sequence::late() {
 
 void draw_sequences(const ScheduleOptions& options, const Weights* run_weights, std::vector<Drawn>& all) {
   if (options.frames.empty() || options.nodes.size() < 2) return;
-  const Package& package = *find_package("plays").value();
+  const Package& package = *find_package(sequences_package).value();
   const Question& question = package.questions.front();
-  const Rng own = Rng(options.seed).fork("schedule").fork("plays");
+  const Rng own = Rng(options.seed).fork("schedule").fork(sequences_package);
   Rng stream = own.fork("which");
   const auto weights = run_weights == nullptr ? Weights::const_iterator() : run_weights->find(question.name);
   const auto count = static_cast<int>(stream.between(1, 2));

@@ -36,13 +36,13 @@ struct Evidence {
 // What can be done to a system, whoever asks for it.
 struct Kind {
   std::string_view name;
-  std::string_view colour;  // of its band in reports; a name of the palette there
+  std::string_view colour;  // a hint for programs that draw faults themselves; reports have a palette of their own
   std::string_view description;
   std::span<const Evidence> evidence;
+  std::string_view package = {};  // the one that draws it, or the first of several
 };
 
-// partition, kill, restart, upgrade, pause, membership, clog, swizzle_clog, packet, crash_point, clock, io_error, fsync_error, enospc, slow_disk,
-// bit_flip, truncate, wipe, pressure.
+// One for each alternative of action::Any.
 std::span<const Kind> kinds();
 // nullptr if there is none of that name.
 const Kind* find_kind(std::string_view name);
@@ -82,8 +82,9 @@ struct Package {
   Fault (*draw)(const Drawing& drawing, Rng& rng);
 };
 
-// partition, kill, rolling, upgrade, pause, membership: what live clusters take, too. directed, clog, packet, frames, power, crash, clock, disk, wipe,
-// pressure; and the sequences of faults that belong together, which stored scenarios call "plays".
+// The package of sequences, faults that belong together, by the name that stored scenarios have. Only draw_schedule() draws them whole.
+inline constexpr std::string_view sequences_package = "plays";
+
 std::span<const Package> packages();
 // Bad input: an unknown name, with its nearest match.
 Result<const Package*> find_package(std::string_view name);

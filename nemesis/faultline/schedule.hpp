@@ -81,7 +81,7 @@ Result<Schedule> schedule_from_value(const Value& value, const Nodes& nodes);
 // were asked for, or at the event, where the note tells of one.
 Schedule schedule_from_history(const History& history, std::uint64_t seed);
 // The same to be performed again, where another node may lead: what was asked for the leader is for the leader, not for
-// the node that led then.
+// the node that led then. Defaults are spelled out (action::with_defaults).
 Schedule schedule_to_repeat(const History& history, std::uint64_t seed);
 // In that sense what schedule_from_history() told of a run.
 Schedule aimed_at_roles(Schedule schedule);

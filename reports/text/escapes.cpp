@@ -33,7 +33,6 @@ std::string prose(std::string_view text) {
   return out;
 }
 
-// A code span for a table cell: a pipe would end the cell even inside code.
 std::string code(std::string_view text) {
   if (text.empty()) return {};
   const std::string fence(longest_backtick_run(text) + 1, '`');

@@ -1,7 +1,9 @@
 // What each kind of fault may be told.
+#include <faultline/action.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/grudge.hpp>
 #include <faultline/nemesis.hpp>
+#include <faultline/schedule.hpp>
 
 #include <gtest/gtest.h>
 
@@ -104,6 +106,43 @@ TEST(Parameters, TypesRangesAndMissingOnesAreRefusedByName) {
        }) {
     EXPECT_NE(refused(fault).find(message), std::string::npos) << fault << ": " << refused(fault);
   }
+}
+
+Fault fault_in(std::string_view json) { return fault_from_value(parse_json(json).value()).value(); }
+
+template <class Action>
+Action asked_by(std::string_view json) {
+  return std::get<Action>(action::read(fault_in(json), five).value());
+}
+
+TEST(Parameters, TextsBecomeNumbersInTheirUnits) {
+  const auto clock =
+      asked_by<action::Clock>(R"({"kind":"clock","parameters":{"clock":"both","change":"jump","by":"-2s"}})");
+  EXPECT_EQ(clock.by, std::chrono::seconds(-2));
+  EXPECT_TRUE(clock.wall && clock.mono && clock.is_beyond_model());
+  const auto packet =
+      asked_by<action::Packet>(R"({"kind":"packet","parameters":{"loss":1,"rate":"2KiB/s","links":[["c0","n2"]]}})");
+  EXPECT_EQ(packet.rules, (action::Packet::Rules{.loss = 1, .rate = 2048}));
+  EXPECT_EQ(packet.links, (std::vector<action::Link>{{"c0", "n2"}}));
+  const auto sync =
+      asked_by<action::FsyncError>(R"({"kind":"fsync_error","parameters":{"errno":"EROFS","pages":"keep"}})");
+  EXPECT_EQ(sync.error.number, EROFS);
+  EXPECT_FALSE(sync.drops_pages);
+  EXPECT_EQ(asked_by<action::FullDisk>(R"({"kind":"enospc","parameters":{"bytes":"3MB"}})").bytes, 3'000'000U);
+}
+
+TEST(Parameters, ARecordedScheduleSpellsOutWhatACrashLosesAndHowLongARestartTakes) {
+  const auto recorded = [](std::string_view json) {
+    const Fault fault = fault_in(json);
+    History history;
+    EXPECT_TRUE(
+        history.append({.type = EventType::info, .process = -1, .f = "start-" + fault.kind, .value = to_value(fault)})
+            .ok());
+    return to_json(schedule_to_repeat(history, 1).decisions.at(0).fault.parameters);
+  };
+  EXPECT_EQ(recorded(R"({"kind":"crash_point","nodes":["n1"]})"), R"({"disk":"lose_unsynced"})");
+  EXPECT_EQ(recorded(R"({"kind":"restart","nodes":["n1"]})"), R"({"down":"100ms"})");
+  EXPECT_EQ(recorded(R"({"kind":"restart","nodes":["n1"],"parameters":{"down":"1s"}})"), R"({"down":"1s"})");
 }
 
 // --- what is left open -------------------------------------------------------------------------------------------------

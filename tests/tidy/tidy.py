@@ -20,7 +20,7 @@ ROOMS = {
     'reports': (('history', 'checker'), True),
     'adapters/sim': (('history', 'workloads', 'nemesis'), True),
     'adapters/live/clock': (('history/base',), False),
-    'adapters/live/disk': (('history/base',), False),
+    'adapters/live/disk': (('history/base', 'nemesis/faultline/action.hpp'), False),
     'adapters/live': (('history', 'workloads', 'nemesis', 'adapters/live/clock', 'adapters/live/disk'), False),
     'adapters/live/ssh': (('history/base',), False),
     'adapters/live/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk',

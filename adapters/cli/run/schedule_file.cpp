@@ -1,11 +1,12 @@
 #include "schedule_file.hpp"
 
+#include <faultline/action.hpp>
 #include <faultline/formats.hpp>
+#include <faultline/nemesis.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 #include "files.hpp"
 
@@ -15,15 +16,11 @@ namespace {
 
 // The package that asks for such a fault: by its name the target knows what to prepare for.
 std::string package_of(const Fault& fault) {
-  const bool forgets = fault.parameters.is_map() && !fault.parameters.get("disk").is_null() &&
-                       fault.parameters.get("disk") != Value("keep");
-  if (fault.kind == "kill") return forgets ? "power" : "kill";
-  if (fault.kind == "crash_point") return "crash";
-  if (fault.kind == "restart") return "rolling";
-  if (fault.kind == "swizzle_clog") return "clog";
-  constexpr std::array<std::string_view, 6> of_disk{"io_error",  "fsync_error", "enospc",
-                                                    "slow_disk", "bit_flip",    "truncate"};
-  return std::find(of_disk.begin(), of_disk.end(), fault.kind) == of_disk.end() ? fault.kind : "disk";
+  const auto asked = action::read(fault);
+  if (!asked) return fault.kind;
+  const auto* kill = std::get_if<action::Kill>(&asked.value());
+  return kill != nullptr && kill->loss != action::PowerLoss::keep ? "power"
+                                                                  : std::string(find_kind(fault.kind)->package);
 }
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "simulated.hpp"
 
+#include <faultline/action.hpp>
 #include <faultline/effects.hpp>
 #include <faultline/formats.hpp>
 
@@ -126,7 +127,9 @@ void write_simulation(const RunDirectory& directory, const SimResult& result, Re
     keep_or_tell(write_file(directory.file("history.jsonl"), history.value().text), input, console);
   }
   const ScenarioFile scenario = scenario_of(result, directory.path().parent_path().filename().string());
-  keep_or_tell(write_file(directory.file("schedule.json"), to_json(to_value(result.done)) + "\n"), input, console);
+  Schedule done = result.done;
+  for (Decision& decision : done.decisions) decision.fault = action::with_defaults(std::move(decision.fault));
+  keep_or_tell(write_file(directory.file("schedule.json"), to_json(to_value(done)) + "\n"), input, console);
   keep_or_tell(write_file(directory.file("simulation.json"), to_json(scenario)), input, console);
   std::optional<Certificate> certificate;
   if (!result.failure) {

@@ -1,57 +1,15 @@
 #include "rules.hpp"
+#include "history/base/glob.hpp"
 
 #include <algorithm>
 #include <array>
 
 namespace faultline::live {
 
-std::optional<DiskLoss> disk_loss_of(std::string_view word) {
-  constexpr std::array<std::string_view, 4> words{"keep", "lose_unsynced", "torn", "reordered"};
-  const auto found = std::find(words.begin(), words.end(), word);
-  if (found == words.end()) return std::nullopt;
-  return static_cast<DiskLoss>(found - words.begin());
-}
-
-std::span<const std::string_view> disk_call_words() {
-  static constexpr std::array<std::string_view, 9> words{"open",     "read",   "write",  "allocate", "fsync",
-                                                         "truncate", "rename", "unlink", "mkdir"};
-  return words;
-}
-
-std::optional<DiskCall> disk_call_of(std::string_view word) {
-  const auto words = disk_call_words();
-  const auto found = std::find(words.begin(), words.end(), word);
-  if (found == words.end()) return std::nullopt;
-  return static_cast<DiskCall>(found - words.begin());
-}
-
-namespace {
-
-bool matches_all_of(std::string_view glob, std::string_view path) {
-  std::size_t g = 0, p = 0, star = std::string_view::npos, retry = 0;
-  while (p < path.size()) {
-    if (g < glob.size() && (glob[g] == '?' || (glob[g] == path[p] && glob[g] != '*'))) {
-      ++g, ++p;
-    } else if (g < glob.size() && glob[g] == '*') {
-      star = g++;
-      retry = p;
-    } else if (star != std::string_view::npos) {
-      g = star + 1;
-      p = ++retry;
-    } else {
-      return false;
-    }
-  }
-  while (g < glob.size() && glob[g] == '*') ++g;
-  return g == glob.size();
-}
-
-}  // namespace
-
 bool disk_file_matches(std::string_view glob, std::string_view path) {
   if (glob.empty()) return true;
   for (;;) {
-    if (matches_all_of(glob, path)) return true;
+    if (glob_matches(glob, path)) return true;
     const std::size_t slash = path.find('/');
     if (slash == std::string_view::npos) return false;
     path.remove_prefix(slash + 1);

@@ -15,12 +15,6 @@
 
 namespace faultline::live {
 
-// The change that a fault of kind `clock` asks for, by its parameters: {"clock":"wall"|"mono"|"both","change":"jump","by":"2s"},
-// {…,"change":"rate","rate":0.3}, {…,"change":"strobe","by":"200ms","period":"10ms"}, {…,"change":"freeze"}. Refuses everything else.
-Result<ClockChange> clock_change_of(const Fault& fault);
-// Whether it makes a monotonic clock step back, which no real one does: what a system does then says nothing about its correctness.
-bool is_beyond_model(const ClockChange& change);
-
 class NodeClock final : public ClockControl {
  public:
   // `leftovers` outlives it.

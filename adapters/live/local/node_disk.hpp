@@ -1,4 +1,4 @@
-// NodeDisk: the disk of one node of a cluster: its supervisor, if there is one, and its files, as a daemon on this machine has them.
+// The disk of a node on this machine: its supervisor and its files.
 //
 // Owner: LocalCluster, under its lock; one call at a time.
 #pragma once
@@ -15,18 +15,8 @@
 #include <faultline/live/disk.hpp>
 #include <faultline/live/machines.hpp>
 
-#include "cpu_pressure.hpp"
-
 namespace faultline::live {
 
-// What the faults say about disks, from their parameters; bad_input names the one that is wrong.
-Result<DiskLoss> disk_loss_of(const Fault& fault);
-// io_error, fsync_error, enospc, slow_disk, crash_point (whose `crash` is left empty).
-Result<DiskRule> disk_rule_of(const Fault& fault);
-Result<RotSpec> rot_of(const Fault& fault);   // bit_flip, truncate
-Result<double> speed_of(const Fault& fault);  // pressure
-
-// Of a daemon on this machine.
 class LocalDisk final : public DiskControl {
  public:
   explicit LocalDisk(std::unique_ptr<DiskSupervisor> supervisor);
@@ -55,23 +45,6 @@ class LocalFiles final : public DiskFiles {
 
  private:
   std::filesystem::path data_;
-};
-
-// The disk of one node.
-class NodeDisk {
- public:
-  std::unique_ptr<DiskFiles> files;
-  std::unique_ptr<DiskControl> supervisor;  // null: not supervised
-  bool has_suffered = false;                // its daemon may end by itself, and that is no finding
-  bool has_rotten = false;                  // what was durable has changed
-  bool has_forgotten = false;               // a power loss took something
-};
-
-// A disk fault that is active: what belongs to each of the nodes that took it, in their order.
-struct ActiveDisk {
-  std::vector<DiskSupervisor::RuleId> rules;
-  std::vector<std::vector<FileEdit>> edits;
-  std::vector<std::unique_ptr<NodePressure>> pressures;
 };
 
 }  // namespace faultline::live

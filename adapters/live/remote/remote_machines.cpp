@@ -4,7 +4,6 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <array>
 
 #include <faultline/live/local_cluster.hpp>
 #include <faultline/live/remote.hpp>
@@ -18,15 +17,6 @@ namespace {
 
 namespace fs = std::filesystem;
 constexpr auto script_limit = std::chrono::minutes(2);
-
-constexpr std::array<std::string_view, 5> supervised_kinds{"io_error", "fsync_error", "enospc", "slow_disk",
-                                                           "crash_point"};
-
-bool needs_supervision(const Fault& fault) {
-  const Value& disk = fault.parameters.get("disk");
-  if (fault.kind == "kill") return !disk.is_null() && disk != Value("keep");
-  return std::find(supervised_kinds.begin(), supervised_kinds.end(), fault.kind) != supervised_kinds.end();
-}
 
 // Packet filters know numbers only.
 Result<std::string> ipv4_of(const InventoryNode& node) {
@@ -100,8 +90,10 @@ class RemoteMachines final : public Machines {
     return on_each(nodes_, [&](RemoteNode& node) { return start(node, journal); });
   }
 
-  std::unique_ptr<Network> make_network(const std::vector<NodeName>& nodes, const NetworkNeeds& needs) override {
-    return std::make_unique<RemoteNetwork>(nodes_, nodes, needs, target_.start.empty() ? options_.target : "");
+  Result<std::unique_ptr<Network>> make_network(const std::vector<NodeName>& nodes,
+                                                const NetworkNeeds& needs) override {
+    return std::unique_ptr<Network>(
+        std::make_unique<RemoteNetwork>(nodes_, nodes, needs, target_.start.empty() ? options_.target : ""));
   }
 
   Result<void> prepare(NodePlace& place) override {
@@ -139,8 +131,8 @@ class RemoteMachines final : public Machines {
     return std::make_unique<RemoteFiles>(node_of(node));
   }
 
-  Result<std::unique_ptr<NodePressure>> press(const NodeName& node, double speed) override {
-    return RemotePressure::start(node_of(node), speed);
+  Result<std::unique_ptr<NodePressure>> press(NodeDaemon& daemon, double speed) override {
+    return RemotePressure::start(node_of(daemon.spec().name), speed);
   }
 
   std::optional<Error> lost() const override {
@@ -150,21 +142,28 @@ class RemoteMachines final : public Machines {
     return std::nullopt;
   }
 
-  Result<void> supports(const Fault& fault) const override {
-    if (!target_.start.empty() && (fault.kind == "membership" || fault.kind == "wipe")) {
+  Result<LossReport> shut_down_image(const NodeName&) override { return can(Ability::disk_images, {}).error(); }
+  std::string program_of(const NodeDaemon& daemon) const override { return daemon.spec().command.front(); }
+
+  Result<void> can(Ability ability, std::string_view kind) const override {
+    const auto started_by_us = [&](std::string_view otherwise, std::string_view instead) -> Result<void> {
+      if (target_.start.empty()) return {};
       return Error::bad_input(
-          "fault '" + fault.kind +
-              "' is not available: a start command of its own cannot tell a member that joins from one that founds",
-          "leave `start` out of the inventory, or use another fault");
+          fmt::format("fault '{}' is not available: a start command of its own {}", kind, otherwise),
+          fmt::format("leave `start` out of the inventory, or use {}", instead));
+    };
+    switch (ability) {
+      case Ability::partitions: return works("partition", "filter_error");
+      case Ability::clocks: return works("clock", "clock_error");
+      case Ability::supervised_disks: return disks_can_be_supervised();
+      case Ability::joining:
+        return started_by_us("cannot tell a member that joins from one that founds", "another fault");
+      case Ability::upgrades: return started_by_us("starts what it starts", "rolling");
+      case Ability::disk_images: return Error::bad_input("images of disks are for nodes on this machine");
+      case Ability::open_logs: return Error::bad_input("the logs of remote nodes are fetched when the run ends");
+      case Ability::frames: break;  // their network says it
     }
-    if (!target_.start.empty() && fault.kind == "upgrade") {
-      return Error::bad_input("fault 'upgrade' is not available: a start command of its own starts what it starts",
-                              "leave `start` out of the inventory, or use rolling");
-    }
-    // Of packets the network says it.
-    if (fault.kind == "partition") return works("partition", "filter_error");
-    if (fault.kind == "clock") return works("clock", "clock_error");
-    return needs_supervision(fault) ? disks_can_be_supervised() : Result<void>();
+    return {};
   }
 
   Result<void> empty_data(const NodePlace& place) override {

@@ -22,7 +22,6 @@ void put_number(std::string& out, T number) {
 }
 
 template <class Id>
-template <class Id>
 void put_id(std::string& out, Id id) {
   put_number(out, static_cast<std::underlying_type_t<Id>>(id));
 }

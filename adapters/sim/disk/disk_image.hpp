@@ -8,6 +8,7 @@
 // Nothing of it takes time, and it knows no faults but the loss itself.
 #pragma once
 
+#include <faultline/action.hpp>
 #include <faultline/rng.hpp>
 
 #include "sparse_bytes.hpp"
@@ -25,12 +26,7 @@ namespace faultline::sim {
 inline constexpr std::uint64_t page_size = 4096;
 inline constexpr std::uint64_t sector_size = 512;
 
-// What becomes of what is not durable.
-//   keep           a process was killed, the machine lives: all of it stays, still not durable
-//   lose_unsynced  all of it is gone
-//   torn           of each file's writes, and of the entries, only those up to one survive; of the next write some sectors
-//   reordered      each page, size and entry in a version of its own; some pages with sectors of the next
-enum class PowerLoss : std::uint8_t { keep, lose_unsynced, torn, reordered };
+using action::PowerLoss;
 
 struct LossReport {
   std::uint64_t pages = 0;    // that read differently afterwards

@@ -8,7 +8,6 @@
 #include <string>
 
 #include "disk_image.hpp"
-#include "plan.hpp"
 
 namespace faultline::sim {
 
@@ -28,7 +27,7 @@ class NodeDisk final : public Disk {
   friend class NodeFile;
   // Makes the call between its edges.
   template <class Action>
-  Result<void> call(Call call, const std::string& path, Action&& action);
+  Result<void> call(action::DiskCall call, const std::string& path, Action&& action);
   // Whether the file may grow so much; takes it from the budget.
   bool take_space(std::uint64_t bytes);
   void give_space(std::uint64_t bytes);

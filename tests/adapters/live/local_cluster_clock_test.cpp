@@ -45,34 +45,15 @@ struct TimedCluster {
   LocalCluster cluster;
 };
 
-TEST(ClockFaultOfACluster, ParametersAreReadAndWrongOnesRefusedByName) {
-  const auto change = clock_change_of(clock_fault({"n1"}, {{"clock", "both"}, {"change", "jump"}, {"by", "-2s"}}));
-  ASSERT_TRUE(change.ok());
-  EXPECT_EQ(change.value().group, ClockGroup::both);
-  EXPECT_EQ(change.value().by, -2s);
-  EXPECT_TRUE(is_beyond_model(change.value()));
-  const auto rate = clock_change_of(clock_fault({"n1"}, {{"clock", "mono"}, {"change", "rate"}, {"rate", 0.3}}));
-  ASSERT_TRUE(rate.ok());
-  EXPECT_DOUBLE_EQ(rate.value().rate, 0.3);
-  EXPECT_FALSE(is_beyond_model(rate.value()));
-  const auto strobe = clock_change_of(clock_fault({"n1"}, {{"change", "strobe"}, {"by", "200ms"}, {"period", "10ms"}}));
-  ASSERT_TRUE(strobe.ok());
-  EXPECT_EQ(strobe.value().group, ClockGroup::wall) << "the default";
-  EXPECT_EQ(strobe.value().period, 10ms);
-  EXPECT_TRUE(clock_change_of(clock_fault({"n1"}, {{"change", "freeze"}})).ok());
+TEST(ClockFaultOfACluster, WhatNoPatchedClockCanShowIsRefused) {
+  const Folder folder;
+  const LocalCluster cluster(test::gossip_options(folder / "run", NetworkKind::proxy));
   const std::vector<std::pair<std::vector<Value::Entry>, std::string>> wrong = {
-      {{}, "'change' must be"},
-      {{{"change", "leap"}}, "'change' must be"},
-      {{{"change", "jump"}}, "'by' must be a duration"},
-      {{{"change", "jump"}, {"by", 2}}, "'by' must be a duration"},
-      {{{"change", "jump"}, {"by", "2"}}, "is not a duration"},
-      {{{"change", "jump"}, {"by", "2s"}, {"rate", 1}}, "takes no field 'rate'"},
-      {{{"change", "rate"}, {"rate", "slow"}}, "'rate' must be a number"},
-      {{{"change", "rate"}, {"rate", -1}}, "between 0 and 1000"},
-      {{{"change", "strobe"}, {"by", "1s"}, {"period", "0s"}}, "at least 1 us"},
-      {{{"change", "freeze"}, {"clock", "sun"}}, "'clock' must be"}};
+      {{{"clock", "wall"}, {"change", "jump"}, {"by", "100000h"}}, "10 years at most"},
+      {{{"clock", "wall"}, {"change", "strobe"}, {"by", "1s"}, {"period", "0s"}}, "at least 1 us"},
+      {{{"clock", "wall"}, {"change", "jump"}}, "needs 'by'"}};
   for (const auto& [parameters, reason] : wrong) {
-    const auto refused = clock_change_of(clock_fault({"n1"}, parameters));
+    const auto refused = cluster.supports(clock_fault({"n1"}, parameters));
     ASSERT_FALSE(refused.ok()) << reason;
     EXPECT_NE(refused.error().message.find(reason), std::string::npos) << refused.error().message;
   }
@@ -159,7 +140,8 @@ TEST(ClockFaultOfACluster, HealAllProbesEveryClockAndWaitsForAShortSlew) {
   ASSERT_TRUE(run.cluster.apply(slow).ok());
   ASSERT_TRUE(run.cluster.apply(jump).ok());
   ASSERT_TRUE(run.cluster.apply(pause).ok());
-  ASSERT_FALSE(run.cluster.apply(clock_fault({"n2"}, {{"change", "freeze"}})).ok()) << "a paused node reads nothing";
+  ASSERT_FALSE(run.cluster.apply(clock_fault({"n2"}, {{"clock", "wall"}, {"change", "freeze"}})).ok())
+      << "a paused node reads nothing";
   const auto all = run.cluster.heal_all();
   ASSERT_TRUE(all.ok()) << all.error().to_string();
   for (const char* node : {"n1", "n2", "n3"}) {

@@ -233,8 +233,8 @@ Value links(std::vector<std::pair<std::string, std::string>> pairs) {
   return Value::list(std::move(list));
 }
 
-struct Cluster {
-  explicit Cluster(const Carrier& carrier, bool client_links = false)
+struct GossipCluster {
+  explicit GossipCluster(const Carrier& carrier, bool client_links = false)
       : cluster(options(folder / "run", carrier, client_links)) {
     const auto up = cluster.set_up();
     EXPECT_TRUE(up.ok()) << (up.ok() ? "" : up.error().to_string());
@@ -263,7 +263,7 @@ class ClusterTraffic : public testing::TestWithParam<Carrier> {
 
 TEST_P(ClusterTraffic, APacketFaultDelaysWhatANodeHearsAndCounts) {
   if (!works()) return;
-  Cluster run(GetParam());
+  GossipCluster run(GetParam());
   const Fault slow = with("packet", {}, {{"delay", "400ms"}, {"links", links({{"n1", "n2"}})}});
   const auto applied = run.cluster.apply(slow);
   ASSERT_TRUE(applied.ok()) << applied.error().to_string();
@@ -282,7 +282,7 @@ TEST_P(ClusterTraffic, APacketFaultDelaysWhatANodeHearsAndCounts) {
 
 TEST_P(ClusterTraffic, AClogHoldsAllLinksOfItsNodes) {
   if (!works()) return;
-  Cluster run(GetParam());
+  GossipCluster run(GetParam());
   const Fault clog = with("clog", {"n1"});
   const auto applied = run.cluster.apply(clog);
   ASSERT_TRUE(applied.ok()) << applied.error().to_string();
@@ -300,7 +300,7 @@ TEST_P(ClusterTraffic, AClogHoldsAllLinksOfItsNodes) {
 
 TEST_P(ClusterTraffic, ASwizzleClogBeginsAndEndsByItself) {
   if (!works()) return;
-  Cluster run(GetParam());
+  GossipCluster run(GetParam());
   // A loaded machine may take longer than a window to look at what happens in it: then it gets a longer one.
   bool was_in_time = false;
   for (std::int64_t window = 1500; !was_in_time && window < 100'000; window *= 5) {
@@ -350,7 +350,7 @@ std::string ask_by(const ClientRoute& route) {
 
 TEST_P(ClusterTraffic, APartitionCutsTheClientsItNamesFromTheNodesItNames) {
   if (!works()) return;
-  Cluster run(GetParam(), true);
+  GossipCluster run(GetParam(), true);
   const LocalCluster& cluster = run.cluster;
   for (const std::size_t worker : {0U, 3U, 260U}) EXPECT_NE(ask_by(cluster.client_route("n1", worker)), "");
   const Fault cut = with("partition", {}, {{"clients", Value::map({{"n1", Value::list({"c3", "c260"})}})}});
@@ -374,7 +374,7 @@ INSTANTIATE_TEST_SUITE_P(Network, ClusterTraffic, testing::Values(proxy, queue, 
 
 // What cannot be done is refused with a reason and a remedy, before anything is applied.
 TEST(TrafficFaults, RefusesWhatItCannotDo) {
-  Cluster run(proxy);
+  GossipCluster run(proxy);
   const auto refusal = [&](const Fault& fault) {
     const auto supported = run.cluster.supports(fault);
     EXPECT_FALSE(run.cluster.apply(fault).ok());

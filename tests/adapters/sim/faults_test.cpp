@@ -504,7 +504,7 @@ TEST_F(Faults, HealAllEndsEverythingAndLooks) {
       fault("packet", {"n1"}, {{"loss", 0.5}}),
       fault("pause", {"n2"}),
       fault("clock", {"n1"}, {{"clock", "both"}, {"change", "freeze"}}),
-      fault("slow_disk", {"n1"}),
+      fault("slow_disk", {"n1"}, {{"latency", "50ms"}}),
       fault("fsync_error", {"n1"}),
       fault("pressure", {"n3"}, {{"speed", 0.1}}),
       fault("kill", {"n3"}),
@@ -531,7 +531,7 @@ TEST_F(Faults, HealAllEndsEverythingAndLooks) {
 TEST_F(Faults, TheCoreIsHealedAndWhatIsOutsideStaysAsItIs) {
   ASSERT_TRUE(apply(partition({{"n1", {"n2", "n3"}}, {"n2", {"n1", "n3"}}, {"n3", {"n1", "n2"}}})));
   ASSERT_TRUE(apply(fault("kill", {"n2"})));
-  ASSERT_TRUE(apply(fault("slow_disk", {"n1"})));
+  ASSERT_TRUE(apply(fault("slow_disk", {"n1"}, {{"latency", "50ms"}})));
   const Fault packet = fault("packet", {"n3"}, {{"loss", 1.0}});
   ASSERT_TRUE(apply(packet));
   const std::vector<NodeIndex> core{0, 1};
@@ -549,15 +549,12 @@ TEST_F(Faults, TheCoreIsHealedAndWhatIsOutsideStaysAsItIs) {
 }
 
 TEST_F(Faults, WhatCannotBeDoneIsRefusedWithTheReason) {
-  EXPECT_EQ(refusal(fault("gremlin", {"n1"})).substr(0, 52), "fault 'gremlin' is not available in the simulator\n  ");
-  EXPECT_EQ(refusal(fault("kil", {"n1"})), "fault 'kil' is not available in the simulator\n  did you mean 'kill'?");
-  EXPECT_EQ(refusal(fault("kill", {"n9"})), "fault 'kill' names the unknown node 'n9'\n  known: n1, n2, n3");
+  EXPECT_EQ(refusal(fault("kil", {"n1"})), "unknown kind of fault 'kil'\n  did you mean 'kill'?");
+  EXPECT_EQ(refusal(fault("kill", {"n9"})), "unknown node 'n9'\n  known: n1, n2, n3");
   EXPECT_EQ(refusal(fault("kill", {"n1"}, {{"dsk", "torn"}})),
-            "fault 'kill' has no parameter 'dsk'\n  did you mean 'disk'?");
-  EXPECT_EQ(refusal(fault("kill", {"n1"}, {{"disk", "burnt"}})),
-            "fault 'kill': 'disk' must be one of keep, lose_unsynced, torn, reordered, not \"burnt\"");
+            "unknown field of parameters of kill: 'dsk'\n  did you mean 'disk'?");
   EXPECT_EQ(refusal(fault("packet", {"n1"}, {{"loss", 2}})),
-            "fault 'packet': 'loss' must be a number from 0 to 1, not 2");
+            "loss of packet is no probability from 0 to 1: 2\n  e.g. 0.1");
   EXPECT_EQ(refusal(fault("kill", {})), "fault 'kill' names no node\n  name its nodes, or a target");
   EXPECT_EQ(refusal(fault("kill", {}, {{"target", "primaries"}})), "supported");
   EXPECT_EQ(
@@ -568,7 +565,7 @@ TEST_F(Faults, WhatCannotBeDoneIsRefusedWithTheReason) {
       refusal(fault("membership", {}, {{"change", "grow"}})),
       "fault 'membership' is not available: this system's members cannot be changed while it runs\n  leave it out");
   EXPECT_EQ(refusal(fault("partition", {}, {{"clients", Value::map({{"n1", Value::list({"x0"})}})}})),
-            "fault 'partition' names the client 'x0'\n  clients are named c0, c1, … by their workers");
+            "unknown client 'x0'\n  clients are named c0, c1, … by their workers");
   // Of a run with more clients: nobody.
   EXPECT_EQ(refusal(fault("partition", {}, {{"clients", Value::map({{"n1", Value::list({"c77"})}})}})), "supported");
 }

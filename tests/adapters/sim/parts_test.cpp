@@ -2,8 +2,8 @@
 #include <gtest/gtest.h>
 
 #include <adapters/sim/clock.hpp>
-#include <adapters/sim/plan.hpp>
 #include <adapters/sim/queue.hpp>
+#include <history/base/glob.hpp>
 
 #include <faultline/sim/options.hpp>
 
@@ -166,14 +166,14 @@ TEST(Clock, StrobesInEveryOtherPeriodAndIsRightAgainWhenCorrected) {
 // --- globs -------------------------------------------------------------------------------------------------------------------
 
 TEST(Glob, MatchesWholePaths) {
-  EXPECT_TRUE(matches("", "anything"));
-  EXPECT_TRUE(matches("wal/*", "wal/3"));
-  EXPECT_TRUE(matches("*/3", "wal/3"));
-  EXPECT_TRUE(matches("w?l/*", "wal/0001.log"));
-  EXPECT_TRUE(matches("*a*b*", "xaxxbx"));
-  EXPECT_FALSE(matches("wal/*", "snap/3"));
-  EXPECT_FALSE(matches("wal", "wal/3"));
-  EXPECT_FALSE(matches("?", ""));
+  EXPECT_TRUE(glob_matches("", "anything"));
+  EXPECT_TRUE(glob_matches("wal/*", "wal/3"));
+  EXPECT_TRUE(glob_matches("*/3", "wal/3"));
+  EXPECT_TRUE(glob_matches("w?l/*", "wal/0001.log"));
+  EXPECT_TRUE(glob_matches("*a*b*", "xaxxbx"));
+  EXPECT_FALSE(glob_matches("wal/*", "snap/3"));
+  EXPECT_FALSE(glob_matches("wal", "wal/3"));
+  EXPECT_FALSE(glob_matches("?", ""));
 }
 
 // --- options -----------------------------------------------------------------------------------------------------------------

@@ -10,15 +10,12 @@
 // different nodes, and must keep to the limit they are given.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <filesystem>
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
-#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -35,10 +32,7 @@
 
 namespace faultline::live {
 
-class NodeDisk;
-class RoleWatch;
-class Volume;
-struct ActiveDisk;
+struct Cluster;
 
 // Where one node lives. Known for all nodes before the first is started.
 struct NodePlace {
@@ -108,9 +102,8 @@ struct LocalClusterOptions {
 
 // Whether DiskOptions::images works here, by trying; the error says what is missing.
 [[nodiscard]] Result<void> disk_images_work();
-// Whether the kind is about packets on links: packet, clog, swizzle_clog; and whether a counter of the network tells of it.
+// Whether the kind is about packets on links: packet, clog, swizzle_clog.
 [[nodiscard]] bool is_traffic_fault(std::string_view kind);
-[[nodiscard]] bool counts_for(std::string_view kind, std::string_view counter);
 
 class LocalCluster final : public FaultPort, public EventPort {
  public:
@@ -125,42 +118,29 @@ class LocalCluster final : public FaultPort, public EventPort {
   // Stops daemons, removes namespaces and scratch folders; logs stay. Idempotent; also after a half-done set_up().
   Result<void> tear_down();
   // Ends every wait for readiness in this cluster early, with an error; safe from any thread. For an impatient Ctrl-C.
-  void stop_waiting() { stopping_ = true; }
+  void stop_waiting();
 
   // See Network::enter(). For threads that will open connections to nodes.
   Result<void> enter_client_network() const;
   // Spares last. REQUIRES: set_up() came as far as building the network.
-  [[nodiscard]] std::span<const NodePlace> places() const { return places_; }
+  [[nodiscard]] std::span<const NodePlace> places() const;
   [[nodiscard]] const NodePlace& place(const NodeName& node) const;
   // How the client of a worker reaches a node. Never waits. REQUIRES: set_up() succeeded, and tear_down() was not called.
   [[nodiscard]] ClientRoute client_route(const NodeName& node, std::size_t worker) const;
   // How the nodes are connected: a sentence for Target::describe().
   [[nodiscard]] std::string network_description() const;
   // See Machines::lost().
-  [[nodiscard]] std::optional<Error> lost() const {
-    return options_.machines ? options_.machines->lost() : std::nullopt;
-  }
+  [[nodiscard]] std::optional<Error> lost() const;
   // Daemons that ended without being asked to: "n2: killed by signal 6 (SIGABRT), log …". A finding about the system under test.
   [[nodiscard]] std::vector<std::string> unexpected_exits();
 
-  // --- FaultPort: kinds partition, packet, clog, swizzle_clog, kill, restart, upgrade, pause, membership, clock; crash_point, io_error,
-  // fsync_error, enospc, slow_disk, bit_flip, truncate, wipe, pressure -------------------------------------------------------------------------
-  [[nodiscard]] std::vector<NodeName> nodes() const override { return options_.nodes; }
+  // --- FaultPort: every kind. What each tells of itself stands with its handler, in cluster/faults/ ---
+  [[nodiscard]] std::vector<NodeName> nodes() const override;
   // Asks every running node at once; paused and killed ones do not answer.
   std::vector<NodeName> primaries() override;
   [[nodiscard]] Result<void> supports(const Fault& fault) const override;
-  // partition: {"dropped_pairs":4}, and {"cut_clients":2} if it cuts clients from nodes; packet: {"affected_links":4}, with
-  // {"skipped":{"duplicate":…}} where streams are all the proxy sees; clog, swizzle_clog: {"clogged_links":4}; kill:
-  // {"killed":{"n1":4711}}; restart, when all of them are ready again: {"restarted":{"n1":4811}}; upgrade:
-  // {"upgraded":{"n1":"/usr/bin/etcd"}}, what runs there now; pause: {"paused":{"n1":4711}}; membership:
-  // {"removed":["n1"]} or {"added":["n4"]}; wipe: {"wiped":{"n1":4711}}; clock: {"skew_ms":2000,"skewed":{"n1":2000},"clock_reads":812}
-  // as read in the daemons, reads within 100 ms, "unread":["n2"] for daemons that did not look, "beyond_model":true if a monotonic clock
-  // steps back. Nodes that could not take the fault are listed with the reason: {"skipped":{"n2":"is down"}}; an error if none could.
+  // Nodes that could not take the fault are listed with the reason: {"skipped":{"n2":"is down"}}; an error if none could.
   Result<Value> apply(const Fault& fault) override;
-  // partition, packet, clog, swizzle_clog: the network counters of its kind since it was applied; kill: {"restarted":{"n1":4811}}; pause:
-  // {"resumed":{"n1":4711}}; membership: {"returned":["n1"]} or {"left":["n4"]}; wipe: {"returned":["n1"]}; clock: {"skew_ms":…,
-  // "clock_reads":…} up to then, {"healed":{"n1":0.1}} in
-  // milliseconds off, and {"slewing_ms":{"n1":400}} where a monotonic clock was ahead.
   Result<Value> heal(const Fault& fault) override;
   // {"reachable_pairs":6,"running":["n1","n2","n3"],"dropped_packets":…}, plus "died":{"n2":"killed by signal 6 …"} for daemons that had
   // ended by themselves; they are started again.
@@ -173,134 +153,7 @@ class LocalCluster final : public FaultPort, public EventPort {
   Result<void> watch(std::shared_ptr<EventBoard> board) override;
 
  private:
-  // A fault that was applied and not healed yet.
-  struct Active {
-    Fault fault;
-    std::vector<std::size_t> nodes;    // kill, pause, membership: those that took it
-    NetworkCounters before;            // of the network
-    std::vector<std::uint64_t> reads;  // clock: of each of the nodes, when it was applied
-    Traffic traffic;                   // packet, clog, swizzle_clog
-    std::shared_ptr<ActiveDisk> disk;  // those that are about a disk, but kill
-  };
-  using Indices = std::vector<std::size_t>;
-  // Of a node in the system's configuration. In doubt: a change of it was begun and not confirmed.
-  enum class Standing : std::uint8_t { outside, member, in_doubt };
-
-  Result<void> build();
-  Result<void> make_places();
-  Result<void> make_remote_places();
-  Result<void> start_daemon(std::size_t node);
-  void visit(const Indices& nodes, const std::function<void(std::size_t)>& work) const;
-  Result<void> wait_until_ready(const Indices& nodes);
-  Result<void> wait_for_node(std::size_t node, std::chrono::steady_clock::time_point until) const;
-  [[nodiscard]] Error node_error(std::size_t node, const std::string& what) const;
-  [[nodiscard]] std::size_t index_of(const NodeName& node) const { return place(node).index; }
-  [[nodiscard]] Indices members() const;
-  [[nodiscard]] bool is_set_up() const { return network_ && !places_.empty() && daemons_.size() == places_.size(); }
-  void note_exits();
-
-  Result<Value> apply_partition(const Fault& fault);
-  Result<Value> apply_to_daemons(const Fault& fault);
-  Result<Value> heal_daemons(const Active& healed);
-  Result<Value> apply_membership(const Fault& fault);
-  Result<Value> heal_membership(const Active& healed);
-  Result<Value> apply_wipe(const Fault& fault);
-  Result<Value> heal_wipe(const Active& healed);
-  Result<void> empty_data(std::size_t node);
-  Result<void> take_out(std::size_t node);
-  Result<void> bring_in(std::size_t node);
-  Result<void> ask_members(const MembershipControl::Step& step, std::size_t node,
-                           std::chrono::steady_clock::time_point until) const;
-  Result<void> restore_founders();
-  Result<void> load_grudges();
-  [[nodiscard]] bool is_under(std::string_view kind, std::size_t node) const;
-
-  // What the network can do to packets and clients; known once it is built, and read without the lock.
-  struct NetworkLimits {
-    Result<void> packets, copies_alone, clients;
-  };
-  void learn_network_limits();
-  [[nodiscard]] Result<void> supports_traffic(const Fault& fault) const;
-  [[nodiscard]] Result<void> supports_clients(const Fault& fault) const;
-  [[nodiscard]] std::set<LinkName> links_of(const std::vector<NodeName>& nodes) const;
-  [[nodiscard]] Traffic traffic_of(const Fault& fault, Instant now) const;
-  Result<void> load_traffic();
-  [[nodiscard]] ClientCuts client_cuts() const;
-  Result<Value> apply_traffic(const Fault& fault);
-  Result<Value> heal_traffic(const Active& healed);
-
-  Result<Value> apply_clock(const Fault& fault);
-  Result<Value> heal_clock(const Active& healed);
-  [[nodiscard]] std::optional<Error> heal_node_clock(std::size_t node);
-  Result<Value> settle_clocks();
-  [[nodiscard]] std::vector<std::size_t> bent_clocks() const;
-  [[nodiscard]] Result<void> clocks_can_be_bent() const;
-
-  static bool is_restart(const Fault& fault);
-  [[nodiscard]] Result<void> supports_restart(const Fault& fault) const;
-  Result<void> restart_node(std::size_t node, const Fault& fault);
-  [[nodiscard]] std::string running_program(std::size_t node) const;
-  Result<Value> apply_restart(const Fault& fault);
-  Result<Value> heal_restart(const Active& healed);
-  Result<void> stop_old_versions();
-
-  [[nodiscard]] Result<void> can_watch_frame(const FrameTrigger& trigger) const;
-  [[nodiscard]] Result<void> can_watch_call(const CallTrigger& trigger) const;
-  [[nodiscard]] Result<void> can_watch_role(const RoleTrigger& trigger) const;
-  void watch_roles(const std::shared_ptr<EventBoard>& board);
-
-  static bool is_about_a_disk(const Fault& fault);
-  [[nodiscard]] Result<void> disks_can_be_supervised() const;
-  [[nodiscard]] Result<void> images_can_lose(const Fault& fault) const;
-  Result<void> make_volume(const NodePlace& place);
-  Result<void> unmount_volumes();
-  Result<LossReport> lose_power(std::size_t node, DiskLoss loss, Rng& rng);
-  [[nodiscard]] Result<void> disks_support(const Fault& fault) const;
-  Result<void> supervise_disks();
-  Result<void> prepare_disk(std::size_t node, DaemonSpec& spec);
-  void disk_started(std::size_t node);
-  void forget_disk(std::size_t node);
-  void mark_wiped(std::size_t node);
-  [[nodiscard]] bool is_excused(std::size_t node) const;
-  [[nodiscard]] bool may_rot(std::size_t node) const;
-  Rng draws_of_next_fault();
-  Result<Value> apply_disk(const Fault& fault);
-  Result<Value> apply_power_loss(const Fault& fault);
-  Result<Value> apply_rule(const Fault& fault);
-  Result<Value> apply_rot(const Fault& fault);
-  Result<std::unique_ptr<NodePressure>> press(std::size_t node, double speed);
-  Result<Value> apply_pressure(const Fault& fault);
-  Result<Value> heal_disk(const Active& healed);
-  Result<Value> heal_rule(const Active& healed);
-  Result<Value> heal_rot(const Active& healed);
-  Result<Value> heal_pressure(const Active& healed);
-  Result<Value> start_those_down(const Indices& nodes);
-  Result<void> heal_disks();
-  void release_disks();
-  Result<void> bring_back_forgetful();
-
-  LocalClusterOptions options_;
-  std::vector<NodePlace> places_;
-  NetworkLimits limits_;
-  std::atomic<bool> stopping_{false};
-  mutable std::once_flag clocks_tried_;
-  mutable Result<void> clocks_work_;
-  mutable std::mutex mutex_;  // guards everything below
-  std::unique_ptr<Leftovers> leftovers_;
-  Leftovers::Id scratch_ = 0;
-  std::filesystem::path scratch_folder_;
-  std::unique_ptr<Network> network_;
-  std::vector<std::unique_ptr<NodeDaemon>> daemons_;   // by node
-  std::vector<Standing> standings_;                    // by node
-  std::vector<std::unique_ptr<ClockControl>> clocks_;  // by node
-  std::vector<std::unique_ptr<NodeDisk>> disks_;       // by node
-  std::unique_ptr<RoleWatch> roles_;                   // its threads ask the nodes
-  std::vector<std::unique_ptr<Volume>> volumes_;       // by node; empty without images
-  std::uint64_t disk_faults_ = 0;
-  std::size_t version_ = 0;  // that all members run once everything is healed
-  std::vector<Active> active_;
-  std::vector<std::string> unexpected_exits_;
-  std::map<std::size_t, pid_t> noted_exits_;  // by node: the last process whose end was noted
+  std::unique_ptr<Cluster> cluster_;
 };
 
 }  // namespace faultline::live

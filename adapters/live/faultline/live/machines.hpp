@@ -1,4 +1,4 @@
-// Machines: what a LocalCluster needs of the machines its nodes live on, where that is not this one: their network, a place for data and
+// Machines: what a LocalCluster needs of the machines its nodes live on, this one or others: their network, a place for data and
 // log, daemons, their clocks and disks. Also the ports that a local and a remote node share: NodeDaemon, ClockControl, DiskControl, DiskFiles
 // and NodePressure.
 //
@@ -120,11 +120,24 @@ struct NodePressure {
 
 struct NodePlace;
 
+// What faults and triggers need of machines, whatever the system on them.
+enum class Ability : std::uint8_t {
+  partitions,
+  clocks,
+  supervised_disks,
+  disk_images,
+  joining,    // a daemon can be started as a new member
+  upgrades,   // and as another version
+  frames,     // those between nodes are seen
+  open_logs,  // the harness can read what a daemon writes while it runs
+};
+
 struct Machines {
   virtual ~Machines() = default;
   // Reaches every one of these nodes and readies it for the run; what is made there is journaled first, and undone by close().
   virtual Result<void> open(const std::vector<NodeName>& nodes, const std::string& run_id, Leftovers& journal) = 0;
-  virtual std::unique_ptr<Network> make_network(const std::vector<NodeName>& nodes, const NetworkNeeds& needs) = 0;
+  virtual Result<std::unique_ptr<Network>> make_network(const std::vector<NodeName>& nodes,
+                                                        const NetworkNeeds& needs) = 0;
   // Fills in the folders of the place, which lie on its node, and makes them.
   virtual Result<void> prepare(NodePlace& place) = 0;
   // REQUIRES: prepare() succeeded for its node, and the network is set up.
@@ -133,9 +146,13 @@ struct Machines {
   // From now on the node's daemon is started supervised. REQUIRES: prepare() succeeded for its node.
   virtual Result<std::unique_ptr<DiskControl>> supervise_disk(const NodeName& node, std::uint64_t seed, bool reads) = 0;
   virtual std::unique_ptr<DiskFiles> make_files(const NodeName& node) = 0;
-  virtual Result<std::unique_ptr<NodePressure>> press(const NodeName& node, double speed) = 0;
-  // Whether the machines, whatever the system on them, can take the fault.
-  [[nodiscard]] virtual Result<void> supports(const Fault& fault) const = 0;
+  virtual Result<std::unique_ptr<NodePressure>> press(NodeDaemon& daemon, double speed) = 0;
+  // The file system of the node loses its power. REQUIRES: Ability::disk_images, and its daemon is down.
+  virtual Result<LossReport> shut_down_image(const NodeName& node) = 0;
+  // What the daemon executes, as far as that can be seen.
+  [[nodiscard]] virtual std::string program_of(const NodeDaemon& daemon) const = 0;
+  // The error says what is missing. `kind`: of the fault that needs it, if one does. From any thread, also before open().
+  [[nodiscard]] virtual Result<void> can(Ability ability, std::string_view kind) const = 0;
   // Empties the data directory. REQUIRES: the node's daemon is down.
   virtual Result<void> empty_data(const NodePlace& place) = 0;
   // Says which node is lost, once one is: the run cannot go on. Never waits. REQUIRES: not while open() or close() is under way.

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include <faultline/action.hpp>
 #include <faultline/fault.hpp>
 #include <faultline/time.hpp>
 
@@ -19,18 +20,8 @@ namespace faultline::live {
 // Of the steady clock of this process: since its epoch, whatever that is.
 Instant steady_now();
 
-// What one packet fault asks for.
-struct PacketRules {
-  Duration delay{};        // for each packet
-  Duration jitter{};       // up to so much more; the order stays
-  double loss = 0;         // probabilities
-  double duplicate = 0;    // a copy comes later
-  double reorder = 0;      // later than those sent after it
-  double corrupt = 0;      // one to three bits flipped, never in what keeps a stream in step
-  std::uint64_t rate = 0;  // bytes a second, 0: any; what would wait longer than 2 s is lost
-
-  friend bool operator==(const PacketRules&, const PacketRules&) = default;
-};
+// What one packet fault asks for. Bits are never flipped in what keeps a stream in step; what would wait longer than 2 s for its rate is lost.
+using PacketRules = action::Packet::Rules;
 
 // What is due meanwhile waits, and arrives in its order when no clog is left.
 struct Clog {

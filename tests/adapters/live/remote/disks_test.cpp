@@ -61,7 +61,8 @@ struct Writers {
 
 void calls_fail(Writers& writers) {
   LocalCluster& cluster = writers.cluster;
-  const Fault io = on_disks("io_error", {"n1"}, Value::map({{"file", "unsynced"}, {"errno", "EROFS"}}));
+  const Fault io =
+      on_disks("io_error", {"n1"}, Value::map({{"call", "write"}, {"file", "unsynced"}, {"errno", "EROFS"}}));
   const Value failed = bite(cluster, io, [&] { return writers.complains("n1", "echo: I/O error"); });
   EXPECT_GT(count(failed, "io_errors"), 0) << failed.to_string();
   EXPECT_TRUE(writers.writes("n1"));

@@ -30,20 +30,15 @@
 #include <string_view>
 #include <variant>
 
+#include <faultline/action.hpp>
 #include <faultline/result.hpp>
 #include <faultline/rng.hpp>
 #include <faultline/time.hpp>
 
 namespace faultline::live {
 
-// What becomes of what is not durable: all of it stays; all of it is gone; of each file's writes, and of the names, those up to one
-// survive, and of the next write some sectors; each page, size and name in a version of its own.
-enum class DiskLoss : std::uint8_t { keep, lose_unsynced, torn, reordered };
-std::optional<DiskLoss> disk_loss_of(std::string_view word);
-
-enum class DiskCall : std::uint8_t { open, read, write, allocate, fsync, truncate, rename, unlink, mkdir };
-std::optional<DiskCall> disk_call_of(std::string_view word);
-std::span<const std::string_view> disk_call_words();
+using DiskLoss = action::PowerLoss;
+using action::DiskCall;
 
 struct LossReport {
   std::uint64_t pages = 0;    // that read differently afterwards

@@ -1,0 +1,229 @@
+#include "cluster.hpp"
+
+#include <algorithm>
+#include <thread>
+
+#include <faultline/text.hpp>
+
+#include "handler.hpp"
+#include "local/this_machine.hpp"
+
+namespace faultline::live {
+
+Cluster::Cluster(LocalClusterOptions given)
+    : options(std::move(given)), machines(options.machines ? std::move(options.machines) : this_machine(options)) {
+  FL_ASSERT(options.node_spec);
+  FL_ASSERT(options.ready);
+  if (options.run_id.empty()) options.run_id = fresh_run_id();
+}
+
+Cluster::~Cluster() = default;
+
+Result<void> Cluster::build() {
+  FL_ASSERT(!leftovers);
+  auto journal = Leftovers::open(options.run_id);
+  if (!journal) return journal.error();
+  leftovers = std::move(journal).value();
+  std::vector<NodeName> names = options.nodes;
+  names.insert(names.end(), options.spares.begin(), options.spares.end());
+  if (auto opened = machines->open(names, options.run_id, *leftovers); !opened) return opened;
+  auto made = machines->make_network(names, options.needs);
+  if (!made) return made.error();
+  network = std::move(made).value();
+  limits = {.packets = network->can_shape({}),
+            .copies_alone = network->can_shape({.duplicate = 1}),
+            .clients = network->can_cut_clients()};
+  if (auto built = network->set_up(); !built) return built;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    NodePlace place{
+        .name = names[i], .index = i, .addresses = network->addresses(names[i]), .joins = i >= options.nodes.size()};
+    if (auto prepared = machines->prepare(place); !prepared) return prepared;
+    places.push_back(std::move(place));
+  }
+  return {};
+}
+
+Result<ClusterNode> Cluster::make_node(const NodePlace& place) const {
+  const NodeSpec spec = options.node_spec(place, places);
+  ClusterNode node{.daemon = machines->make_daemon({.name = place.name,
+                                                    .command = spec.command,
+                                                    .environment = spec.environment,
+                                                    .working_directory = place.data_directory,
+                                                    .log_file = place.log_file,
+                                                    .name_space = network->name_space(place.name),
+                                                    .ports = {place.addresses.peer_listen, place.addresses.client}}),
+                   .clock = machines->make_clock(place.name),
+                   .files = machines->make_files(place.name),
+                   .standing = place.joins ? Standing::outside : Standing::member};
+  if (!options.disks.supervised) return node;
+  auto disk =
+      machines->supervise_disk(place.name, Rng(options.disks.seed).fork(place.name).seed(), options.disks.reads);
+  if (!disk) return disk.error();
+  node.disk = std::move(disk).value();
+  return node;
+}
+
+Result<void> Cluster::set_up() {
+  if (auto built = build(); !built) return built;
+  for (const NodePlace& place : places) {
+    if (stopping) return Error::environment("the run was ended before its nodes were started");
+    auto node = make_node(place);
+    if (!node) return node.error();
+    nodes.push_back(std::move(node).value());
+    if (place.joins) continue;
+    if (auto started = start_daemon(place.index); !started) return started;
+  }
+  return wait_until_ready(members());
+}
+
+Result<void> Cluster::start_daemon(std::size_t node) {
+  ClusterNode& at = nodes[node];
+  DaemonSpec spec = at.daemon->spec();
+  NodeSpec again = options.node_spec(places[node], places);
+  spec.command = std::move(again.command);
+  spec.environment = std::move(again.environment);
+  if (at.disk) {
+    const auto step = at.disk->prepare();
+    if (!step) return node_error(node, step.error().message);
+    spec.before_exec = step.value().run;
+    spec.before_exec_descriptor = step.value().descriptor;
+  }
+  at.daemon->set_spec(std::move(spec));
+  const std::vector<ClockChange> changes = clock_changes(node);
+  at.clock->forget();
+  const auto launch = [&](pid_t pid, const std::function<Result<void>()>& release) {
+    return at.clock->launch(pid, release, changes);
+  };
+  const auto started = at.daemon->start(changes.empty() ? NodeDaemon::Launch() : launch);
+  if (at.disk) at.disk->forked();
+  for (const auto& fault : active) fault->daemon_started(node);
+  if (!started) return node_error(node, started.error().to_string());
+  network->daemon_started(places[node].name, at.pid());
+  return {};
+}
+
+Result<Fields> Cluster::start_those_down(const Indices& which) {
+  Fields back;
+  for (const std::size_t node : which) {
+    if (nodes[node].state() != State::down || nodes[node].standing != Standing::member) continue;
+    if (is_under("kill", node) || is_under("wipe", node)) continue;
+    if (auto started = start_daemon(node); !started) return started.error();
+    back[places[node].name] = nodes[node].pid();
+  }
+  return back;
+}
+
+Result<void> Cluster::tear_down() {
+  roles_.reset();
+  note_exits();
+  // A frozen daemon might not stop when it is asked to. If this fails, it is killed.
+  for (const ClusterNode& node : nodes) (void)node.clock->restore().ok();
+  for (const auto& fault : active) fault->release();
+  std::vector<Result<void>> steps(nodes.size());
+  {
+    std::vector<std::jthread> threads;
+    for (std::size_t i = 0; i < nodes.size(); ++i)
+      threads.emplace_back([&, i] { steps[i] = nodes[i].daemon->stop(options.stop_grace); });
+  }
+  for (const ClusterNode& node : nodes) {
+    if (node.state() == State::down) node.clock->forget();
+  }
+  active.clear();
+  nodes.clear();
+  if (network) steps.push_back(network->tear_down());
+  steps.push_back(machines->close(options.run_directory / "nodes"));
+  for (const Result<void>& step : steps) {
+    if (!step) return step;
+  }
+  network.reset();
+  leftovers.reset();
+  return {};
+}
+
+std::size_t Cluster::index_of(const NodeName& name) const {
+  const auto found = std::find_if(places.begin(), places.end(), [&](const NodePlace& p) { return p.name == name; });
+  FL_ASSERT(found != places.end());
+  return found->index;
+}
+
+Indices Cluster::members() const {
+  Indices which;
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    if (nodes[i].standing == Standing::member) which.push_back(i);
+  }
+  return which;
+}
+
+std::vector<NodeName> Cluster::primaries() const {
+  if (!options.leads || !network) return {};
+  Indices running;
+  for (const std::size_t node : members()) {
+    if (nodes[node].state() == State::running) running.push_back(node);
+  }
+  std::vector<char> leads(nodes.size(), 0);
+  visit(running, [&](std::size_t node) { leads[node] = options.leads(places[node], options.attempt_limit) ? 1 : 0; });
+  std::vector<NodeName> names;
+  for (const std::size_t node : running) {
+    if (leads[node] != 0) names.push_back(places[node].name);
+  }
+  return names;
+}
+
+void Cluster::note_exits() {
+  for (std::size_t i = 0; i < nodes.size(); ++i) {
+    const pid_t pid = nodes[i].pid();
+    if (!nodes[i].daemon->ended_unasked() || nodes[i].noted_exit == pid) continue;
+    nodes[i].noted_exit = pid;
+    if (nodes[i].is_excused()) continue;
+    unexpected_exits.push_back(places[i].name + ": " + nodes[i].daemon->end() + ", log " + places[i].log_file.string());
+  }
+}
+
+Error Cluster::node_error(std::size_t node, const std::string& what) const {
+  constexpr std::size_t log_lines = 10;
+  std::string message = "node " + places[node].name + ": " + what + "\n  log: " + places[node].log_file.string();
+  const std::string tail = nodes[node].daemon->log_tail(log_lines);
+  std::size_t begin = 0;
+  while (begin < tail.size()) {
+    const auto end = tail.find('\n', begin);
+    message += "\n  | " + tail.substr(begin, end - begin);
+    begin = end + 1;
+  }
+  return Error::environment(std::move(message), "read the log of the node");
+}
+
+// Runs the work for each of these nodes at once, in threads that are in the client network, and waits for all.
+void Cluster::visit(const Indices& which, const std::function<void(std::size_t)>& work) const {
+  std::vector<std::jthread> threads;
+  for (const std::size_t node : which) {
+    threads.emplace_back([this, &work, node] {
+      if (network->enter().ok()) work(node);
+    });
+  }
+}
+
+Result<void> Cluster::wait_for_node(std::size_t node, Steady::time_point until) const {
+  constexpr auto pause = std::chrono::milliseconds(20);
+  std::string last = "it was not asked";
+  while (Steady::now() < until) {
+    if (stopping) return node_error(node, "not ready when the run was ended; last: " + last);
+    if (nodes[node].state() == State::down) return node_error(node, "its process " + nodes[node].daemon->end());
+    const Duration limit = std::min<Duration>(options.attempt_limit, until - Steady::now());
+    const auto ready = options.ready(places[node], limit);
+    if (ready) return {};
+    last = ready.error().message;
+    std::this_thread::sleep_for(pause);
+  }
+  return node_error(node, "not ready within " + to_text(options.ready_limit) + "; last: " + last);
+}
+
+Result<void> Cluster::wait_until_ready(const Indices& which) const {
+  const auto until = Steady::now() + options.ready_limit;
+  std::vector<Result<void>> outcomes(nodes.size(), Error::environment("cannot enter the client network"));
+  visit(which, [&](std::size_t node) { outcomes[node] = wait_for_node(node, until); });
+  Failures failures;
+  for (const std::size_t node : which) failures.check(outcomes[node]);
+  return failures.any() ? failures.error() : Result<void>();
+}
+
+}  // namespace faultline::live

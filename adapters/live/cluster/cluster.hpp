@@ -1,0 +1,123 @@
+// Cluster: the nodes of a LocalCluster, and the steps that the handlers of faults are made of. Private to adapters/live/cluster.
+//
+// Owned by LocalCluster and used under its lock, but for `options`, `limits`, `stopping` and what `machines` can do.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <mutex>
+
+#include <faultline/live/local_cluster.hpp>
+
+#include "outcome.hpp"
+#include "role_watch.hpp"
+
+namespace faultline::live {
+
+class FaultHandler;
+
+using Indices = std::vector<std::size_t>;
+using State = NodeDaemon::State;
+using Steady = std::chrono::steady_clock;
+
+// Of a node in the system's configuration. In doubt: a change of it was begun and not confirmed.
+enum class Standing : std::uint8_t { outside, member, in_doubt };
+
+struct ClusterNode {
+  std::unique_ptr<NodeDaemon> daemon;
+  std::unique_ptr<ClockControl> clock;
+  std::unique_ptr<DiskFiles> files;
+  std::unique_ptr<DiskControl> disk;  // null: not supervised
+  Standing standing = Standing::member;
+  bool has_suffered = false;   // its disk fails
+  bool has_rotten = false;     // what was durable has changed
+  bool has_forgotten = false;  // a power loss took something
+  pid_t noted_exit = 0;        // the last process whose end was noted
+
+  [[nodiscard]] State state() const { return daemon->state(); }
+  [[nodiscard]] pid_t pid() const { return daemon->identity().pid; }
+  [[nodiscard]] bool has_bent_clock() const { return state() != State::down && clock->bends(pid()); }
+  // A daemon that ends because its disk fails does what it should, and is no finding.
+  [[nodiscard]] bool is_excused() const { return has_suffered || has_forgotten; }
+  // REQUIRES: it does not run.
+  [[nodiscard]] std::string why_idle() const {
+    return state() == State::paused ? "is paused" : "is down (" + daemon->end() + ")";
+  }
+};
+
+struct Cluster {
+  explicit Cluster(LocalClusterOptions given);
+  ~Cluster();
+
+  // --- cluster.cpp: daemons come up and go down ---
+  Result<void> set_up();
+  Result<void> tear_down();
+  [[nodiscard]] bool is_set_up() const { return network && !places.empty() && nodes.size() == places.size(); }
+  [[nodiscard]] std::size_t index_of(const NodeName& name) const;
+  [[nodiscard]] Indices members() const;
+  [[nodiscard]] std::vector<NodeName> primaries() const;
+  // With the faults that are on the node.
+  Result<void> start_daemon(std::size_t node);
+  // Those of these members that ended and are not held down by a fault: {"n1":4711}.
+  Result<Fields> start_those_down(const Indices& which);
+  Result<void> wait_until_ready(const Indices& which) const;
+  void note_exits();
+  // With the last lines of its log.
+  [[nodiscard]] Error node_error(std::size_t node, const std::string& what) const;
+
+  // --- membership.cpp ---
+  Result<void> take_out(std::size_t node);
+  Result<void> bring_in(std::size_t node);
+  // REQUIRES: its daemon is down.
+  Result<void> empty_data(std::size_t node);
+  // Whether a majority of the members keeps clean disks if this one does not.
+  [[nodiscard]] bool may_rot(std::size_t node) const;
+
+  // --- healing.cpp: what is in force, and its end ---
+  [[nodiscard]] bool is_under(std::string_view kind, std::size_t node) const;
+  [[nodiscard]] std::vector<ClockChange> clock_changes(std::size_t node) const;
+  // The network carries the union of all faults that are in force.
+  Result<void> load_grudges() const;
+  Result<void> load_traffic() const;
+  Rng draws_of_next_fault() { return Rng(options.disks.seed).fork("disks").fork(disk_faults_++); }
+  Result<Value> heal_all();
+
+  // --- watching.cpp: see EventPort ---
+  [[nodiscard]] Result<void> can_watch(const EventTrigger& trigger) const;
+  Result<void> watch(const std::shared_ptr<EventBoard>& board);
+
+  // What the network can do to packets and clients; known once it is built.
+  struct NetworkLimits {
+    Result<void> packets, copies_alone, clients;
+  };
+
+  LocalClusterOptions options;
+  NetworkLimits limits;
+  std::atomic<bool> stopping{false};
+  std::mutex mutex;
+  std::unique_ptr<Leftovers> leftovers;
+  std::shared_ptr<Machines> machines;
+  std::unique_ptr<Network> network;
+  std::vector<NodePlace> places;                      // spares last
+  std::vector<ClusterNode> nodes;                     // by place
+  std::vector<std::unique_ptr<FaultHandler>> active;  // applied and not healed yet, oldest first
+  std::size_t version = 0;                            // that all members run once everything is healed
+  std::vector<std::string> unexpected_exits;
+
+ private:
+  Result<void> build();
+  Result<ClusterNode> make_node(const NodePlace& place) const;
+  void visit(const Indices& which, const std::function<void(std::size_t)>& work) const;
+  Result<void> wait_for_node(std::size_t node, Steady::time_point until) const;
+  Result<void> ask_members(const MembershipControl::Step& step, std::size_t node, Steady::time_point until) const;
+  Result<void> restore_founders();
+  Result<void> bring_back_forgetful();
+  void heal_disks(Failures& failures);
+  Result<void> stop_old_versions();
+  Fields settle_clocks(Failures& failures);
+
+  std::unique_ptr<RoleWatch> roles_;  // its threads ask the nodes
+  std::uint64_t disk_faults_ = 0;
+};
+
+}  // namespace faultline::live

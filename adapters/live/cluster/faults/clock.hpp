@@ -1,0 +1,141 @@
+// The fault `clock`.
+//
+// It tells {"skew_ms":2000,"skewed":{"n1":2000},"clock_reads":812} as read in the daemons, "unread":["n2"] for daemons that did not look,
+// "beyond_model":true if a monotonic clock steps back. Healed: the same up to then, {"healed":["n1"]}, and {"slewing_ms":{"n1":400}}
+// where a monotonic clock was ahead.
+#pragma once
+
+#include <thread>
+
+#include "cluster/handler.hpp"
+#include "cluster/skew.hpp"
+
+namespace faultline::live {
+
+template <>
+class Handler<action::Clock> final : public FaultHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::Clock& asked)
+      : FaultHandler(cluster, fault), change_(change_of(asked)), is_beyond_model_(asked.is_beyond_model()) {
+    burden_.clock = change_;
+  }
+
+  Result<void> check() const override {
+    const auto checked = check_change(change_);
+    return checked ? machines_can(Ability::clocks) : Error::bad_input("fault 'clock': " + checked.error().message);
+  }
+
+  Result<Value> apply() override {
+    for (const std::size_t at : aimed_at()) {
+      if (node(at).state() != State::running) {
+        skip(at, node(at).why_idle());
+      } else if (const auto changed = node(at).clock->change(node(at).pid(), change_); !changed) {
+        skip(at, changed.error().message);
+      } else {
+        taken_.push_back(at);
+        reads_before_[at] = reads(at);
+      }
+    }
+    if (holds_any()) let_them_look();
+    Seen seen;
+    for (const std::size_t at : taken_) {
+      const std::uint64_t since = reads(at) - reads_before_[at];
+      const auto skew = node(at).clock->read_back();
+      skew ? seen.add(name(at), skew_of(skew.value(), change_.group), since) : skip(at, skew.error().message);
+    }
+    Fields value = seen.fields();
+    if (is_beyond_model_) value["beyond_model"] = true;
+    return applied(holds_any(), value);
+  }
+
+  Result<Value> heal() override {
+    Seen seen;
+    std::vector<Value> done;
+    Fields slewing;
+    Failures failures;
+    for (const std::size_t at : taken_) {
+      // A daemon that was restarted is bent anew, and one that is down, or paused, is dealt with when it is back.
+      if (!node(at).has_bent_clock() || node(at).state() != State::running) continue;
+      ClockControl& clock = *node(at).clock;
+      const std::uint64_t now = reads(at), before = reads_before_[at];
+      const auto skew = clock.read_back();
+      if (skew) seen.add(name(at), skew_of(skew.value(), change_.group), now > before ? now - before : now);
+      if (!failures.check(set_right(at), name(at)) || !failures.check(skew, name(at))) continue;
+      done.emplace_back(name(at));
+      if (node(at).has_bent_clock() && clock.settles_in() > Duration::zero())
+        slewing[name(at)] = whole_milliseconds(clock.settles_in());
+    }
+    if (failures.any()) return failures.error("restart the node");
+    Fields value = seen.fields();
+    value["healed"] = Value::list(std::move(done));
+    if (!slewing.empty()) value["slewing_ms"] = to_value(slewing);
+    return to_value(value);
+  }
+
+ private:
+  // What the daemons see, and whether they look.
+  struct Seen {
+    std::int64_t skew_ms = 0;  // the largest, of those who look
+    Fields skewed;
+    std::uint64_t reads = 0;
+    std::vector<Value> unread;
+
+    void add(const std::string& node, Duration skew, std::uint64_t reads_of_node) {
+      skewed[node] = milliseconds(skew);
+      reads += reads_of_node;
+      if (reads_of_node == 0) {
+        unread.emplace_back(node);
+      } else {
+        skew_ms = std::max(skew_ms, whole_milliseconds(std::chrono::abs(skew)));
+      }
+    }
+    [[nodiscard]] Fields fields() const {
+      Fields all{{"skew_ms", skew_ms}, {"skewed", to_value(skewed)}, {"clock_reads", static_cast<std::int64_t>(reads)}};
+      if (!unread.empty()) all["unread"] = Value::list(unread);
+      return all;
+    }
+  };
+
+  static ClockChange change_of(const action::Clock& asked) {
+    using Kind = ClockChange::Kind;
+    const ClockGroup group = !asked.mono ? ClockGroup::wall : asked.wall ? ClockGroup::both : ClockGroup::mono;
+    switch (asked.change) {
+      case action::Clock::Change::jump: return {.group = group, .kind = Kind::jump, .by = asked.by};
+      case action::Clock::Change::rate: return {.group = group, .kind = Kind::rate, .rate = asked.rate};
+      case action::Clock::Change::strobe:
+        return {.group = group, .kind = Kind::strobe, .by = asked.by, .period = asked.period};
+      case action::Clock::Change::freeze: break;
+    }
+    return {.group = group, .kind = Kind::freeze};
+  }
+
+  [[nodiscard]] std::uint64_t reads(std::size_t at) const { return node(at).clock->reads(change_.group); }
+
+  // For a tenth of a second, and up to a whole one for a daemon that has not looked by then: on a busy machine it may not have run.
+  void let_them_look() const {
+    const auto until = Steady::now() + std::chrono::seconds(1);
+    const auto has_looked = [this](const auto& before) { return reads(before.first) != before.second; };
+    do {
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+    } while (!std::all_of(reads_before_.begin(), reads_before_.end(), has_looked) && Steady::now() < until);
+  }
+
+  // Sets a node's clocks right, and then as the clock faults that are still active want them.
+  Result<void> set_right(std::size_t at) {
+    ClockControl& clock = *node(at).clock;
+    if (auto reset = clock.reset(); !reset) return reset;
+    const std::vector<ClockChange> others = cluster_.clock_changes(at);
+    for (const ClockChange& other : others) {
+      if (auto changed = clock.change(node(at).pid(), other); !changed) return changed;
+    }
+    if (!others.empty() || clock.settles_in() > Duration::zero()) return {};
+    const auto skew = clock.read_back();
+    return skew ? clock.restore() : skew.error();
+  }
+
+  ClockChange change_;
+  bool is_beyond_model_;
+  std::map<std::size_t, std::uint64_t> reads_before_;  // by node, when it was applied
+};
+
+}  // namespace faultline::live

@@ -1,0 +1,167 @@
+// The faults of one daemon alone: kill (also as a power loss), pause, pressure.
+#pragma once
+
+#include "cluster/handler.hpp"
+#include "disk_calls.hpp"
+
+namespace faultline::live {
+
+// {"killed":{"n1":4711}}, of a power loss with what the disks lost; healed: {"restarted":{"n1":4811}}.
+template <>
+class Handler<action::Kill> final : public FaultHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::Kill& asked)
+      : FaultHandler(cluster, fault), loss_(asked.loss) {}
+
+  Result<void> check() const override {
+    if (loss_ == DiskLoss::keep) return {};
+    if (!cluster_.options.disks.images) return disks_are_supervised(cluster_, fault_);
+    // The kernel decides what is durable, and forgets the rest: there is nothing to draw.
+    if (loss_ == DiskLoss::lose_unsynced) return machines_can(Ability::disk_images);
+    return Error::bad_input(
+        "fault 'kill' with a torn or reordered disk is not available with images: a file system that is "
+        "shut down loses what was not synced, and nothing else",
+        "use lose_unsynced, or supervised disks (leave mechanism=image out)");
+  }
+
+  Result<Value> apply() override { return loss_ == DiskLoss::keep ? kill() : cut_power(); }
+
+  Result<Value> heal() override {
+    Fields back;
+    Failures failures;
+    for (const std::size_t at : taken_) {
+      auto started = cluster_.start_those_down({at});
+      if (failures.check(started)) back.merge(started.value());
+    }
+    if (failures.any()) return failures.error();
+    return Value::map({{"restarted", to_value(back)}});
+  }
+
+ private:
+  Result<Value> kill() {
+    Fields killed;
+    for (const std::size_t at : aimed_at()) {
+      if (node(at).state() == State::down) {
+        // A second kill of a node that is down by the nemesis keeps it down until both are healed.
+        if (cluster_.is_under("kill", at)) taken_.push_back(at);
+        skip(at, node(at).why_idle());
+      } else if (const auto done = node(at).daemon->kill(); !done) {
+        skip(at, done.error().message);
+      } else {
+        taken_.push_back(at);
+        killed[name(at)] = node(at).pid();
+      }
+    }
+    return applied(!killed.empty(), {{"killed", to_value(killed)}});
+  }
+
+  Result<Value> cut_power() {
+    const bool images = cluster_.options.disks.images;
+    for (const std::size_t at : aimed_at()) {
+      if (node(at).state() == State::down || images) continue;
+      if (auto can = node(at).disk->can_lose(node(at).pid()); !can)
+        return Error::environment(name(at) + ": " + can.error().message, can.error().remedy);
+    }
+    Fields killed;
+    for (const std::size_t at : aimed_at()) {
+      if (node(at).state() != State::down) {
+        if (auto done = node(at).daemon->kill(); !done) return done.error();
+        killed[name(at)] = node(at).pid();
+      }
+      taken_.push_back(at);  // one that was down is without power, too
+    }
+    Fields value{{"killed", to_value(killed)}};
+    Rng rng = cluster_.draws_of_next_fault();
+    for (const std::size_t at : taken_) {
+      const auto lost = images ? cluster_.machines->shut_down_image(name(at)) : node(at).disk->lose(loss_, rng);
+      if (!lost) return cluster_.node_error(at, lost.error().message);
+      if (lost.value().pages + lost.value().entries > 0) node(at).has_forgotten = true;
+      add_loss(value, lost.value());
+    }
+    return to_value(value);
+  }
+
+  DiskLoss loss_;
+};
+
+// {"paused":{"n1":4711}}; healed: {"resumed":{"n1":4711}}.
+template <>
+class Handler<action::Pause> final : public FaultHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::Pause&) : FaultHandler(cluster, fault) {}
+
+  Result<Value> apply() override {
+    Fields paused;
+    for (const std::size_t at : aimed_at()) {
+      if (node(at).state() == State::down) {
+        skip(at, node(at).why_idle());
+      } else if (const auto done = node(at).daemon->pause(); !done) {
+        skip(at, done.error().message);
+      } else {
+        taken_.push_back(at);
+        paused[name(at)] = node(at).pid();
+      }
+    }
+    return applied(holds_any(), {{"paused", to_value(paused)}});
+  }
+
+  // Not those that another pause holds, or that were removed or killed since.
+  Result<Value> heal() override {
+    Fields resumed;
+    Failures failures;
+    for (const std::size_t at : taken_) {
+      if (cluster_.is_under("pause", at) || node(at).standing != Standing::member || node(at).state() != State::paused)
+        continue;
+      if (failures.check(node(at).daemon->resume())) resumed[name(at)] = node(at).pid();
+    }
+    if (failures.any()) return failures.error();
+    return Value::map({{"resumed", to_value(resumed)}});
+  }
+};
+
+// {"slowed":{"n1":how}}; healed: {"slowed_events":812}.
+template <>
+class Handler<action::Pressure> final : public FaultHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::Pressure& asked)
+      : FaultHandler(cluster, fault), speed_(asked.speed) {}
+
+  Result<Value> apply() override {
+    Fields slowed;
+    for (const std::size_t at : aimed_at()) {
+      if (cluster_.is_under("pressure", at)) {
+        skip(at, "is under pressure already");
+      } else if (auto pressure = cluster_.machines->press(*node(at).daemon, speed_); !pressure) {
+        skip(at, pressure.error().message);
+      } else {
+        slowed[name(at)] = pressure.value()->describe();
+        taken_.push_back(at);
+        pressures_.push_back(std::move(pressure).value());
+      }
+    }
+    return applied(holds_any(), {{"slowed", to_value(slowed)}});
+  }
+
+  Result<Value> heal() override {
+    Fields value;
+    for (const auto& pressure : pressures_) {
+      add_count(value, "slowed_events", pressure->waits());
+      if (auto ended = pressure->end(); !ended) return ended.error();
+    }
+    return to_value(value);
+  }
+
+  bool needs_healing() const override { return true; }
+  void release() override { pressures_.clear(); }
+  void daemon_started(std::size_t at) override {
+    for (std::size_t i = 0; i < pressures_.size(); ++i) {
+      if (taken_[i] == at) (void)pressures_[i]->join().ok();  // if this fails it runs at full speed
+    }
+  }
+
+ private:
+  double speed_;
+  std::vector<std::unique_ptr<NodePressure>> pressures_;  // of those taken
+};
+
+}  // namespace faultline::live

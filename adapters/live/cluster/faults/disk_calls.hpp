@@ -1,0 +1,159 @@
+// The faults that are a rule for the calls of a supervised disk: crash_point, io_error, fsync_error, enospc, slow_disk.
+//
+// A daemon that ends because of one stays down until it is healed.
+#pragma once
+
+#include "cluster/handler.hpp"
+
+namespace faultline::live {
+
+inline void add_loss(Fields& fields, const LossReport& lost) {
+  add_count(fields, "rolled_back_pages", lost.pages);
+  add_count(fields, "undone_entries", lost.entries);
+}
+
+inline Result<void> disks_are_supervised(const Cluster& cluster, const Fault& fault) {
+  if (auto can = cluster.machines->can(Ability::supervised_disks, fault.kind); !can) return can;
+  if (cluster.options.disks.supervised) return {};
+  return Error::bad_input(
+      "fault '" + fault.kind + "' needs nodes whose disks are supervised from their start, which these are not",
+      "name it with --nemesis when the run is started");
+}
+
+// {"affected":["n1"]}; healed: its counter, and {"restarted":{"n1":4811}}.
+class RuleHandler : public FaultHandler {
+ public:
+  Result<void> check() const override {
+    if (!traits_.reads || cluster_.options.disks.reads) return disks_are_supervised(cluster_, fault_);
+    return Error::bad_input("fault '" + fault_.kind + "' is about reads, which are not supervised in this run");
+  }
+
+  Result<Value> apply() override {
+    std::vector<Value> hit;
+    for (const std::size_t at : aimed_at()) {
+      if (traits_.fails_calls) node(at).has_suffered = true;
+      const auto added = add(at, rule_);
+      if (!added) {
+        skip(at, added.error().message);
+        continue;
+      }
+      taken_.push_back(at);
+      ids_.push_back(added.value());
+      hit.emplace_back(name(at));
+    }
+    return applied(holds_any(), {{traits_.done, Value::list(std::move(hit))}});
+  }
+
+  Result<Value> heal() override {
+    Failures failures;
+    Rng rng = cluster_.draws_of_next_fault();
+    for (std::size_t i = 0; i < taken_.size(); ++i) {
+      const auto effect = node(taken_[i]).disk->remove(ids_[i]);
+      if (failures.check(effect)) failures.check(removed(taken_[i], effect.value(), rng));
+    }
+    const auto back = cluster_.start_those_down(taken_);
+    if (failures.check(back) && !back.value().empty()) did_["restarted"] = to_value(back.value());
+    if (failures.any()) return failures.error();
+    return to_value(did_);
+  }
+
+  bool needs_healing() const override { return true; }
+  void release() override {
+    for (std::size_t i = 0; i < taken_.size(); ++i) (void)node(taken_[i]).disk->remove(ids_[i]).ok();
+  }
+
+ protected:
+  struct Traits {
+    const char* counter = "";
+    const char* done = "affected";
+    bool fails_calls = true;
+    bool reads = false;
+  };
+
+  RuleHandler(Cluster& cluster, const Fault& fault, DiskRule rule, Traits traits)
+      : FaultHandler(cluster, fault), rule_(std::move(rule)), traits_(traits) {}
+
+  virtual Result<DiskSupervisor::RuleId> add(std::size_t at, DiskRule rule) {
+    return node(at).disk->add(std::move(rule));
+  }
+
+  // Counts what the rule did to the node, and tries whether its disk works again.
+  virtual Result<void> removed(std::size_t at, const DiskRuleEffect& effect, Rng&) {
+    add_count(did_, traits_.counter, effect.count);
+    if (effect.pages > 0) add_count(did_, "dropped_pages", effect.pages);
+    if (cluster_.is_under(fault_.kind, at)) return {};
+    const auto probed = node(at).disk->probe();
+    return probed ? probed : cluster_.node_error(at, probed.error().message);
+  }
+
+  Fields did_;
+
+ private:
+  DiskRule rule_;
+  Traits traits_;
+  std::vector<DiskSupervisor::RuleId> ids_;  // of those taken
+};
+
+template <>
+class Handler<action::IoError> final : public RuleHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::IoError& asked)
+      : RuleHandler(cluster, fault,
+                    ErrorRule{asked.call == DiskCall::read, asked.error.number, asked.probability, asked.file},
+                    {.counter = "io_errors", .reads = asked.call == DiskCall::read}) {}
+};
+
+template <>
+class Handler<action::FsyncError> final : public RuleHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::FsyncError& asked)
+      : RuleHandler(cluster, fault, SyncErrorRule{asked.error.number, asked.drops_pages, asked.nth, asked.file},
+                    {.counter = "failed_syncs"}) {}
+};
+
+template <>
+class Handler<action::FullDisk> final : public RuleHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::FullDisk& asked)
+      : RuleHandler(cluster, fault, SpaceRule{asked.bytes}, {.counter = "refused_writes"}) {}
+};
+
+template <>
+class Handler<action::SlowDisk> final : public RuleHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::SlowDisk& asked)
+      : RuleHandler(cluster, fault, SlowRule{asked.latency}, {.counter = "slowed_calls", .fails_calls = false}) {}
+};
+
+// {"armed":["n1"]}; healed: {"crashed":{"n1":4711}} and what the disks lost.
+template <>
+class Handler<action::CrashPoint> final : public RuleHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::CrashPoint& asked)
+      : RuleHandler(cluster, fault, CrashRule{asked.call, asked.nth, asked.after, asked.file, {}},
+                    {.done = "armed", .fails_calls = false, .reads = asked.call == DiskCall::read}),
+        loss_(asked.loss) {}
+
+ private:
+  Result<DiskSupervisor::RuleId> add(std::size_t at, DiskRule rule) override {
+    if (node(at).state() == State::down) return Error::environment(node(at).why_idle());
+    std::get<CrashRule>(rule).crash = [daemon = node(at).daemon.get()] { (void)daemon->kill().ok(); };
+    return RuleHandler::add(at, std::move(rule));
+  }
+
+  Result<void> removed(std::size_t at, const DiskRuleEffect& effect, Rng& rng) override {
+    if (effect.count == 0) return {};
+    crashed_[name(at)] = node(at).pid();
+    did_["crashed"] = to_value(crashed_);
+    if (auto killed = node(at).daemon->kill(); !killed) return killed;
+    const auto lost = node(at).disk->lose(loss_, rng);
+    if (!lost) return lost.error();
+    add_loss(did_, lost.value());
+    return {};
+  }
+
+  DiskLoss loss_;
+  Fields crashed_;
+};
+
+}  // namespace faultline::live

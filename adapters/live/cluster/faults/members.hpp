@@ -1,0 +1,103 @@
+// The faults that need a system whose members can be changed while it runs: membership, wipe.
+#pragma once
+
+#include "cluster/handler.hpp"
+
+namespace faultline::live {
+
+// {"removed":["n1"]} or {"added":["n4"]}; healed: {"returned":["n1"]} or {"left":["n4"]}.
+template <>
+class Handler<action::Membership> final : public FaultHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::Membership& asked)
+      : FaultHandler(cluster, fault), grows_(asked.grows) {}
+
+  Result<void> check() const override {
+    if (cluster_.options.membership) return machines_can(Ability::joining);
+    return Error::bad_input(
+        "fault 'membership' is not available: this target's members cannot be changed while it runs",
+        "use partition, packet, clog, kill, pause or clock");
+  }
+
+  Result<Value> apply() override {
+    taken_ = aimed_at();
+    for (std::size_t at = cluster_.options.nodes.size(); grows_ && taken_.empty() && at < cluster_.nodes.size(); ++at) {
+      if (node(at).standing == Standing::outside) taken_.push_back(at);
+    }
+    if (taken_.empty()) return Error::environment("no spare node is left to be added");
+    return move_taken(grows_, grows_ ? "added" : "removed");
+  }
+
+  Result<Value> heal() override {
+    std::erase_if(taken_, [this](std::size_t at) { return cluster_.is_under("membership", at); });
+    return move_taken(!grows_, grows_ ? "left" : "returned");
+  }
+
+ private:
+  Result<Value> move_taken(bool in, const char* counter) {
+    std::vector<Value> moved;
+    for (const std::size_t at : taken_) {
+      if (auto done = in ? cluster_.bring_in(at) : cluster_.take_out(at); !done) return done.error();
+      moved.emplace_back(name(at));
+    }
+    return Value::map({{counter, Value::list(std::move(moved))}});
+  }
+
+  bool grows_;
+};
+
+// The daemon is killed and its data removed. What it had promised is forgotten, so nobody may start it as the member it was: it is in
+// doubt until it is healed, which takes it out of the configuration and in again. A majority keeps its data, or nobody could do that.
+// {"wiped":{"n1":4711}}; healed: {"returned":["n1"]}.
+template <>
+class Handler<action::Wipe> final : public FaultHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::Wipe&) : FaultHandler(cluster, fault) {}
+
+  Result<void> check() const override {
+    if (cluster_.options.membership) return machines_can(Ability::joining);
+    return Error::bad_input(
+        "fault 'wipe' is not available: this target cannot take a member in again that has lost its data",
+        "use partition, kill, pause or clock");
+  }
+
+  Result<Value> apply() override {
+    std::size_t configured = 0;
+    for (const ClusterNode& each : cluster_.nodes) configured += each.standing != Standing::outside;
+    Fields wiped;
+    for (const std::size_t at : aimed_at()) {
+      if (node(at).standing != Standing::member) {
+        skip(at, "is no member now");
+      } else if (cluster_.members().size() - 1 <= configured / 2 || !cluster_.may_rot(at)) {
+        skip(at, "a majority must keep its data");
+      } else if (const auto done = wipe(at); !done) {
+        skip(at, done.error().message);
+      } else {
+        wiped[name(at)] = node(at).pid();
+      }
+    }
+    return applied(!wiped.empty(), {{"wiped", to_value(wiped)}});
+  }
+
+  Result<Value> heal() override {
+    std::vector<Value> returned;
+    for (const std::size_t at : taken_) {
+      if (node(at).standing == Standing::member || cluster_.is_under("membership", at)) continue;
+      if (auto done = cluster_.bring_in(at); !done) return done.error();
+      returned.emplace_back(name(at));
+    }
+    return Value::map({{"returned", Value::list(std::move(returned))}});
+  }
+
+ private:
+  Result<void> wipe(std::size_t at) {
+    if (auto killed = node(at).daemon->kill(); !killed) return killed;
+    node(at).standing = Standing::in_doubt;
+    taken_.push_back(at);
+    if (auto emptied = cluster_.empty_data(at); !emptied) return emptied;
+    node(at).has_rotten = node(at).has_suffered = true;  // one more disk that a majority must do without
+    return {};
+  }
+};
+
+}  // namespace faultline::live

@@ -1,0 +1,126 @@
+// The faults `restart` and `upgrade`: daemons are stopped as an administrator does it (SIGTERM, and SIGKILL after a
+// grace) and started again, each once the one before is ready; an upgrade starts another version of the daemon.
+//
+// A whole round is one call of apply(), as the next step depends on the one before. A node that does not come back ends the round: the
+// others stay as they are, and heal() starts it again. Mixed versions end by going on: heal() brings every node to the version asked for
+// last.
+#pragma once
+
+#include <thread>
+
+#include "cluster/handler.hpp"
+
+namespace faultline::live {
+
+class RoundHandler : public FaultHandler {
+ protected:
+  RoundHandler(Cluster& cluster, const Fault& fault, const action::Restart& asked)
+      : FaultHandler(cluster, fault), asked_(asked) {}
+
+  // If not, it is skipped.
+  bool takes_part(std::size_t at) {
+    const bool is_member = node(at).standing == Standing::member;
+    if (is_member && node(at).state() == State::running) return true;
+    skip(at, is_member ? node(at).why_idle() : "is no member now");
+    return false;
+  }
+
+  // The node is ready when this returns.
+  Result<void> restart(std::size_t at, std::size_t version) {
+    if (auto stopped = node(at).daemon->stop(asked_.grace.value_or(cluster_.options.stop_grace)); !stopped)
+      return stopped;
+    const auto until = Steady::now() + asked_.down;
+    while (Steady::now() < until && !cluster_.stopping) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    cluster_.places[at].version = version;
+    if (auto started = cluster_.start_daemon(at); !started) return started;
+    return cluster_.wait_until_ready({at});
+  }
+
+  // Starts whoever did not come back.
+  Result<Fields> start_missing() {
+    auto back = cluster_.start_those_down(taken_);
+    if (!back || back.value().empty()) return back;
+    return Fields{{"restarted", to_value(back.value())}};
+  }
+
+ private:
+  action::Restart asked_;
+};
+
+// {"restarted":{"n1":4811}}.
+template <>
+class Handler<action::Restart> final : public RoundHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::Restart& asked) : RoundHandler(cluster, fault, asked) {}
+
+  Result<Value> apply() override {
+    taken_ = aimed_at();
+    Fields done;
+    for (const std::size_t at : taken_) {
+      if (!takes_part(at)) continue;
+      if (auto back = restart(at, cluster_.places[at].version); !back) return back.error();
+      done[name(at)] = node(at).pid();
+    }
+    return applied(!done.empty(), {{"restarted", to_value(done)}});
+  }
+
+  Result<Value> heal() override {
+    const auto value = start_missing();
+    if (!value) return value.error();
+    return to_value(value.value());
+  }
+};
+
+// {"upgraded":{"n1":"/usr/bin/etcd"}}: what runs there now.
+template <>
+class Handler<action::Upgrade> final : public RoundHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, const action::Upgrade& asked)
+      : RoundHandler(cluster, fault, asked.restart), to_(asked.to) {}
+
+  Result<void> check() const override {
+    if (auto can = machines_can(Ability::upgrades); !can) return can;
+    const std::size_t versions = cluster_.options.versions;
+    if (versions < 2) {
+      return Error::bad_input("fault 'upgrade' is not available: there is one version of the daemon",
+                              "name others with --upgrade-to, or use rolling");
+    }
+    if (to_ <= versions) return {};
+    return Error::bad_input("fault 'upgrade': there is no version " + std::to_string(to_) + " of the daemon",
+                            "known: 1 to " + std::to_string(versions));
+  }
+
+  Result<Value> apply() override {
+    cluster_.version = to_ - 1;
+    taken_ = aimed_at();
+    Fields done;
+    for (const std::size_t at : taken_) {
+      if (!takes_part(at)) continue;
+      if (cluster_.places[at].version == cluster_.version) {
+        skip(at, "runs this version already");
+        continue;
+      }
+      if (auto back = restart(at, cluster_.version); !back) return back.error();
+      done[name(at)] = cluster_.machines->program_of(*node(at).daemon);
+    }
+    return applied(!done.empty(), {{"upgraded", to_value(done)}});
+  }
+
+  Result<Value> heal() override {
+    auto value = start_missing();
+    if (!value) return value.error();
+    Fields done;
+    for (const std::size_t at : cluster_.members()) {
+      if (cluster_.places[at].version == cluster_.version || node(at).state() != State::running) continue;
+      if (auto back = restart(at, cluster_.version); !back) return back.error();
+      done[name(at)] = cluster_.machines->program_of(*node(at).daemon);
+    }
+    value.value()["upgraded"] = to_value(done);
+    return to_value(value.value());
+  }
+
+ private:
+  std::uint64_t to_;
+};
+
+}  // namespace faultline::live

@@ -1,0 +1,146 @@
+// What the faults that are in force add up to, and how all of them end.
+#include <algorithm>
+#include <thread>
+
+#include "handler.hpp"
+#include "skew.hpp"
+
+namespace faultline::live {
+
+bool Cluster::is_under(std::string_view kind, std::size_t node) const {
+  return std::any_of(active.begin(), active.end(),
+                     [&](const auto& each) { return each->fault().kind == kind && each->holds(node); });
+}
+
+std::vector<ClockChange> Cluster::clock_changes(std::size_t node) const {
+  std::vector<ClockChange> changes;
+  for (const auto& fault : active) {
+    if (fault->burden().clock && fault->holds(node)) changes.push_back(*fault->burden().clock);
+  }
+  return changes;
+}
+
+Result<void> Cluster::load_grudges() const {
+  Grudge total;
+  ClientCuts clients;
+  for (const auto& fault : active) {
+    for (const auto& [node, sources] : fault->burden().grudge) total[node].insert(sources.begin(), sources.end());
+    for (const auto& [node, workers] : fault->burden().clients) clients[node].insert(workers.begin(), workers.end());
+  }
+  if (auto cut = network->cut_clients(clients); !cut) return cut;
+  return network->apply(total);
+}
+
+Result<void> Cluster::load_traffic() const {
+  Traffic total;
+  for (const auto& fault : active) {
+    for (const auto& [link, faults] : fault->burden().traffic) {
+      LinkFaults& sum = total[link];
+      sum.packets.insert(sum.packets.end(), faults.packets.begin(), faults.packets.end());
+      sum.clogs.insert(sum.clogs.end(), faults.clogs.begin(), faults.clogs.end());
+    }
+  }
+  return network->shape(total);
+}
+
+void Cluster::heal_disks(Failures& failures) {
+  for (auto at = active.begin(); at != active.end();) {
+    if (!(*at)->needs_healing()) {
+      ++at;
+      continue;
+    }
+    const std::unique_ptr<FaultHandler> healed = std::move(*at);
+    at = active.erase(at);
+    failures.check(healed->heal());
+  }
+  for (const std::size_t node : members()) {
+    if (nodes[node].disk) failures.check(nodes[node].disk->probe(), places[node].name);
+  }
+  for (ClusterNode& node : nodes) node.has_suffered = node.has_rotten;
+}
+
+// For heal_all(), which starts what is down: those of another version than the rest stop.
+Result<void> Cluster::stop_old_versions() {
+  for (std::size_t node = 0; node < places.size(); ++node) {
+    if (places[node].version == version) continue;
+    places[node].version = version;
+    if (nodes[node].state() == State::down) continue;
+    if (auto stopped = nodes[node].daemon->stop(options.stop_grace); !stopped) return stopped;
+  }
+  return {};
+}
+
+// REQUIRES: no clock fault is active and no daemon paused. Every clock is right and native when this returns: {"n1":0.02}, the last
+// error that was read in each daemon that was bent, in milliseconds; null for one that was restarted instead.
+Fields Cluster::settle_clocks(Failures& failures) {
+  constexpr auto look_again = std::chrono::milliseconds(5);
+  constexpr auto right = std::chrono::milliseconds(1);
+  Indices bent;
+  for (std::size_t node = 0; node < nodes.size(); ++node) {
+    if (!nodes[node].has_bent_clock()) continue;
+    bent.push_back(node);
+    const bool slews = nodes[node].clock->settles_in() > Duration::zero();
+    if (!slews) failures.check(nodes[node].clock->reset(), places[node].name);
+  }
+  Fields settled;
+  const auto until = Steady::now() + options.slew_limit;
+  for (const std::size_t node : bent) {
+    const NodeName& name = places[node].name;
+    ClockControl& clock = *nodes[node].clock;
+    const bool waits = Steady::now() + clock.settles_in() <= until;
+    while (waits && !stopping && clock.settles_in() > Duration::zero()) std::this_thread::sleep_for(look_again);
+    if (clock.settles_in() > Duration::zero()) {
+      if (failures.check(nodes[node].daemon->kill(), name)) failures.check(start_daemon(node), name);
+      settled[name] = Value();
+      continue;
+    }
+    const auto skew = clock.read_back();
+    if (!failures.check(skew, name)) continue;
+    const Duration off = skew_of(skew.value(), ClockGroup::both);
+    if (std::chrono::abs(off) >= right) failures.add(name + ": its clock is still off by " + to_text(off));
+    settled[name] = milliseconds(off);
+    failures.check(clock.restore(), name);
+  }
+  return settled;
+}
+
+Result<Value> Cluster::heal_all() {
+  constexpr auto probe_limit = std::chrono::seconds(10);
+  note_exits();
+  Failures failures;
+  heal_disks(failures);
+  active.clear();
+  failures.check(load_grudges());
+  failures.check(load_traffic());
+  failures.check(stop_old_versions());
+  Fields died;
+  for (std::size_t node = 0; node < nodes.size(); ++node) {
+    const ClusterNode& at = nodes[node];
+    failures.check(at.daemon->resume());
+    if (at.standing != Standing::member || at.state() != State::down) continue;
+    if (at.daemon->ended_unasked() && !at.is_excused()) died[places[node].name] = at.daemon->end();
+    failures.check(start_daemon(node));
+  }
+  const Fields clocks = settle_clocks(failures);
+  const auto probed = network->probe(probe_limit);
+  failures.check(probed);
+  if (!failures.any()) {
+    auto ready = wait_until_ready(members());
+    if (!ready && failures.check(bring_back_forgetful())) ready = wait_until_ready(members());
+    failures.check(ready);
+  }
+  if (!failures.any()) failures.check(restore_founders());
+  if (failures.any()) return failures.error("read the logs of the nodes");
+
+  std::vector<Value> running;
+  for (const std::size_t node : members()) running.emplace_back(places[node].name);
+  Fields value{{"reachable_pairs", probed.value().get("reachable_pairs")},
+               {"running", Value::list(std::move(running))}};
+  if (const Value& links = probed.value().get("sounded_links"); links != Value(0)) value["sounded_links"] = links;
+  if (!clocks.empty()) value["clocks"] = to_value(clocks);
+  if (!died.empty()) value["died"] = to_value(died);
+  for (const auto& [name, count] : network->counters()) value[name] = count;
+  return to_value(value);
+}
+
+}  // namespace faultline::live

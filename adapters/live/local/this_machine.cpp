@@ -1,0 +1,189 @@
+#include "this_machine.hpp"
+
+#include "cpu_pressure.hpp"
+#include "node_clock.hpp"
+#include "node_disk.hpp"
+#include "volume.hpp"
+
+namespace faultline::live {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+Result<void> make_folder(const fs::path& folder) {
+  std::error_code error;
+  fs::create_directories(folder, error);
+  if (!error) return {};
+  return Error::environment("cannot create " + folder.string() + ": " + error.message(),
+                            "choose another --out directory");
+}
+
+Result<void> clocks_can_be_bent() {
+  static const Result<void> works = clock_faults_work();
+  if (works) return {};
+  return Error::bad_input("fault 'clock' is not available here: " + works.error().message, works.error().remedy);
+}
+
+Result<void> disks_can_be_supervised() {
+  static const Result<bool> works = disk_faults_work();
+  if (works) return {};
+  return Error::environment("disks cannot be supervised here: " + works.error().message, works.error().remedy);
+}
+
+Result<void> images_can_be_made() {
+  const Result<void> works = disk_images_work();
+  if (works) return {};
+  return Error::bad_input("images of disks do not work here: " + works.error().message, works.error().remedy);
+}
+
+class ThisMachine final : public Machines {
+ public:
+  explicit ThisMachine(const LocalClusterOptions& options)
+      : logs_(options.run_directory / "nodes"),
+        network_(options.network),
+        framer_(options.framer),
+        has_images_(options.disks.images) {}
+
+  Result<void> open(const std::vector<NodeName>&, const std::string& run_id, Leftovers& journal) override {
+    run_id_ = run_id;
+    journal_ = &journal;
+    std::error_code error;
+    const fs::path scratch = fs::temp_directory_path(error) / ("faultline-" + run_id);
+    if (error)
+      return Error::environment("no folder for temporary files: " + error.message(),
+                                "set TMPDIR to a directory of yours");
+    const auto made = make_scratch_folder(journal, scratch);
+    if (!made) return made.error();
+    scratch_entry_ = made.value();
+    scratch_ = scratch;
+    return {};
+  }
+
+  Result<std::unique_ptr<Network>> make_network(const std::vector<NodeName>& nodes,
+                                                const NetworkNeeds& needs) override {
+    return live::make_network({.nodes = nodes,
+                               .run_id = run_id_,
+                               .kind = network_,
+                               .framer = framer_,
+                               .needs = needs,
+                               .leftovers = journal_});
+  }
+
+  Result<void> prepare(NodePlace& place) override {
+    std::error_code ignored;
+    place.data_directory = scratch_ / place.name;
+    place.log_file = fs::absolute(logs_ / place.name / "daemon.log", ignored);
+    if (auto data = make_folder(place.data_directory); !data) return data;
+    if (auto logs = make_folder(place.log_file.parent_path()); !logs) return logs;
+    if (!has_images_) return {};
+    auto volume = Volume::make(scratch_ / (place.name + ".img"), place.data_directory, *journal_);
+    if (!volume) return Error::environment("node " + place.name + ": " + volume.error().message, volume.error().remedy);
+    volumes_[place.name] = std::move(volume).value();
+    return {};
+  }
+
+  std::unique_ptr<NodeDaemon> make_daemon(DaemonSpec spec) override {
+    return std::make_unique<Daemon>(std::move(spec), journal_);
+  }
+  std::unique_ptr<ClockControl> make_clock(const NodeName& node) override {
+    return std::make_unique<NodeClock>(*journal_, node);
+  }
+  std::unique_ptr<DiskFiles> make_files(const NodeName& node) override {
+    return std::make_unique<LocalFiles>(scratch_ / node);
+  }
+
+  Result<std::unique_ptr<DiskControl>> supervise_disk(const NodeName& node, std::uint64_t seed, bool reads) override {
+    if (auto works = disks_can_be_supervised(); !works) return works.error();
+    auto supervisor = DiskSupervisor::make(
+        {.data = scratch_ / node, .shadow = scratch_ / (".shadow-" + node), .seed = seed, .reads = reads});
+    if (!supervisor) return supervisor.error();
+    return std::unique_ptr<DiskControl>(std::make_unique<LocalDisk>(std::move(supervisor).value()));
+  }
+
+  Result<std::unique_ptr<NodePressure>> press(NodeDaemon& daemon, double speed) override {
+    auto pressure = CpuPressure::start(daemon, daemon.spec().name, speed, *journal_);
+    if (!pressure) return pressure.error();
+    return std::unique_ptr<NodePressure>(std::move(pressure).value());
+  }
+
+  Result<LossReport> shut_down_image(const NodeName& node) override { return volumes_.at(node)->lose(); }
+
+  std::string program_of(const NodeDaemon& daemon) const override {
+    std::error_code ignored;
+    return fs::read_symlink("/proc/" + std::to_string(daemon.identity().pid) + "/exe", ignored).string();
+  }
+
+  Result<void> can(Ability ability, std::string_view) const override {
+    switch (ability) {
+      case Ability::clocks: return clocks_can_be_bent();
+      case Ability::supervised_disks: return disks_can_be_supervised();
+      case Ability::disk_images: return images_can_be_made();
+      case Ability::frames:
+        if (network_ != NetworkKind::namespaces) break;
+        return Error::bad_input("frames between nodes are only seen by the fault proxy, not in namespaces",
+                                "use --network proxy, or let the decision wait for something else");
+      case Ability::partitions:
+      case Ability::joining:
+      case Ability::upgrades:
+      case Ability::open_logs: break;
+    }
+    return {};
+  }
+
+  Result<void> empty_data(const NodePlace& place) override {
+    const fs::path& folder = place.data_directory;
+    // The folder itself stays: it may be a mount point.
+    std::error_code error;
+    std::vector<fs::path> inside;
+    for (const auto& entry : fs::directory_iterator(folder, error)) inside.push_back(entry.path());
+    for (const auto& path : inside) {
+      if (!error) fs::remove_all(path, error);
+    }
+    if (!error) return {};
+    return Error::environment("cannot empty " + folder.string() + ": " + error.message());
+  }
+
+  std::optional<Error> lost() const override { return std::nullopt; }
+
+  // The logs are where they belong already.
+  Result<void> close(const fs::path&) override {
+    Result<void> unmounted;
+    for (const auto& [node, volume] : volumes_) {
+      if (auto gone = volume->unmount(); !gone) unmounted = gone;
+    }
+    if (!unmounted || scratch_.empty()) return unmounted;
+    volumes_.clear();
+    std::error_code error;
+    fs::remove_all(scratch_, error);
+    if (error)
+      return Error::environment("cannot remove " + scratch_.string() + ": " + error.message(), "remove it by hand");
+    journal_->healed(scratch_entry_);
+    scratch_.clear();
+    return {};
+  }
+
+ private:
+  const fs::path logs_;
+  const NetworkKind network_;
+  const MakeFramer framer_;
+  const bool has_images_;
+  std::string run_id_;
+  Leftovers* journal_ = nullptr;
+  fs::path scratch_;
+  Leftovers::Id scratch_entry_ = 0;
+  std::map<NodeName, std::unique_ptr<Volume>> volumes_;
+};
+
+}  // namespace
+
+Result<void> disk_images_work() {
+  static const Result<void> works = volumes_work();
+  return works;
+}
+
+std::shared_ptr<Machines> this_machine(const LocalClusterOptions& options) {
+  return std::make_shared<ThisMachine>(options);
+}
+
+}  // namespace faultline::live

@@ -1,0 +1,65 @@
+// Which faults the simulator refuses, although they are well-formed.
+#include <fmt/format.h>
+
+#include <faultline/grudge.hpp>
+
+#include <algorithm>
+
+#include "engine.hpp"
+
+namespace faultline::sim {
+
+namespace {
+
+struct Refusal {
+  const Engine& engine;
+  const Fault& fault;
+
+  // A target that is still open is resolved before the fault is applied.
+  [[nodiscard]] Result<void> hits_somebody() const {
+    const bool is_open = !fault.parameters.get("target").is_null() || !fault.parameters.get("pairs").is_null();
+    if (is_open || is_explicit(fault)) return {};
+    return Error::bad_input(fmt::format("fault '{}' names no node", fault.kind), "name its nodes, or a target");
+  }
+
+  Result<void> operator()(const auto&) const { return hits_somebody(); }
+  Result<void> operator()(const action::Partition&) const { return {}; }
+  Result<void> operator()(const action::SwizzleClog& swizzle) const {
+    if (std::all_of(swizzle.turns.begin(), swizzle.turns.end(), [](const auto& turn) { return turn.from <= turn.to; }))
+      return {};
+    return Error::bad_input("fault 'swizzle_clog': a clog ends before it begins");
+  }
+  Result<void> operator()(const action::Upgrade&) const {
+    return Error::bad_input(
+        "fault 'upgrade' is not available in the simulator: one version of the daemon is linked into it",
+        "play it live, with --binary and --upgrade-to, or take 'restart'");
+  }
+  Result<void> operator()(const action::Membership& membership) const {
+    if (engine.system.changes_members()) return membership.grows ? Result<void>() : hits_somebody();
+    return Error::bad_input(
+        "fault 'membership' is not available: this system's members cannot be changed while it runs", "leave it out");
+  }
+  Result<void> operator()(const action::Clock& clock) const {
+    const bool strobes = clock.change == action::Clock::Change::strobe;
+    if ((strobes || clock.change == action::Clock::Change::jump) && clock.by == Duration::zero())
+      return Error::bad_input("fault 'clock': a clock that jumps by nothing is right", R"(e.g. {"by":"2s"})");
+    if (strobes && clock.period == Duration::zero())
+      return Error::bad_input("fault 'clock': a strobe needs a period above 0", R"(e.g. {"period":"10ms"})");
+    if (!clock.is_beyond_model() || engine.options.beyond_model) return hits_somebody();
+    return Error::bad_input("a monotonic clock that steps back is beyond the model of a correct system",
+                            "jump forward, or allow what is beyond the model");
+  }
+};
+
+}  // namespace
+
+Result<action::Any> Engine::accept(const Fault& fault) const {
+  std::vector<NodeName> names = options.nodes;
+  names.insert(names.end(), options.spares.begin(), options.spares.end());
+  auto asked = action::read(fault, names);
+  if (!asked) return asked;
+  if (auto possible = std::visit(Refusal{*this, fault}, asked.value()); !possible) return possible.error();
+  return asked;
+}
+
+}  // namespace faultline::sim
