@@ -3,6 +3,7 @@
 #   faultline_room(checker DEPENDS history)             library faultline::checker from ./*.cpp, public face ./faultline/
 #   faultline_room(base DIR base SOURCES_FROM . extra)  sources from the named folders, relative to DIR
 #   faultline_room(cli APART a.cpp b.cpp)               these make a second batch of their folder, see FaultlineCompile.cmake
+#   faultline_room(redis TARGET DEPENDS live)           a system under test, which the command line links
 #   faultline_program(faultline main.cpp DEPENDS cli)   an executable from one file; its room is a library, so that tests reach it
 #   faultline_tests(history DEPENDS history)            one GoogleTest binary from tests/<folder>/*.cpp
 #
@@ -19,7 +20,7 @@ get_filename_component(FAULTLINE_ROOT "${CMAKE_CURRENT_LIST_DIR}" DIRECTORY)
 set_property(GLOBAL PROPERTY FAULTLINE_EXPORTED "")
 
 function(faultline_room name)
-  cmake_parse_arguments(ROOM "EXPORTED;HOT;LIGHT;WAITS" "DIR;EXCEPT" "SOURCES_FROM;DEPENDS;PRIVATE;APART" ${ARGN})
+  cmake_parse_arguments(ROOM "EXPORTED;TARGET;HOT;LIGHT;WAITS" "DIR;EXCEPT" "SOURCES_FROM;DEPENDS;PRIVATE;APART" ${ARGN})
   get_filename_component(dir "./${ROOM_DIR}" ABSOLUTE)
   if(NOT ROOM_SOURCES_FROM)
     set(ROOM_SOURCES_FROM ".")
@@ -56,6 +57,9 @@ function(faultline_room name)
     target_link_libraries(${target} PUBLIC faultline::${dependency})
   endforeach()
   target_compile_features(${target} PUBLIC cxx_std_20)
+  if(ROOM_TARGET)
+    set_property(GLOBAL APPEND PROPERTY FAULTLINE_TARGETS ${name})
+  endif()
   if(ROOM_EXPORTED)
     set_property(GLOBAL APPEND PROPERTY FAULTLINE_EXPORTED ${target})
     install(DIRECTORY "${dir}/faultline" DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}" FILES_MATCHING PATTERN "*.hpp")
@@ -63,7 +67,7 @@ function(faultline_room name)
 endfunction()
 
 function(faultline_program name main)
-  cmake_parse_arguments(PROGRAM "" "" "DEPENDS;PRIVATE" ${ARGN})
+  cmake_parse_arguments(PROGRAM "UNINSTALLED" "" "DEPENDS;PRIVATE" ${ARGN})
   add_executable(${name} ${main})
   foreach(dependency IN LISTS PROGRAM_DEPENDS)
     target_link_libraries(${name} PRIVATE faultline::${dependency})
@@ -71,7 +75,9 @@ function(faultline_program name main)
   target_link_libraries(${name} PRIVATE faultline_flags Threads::Threads ${PROGRAM_PRIVATE})
   target_include_directories(${name} PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${FAULTLINE_ROOT}")
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
-  install(TARGETS ${name} RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}")
+  if(NOT PROGRAM_UNINSTALLED)
+    install(TARGETS ${name} RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}")
+  endif()
 endfunction()
 
 # Its own sources are not optimised, as they take longer to compile than to run; COMPUTES says that they do search or simulate much.

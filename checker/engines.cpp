@@ -18,8 +18,8 @@ namespace faultline {
 
 namespace {
 
-constexpr std::array<std::string_view, 7> names{"auto",  "generic", "frontier", "depth-first",
-                                                "zones", "monitor", "versioned"};
+constexpr std::array<std::string_view, 7> all_engines{"auto",  "generic", "frontier", "depth-first",
+                                                      "zones", "monitor", "versioned"};
 
 std::optional<GenericEngine> generic_of(std::string_view name) {
   if (name == "auto" || name == "generic") return GenericEngine::both;
@@ -29,10 +29,10 @@ std::optional<GenericEngine> generic_of(std::string_view name) {
 }
 
 Error unknown_engine(std::string_view name) {
-  const std::string_view near = nearest(name, names);
+  const std::string_view near = nearest(name, all_engines);
   return Error::bad_input(fmt::format("unknown engine {}{}", escape_controls(name),
                                       near.empty() ? "" : fmt::format("; did you mean {}?", near)),
-                          fmt::format("engines: {}", fmt::join(names, ", ")));
+                          fmt::format("engines: {}", fmt::join(all_engines, ", ")));
 }
 
 // Whether there are no other functions among them. Their names are views of few strings.
@@ -153,10 +153,10 @@ SearchResult decide(const M& model, std::string_view name, const Items& items, c
 
 }  // namespace
 
-std::span<const std::string_view> engine_names() { return names; }
+std::span<const std::string_view> engine_names() { return all_engines; }
 
 Result<Engine> make_engine(const AnyModel& model, std::string_view name) {
-  if (std::find(names.begin(), names.end(), name) == names.end()) return unknown_engine(name);
+  if (std::find(all_engines.begin(), all_engines.end(), name) == all_engines.end()) return unknown_engine(name);
   return Engine([model, name = std::string(name)](const Items& items, const Budget& budget) {
     return std::visit([&](const auto& concrete) { return decide(concrete, name, items, budget); }, model);
   });

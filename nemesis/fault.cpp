@@ -22,12 +22,12 @@ Result<Grudge> grudge_of(const Value& value) {
     if (!node.is_string() || node.as_text().empty()) {
       return Error::bad_input("'grudge' has a key that is no node name: " + found(node));
     }
-    const auto list = node_list(dropped, fmt::format("grudge of {}", quoted(node.as_text())));
+    const auto list = node_list(dropped, fmt::format("grudge of {}", in_quotes(node.as_text())));
     if (!list) return list.error();
     std::set<NodeName>& from = grudge[std::string(node.as_text())];
     from.insert(list.value().begin(), list.value().end());
     if (from.contains(std::string(node.as_text()))) {
-      return Error::bad_input(fmt::format("grudge of {} drops its own packets", quoted(node.as_text())));
+      return Error::bad_input(fmt::format("grudge of {} drops its own packets", in_quotes(node.as_text())));
     }
   }
   return grudge;

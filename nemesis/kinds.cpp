@@ -277,7 +277,7 @@ const Kind* find_kind(std::string_view name) {
 Result<action::DiskCall> action::find_disk_call(std::string_view word) {
   const auto at = std::find(disk_call_words.begin(), disk_call_words.end(), word);
   if (at != disk_call_words.end()) return static_cast<DiskCall>(at - disk_call_words.begin());
-  return Error::bad_input("unknown call " + quoted(word), "known: " + joined(disk_call_words));
+  return Error::bad_input("unknown call " + in_quotes(word), "known: " + joined(disk_call_words));
 }
 
 Result<action::Any> action::read(const Fault& fault, const std::vector<NodeName>& nodes) {

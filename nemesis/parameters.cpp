@@ -85,12 +85,12 @@ Result<std::vector<std::pair<NodeName, std::size_t>>> clients_in(const Value& va
   for (const auto& [node, list] : value.as_map()) {
     if (!node.is_string()) return Error::bad_input("'clients' has a key that is no node: " + found(node));
     if (auto known = known_node(node.as_text(), nodes); !known) return known.error();
-    const auto names = node_list(list, "clients of " + quoted(node.as_text()));
+    const auto names = node_list(list, "clients of " + in_quotes(node.as_text()));
     if (!names) return names.error();
     for (const std::string_view name : names.value()) {
       const auto worker = action::worker_of(name);
       if (!worker)
-        return Error::bad_input("unknown client " + quoted(name), "clients are named c0, c1, … by their workers");
+        return Error::bad_input("unknown client " + in_quotes(name), "clients are named c0, c1, … by their workers");
       cuts.emplace_back(node.as_text(), *worker);
     }
   }

@@ -43,7 +43,7 @@ Event NemesisProcess::perform(const Event& invocation, FaultPort& port) {
   if (f.starts_with(start_prefix)) return start(invocation, port);
   if (f.starts_with(stop_prefix)) return stop(invocation, port);
   const Error unknown =
-      Error::bad_input(fmt::format("the nemesis cannot {}", quoted(f)), "start-KIND, stop-KIND or heal-all");
+      Error::bad_input(fmt::format("the nemesis cannot {}", in_quotes(f)), "start-KIND, stop-KIND or heal-all");
   return completion(invocation, invocation.value, &unknown);
 }
 
@@ -54,7 +54,7 @@ Event NemesisProcess::start(const Event& invocation, FaultPort& port) {
   if (!asked) return refuse(asked.error());
   if (asked.value().kind != invocation.f.substr(start_prefix.size())) {
     return refuse(
-        Error::bad_input(fmt::format("{} with a fault of kind {}", invocation.f, quoted(asked.value().kind))));
+        Error::bad_input(fmt::format("{} with a fault of kind {}", invocation.f, in_quotes(asked.value().kind))));
   }
   const Nodes primaries = needs_primaries(asked.value()) ? port.primaries() : Nodes();
   const auto resolved = resolve(asked.value(), port.nodes(), primaries, rng);

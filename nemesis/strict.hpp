@@ -14,7 +14,7 @@
 
 namespace faultline {
 
-inline std::string quoted(std::string_view text) { return "'" + escape_controls(clip(text, 80)) + "'"; }
+inline std::string in_quotes(std::string_view text) { return "'" + escape_controls(clip(text, 80)) + "'"; }
 
 // What stands where something else was expected, as the file has it.
 inline std::string found(const Value& value) { return value.is_null() ? "nothing" : clip(to_json(value), 80); }
@@ -29,7 +29,7 @@ inline std::string joined(std::span<const std::string_view> words) {
 inline Error unknown_word(std::string_view what, std::string_view word, std::span<const std::string_view> known) {
   const std::string_view near = nearest(word, known);
   return Error::bad_input(
-      fmt::format("unknown {} {}", what, quoted(word)),
+      fmt::format("unknown {} {}", what, in_quotes(word)),
       near.empty() ? fmt::format("known: {}", joined(known)) : fmt::format("did you mean '{}'?", near));
 }
 
@@ -49,7 +49,7 @@ inline Result<void> only_fields(const Value& map, std::string_view what, std::sp
 inline Result<void> known_node(std::string_view node, const std::vector<NodeName>& nodes) {
   if (nodes.empty() || std::find(nodes.begin(), nodes.end(), node) != nodes.end()) return {};
   const std::vector<std::string_view> known(nodes.begin(), nodes.end());
-  return Error::bad_input("unknown node " + quoted(node), "known: " + joined(known));  // n7 is no misspelt n1
+  return Error::bad_input("unknown node " + in_quotes(node), "known: " + joined(known));  // n7 is no misspelt n1
 }
 
 inline Result<std::vector<NodeName>> node_list(const Value& value, std::string_view what) {
@@ -60,7 +60,7 @@ inline Result<std::vector<NodeName>> node_list(const Value& value, std::string_v
       return Error::bad_input(fmt::format("{} holds {}, which is no node name", what, found(item)));
     }
     if (std::find(nodes.begin(), nodes.end(), item.as_text()) != nodes.end()) {
-      return Error::bad_input(fmt::format("{} names {} twice", what, quoted(item.as_text())));
+      return Error::bad_input(fmt::format("{} names {} twice", what, in_quotes(item.as_text())));
     }
     nodes.emplace_back(item.as_text());
   }

@@ -10,9 +10,15 @@ if(EXISTS ${PROJECT_SOURCE_DIR}/.git/logs/HEAD)
 endif()
 configure_file(version.hpp.in generated/version.hpp @ONLY)
 
-faultline_room(cli WAITS EXCEPT "(main|heap).cpp" SOURCES_FROM . options check run run_folder targets sim campaign campaign/ledger
-               DEPENDS history checker workloads nemesis reports live remote serve etcd redis raft_control raft_sim
-               PRIVATE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 tomlplusplus::tomlplusplus)
-target_include_directories(faultline_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
-faultline_program(faultline main.cpp DEPENDS cli PRIVATE fmt::fmt ${FAULTLINE_HEAP})
-target_sources(faultline PRIVATE heap.cpp)
+# What judging a file needs. Of the targets it knows the facts alone.
+faultline_room(cli_check WAITS SOURCES_FROM . options check DEPENDS history checker workloads nemesis reports
+               PRIVATE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 tomlplusplus::tomlplusplus Boost::headers)
+target_include_directories(faultline_cli_check PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated ../live)
+
+get_property(targets GLOBAL PROPERTY FAULTLINE_TARGETS)
+faultline_room(cli WAITS SOURCES_FROM run run_folder targets sim campaign campaign/ledger
+               DEPENDS cli_check live remote serve raft_sim ${targets}
+               PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
+
+faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP})
+faultline_program(faultline-check "main/check.cpp;main/heap.cpp" UNINSTALLED DEPENDS cli_check PRIVATE ${FAULTLINE_HEAP})

@@ -6,6 +6,7 @@
 
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -13,6 +14,11 @@
 #include "options/settings.hpp"
 
 namespace faultline::cli {
+
+// By verb.
+using Commands = std::map<std::string_view, std::function<int(const Settings&, Console&)>>;
+// All of main(): the exit code.
+int run_program(int argc, char** argv, const Commands& commands);
 
 int run_command(Settings settings, Console& console);
 // What is said of a run below its result. Asked when it is judged; nothing: not even the result is told, since another run follows.

@@ -3,13 +3,10 @@
 #include <algorithm>
 #include <optional>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include <faultline/etcd/client.hpp>
 #include <faultline/etcd/target.hpp>
-#include <faultline/live/leftovers.hpp>
-#include <faultline/nemesis.hpp>
 #include <faultline/text.hpp>
 
 #include <faultline/etcd/probe.hpp>
@@ -51,51 +48,24 @@ Error unusable(const Node& node, const Error& error) {
   return Error::environment(fmt::format("node {} is not usable: {}", node.url.text, known.message), known.remedy);
 }
 
-class NoFaults final : public FaultPort {
+// Through the first node that serves.
+Result<Gateway> any_gateway(std::vector<Node>& nodes, Duration limit) {
+  std::optional<Error> first;
+  for (Node& node : nodes) {
+    auto resolved = resolve(node.url.given);
+    if (!resolved) return resolved.error();
+    node.gateway.endpoint = std::move(resolved).value();
+    const auto status = ask_whether_it_serves(node.gateway, limit);
+    if (status) return node.gateway;
+    if (!first) first = unusable(node, status.error());
+  }
+  return *first;
+}
+
+class EndpointsTarget final : public live::RunningTarget {
  public:
-  explicit NoFaults(const std::vector<Node>& nodes) : nodes_(nodes) {}
-
-  std::vector<NodeName> nodes() const override {
-    std::vector<NodeName> names;
-    for (const Node& node : nodes_) names.push_back(node.name);
-    return names;
-  }
-  std::vector<NodeName> primaries() override {
-    std::vector<NodeName> leaders;
-    for (const Node& node : nodes_) {
-      const auto status = ask_status(node.gateway, probe_limit);
-      if (status && status.value().believes_it_leads()) leaders.push_back(node.name);
-    }
-    return leaders;
-  }
-  Result<void> supports(const Fault& fault) const override {
-    return Error::environment(
-        fmt::format("{}: the daemons behind --endpoints were not started here, so they and their network are out "
-                    "of reach",
-                    fault.kind),
-        "Use --target etcd for a local cluster with faults.");
-  }
-  Result<Value> apply(const Fault& fault) override { return supports(fault).error(); }
-  Result<Value> heal(const Fault&) override { return Value::map({}); }
-  // There is nothing of ours to heal; says who answers.
-  Result<Value> heal_all() override {
-    std::vector<Value> running, silent;
-    for (const Node& node : nodes_) {
-      (ask_status(node.gateway, probe_limit) ? running : silent).push_back(Value(node.name));
-    }
-    return Value::map({{Value("running"), Value::list(running)}, {Value("silent"), Value::list(silent)}});
-  }
-
- private:
-  const std::vector<Node>& nodes_;
-};
-
-class EndpointsTarget final : public live::Target {
- public:
-  EndpointsTarget(EndpointsOptions options, std::vector<Node> nodes)
-      : options_(std::move(options)),
-        key_prefix_("faultline/" + (options_.run_id.empty() ? live::fresh_run_id() : options_.run_id) + "/"),
-        nodes_(std::move(nodes)) {}
+  EndpointsTarget(live::EndpointsOptions options, std::vector<Node> nodes)
+      : RunningTarget(std::move(options)), nodes_(std::move(nodes)) {}
 
   Result<void> set_up() override {
     std::set<std::string> versions;
@@ -116,18 +86,37 @@ class EndpointsTarget final : public live::Target {
     is_up_ = true;
     return {};
   }
-  Result<void> enter_client_network() override { return {}; }
-  std::vector<NodeName> nodes() const override { return faults_.nodes(); }
-  FaultPort& faults() override { return faults_; }
+  std::vector<NodeName> nodes() const override {
+    std::vector<NodeName> names;
+    for (const Node& node : nodes_) names.push_back(node.name);
+    return names;
+  }
+  std::vector<NodeName> primaries() override {
+    std::vector<NodeName> leaders;
+    for (const Node& node : nodes_) {
+      const auto status = ask_status(node.gateway, probe_limit);
+      if (status && status.value().believes_it_leads()) leaders.push_back(node.name);
+    }
+    return leaders;
+  }
+  // There is nothing of ours to heal; says who answers.
+  Result<Value> heal_all() override {
+    std::vector<Value> running, silent;
+    for (const Node& node : nodes_) {
+      (ask_status(node.gateway, probe_limit) ? running : silent).push_back(Value(node.name));
+    }
+    return Value::map({{Value("running"), Value::list(running)}, {Value("silent"), Value::list(silent)}});
+  }
 
   std::unique_ptr<live::Client> open_client(boost::asio::any_io_executor executor, Process,
                                             const NodeName& name) override {
-    return make_client(std::move(executor),
-                       {.node = name,
-                        .endpoint = node_called(name).gateway,
-                        .codec = {.reads = options_.reads, .objects = options_.objects, .key_prefix = key_prefix_},
-                        .operation_timeout = options_.operation_timeout,
-                        .outside = outside_});
+    return make_client(
+        std::move(executor),
+        {.node = name,
+         .endpoint = node_called(name).gateway,
+         .codec = {.reads = reads_of(options_.reads), .objects = options_.objects, .key_prefix = key_prefix_},
+         .operation_timeout = options_.operation_timeout,
+         .outside = outside_});
   }
 
   live::Endpoint client_endpoint(const NodeName& name) const override { return node_called(name).gateway.endpoint; }
@@ -135,18 +124,9 @@ class EndpointsTarget final : public live::Target {
   std::map<std::string, std::string> describe() const override {
     auto description = description_;
     description["network"] = "a cluster that was running already; no faults";
-    description["reads"] = to_string(options_.reads);
+    description["reads"] = options_.reads;
     description["key prefix"] = key_prefix_;
     return description;
-  }
-
-  std::map<std::string, std::string> unavailable_faults() const override {
-    std::map<std::string, std::string> unavailable;
-    for (const Package& package : packages()) {
-      const std::string kind(package.kind);
-      unavailable.emplace(kind, faults_.supports({.kind = kind}).error().to_string());
-    }
-    return unavailable;
   }
 
   // Any node will do.
@@ -163,6 +143,15 @@ class EndpointsTarget final : public live::Target {
   }
 
  private:
+  Result<std::map<std::string, std::int64_t>> folders(const std::string& prefix) override {
+    const auto gateway = any_gateway(nodes_, options_.ready_limit);
+    return gateway ? ask_folders(gateway.value(), prefix, options_.ready_limit) : gateway.error();
+  }
+  Result<std::int64_t> remove_folder(const std::string& folder) override {
+    const auto gateway = any_gateway(nodes_, options_.ready_limit);
+    return gateway ? delete_keys(gateway.value(), folder, options_.ready_limit) : gateway.error();
+  }
+
   const Node& node_called(const NodeName& name) const {
     const auto node = std::find_if(nodes_.begin(), nodes_.end(), [&](const Node& n) { return n.name == name; });
     FL_ASSERT(node != nodes_.end());
@@ -179,16 +168,13 @@ class EndpointsTarget final : public live::Target {
         fmt::format("{}, member {:x}, etcd {}", node.url.text, status.member_id, status.version);
   }
 
-  EndpointsOptions options_;
   const std::shared_ptr<Outside> outside_ = std::make_shared<Outside>();
-  std::string key_prefix_;
   std::vector<Node> nodes_;
   std::map<std::string, std::string> description_;
   bool is_up_ = false;
-  NoFaults faults_{nodes_};
 };
 
-Result<std::vector<Node>> nodes_of(const EndpointsOptions& options) {
+Result<std::vector<Node>> nodes_of(const live::EndpointsOptions& options) {
   std::shared_ptr<const Tls> tls;
   std::shared_ptr<Login> login;
   if (!options.user.empty()) login = make_login(options.user, options.password);
@@ -215,62 +201,13 @@ Result<std::vector<Node>> nodes_of(const EndpointsOptions& options) {
   return nodes;
 }
 
-constexpr std::string_view all_runs = "faultline/";
-
-// As live::fresh_run_id() makes them: whatever else lies there is somebody's own.
-bool is_of_a_run(std::string_view folder) {
-  folder.remove_prefix(all_runs.size());
-  folder.remove_suffix(1);
-  return folder.size() == 8 && folder.find_first_not_of("abcdefghijklmnopqrstuvwxyz234567") == folder.npos;
-}
-
-// Through the first node that serves.
-Result<Gateway> any_gateway(std::vector<Node>& nodes, Duration limit) {
-  std::optional<Error> first;
-  for (Node& node : nodes) {
-    auto resolved = resolve(node.url.given);
-    if (!resolved) return resolved.error();
-    node.gateway.endpoint = std::move(resolved).value();
-    const auto status = ask_whether_it_serves(node.gateway, limit);
-    if (status) return node.gateway;
-    if (!first) first = unusable(node, status.error());
-  }
-  return *first;
-}
-
 }  // namespace
 
-Result<std::unique_ptr<live::Target>> make_endpoints_target(EndpointsOptions options) {
+Result<std::unique_ptr<live::RunningTarget>> make_endpoints_target(live::EndpointsOptions options) {
   auto nodes = nodes_of(options);
   if (!nodes) return nodes.error();
-  return std::unique_ptr<live::Target>(std::make_unique<EndpointsTarget>(std::move(options), std::move(nodes).value()));
-}
-
-Result<LeftKeys> remove_left_keys(const EndpointsOptions& options, Duration pause) {
-  auto nodes = nodes_of(options);
-  if (!nodes) return nodes.error();
-  const auto gateway = any_gateway(nodes.value(), options.ready_limit);
-  if (!gateway) return gateway.error();
-  const std::string prefix(all_runs);
-  const auto before = ask_folders(gateway.value(), prefix, options.ready_limit);
-  if (!before) return before.error();
-  LeftKeys left;
-  if (before.value().empty()) return left;
-  std::this_thread::sleep_for(pause);
-  const auto now = ask_folders(gateway.value(), prefix, options.ready_limit);
-  if (!now) return now.error();
-  for (const auto& [folder, revision] : now.value()) {
-    if (!is_of_a_run(folder)) continue;
-    const auto known = before.value().find(folder);
-    if (known == before.value().end() || known->second != revision) {
-      left.in_use.push_back(folder);
-      continue;
-    }
-    const auto deleted = delete_keys(gateway.value(), folder, options.ready_limit);
-    if (!deleted) return deleted.error();
-    left.removed.push_back(fmt::format("{}: {} key{}", folder, deleted.value(), deleted.value() == 1 ? "" : "s"));
-  }
-  return left;
+  return std::unique_ptr<live::RunningTarget>(
+      std::make_unique<EndpointsTarget>(std::move(options), std::move(nodes).value()));
 }
 
 }  // namespace faultline::etcd

@@ -1,9 +1,8 @@
 #include "upgrades.hpp"
+#include "adapters/live/local/spawn.hpp"
 
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <array>
 #include <cstdio>
 
 namespace faultline::etcd {
@@ -61,22 +60,9 @@ Minor minor_in(const std::string& text) {
   return minor;
 }
 
-std::vector<Minor> minors_of(const std::vector<std::string>& programs) {
-  std::vector<Minor> minors;
-  for (const std::string& program : programs) {
-    std::string quoted = program, text;
-    for (std::size_t at = 0; (at = quoted.find('\'', at)) != std::string::npos; at += 4)
-      quoted.replace(at, 1, R"('\'')");
-    if (FILE* const out = ::popen(fmt::format("'{}' --version 2>&1", quoted).c_str(), "re")) {
-      std::array<char, 256> line{};
-      while (std::fgets(line.data(), line.size(), out) != nullptr) text += line.data();
-      ::pclose(out);
-    }
-    minors.push_back(minor_in(text));
-  }
-  // One that says nothing may be anything: then nothing is ruled out.
-  if (std::find(minors.begin(), minors.end(), Minor()) != minors.end()) minors.assign(minors.size(), Minor());
-  return minors;
+Minor ask_minor(const std::string& program) {
+  const auto said = live::run_command({program, "--version"}, "", "");
+  return said ? minor_in(said.value().output) : Minor();
 }
 
 std::unique_ptr<FaultPort> without_ways_back(FaultPort& cluster, std::vector<Minor> minors) {

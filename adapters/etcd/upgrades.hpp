@@ -18,8 +18,8 @@ namespace faultline::etcd {
 // "etcd Version: 3.5.16…" is {3, 5}; {0, 0}: it says nothing of the kind.
 using Minor = std::pair<int, int>;
 Minor minor_in(const std::string& text);
-// By asking each program.
-std::vector<Minor> minors_of(const std::vector<std::string>& programs);
+// By running the program.
+Minor ask_minor(const std::string& program);
 
 // `minors`: of the versions that upgrades choose from; the first is where the cluster begins. The cluster outlives it.
 std::unique_ptr<FaultPort> without_ways_back(FaultPort& cluster, std::vector<Minor> minors);

@@ -4,15 +4,15 @@
 #include <fmt/format.h>
 
 #include <charconv>
+#include <set>
 #include <utility>
 
-#include <faultline/live/leftovers.hpp>
-#include <faultline/nemesis.hpp>
-#include <faultline/redis/target.hpp>
+#include <faultline/live/running_target.hpp>
 #include <faultline/text.hpp>
 
 #include "client.hpp"
 #include "connection.hpp"
+#include "row.hpp"
 
 namespace faultline::redis {
 namespace {
@@ -24,31 +24,10 @@ Error bad_url(std::string_view why) {
                           "write the host and port of one server, e.g. --endpoints 10.0.0.1:6379");
 }
 
-// Whoever started it can break it.
-class NoFaults final : public FaultPort {
+class EndpointTarget final : public live::RunningTarget {
  public:
-  explicit NoFaults(NodeName node) : node_(std::move(node)) {}
-  std::vector<NodeName> nodes() const override { return {node_}; }
-  std::vector<NodeName> primaries() override { return {node_}; }
-  Result<void> supports(const Fault& fault) const override {
-    return Error::environment(fmt::format("{}: the server behind --endpoints was not started here", fault.kind),
-                              "use --target redis without --endpoints for a server with faults");
-  }
-  Result<Value> apply(const Fault& fault) override { return supports(fault).error(); }
-  Result<Value> heal(const Fault&) override { return Value::map({}); }
-  Result<Value> heal_all() override { return Value::map({}); }
-
- private:
-  NodeName node_;
-};
-
-class EndpointTarget final : public live::Target {
- public:
-  EndpointTarget(EndpointOptions options, live::Endpoint given)
-      : options_(std::move(options)),
-        given_(std::move(given)),
-        faults_(given_.to_string()),
-        key_prefix_(fmt::format("faultline/{}/", options_.run_id.empty() ? live::fresh_run_id() : options_.run_id)) {
+  EndpointTarget(live::EndpointsOptions options, live::Endpoint given)
+      : RunningTarget(std::move(options)), given_(std::move(given)) {
     if (options_.password.empty()) return;
     Words words{"AUTH", options_.password};
     if (!options_.user.empty()) words.insert(words.begin() + 1, options_.user);
@@ -73,16 +52,16 @@ class EndpointTarget final : public live::Target {
     is_up_ = true;
     return {};
   }
-  Result<void> enter_client_network() override { return {}; }
-  std::vector<NodeName> nodes() const override { return faults_.nodes(); }
-  FaultPort& faults() override { return faults_; }
+  std::vector<NodeName> nodes() const override { return {given_.to_string()}; }
+  std::vector<NodeName> primaries() override { return nodes(); }
   std::unique_ptr<live::Client> open_client(boost::asio::any_io_executor executor, Process,
                                             const NodeName& node) override {
-    return make_client(std::move(executor), {.node = node,
-                                             .endpoint = endpoint_,
-                                             .greeting = greeting_,
-                                             .codec = {.sets = options_.sets, .key_prefix = key_prefix_},
-                                             .operation_timeout = options_.operation_timeout});
+    return make_client(std::move(executor),
+                       {.node = node,
+                        .endpoint = endpoint_,
+                        .greeting = greeting_,
+                        .codec = {.sets = options_.objects == Objects::sets, .key_prefix = key_prefix_},
+                        .operation_timeout = options_.operation_timeout});
   }
   live::Endpoint client_endpoint(const NodeName&) const override { return endpoint_; }
   std::map<std::string, std::string> describe() const override {
@@ -91,36 +70,57 @@ class EndpointTarget final : public live::Target {
             {"network", "a server that was running already; no faults"},
             {"key prefix", key_prefix_}};
   }
-  std::map<std::string, std::string> unavailable_faults() const override {
-    std::map<std::string, std::string> unavailable;
-    for (const Package& package : packages()) {
-      const std::string kind(package.kind);
-      unavailable.emplace(kind, faults_.supports({.kind = kind}).error().to_string());
-    }
-    return unavailable;
-  }
-  // In steps, so that a big server is never held up.
   Result<void> tear_down() override {
     if (!std::exchange(is_up_, false)) return {};
-    std::string cursor = "0";
-    do {
-      const auto found = ask({"SCAN", cursor, "MATCH", key_prefix_ + "*", "COUNT", "1000"});
-      if (!found) return left(found.error());
-      if (found.value().items.size() != 2) return left(Error::environment("SCAN is not understood"));
-      cursor = found.value().items[0].text;
-      Words unlink{"UNLINK"};
-      for (const Reply& key : found.value().items[1].items) unlink.push_back(key.text);
-      if (unlink.size() == 1) continue;
-      if (const auto gone = ask(unlink); !gone) return left(gone.error());
-    } while (cursor != "0");
-    return {};
+    const auto removed = remove_folder(key_prefix_);
+    if (removed) return {};
+    return Error::environment(fmt::format("keys of this run, which begin with {}, may stay in the server: {}",
+                                          key_prefix_, removed.error().message));
   }
 
  private:
-  [[nodiscard]] Error left(const Error& error) const {
-    return Error::environment(
-        fmt::format("keys of this run, which begin with {}, may stay in the server: {}", key_prefix_, error.message));
+  // In steps, so that a big server is never held up.
+  Result<std::set<std::string>> keys_under(const std::string& prefix) {
+    std::set<std::string> keys;
+    std::string cursor = "0";
+    do {
+      const auto found = ask({"SCAN", cursor, "MATCH", prefix + "*", "COUNT", "1000"});
+      if (!found) return found.error();
+      if (found.value().items.size() != 2) return Error::environment("SCAN is not understood");
+      cursor = found.value().items[0].text;
+      for (const Reply& key : found.value().items[1].items) keys.insert(key.text);
+    } while (cursor != "0");
+    return keys;
   }
+
+  // Redis has no revisions: the number is a hash of names and contents.
+  Result<std::map<std::string, std::int64_t>> folders(const std::string& prefix) override {
+    if (auto reached = set_up(); !reached) return reached.error();
+    const auto keys = keys_under(prefix);
+    if (!keys) return keys.error();
+    std::map<std::string, std::int64_t> hashes;
+    for (const std::string& key : keys.value()) {
+      const std::size_t end = key.find('/', prefix.size());
+      if (end == std::string::npos) continue;
+      const auto content = ask({"DUMP", key});
+      if (!content) return content.error();
+      hashes[key.substr(0, end + 1)] ^= static_cast<std::int64_t>(Value::list({key, content.value().text}).hash());
+    }
+    return hashes;
+  }
+
+  Result<std::int64_t> remove_folder(const std::string& folder) override {
+    constexpr std::size_t at_once = 1000;
+    const auto keys = keys_under(folder);
+    if (!keys) return keys.error();
+    for (auto key = keys.value().begin(); key != keys.value().end();) {
+      Words unlink{"UNLINK"};
+      while (key != keys.value().end() && unlink.size() <= at_once) unlink.push_back(*key++);
+      if (const auto gone = ask(unlink); !gone) return gone.error();
+    }
+    return static_cast<std::int64_t>(keys.value().size());
+  }
+
   // An error of the server is one of ours, with what helps.
   Result<Reply> ask(const Words& words) {
     auto reply = call(endpoint_, encode_command(words), options_.ready_limit, greeting_);
@@ -137,19 +137,18 @@ class EndpointTarget final : public live::Target {
     return Error::environment(fmt::format("{}: {}", given_.to_string(), escape_controls(clip(text, 300))));
   }
 
-  EndpointOptions options_;
   live::Endpoint given_, endpoint_;
-  NoFaults faults_;
-  std::string key_prefix_, greeting_, version_;
+  std::string greeting_, version_;
   bool is_up_ = false;
 };
 
 }  // namespace
 
-Result<std::unique_ptr<live::Target>> make_endpoint_target(EndpointOptions options) {
-  std::string_view rest = options.url;
-  if (rest.find(',') != rest.npos) return bad_url("it is one server that is tested");
-  if (rest.starts_with("rediss://")) return bad_url("Redis behind TLS is not supported");
+Result<std::unique_ptr<live::RunningTarget>> make_endpoint_target(live::EndpointsOptions options) {
+  if (options.urls.size() != 1) return bad_url("it is one server that is tested");
+  std::string_view rest = options.urls.front();
+  if (rest.starts_with("rediss://") || options.certificates.are_named())
+    return bad_url("Redis behind TLS is not supported");
   if (rest.starts_with("redis://")) rest.remove_prefix(8);
   if (rest.ends_with('/')) rest.remove_suffix(1);
   if (rest.find('@') != rest.npos) return bad_url("a user is given with --user");
@@ -163,7 +162,7 @@ Result<std::unique_ptr<live::Target>> make_endpoint_target(EndpointOptions optio
   }
   if (given.host.empty() || given.host.find_first_of("/, ") != std::string::npos)
     return bad_url(fmt::format("'{}' is no host", escape_controls(clip(given.host, 100))));
-  return std::unique_ptr<live::Target>(std::make_unique<EndpointTarget>(std::move(options), std::move(given)));
+  return std::unique_ptr<live::RunningTarget>(std::make_unique<EndpointTarget>(std::move(options), std::move(given)));
 }
 
 }  // namespace faultline::redis

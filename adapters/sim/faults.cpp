@@ -386,13 +386,13 @@ bool Engine::is_held_down(NodeIndex node) const {
 
 Result<Value> Engine::apply(const Fault& fault) {
   if (is_frozen) return Error::environment("the faults of this run are frozen");
-  auto asked = accept(fault);
-  if (!asked) return asked.error();
+  auto wanted = accept(fault);
+  if (!wanted) return wanted.error();
   const std::uint64_t content = to_value(fault).hash();
   auto record = std::make_unique<Active>();
   record->id = ++last_active;
   record->fault = fault;
-  record->asked = std::move(asked).value();
+  record->asked = std::move(wanted).value();
   for (const NodeName& name : fault.nodes) record->aimed_at.push_back(index_of(name));
   record->rng = root.fork("fault").fork(content).fork(same_faults[content]++);
   active.push_back(std::move(record));
@@ -446,8 +446,9 @@ void Engine::swizzle(const Item& item) {
   if ((fault->swizzled[item.number] != 0) == begins) return;
   note_event(item);
   fault->swizzled[item.number] = begins ? 1 : 0;
-  const auto& asked = std::get<action::SwizzleClog>(fault->asked);
-  for (const std::uint32_t link : links_of(index_of(asked.turns[item.number].node))) begins ? clog(link) : unclog(link);
+  const auto& wanted = std::get<action::SwizzleClog>(fault->asked);
+  for (const std::uint32_t link : links_of(index_of(wanted.turns[item.number].node)))
+    begins ? clog(link) : unclog(link);
 }
 
 }  // namespace faultline::sim

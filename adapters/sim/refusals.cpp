@@ -56,10 +56,10 @@ struct Refusal {
 Result<action::Any> Engine::accept(const Fault& fault) const {
   std::vector<NodeName> names = options.nodes;
   names.insert(names.end(), options.spares.begin(), options.spares.end());
-  auto asked = action::read(fault, names);
-  if (!asked) return asked;
-  if (auto possible = std::visit(Refusal{*this, fault}, asked.value()); !possible) return possible.error();
-  return asked;
+  auto wanted = action::read(fault, names);
+  if (!wanted) return wanted;
+  if (auto possible = std::visit(Refusal{*this, fault}, wanted.value()); !possible) return possible.error();
+  return wanted;
 }
 
 }  // namespace faultline::sim

@@ -9,7 +9,7 @@ namespace faultline::registers {
 namespace {
 
 using Position = std::uint32_t;  // an event's position plus one; 0 stands before everything
-constexpr Position never = none;
+constexpr Position no_position = none;
 
 // The question for the history cut before `limit`: what completes later is open.
 class Zones {
@@ -43,19 +43,19 @@ class Zones {
 
   struct Cluster {
     std::uint32_t writer = none;
-    std::uint32_t leaver = none;  // the cas that happened from it
-    Position first_read = never;  // earliest completion of a read
-    Position last_read = 0;       // latest invocation of a read
+    std::uint32_t leaver = none;        // the cas that happened from it
+    Position first_read = no_position;  // earliest completion of a read
+    Position last_read = 0;             // latest invocation of a read
     std::uint32_t reads = 0;
-    ValueId block = none;              // the value at its head
-    Position first = never, last = 0;  // of the block, at its head
-    bool needed = false;               // is known to have been stored
+    ValueId block = none;                    // the value at its head
+    Position first = no_position, last = 0;  // of the block, at its head
+    bool needed = false;                     // is known to have been stored
   };
 
   [[nodiscard]] Position invoked(std::uint32_t o) const { return problem_.operations[o].invoked + 1; }
   [[nodiscard]] Position completed(std::uint32_t o) const {
     const RegisterOperation& op = problem_.operations[o];
-    return op.open() || op.completed + 1 >= limit_ ? never : op.completed + 1;
+    return op.open() || op.completed + 1 >= limit_ ? no_position : op.completed + 1;
   }
 
   void gather() {
@@ -64,7 +64,7 @@ class Zones {
       if (op.invoked + 1 >= limit_) break;
       if (meter_.tick()) return;
       const Position end = completed(o);
-      if (op.kind == RegisterKind::read && end != never) {
+      if (op.kind == RegisterKind::read && end != no_position) {
         Cluster& cluster = clusters_[op.from];
         cluster.first_read = std::min(cluster.first_read, end);
         cluster.last_read = op.invoked + 1;  // operations come by invocation
@@ -74,7 +74,7 @@ class Zones {
       if (op.kind == RegisterKind::write || op.kind == RegisterKind::cas) {
         Cluster& cluster = clusters_[op.to];
         cluster.writer = o;
-        if (end != never) cluster.needed = true;
+        if (end != no_position) cluster.needed = true;
         has_cas_ = has_cas_ || op.kind == RegisterKind::cas;
       }
       has_failed_cas_ = has_failed_cas_ || op.kind == RegisterKind::differs;
@@ -119,14 +119,14 @@ class Zones {
 
   // And which operation that is known from: those on the way there are known by the same.
   struct Knowledge {
-    Position by = never;
+    Position by = no_position;
     std::uint32_t from = none;
   };
   [[nodiscard]] Knowledge knowledge_of(std::uint32_t o) const {
     for (;;) {
       const Cluster& cluster = clusters_[problem_.operations[o].to];
       const Position by = std::min(completed(o), cluster.first_read);
-      if (by != never || cluster.leaver == none || meter_.tick()) return {by, o};
+      if (by != no_position || cluster.leaver == none || meter_.tick()) return {by, o};
       o = cluster.leaver;
     }
   }
@@ -282,7 +282,7 @@ std::vector<std::uint32_t> Zones::order() const {
   for (std::uint32_t o = 0; o < problem_.operations.size(); ++o) {
     const RegisterOperation& op = problem_.operations[o];
     if (op.invoked + 1 >= limit_) break;
-    if (op.kind == RegisterKind::read && completed(o) != never) result[place[op.from]++] = o;
+    if (op.kind == RegisterKind::read && completed(o) != no_position) result[place[op.from]++] = o;
     if (meter_.tick()) return {};
   }
   return result;
@@ -340,7 +340,7 @@ SearchResult search_zones(const RegisterProblem& problem, const Budget& budget, 
   SearchResult result{.engine = "zones"};
   std::uint64_t bytes = problem.bytes();  // and what the zones and orders made so far hold
   Meter meter(budget, [&] { return bytes; });
-  Position limit = never;
+  Position limit = no_position;
   // A contradiction tells by when the history is invalid; the history before that may be, too, or has an order to show.
   for (;;) {
     Zones zones(problem, limit, meter);
@@ -355,7 +355,7 @@ SearchResult search_zones(const RegisterProblem& problem, const Budget& budget, 
       result.died_at = limit - 1;
       continue;
     }
-    if (limit == never && witness == Witness::if_needed && !zones.has_failed_cas()) {
+    if (limit == no_position && witness == Witness::if_needed && !zones.has_failed_cas()) {
       result.kind = VerdictKind::valid;
       break;
     }
@@ -363,7 +363,7 @@ SearchResult search_zones(const RegisterProblem& problem, const Budget& budget, 
     if (zones.has_failed_cas()) fitted = with_failed_cas(problem, limit, fitted.order, meter);
     if (meter.spent()) break;
     result.order = std::move(fitted.order);
-    if (limit == never && fitted.all) result.kind = VerdictKind::valid;
+    if (limit == no_position && fitted.all) result.kind = VerdictKind::valid;
     break;
   }
   // What has been found to be invalid remains so, without the prefix that was being looked for.

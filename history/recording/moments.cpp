@@ -17,7 +17,7 @@ namespace faultline {
 namespace {
 
 constexpr std::int64_t billion = 1'000'000'000;
-constexpr std::string_view remedy =
+constexpr std::string_view how_to_write_times =
     "times are nanoseconds since the run began, seconds with a fraction, or dates with a zone "
     "(2026-11-20T02:14:06.123+01:00), the same throughout a file";
 
@@ -181,7 +181,7 @@ std::variant<Instant, Complaint> Moments::since_first(Number number, const Value
   const std::int64_t most = std::numeric_limits<std::int64_t>::max() / unit_ - 1;
   if (whole > most || whole < -most) {
     return Complaint{at, fmt::format("expected a time within 292 years of the first, found {}", shown(time)),
-                     std::string(remedy)};
+                     std::string(how_to_write_times)};
   }
   const std::int64_t fraction = number.billionths * unit_ / billion - first_.billionths * unit_ / billion;
   return Instant(Duration(whole * unit_ + fraction));
@@ -191,7 +191,8 @@ std::variant<Instant, Complaint> Moments::read(const Value& time, std::size_t at
   if (time.is_null() || (time.is_string() && without_blanks(time.as_text()).empty())) return no_time;
   const Found found = find(time);
   if (found.kind == Kind::undecided) {
-    return Complaint{at, fmt::format("expected an integer >= 0 as time, found {}", shown(time)), std::string(remedy)};
+    return Complaint{at, fmt::format("expected an integer >= 0 as time, found {}", shown(time)),
+                     std::string(how_to_write_times)};
   }
   const bool numbers = kind_ == Kind::undecided || kind_ == Kind::integer;
   if (numbers && found.kind == Kind::integer && found.number.whole == 0) return Instant{};  // in every unit
@@ -206,7 +207,7 @@ std::variant<Instant, Complaint> Moments::read(const Value& time, std::size_t at
       }
     };
     return Complaint{at, fmt::format("expected {} as time, like the first one, found {}", name(kind_), shown(time)),
-                     std::string(remedy)};
+                     std::string(how_to_write_times)};
   }
   if (kind_ == Kind::integer) return Instant(Duration(found.number.whole));
   return since_first(found.number, time, at);

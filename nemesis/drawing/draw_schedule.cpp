@@ -20,7 +20,7 @@ std::span<const Choice> starts_of(const Package& package) {
 }
 
 // Dwell times in tenths of the scale.
-constexpr std::uint64_t shortest = 1, longest = 200;
+constexpr std::uint64_t shortest_dwell = 1, longest_dwell = 200;
 
 struct Clockwork {
   const ScheduleOptions& options;
@@ -30,7 +30,7 @@ struct Clockwork {
   Duration dwell(Rng& rng) const {
     if (options.interval) return rounded(about(*options.interval, rng));
     const auto tenth = std::max<Duration>(options.drawing.scale / 10, std::chrono::milliseconds(1));
-    return rounded(log_uniform(tenth * shortest, tenth * longest, rng));
+    return rounded(log_uniform(tenth * shortest_dwell, tenth * longest_dwell, rng));
   }
   Duration gap(Rng& rng) const {
     if (options.interval) return about(*options.interval * 3 / 5, rng);

@@ -175,7 +175,7 @@ Result<std::vector<Turn>> turns_of(std::span<const std::string> names, const Nem
     if (!package) return package.error();
     const Package* chosen = package.value();
     if (std::any_of(turns.begin(), turns.end(), [&](const Turn& turn) { return turn.package == chosen; })) {
-      return Error::bad_input(fmt::format("nemesis package {} is named twice", quoted(name)));
+      return Error::bad_input(fmt::format("nemesis package {} is named twice", in_quotes(name)));
     }
     const auto run_weights = options.tastes.find(name);
     const auto own = options.intervals.find(name);
@@ -185,7 +185,7 @@ Result<std::vector<Turn>> turns_of(std::span<const std::string> names, const Nem
   for (const auto& [name, interval] : options.intervals) {
     if (std::find(names.begin(), names.end(), name) == names.end()) {
       return Error::bad_input(
-          fmt::format("an interval is given for {}, which is no package of this run", quoted(name)));
+          fmt::format("an interval is given for {}, which is no package of this run", in_quotes(name)));
     }
     if (auto checked = check_interval("interval of " + name, interval); !checked) return checked.error();
   }

@@ -10,7 +10,7 @@ endforeach()
 
 # The table of figures: one file of rows per family of histories.
 file(GLOB rows CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/checker_rows_*.cpp")
-add_executable(checker_table checker_table.cpp checker_measure.cpp ${rows} "${PROJECT_SOURCE_DIR}/adapters/cli/heap.cpp")
+add_executable(checker_table checker_table.cpp checker_measure.cpp ${rows} "${PROJECT_SOURCE_DIR}/adapters/cli/main/heap.cpp")
 target_link_libraries(checker_table PRIVATE faultline::checker faultline_flags fmt::fmt Threads::Threads ${FAULTLINE_HEAP})
 target_include_directories(checker_table PRIVATE "${PROJECT_SOURCE_DIR}")
 target_compile_definitions(checker_table PRIVATE FL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
@@ -18,6 +18,7 @@ target_compile_definitions(checker_table PRIVATE FL_SOURCE_DIR="${PROJECT_SOURCE
 # The in-tree Raft beside etcd.
 add_executable(raft_vs_etcd raft_vs_etcd.cpp)
 target_link_libraries(raft_vs_etcd PRIVATE faultline::raft_control faultline::etcd faultline_flags fmt::fmt Threads::Threads)
+target_include_directories(raft_vs_etcd PRIVATE "${PROJECT_SOURCE_DIR}")
 target_link_libraries(gateway_bench PRIVATE faultline::raft_gateway)
 
 # What the page of a long history costs.

@@ -8,7 +8,6 @@
 #include <faultline/etcd/codec.hpp>
 #include <faultline/etcd/probe.hpp>
 #include <faultline/etcd/target.hpp>
-#include <faultline/raft/target.hpp>
 #include <faultline/rng.hpp>
 
 #include <fmt/format.h>
@@ -37,6 +36,8 @@
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "adapters/raft/control/row.hpp"
 
 namespace faultline::bench {
 namespace {

@@ -8,6 +8,8 @@ add_executable(mutants_judge judge.cpp)
 target_link_libraries(mutants_judge PRIVATE faultline::checker faultline_flags fmt::fmt Threads::Threads)
 add_executable(mutants_drive drive.cpp)
 target_link_libraries(mutants_drive PRIVATE faultline::raft_sim faultline_flags fmt::fmt Threads::Threads)
+faultline_optimise(mutants_judge g system)
+faultline_optimise(mutants_drive g system)
 add_test(NAME mutants.histories COMMAND Python3::Interpreter ${runner} histories ${cache} --program $<TARGET_FILE:mutants_judge>)
 # Each planted bug by its own script, in parts that run beside other tests. A part compiles some sources anew for each of its bugs.
 foreach(part RANGE 1 9)

@@ -6,6 +6,7 @@ usage: tidy.py ROOT    prints one line per finding, exits 1 if there is any.
 The include table is the one of the architecture: a room may include itself and the rooms named here, nothing else. A room is the
 longest matching folder prefix. Public headers (faultline/*.hpp) of the exported rooms may include only the standard library.
 """
+import collections
 import pathlib
 import re
 import sys
@@ -40,16 +41,18 @@ ROOMS = {
                            'adapters/raft/storage', 'adapters/raft/host', 'adapters/raft/gateway', 'adapters/sim',
                            'adapters/etcd/faultline/etcd/codec.hpp'), True),
     'adapters/serve': (('history', 'checker', 'reports'), False),
-    'adapters/etcd': (('history', 'workloads', 'nemesis', 'adapters/live'), False),
-    'adapters/redis': (('history', 'workloads', 'nemesis', 'adapters/live'), False),
-    # The plan, the records and the triage of campaigns: pure, beside the table of options that the plan is checked against.
-    'adapters/cli/campaign/ledger': (('history', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp'), True),
+    # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
+    'adapters/cli/campaign/ledger': (('history', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
+                                      'adapters/cli/options/catalogue.hpp', 'adapters/cli/spelling.hpp'), True),
     'adapters/cli': (None, False),
     'tests': (None, False),
 }
+# Of every folder below adapters/ that has a row.hpp.
+TARGET_ROOM = (('history', 'workloads', 'nemesis', 'adapters/live'), False)
 EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports')
 THREADS_ALLOWED = ('checker/parallel.cpp',)
 LONGEST_FILE = 700
+FULLEST_FOLDER = 20
 
 BANNED_IN_PURE = [
     (r'\b(system|steady|high_resolution|utc|file)_clock\b', 'reads a clock: take the time as an argument'),
@@ -116,8 +119,8 @@ def check_includes(files, findings):
                 target = public[name]
             elif found.group(1) == '"':
                 beside = (pathlib.PurePosixPath(path).parent / name).as_posix()
-                within = f'{room}/{name}'
-                target = next((c for c in (beside, within, name) if c in files), None)
+                above = [(folder / name).as_posix() for folder in pathlib.PurePosixPath(room, 'file').parents]
+                target = next((c for c in (beside, *above) if c in files), None)
                 if target is None:
                     continue
             else:
@@ -167,10 +170,17 @@ def check_shape(files, findings):
             findings.append(f'{path}:{number}: trailing white space')
 
 
+def check_folders(files, findings):
+    counts = collections.Counter(path.rpartition('/')[0] for path in files if not path.startswith('tests/'))
+    findings.extend(f'{folder}: {count} files beside each other; give them folders' for folder, count in counts.items() if count > FULLEST_FOLDER)
+
+
 def main():
     root = pathlib.Path(sys.argv[1])
     files = dict(sources(root))
+    ROOMS.update({f'adapters/{row.parent.name}': TARGET_ROOM for row in root.glob('adapters/*/row.hpp')})
     findings = []
+    check_folders(files, findings)
     check_includes(files, findings)
     check_purity(files, findings)
     check_shape(files, findings)

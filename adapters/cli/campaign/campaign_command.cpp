@@ -3,6 +3,7 @@
 // Order of safety: everything that can be wrong with the file or the machine is said before anything is made; the folder is printed first
 // and last; what is finished is on disk as it happens (folder.hpp); the pages are written when a failure is proved, and at every end,
 // also of an interrupted one.
+#include <faultline/live/programs.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -54,11 +55,9 @@ Result<void> possible(const Matrix& matrix, const RunSpec& run, Console& console
   }
   if (auto settled = settle_target(settings.value()); !settled) return settled;
   const bool is_usual = !settings.value().given("endpoints") && !settings.value().given("binary");
-  const std::string target = settings.value().text("target");
-  if (is_usual && target == "etcd" && find_program("etcd").empty())
-    return Error::environment("there is no etcd in PATH", "apt install etcd-server");
-  if (is_usual && target == "redis" && find_program("redis-server").empty())
-    return Error::environment("there is no redis-server in PATH", "apt install redis-server");
+  const live::TargetFacts& facts = target_row(settings.value()).facts;
+  if (const auto found = live::find_daemon(facts); is_usual && !facts.package.empty() && !found)
+    return Error::environment(fmt::format("there is no {} in PATH", facts.program), found.error().remedy);
   return refuse_impossible(settings.value(), nullptr, nullptr, console);
 }
 

@@ -11,6 +11,8 @@
 #include <limits>
 #include <utility>
 
+#include "catalogue.hpp"
+#include "choices.hpp"
 #include "units.hpp"
 
 namespace faultline::cli {
@@ -19,16 +21,13 @@ namespace {
 
 using enum OptionKind;
 
-constexpr std::string_view formats = "auto|jsonl|jepsen-edn|jepsen-log|jepsen-tsv|kv-log";
-constexpr std::string_view orders = "auto|lines|time";
+constexpr const char* formats = "auto|jsonl|jepsen-edn|jepsen-log|jepsen-tsv|kv-log";
+constexpr const char* orders = "auto|lines|time";
 
 // How a history is read and what it means: of every verb that judges one.
 std::vector<OptionSpec> meaning_options() {
   return {
-      {"model", text, "MODEL", "auto",
-       "register, cas-register, kv, mutex, set, counter, fifo-queue, unordered-queue, stack, priority-queue, "
-       "unique-ids, append-list, fenced-mutex, fencing, lease, bank, multi-register",
-       ""},
+      {"model", text, "MODEL", "auto", "what the object should behave as", model_choices()},
       {"format", choice, "FORMAT", "auto", "how the history is written", formats},
       {"independent", flag, "", "", "every client value is [key value]: judge each key alone", ""},
       {"fields", list, "FIELD=NAME,…", "",
@@ -101,17 +100,15 @@ std::vector<OptionSpec> with_access(std::vector<OptionSpec> own) {
 }
 
 std::vector<OptionSpec> run_options() {
+  const Choices live = live_choices();
   return with_access({
-      {"target", choice, "TARGET", "raft", "the system under test", "raft|etcd|redis"},
+      {"target", choice, "TARGET", target_facts.front().name, "the system under test", live.targets},
       {"endpoints", list, "URL,…", "",
        "test a cluster that is already running (no process or network faults); without URLs: $ETCDCTL_ENDPOINTS", ""},
-      {"workload", choice, "WORKLOAD", "register", "what the clients do",
-       "register|cas-register|kv-append|set|lock|fenced-lock|lease"},
-      {"nemesis", list, "FAULTS", "partition,kill,pause", "which faults to inject",
-       "partition|directed|packet|frames|clog|kill|rolling|upgrade|pause|membership|clock|power|crash|disk|wipe|"
-       "pressure|none"},
+      {"workload", choice, "WORKLOAD", "register", "what the clients do", live.workloads},
+      {"nemesis", list, "FAULTS", "partition,kill,pause", "which faults to inject", live.packages},
       {"schedule", text, "FILE", "", "perform these faults, at their times and events, instead of drawn ones", ""},
-      {"binary", text, "PROGRAM", "", "the daemon to run: raft, etcd; default: the usual one", ""},
+      {"binary", text, "PROGRAM", "", "the daemon to run: " + cluster_targets(", ") + "; default: the usual one", ""},
       {"upgrade-to", list, "PROGRAM,…", "", "further versions of it, for --nemesis upgrade", ""},
       {"inventory", text, "FILE.toml", "", "remote nodes, reached by ssh, instead of this machine", ""},
       {"nodes", number, "N", "3", "replicas", ""},
@@ -122,12 +119,11 @@ std::vector<OptionSpec> run_options() {
       {"ttl", duration, "DURATION", "10s", "lock, fenced-lock, lease: of a lease that is not kept alive", ""},
       {"time-limit", duration, "DURATION", "30s", "how long to generate operations and faults", ""},
       {"operation-timeout", duration, "DURATION", "5s", "a client gives up on an operation after this long", ""},
-      {"reads", choice, "PATH", "", "the read path of the target; default: its linearizable one",
-       "index|lease|local|linearizable|serializable"},
+      {"reads", choice, "PATH", "", "the read path of the target; default: its linearizable one", reads_choices()},
       {"max-clock-drift", share, "SHARE", "0.01", "what raftd's lease reads may rely on: 0.01 if no clock is 1 % off",
        ""},
-      {"fsync", choice, "WHEN", "always",
-       "when nodes sync what they acknowledge: raft always, off; redis always, everysec, no", "always|everysec|no|off"},
+      {"fsync", choice, "WHEN", "always", "when nodes sync what they acknowledge: " + fsync_by_target(),
+       fsync_choices()},
       {"network", choice, "KIND", "auto", "how nodes are joined and cut apart", "auto|namespaces|proxy"},
       {"seed", number, "SEED", "", "repeat the same workload and faults; default: drawn", ""},
       {"online", flag, "", "", "judge while the run goes on, and stop it within a second of a proved violation", ""},
@@ -140,15 +136,13 @@ std::vector<OptionSpec> run_options() {
 }
 
 std::vector<OptionSpec> sim_options() {
+  const Choices simulated = simulated_choices();
   return {
       {"seeds", text, "A..B", "1..100", "which seeds to run", ""},
-      {"target", choice, "TARGET", "raft", "the system under test", "raft"},
-      {"workload", choice, "WORKLOAD", "", "what the clients do; default: drawn",
-       "register|cas-register|kv-append|set"},
-      {"nemesis", list, "FAULTS", "", "packages of faults, all of them",
-       "partition|kill|rolling|pause|membership|directed|clog|packet|frames|power|crash|clock|disk|wipe|pressure|none"},
-      {"preset", choice, "PRESET", "", "packages of faults by their common name; default: default",
-       "none|kill|partition|directed|frames|power|io|pause|clock|membership|snapshot|swarm|default"},
+      {"target", choice, "TARGET", target_facts.front().name, "the system under test", simulated.targets},
+      {"workload", choice, "WORKLOAD", "", "what the clients do; default: drawn", simulated.workloads},
+      {"nemesis", list, "FAULTS", "", "packages of faults, all of them", simulated.packages},
+      {"preset", choice, "PRESET", "", "packages of faults by their common name; default: default", preset_choices()},
       {"nodes", number, "N", "", "replicas; default: drawn", ""},
       {"concurrency", number, "C", "", "clients at work at once; default: drawn", ""},
       {"keys", number, "K", "", "objects the clients work on; default: drawn", ""},
@@ -278,49 +272,6 @@ std::pair<std::uint64_t, std::uint64_t> range_of(std::string_view option) {
   return {0, std::numeric_limits<std::uint64_t>::max()};
 }
 
-std::string left_column(const OptionSpec& option) {
-  std::string text = fmt::format("--{}", option.name);
-  if (option.kind != flag) text += fmt::format(" {}", option.placeholder);
-  return text;
-}
-
-// Options that share a description stand on one line: all but the first leave it empty.
-struct Entry {
-  std::string names;
-  const OptionSpec* first;
-};
-std::vector<Entry> entries_of(std::span<const OptionSpec> options) {
-  std::vector<Entry> entries;
-  for (const OptionSpec& option : options) {
-    if (option.help.empty() && !entries.empty()) {
-      entries.back().names += ", " + left_column(option);
-    } else {
-      entries.push_back({left_column(option), &option});
-    }
-  }
-  return entries;
-}
-
-std::string option_lines(std::span<const OptionSpec> options) {
-  std::string out;
-  for (const auto& [names, option] : entries_of(options)) {
-    std::string help(option->help);
-    if (!option->choices.empty()) help += fmt::format(" ({})", join(split(option->choices, '|'), ", "));
-    if (!option->fallback.empty()) help += fmt::format(" [{}]", option->fallback);
-    out += fmt::format("  {:<30} {}\n", names, help);
-  }
-  return out;
-}
-
-std::string manual_entries(std::span<const OptionSpec> options) {
-  std::string out;
-  for (const auto& [names, option] : entries_of(options)) out += fmt::format(".TP\n.B {}\n{}\n", names, option->help);
-  return out;
-}
-
-constexpr std::string_view exit_codes =
-    "0 valid, 1 violation found, 2 unknown, 3 harness or cluster failure, 64 usage, 130 interrupted";
-
 }  // namespace
 
 std::span<const VerbSpec> verbs() { return verb_table(); }
@@ -381,73 +332,6 @@ std::optional<std::string> why_not(const OptionSpec& option, std::string_view te
     case value: return std::nullopt;
   }
   return std::nullopt;
-}
-
-std::string help_text() {
-  std::string out =
-      "faultline tests distributed systems: clients, faults, recorded histories, verdicts with proofs\n\n";
-  out += "  faultline run --time-limit 30s          three nodes, faults, a verdict and a report\n";
-  out += "  faultline check history.jsonl           judge a history recorded anywhere\n\nVerbs:\n";
-  for (const VerbSpec& verb : verbs()) out += fmt::format("  {:<10} {}\n", verb.name, verb.summary);
-  out += "\nfaultline VERB --help explains each; --version, --man, --completion bash|zsh|fish\n";
-  return out + fmt::format("Exit codes: {}\n", exit_codes);
-}
-
-std::string help_text(const VerbSpec& verb) {
-  std::string out = fmt::format("  {}\n\n{}\n\nusage: faultline {} {} [options]\n\n", verb.example, verb.summary,
-                                verb.name, verb.arguments);
-  out += option_lines(verb.options);
-  if (verb.name == "run") {
-    out += fmt::format("  {:<30} {}\n", "--set KEY=VALUE", "any key of the configuration: nemesis.pause.interval=5s");
-  }
-  out += "\n" + option_lines(common_table());
-  return out + fmt::format("\nExit codes: {}\n", exit_codes);
-}
-
-std::string man_page() {
-  std::string out =
-      ".TH FAULTLINE 1\n.SH NAME\nfaultline \\- fault tests for distributed systems, with verdicts that can be "
-      "checked\n.SH SYNOPSIS\n";
-  for (const VerbSpec& verb : verbs())
-    out += fmt::format(".B faultline {}\n{} [options]\n.br\n", verb.name, verb.arguments);
-  for (const VerbSpec& verb : verbs()) {
-    out += fmt::format(".SH {}\n{}.\nExample:\n.B {}\n", verb.name, verb.summary, verb.example);
-    out += manual_entries(verb.options);
-  }
-  out += ".SH COMMON OPTIONS\n" + manual_entries(common_table());
-  return out + fmt::format(".SH EXIT STATUS\n{}\n", exit_codes);
-}
-
-std::string completion_script(std::string_view shell) {
-  std::string verb_names;
-  for (const VerbSpec& verb : verbs()) verb_names += fmt::format("{}{}", verb_names.empty() ? "" : " ", verb.name);
-  const auto flags_of = [](const VerbSpec& verb) {
-    std::string flags;
-    for (const OptionSpec& option : verb.options) flags += fmt::format("--{} ", option.name);
-    for (const OptionSpec& option : common_table()) flags += fmt::format("--{} ", option.name);
-    flags.pop_back();
-    return flags;
-  };
-  if (shell == "fish") {
-    std::string out = fmt::format("complete -c faultline -n __fish_use_subcommand -f -a '{}'\n", verb_names);
-    for (const VerbSpec& verb : verbs()) {
-      for (const OptionSpec& option : verb.options) {
-        out += fmt::format("complete -c faultline -n '__fish_seen_subcommand_from {}' -l {} -d '{}'\n", verb.name,
-                           option.name, option.help);
-      }
-    }
-    return out;
-  }
-  if (shell != "bash" && shell != "zsh") return "";
-  std::string out = shell == "zsh" ? "autoload -U +X bashcompinit && bashcompinit\n" : "";
-  out += "_faultline() {\n  local word=${COMP_WORDS[COMP_CWORD]} words=\"" + verb_names +
-         "\"\n  case ${COMP_WORDS[1]} in\n";
-  for (const VerbSpec& verb : verbs()) {
-    out += fmt::format("    {}) [ \"$COMP_CWORD\" -gt 1 ] && words=\"{}\" ;;\n", verb.name, flags_of(verb));
-  }
-  return out +
-         "  esac\n  COMPREPLY=($(compgen -W \"$words\" -- \"$word\"))\n}\ncomplete -o default -F _faultline "
-         "faultline\n";
 }
 
 }  // namespace faultline::cli

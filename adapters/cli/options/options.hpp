@@ -28,8 +28,8 @@ struct OptionSpec {
   OptionKind kind = OptionKind::text;
   std::string_view placeholder;  // "DURATION"
   std::string_view fallback;     // the default as text; empty: none
-  std::string_view help;         // empty: that of the option before, too
-  std::string_view choices;      // "a|b|c" for choice, and for list when its items are bounded
+  std::string help;              // empty: that of the option before, too
+  std::string choices;  // "a|b|c" for choice, and for list when its items are bounded; of text: what to propose
 };
 
 struct VerbSpec {

@@ -17,6 +17,7 @@
 #include "sim/seeds.hpp"
 #include "sim/simulated.hpp"
 #include "spelling.hpp"
+#include "targets/targets.hpp"
 
 namespace faultline::cli {
 
@@ -117,7 +118,7 @@ int simulate(SimRun run, const ScenarioFile& expected, const std::string& source
 
 // The live run's options and schedule for the simulator. What a live run does not decide (delays, latencies) is drawn from its seed.
 Result<SimRun> simulated(const Settings& live, Schedule schedule) {
-  if (live.given("endpoints") || live.text("target") != "raft")
+  if (live.given("endpoints") || !target_row(live).facts.is_simulated)
     return Error::bad_input("only runs of the in-tree Raft can be repeated in the simulator",
                             "this run tested another system");
   SimRun run{.seed = live.number("seed")};

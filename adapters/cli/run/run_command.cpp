@@ -66,8 +66,8 @@ Result<std::vector<std::string>> requested_faults(const Settings& settings, Cons
 
 // How often a clock fault is about wall, mono or both. Our Raft never looks at the wall clock. etcd orders leases by one and ends them by
 // the other, so that only both together show it anything (etcd 3.4, lease/lessor.go).
-std::vector<std::uint64_t> clocks_of(std::string_view target) {
-  return target == "raft" ? std::vector<std::uint64_t>{0, 1, 1} : std::vector<std::uint64_t>{1, 0, 1};
+std::vector<std::uint64_t> clocks_of(const live::TargetFacts& facts) {
+  return facts.reads_wall_clock ? std::vector<std::uint64_t>{1, 0, 1} : std::vector<std::uint64_t>{0, 1, 1};
 }
 
 // The weights with which a question is always answered by this word.
@@ -97,7 +97,7 @@ Result<Nemesis> nemesis_of(const Settings& settings, const std::vector<std::stri
     }
   }
   if (std::find(names.begin(), names.end(), "clock") != names.end()) {
-    options.tastes["clock"].try_emplace("clock", clocks_of(settings.text("target")));
+    options.tastes["clock"].try_emplace("clock", clocks_of(target_row(settings).facts));
     if (settings.text("reads") == "lease") options.drawing.drift = settings.share("max-clock-drift");
   }
   return make_nemesis(names, options, settings.duration("time-limit"));

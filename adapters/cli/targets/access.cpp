@@ -18,24 +18,29 @@ namespace {
 
 constexpr std::array<std::string_view, 3> certificate_options{"cacert", "cert", "key"};
 
-std::string variable(const char* name) {
-  const char* text = std::getenv(name);
+std::string variable(std::string_view name) {
+  const char* text = std::getenv(std::string(name).c_str());
   return text == nullptr ? "" : text;
 }
 
+// ETCDCTL_USER, of "USER".
+std::string tool_variable(const live::TargetFacts& facts, std::string_view name) {
+  return facts.variables.empty() ? "" : variable(fmt::format("{}{}", facts.variables, name));
+}
+
 // Certificates concern those that are not plain http.
-Result<void> settle_certificates(Settings& settings) {
+Result<void> settle_certificates(Settings& settings, const live::TargetFacts& facts) {
   const auto urls = settings.list("endpoints");
   const bool all_plain =
       std::all_of(urls.begin(), urls.end(), [](const std::string& url) { return url.starts_with("http://"); });
-  constexpr std::array<const char*, 3> variables{"ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"};
+  constexpr std::array<const char*, 3> variables{"CACERT", "CERT", "KEY"};
   for (std::size_t i = 0; i < certificate_options.size(); ++i) {
     const std::string_view option = certificate_options[i];
     if (all_plain && settings.given(option))
       return Error::bad_input(fmt::format("--{} is for endpoints with TLS, and these are http://", option),
                               "write https://, or leave it out");
-    if (!all_plain && !settings.given(option) && !variable(variables[i]).empty())
-      settings.set(option, variable(variables[i]));
+    if (!all_plain && !settings.given(option) && !tool_variable(facts, variables[i]).empty())
+      settings.set(option, tool_variable(facts, variables[i]));
     std::error_code ignored;
     if (settings.given(option))
       settings.set(option, std::filesystem::absolute(settings.text(option), ignored).string());
@@ -55,42 +60,41 @@ Result<std::string> password_in(const std::string& file) {
 }
 
 // As it was typed, else in the file, else in the environment; empty: nowhere.
-Result<std::string> password_of(const Settings& settings, bool is_redis) {
+Result<std::string> password_of(const Settings& settings, const live::TargetFacts& facts) {
   if (settings.given("password-file")) return password_in(settings.text("password-file"));
   if (!kept_password().empty()) return kept_password();
-  if (is_redis) return variable("REDISCLI_AUTH");
-  const std::string user = variable("ETCDCTL_USER");
+  const std::string user = tool_variable(facts, "USER");
   const bool has_both = user.find(':') != std::string::npos && name_of(user) == settings.text("user");
-  return has_both ? user.substr(user.find(':') + 1) : variable("ETCDCTL_PASSWORD");
+  return has_both ? user.substr(user.find(':') + 1) : variable(facts.password_variable);
 }
 
-Result<void> settle_user(Settings& settings, bool is_redis) {
+Result<void> settle_user(Settings& settings, const live::TargetFacts& facts) {
   if (settings.given("password-file")) {
     if (!kept_password().empty())
       return Error::bad_input("--password-file beside a password in --user", "leave one of them out");
     std::error_code ignored;
     settings.set("password-file", std::filesystem::absolute(settings.text("password-file"), ignored).string());
   }
-  if (!is_redis && !settings.given("user") && !variable("ETCDCTL_USER").empty())
-    settings.set("user", name_of(variable("ETCDCTL_USER")));
-  const auto password = password_of(settings, is_redis);
+  if (!settings.given("user") && !tool_variable(facts, "USER").empty())
+    settings.set("user", name_of(tool_variable(facts, "USER")));
+  const auto password = password_of(settings, facts);
   if (!password) return password.error();
   const std::string user = settings.text("user");
   if (!user.empty() && password.value().empty())
-    return Error::bad_input(fmt::format("--user {}: its password is missing", escape_controls(user)),
-                            fmt::format("give NAME:PASSWORD, --password-file, or {} in the environment",
-                                        is_redis ? "REDISCLI_AUTH" : "ETCDCTL_PASSWORD"));
-  if (!user.empty() || is_redis || !(settings.given("user") || settings.given("password-file"))) return {};
+    return Error::bad_input(
+        fmt::format("--user {}: its password is missing", escape_controls(user)),
+        fmt::format("give NAME:PASSWORD, --password-file, or {} in the environment", facts.password_variable));
+  if (!user.empty() || facts.has_password_without_user || !(settings.given("user") || settings.given("password-file")))
+    return {};
   return Error::bad_input("there is a password, and nobody whose it is", "name the user with --user");
 }
 
 }  // namespace
 
-Result<void> settle_access(Settings& settings, bool is_redis) {
+Result<void> settle_access(Settings& settings, const live::TargetFacts& facts) {
   if (settings.given("endpoints")) {
-    if (is_redis) return settle_user(settings, true);
-    if (auto settled = settle_certificates(settings); !settled) return settled;
-    return settle_user(settings, false);
+    if (auto settled = settle_certificates(settings, facts); !settled) return settled;
+    return settle_user(settings, facts);
   }
   for (const std::string_view option : {"cacert", "cert", "key", "user", "password-file"}) {
     if (!settings.given(option)) continue;
@@ -100,20 +104,13 @@ Result<void> settle_access(Settings& settings, bool is_redis) {
   return {};
 }
 
-etcd::EndpointsOptions endpoints_options(const Settings& settings) {
-  const auto password = password_of(settings, false);
+live::EndpointsOptions endpoints_options(const Settings& settings, const live::TargetFacts& facts) {
+  const auto password = password_of(settings, facts);
   return {
       .urls = settings.list("endpoints"),
       .certificates = {.cacert = settings.text("cacert"), .cert = settings.text("cert"), .key = settings.text("key")},
       .user = settings.text("user"),
       .password = password ? password.value() : ""};
-}
-
-redis::EndpointOptions redis_endpoint_options(const Settings& settings) {
-  const auto password = password_of(settings, true);
-  return {.url = fmt::format("{}", fmt::join(settings.list("endpoints"), ",")),
-          .user = settings.text("user"),
-          .password = password ? password.value() : ""};
 }
 
 }  // namespace faultline::cli

@@ -4,19 +4,20 @@
 #include <faultline/live/leftovers.hpp>
 #include <faultline/live/local_cluster.hpp>
 #include <faultline/live/network.hpp>
+#include <faultline/live/programs.hpp>
 #include <faultline/live/remote.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include <unistd.h>
-
 #include <algorithm>
 
 #include "access.hpp"
 #include "commands.hpp"
+#include "options/catalogue.hpp"
 #include "options/units.hpp"
 #include "system.hpp"
+#include "targets.hpp"
 
 namespace faultline::cli {
 
@@ -26,24 +27,17 @@ struct Ability {
   std::string name, state, enables, remedy;  // state: ok, degraded, missing
 };
 
-std::string program_path(std::string_view name) {
-  const char* path = std::getenv("PATH");
-  for (const std::string& folder : split(path ? path : "/usr/bin:/bin", ':')) {
-    const std::string candidate = folder + "/" + std::string(name);
-    if (::access(candidate.c_str(), X_OK) == 0) return candidate;
+// Those whose daemons come from elsewhere.
+std::vector<Ability> target_abilities() {
+  std::vector<Ability> abilities;
+  for (const live::TargetFacts& facts : target_facts) {
+    if (facts.package.empty()) continue;
+    const auto found = live::find_daemon(facts);
+    const char* without = facts.is_optional ? "degraded" : "missing";
+    abilities.push_back({std::string(facts.name), found ? "ok" : without, fmt::format("--target {}", facts.name),
+                         found ? "-" : found.error().remedy});
   }
-  return "";
-}
-
-Ability etcd_ability() {
-  const bool found = !program_path("etcd").empty();
-  return {"etcd", found ? "ok" : "missing", "--target etcd", found ? "-" : "apt install etcd-server"};
-}
-
-// Not missing: no other target needs it.
-Ability redis_ability() {
-  const bool found = !program_path("redis-server").empty();
-  return {"redis", found ? "ok" : "degraded", "--target redis", found ? "-" : "apt install redis-server"};
+  return abilities;
 }
 
 Ability namespaces_ability() {
@@ -106,7 +100,7 @@ Ability memory_ability() {
 }
 
 Ability ssh_ability() {
-  const bool found = !program_path("ssh-keygen").empty();
+  const bool found = live::program_in("ssh-keygen").has_value();
   return {"ssh", found ? "ok" : "degraded",
           "--inventory: remote nodes (ssh itself is built in; ssh-keygen and ssh-keyscan make keys known)",
           found ? "-" : "apt install openssh-client"};
@@ -144,12 +138,19 @@ int examine_nodes(const std::string& file, Console& console) {
   return all_reached ? 0 : 3;
 }
 
+// The scheme of its URLs says which system it is.
+Result<std::unique_ptr<live::RunningTarget>> running_cluster(Settings settings) {
+  const auto named = std::find_if(target_rows.begin(), target_rows.end(), [&](const live::TargetRow& row) {
+    return !row.facts.scheme.empty() && settings.text("endpoints").starts_with(row.facts.scheme);
+  });
+  const live::TargetRow& row = reached_as(named == target_rows.end() ? target_rows.front() : *named);
+  if (auto settled = settle_access(settings, row.facts); !settled) return settled.error();
+  return row.reach(endpoints_options(settings, row.facts));
+}
+
 // Whether a cluster that is already running lets us in, and serves; nothing is written.
-int examine_cluster(Settings settings, Console& console) {
-  const bool is_redis = settings.text("endpoints").starts_with("redis://");
-  if (auto settled = settle_access(settings, is_redis); !settled) return fail(settled.error(), console);
-  const auto target = is_redis ? redis::make_endpoint_target(redis_endpoint_options(settings))
-                               : etcd::make_endpoints_target(endpoints_options(settings));
+int examine_cluster(const Settings& settings, Console& console) {
+  const auto target = running_cluster(settings);
   if (!target) return fail(target.error(), console);
   if (auto up = target.value()->set_up(); !up) return fail(up.error(), console);
   std::vector<Ability> abilities;
@@ -162,10 +163,11 @@ int examine_cluster(Settings settings, Console& console) {
 }
 
 // What killed runs left in a cluster that is not ours: keys.
-Result<std::string> heal_cluster(Settings settings) {
+Result<std::string> heal_cluster(const Settings& settings) {
   constexpr Duration pause = std::chrono::seconds(10);  // whoever is at work writes in that time, or has given up
-  if (auto settled = settle_access(settings); !settled) return settled.error();
-  const auto left = etcd::remove_left_keys(endpoints_options(settings), pause);
+  const auto target = running_cluster(settings);
+  if (!target) return target.error();
+  const auto left = target.value()->remove_left_keys(pause);
   if (!left) return left.error();
   std::string text;
   for (const std::string& line : left.value().removed) text += fmt::format("removed {}\n", line);
@@ -191,9 +193,10 @@ int doctor_command(const Settings& settings, Console& console) {
   if (settings.flag("heal")) return heal(settings, console);
   if (settings.given("endpoints")) return examine_cluster(settings, console);
   if (settings.given("inventory")) return examine_nodes(settings.text("inventory"), console);
-  const std::vector<Ability> abilities{etcd_ability(),   redis_ability(), namespaces_ability(), nfqueue_ability(),
-                                       netem_ability(),  proxy_ability(), clocks_ability(),     disks_ability(),
-                                       images_ability(), ssh_ability(),   state_ability(),      memory_ability()};
+  std::vector<Ability> abilities = target_abilities();
+  abilities.insert(abilities.end(),
+                   {namespaces_ability(), nfqueue_ability(), netem_ability(), proxy_ability(), clocks_ability(),
+                    disks_ability(), images_ability(), ssh_ability(), state_ability(), memory_ability()});
   const bool can_run =
       std::none_of(abilities.begin(), abilities.end(), [](const Ability& a) { return a.state == "missing"; });
   console.result(console.json()

@@ -1,21 +1,17 @@
 #include "targets.hpp"
 
-#include <faultline/etcd/target.hpp>
-#include <faultline/live/local_cluster.hpp>
+#include <faultline/live/cluster_target.hpp>
+#include <faultline/live/programs.hpp>
 #include <faultline/live/remote.hpp>
 #include <faultline/nemesis.hpp>
-#include <faultline/raft/target.hpp>
-#include <faultline/redis/target.hpp>
 
 #include <fmt/format.h>
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
-#include <cstdlib>
 
 #include "access.hpp"
+#include "options/catalogue.hpp"
+#include "options/choices.hpp"
 #include "options/units.hpp"
 
 namespace faultline::cli {
@@ -23,13 +19,6 @@ namespace {
 
 std::string target_of(const Settings& settings) {
   return settings.given("endpoints") ? "behind --endpoints" : settings.text("target");
-}
-
-std::vector<std::string> read_paths(const Settings& settings) {
-  if (settings.text("target") == "redis") return {"linearizable"};
-  const bool raft = settings.text("target") == "raft" && !settings.given("endpoints");
-  if (raft) return {"index", "lease", "local", "serializable"};
-  return {"linearizable", "serializable"};
 }
 
 live::NetworkKind network_of(const Settings& settings) {
@@ -46,9 +35,10 @@ Result<void> settle_inventory(Settings& settings) {
         "--inventory cannot be used with --endpoints: one cluster is ours to start, the other runs already",
         "leave one of them out");
   }
-  if (settings.text("target") == "redis") {
-    return Error::bad_input("--target redis cannot be used with --inventory: it is one server on this machine",
-                            "use etcd or raft");
+  if (target_row(settings).facts.is_one_server) {
+    return Error::bad_input(fmt::format("--target {} cannot be used with --inventory: it is one server on this machine",
+                                        target_of(settings)),
+                            "use " + cluster_targets(" or "));
   }
   const auto inventory = live::remote::read_inventory(settings.text("inventory"));
   if (!inventory) return inventory.error();
@@ -81,13 +71,6 @@ Result<Remote> remote_of(const Settings& settings, Console& console) {
   return remote;
 }
 
-std::vector<std::string> fsync_policies(const Settings& settings) {
-  const std::string target = target_of(settings);
-  if (target == "raft") return {"always", "off"};
-  if (target == "redis") return {"always", "everysec", "no"};
-  return {"always"};
-}
-
 // One of those the target has.
 Result<void> check_word(const Settings& settings, std::string_view option, std::string_view what,
                         const std::vector<std::string>& known) {
@@ -97,30 +80,48 @@ Result<void> check_word(const Settings& settings, std::string_view option, std::
                           "it has: " + join(known, ", "));
 }
 
-Result<void> check_redis_workload(const Settings& settings) {
-  return check_word(settings, "workload", "workload", {"register", "cas-register", "set"});
+Result<void> check_workload(const Settings& settings, const live::TargetFacts& facts) {
+  const auto models = split(facts.models, '|');
+  std::vector<std::string> known;
+  for (const WorkloadInfo& info : workloads()) {
+    if (models.empty() || std::find(models.begin(), models.end(), info.model) != models.end())
+      known.emplace_back(info.name);
+  }
+  return check_word(settings, "workload", "workload", known);
 }
 
 // A cluster with other clients.
-Result<void> settle_endpoints(Settings& settings) {
+Result<void> settle_endpoints(Settings& settings, const live::TargetRow& row) {
+  if (row.reach == nullptr)
+    return Error::bad_input(fmt::format("--target {} cannot be used with --endpoints", row.facts.name),
+                            "let faultline start it");
   if (!settings.given("rate")) settings.set("rate", "50/s");
-  if (settings.text("target") == "redis") {
-    const auto usable = redis::make_endpoint_target(redis_endpoint_options(settings));
-    return usable ? check_redis_workload(settings) : usable.error();
-  }
-  const auto usable = etcd::make_endpoints_target(endpoints_options(settings));
+  const auto usable = row.reach(endpoints_options(settings, row.facts));
   return usable ? Result<void>() : usable.error();
 }
 
-// One server.
-Result<void> settle_redis(Settings& settings) {
+Result<void> settle_one_server(Settings& settings) {
   if (!settings.given("nodes")) settings.set("nodes", "1");
   if (!settings.given("nemesis")) settings.set("nemesis", "kill,pause");
-  if (settings.number("nodes") != 1) {
-    return Error::bad_input(fmt::format("--nodes {}: the target redis is one server", settings.number("nodes")),
-                            "leave --nodes out");
-  }
-  return check_redis_workload(settings);
+  if (settings.number("nodes") == 1) return {};
+  return Error::bad_input(
+      fmt::format("--nodes {}: the target {} is one server", settings.number("nodes"), target_of(settings)),
+      "leave --nodes out");
+}
+
+const live::TargetRow& row_named(std::string_view name) {
+  const auto found = std::find_if(target_rows.begin(), target_rows.end(),
+                                  [&](const live::TargetRow& row) { return row.facts.name == name; });
+  FL_ASSERT(found != target_rows.end());
+  return *found;
+}
+
+// The whole path of a program in PATH or in the working directory; empty: there is none.
+std::string whole_path_of(const std::string& name) {
+  std::error_code ignored;
+  auto found = live::program_in(name);
+  if (!found) found = live::program_in(std::filesystem::absolute(name, ignored));
+  return found ? std::filesystem::absolute(*found, ignored).string() : "";
 }
 
 bool asks_for(const Settings& settings, std::string_view package) {
@@ -128,30 +129,13 @@ bool asks_for(const Settings& settings, std::string_view package) {
   return std::find(faults.begin(), faults.end(), package) != faults.end();
 }
 
-}  // namespace
-
-std::string find_program(const std::string& name) {
-  std::error_code ignored;
-  const auto is_program = [&](const std::filesystem::path& path) {
-    return ::access(path.c_str(), X_OK) == 0 && !std::filesystem::is_directory(path, ignored);
-  };
-  if (name.find('/') == std::string::npos) {
-    const char* path = std::getenv("PATH");
-    for (const std::string& folder : split(path == nullptr ? "/usr/bin:/bin" : path, ':')) {
-      if (is_program(std::filesystem::path(folder) / name)) return (std::filesystem::path(folder) / name).string();
-    }
-  }
-  return is_program(name) ? std::filesystem::absolute(name, ignored).string() : "";
-}
-
-namespace {
-
 // The programs of a run: the daemon, and what an upgrade goes on to.
 Result<void> settle_binaries(Settings& settings) {
   const bool named = settings.given("binary") || settings.given("upgrade-to");
-  if (named && (settings.given("endpoints") || settings.text("target") == "redis")) {
-    return Error::bad_input("--binary and --upgrade-to are for daemons of raft or etcd that faultline starts",
-                            "leave them out");
+  if (named && (settings.given("endpoints") || target_row(settings).facts.is_one_server)) {
+    return Error::bad_input(
+        "--binary and --upgrade-to are for daemons of " + cluster_targets(" or ") + " that faultline starts",
+        "leave them out");
   }
   if (settings.given("binary") && settings.given("inventory")) {
     return Error::bad_input("--binary is for daemons on this machine",
@@ -162,7 +146,7 @@ Result<void> settle_binaries(Settings& settings) {
     if (!settings.given(option)) continue;
     std::vector<std::string> programs = settings.list(option);
     for (std::string& program : programs) {
-      const std::string found = settings.given("inventory") ? program : find_program(program);
+      const std::string found = settings.given("inventory") ? program : whole_path_of(program);
       if (found.empty()) {
         return Error::bad_input(fmt::format("--{} {}: there is no such program", option, program),
                                 "give its path, or a name that is found in the PATH");
@@ -258,94 +242,71 @@ live::NetworkNeeds network_needs(const Settings& settings, const Schedule* sched
 
 }  // namespace
 
+const live::TargetRow& reached_as(const live::TargetRow& row) {
+  return row.facts.speaks_as.empty() ? row : row_named(row.facts.speaks_as);
+}
+
+const live::TargetRow& target_row(const Settings& settings) {
+  const live::TargetRow& row = row_named(settings.text("target"));
+  return settings.given("endpoints") ? reached_as(row) : row;
+}
+
 Result<void> settle_target(Settings& settings) {
+  const live::TargetRow& row = target_row(settings);
+  const bool is_ours = !settings.given("endpoints");
   if (auto settled = settle_inventory(settings); !settled) return settled;
-  if (auto settled = settle_access(settings, settings.text("target") == "redis"); !settled) return settled;
-  if (settings.given("endpoints")) {
-    if (auto settled = settle_endpoints(settings); !settled) return settled;
+  if (auto settled = settle_access(settings, row.facts); !settled) return settled;
+  if (!is_ours) {
+    if (auto settled = settle_endpoints(settings, row); !settled) return settled;
   }
-  const std::vector<std::string> known = read_paths(settings);
-  if (settings.text("reads").empty()) settings.set("reads", known.front());
-  if (auto checked = check_word(settings, "reads", "read path", known); !checked) return checked;
-  if (auto checked = check_word(settings, "fsync", "fsync policy", fsync_policies(settings)); !checked) return checked;
+  const auto reads = split(row.facts.reads, '|'), policies = split(is_ours ? row.facts.fsync : "always", '|');
+  if (settings.text("reads").empty()) settings.set("reads", reads.front());
+  if (auto checked = check_word(settings, "reads", "read path", reads); !checked) return checked;
+  if (auto checked = check_word(settings, "fsync", "fsync policy", policies); !checked) return checked;
+  if (auto checked = check_workload(settings, row.facts); !checked) return checked;
   if (auto checked = settle_binaries(settings); !checked) return checked;
   if (auto checked = check_mechanism(settings, nullptr); !checked) return checked;
   if (auto checked = check_packet_mechanism(settings, nullptr); !checked) return checked;
-  return target_of(settings) == "redis" ? settle_redis(settings) : Result<void>();
+  return is_ours && row.facts.is_one_server ? settle_one_server(settings) : Result<void>();
 }
 
 Result<std::unique_ptr<live::Target>> make_target(const Settings& settings, const std::filesystem::path& directory,
                                                   const Schedule* schedule, Console& console) {
   if (auto checked = check_mechanism(settings, schedule); !checked) return checked.error();
   if (auto checked = check_packet_mechanism(settings, schedule); !checked) return checked.error();
-  const live::NetworkNeeds needs = network_needs(settings, schedule);
-  const live::DiskOptions disks = disks_of(settings, schedule);
-  auto remote = remote_of(settings, console);
-  if (!remote) return remote.error();
-  auto& [machines, names] = remote.value();
-  const std::size_t nodes = settings.number("nodes");
-  const std::string reads = settings.text("reads");
-  const auto etcd_reads = reads == "serializable" ? etcd::Reads::serializable : etcd::Reads::linearizable;
+  const live::TargetRow& row = target_row(settings);
   const Duration timeout = settings.duration("operation-timeout");
   const Objects objects = find_workload(settings.text("workload")).value().objects;
-  if (settings.given("endpoints") && settings.text("target") == "redis") {
-    redis::EndpointOptions options = redis_endpoint_options(settings);
-    options.sets = settings.text("workload") == "set";
-    options.operation_timeout = timeout;
-    return redis::make_endpoint_target(std::move(options));
-  }
   if (settings.given("endpoints")) {
-    etcd::EndpointsOptions options = endpoints_options(settings);
-    options.reads = etcd_reads;
+    live::EndpointsOptions options = endpoints_options(settings, row.facts);
+    options.reads = settings.text("reads");
     options.objects = objects;
     options.operation_timeout = timeout;
-    return etcd::make_endpoints_target(std::move(options));
+    auto reached = row.reach(std::move(options));
+    if (!reached) return reached.error();
+    return std::unique_ptr<live::Target>(std::move(reached).value());
   }
-  if (settings.text("target") == "etcd") {
-    if (machines) names.resize(nodes);
-    return etcd::make_etcd_target({.nodes = nodes,
-                                   .run_directory = directory,
-                                   .network = network_of(settings),
-                                   .needs = needs,
-                                   .concurrency = settings.number("concurrency"),
-                                   .disks = disks,
-                                   .machines = machines,
-                                   .names = names,
-                                   .binary = settings.given("binary") ? settings.text("binary") : "etcd",
-                                   .upgrades = settings.list("upgrade-to"),
-                                   .reads = etcd_reads,
-                                   .objects = objects,
-                                   .operation_timeout = timeout});
-  }
-  if (settings.text("target") == "redis") {
-    return redis::make_target({.run_directory = directory,
-                               .network = network_of(settings),
-                               .disks = disks,
-                               .fsync = settings.text("fsync"),
-                               .sets = settings.text("workload") == "set",
-                               .operation_timeout = timeout});
-  }
-  const bool serializable = reads == "serializable";
-  const bool can_grow = !machines || names.size() > nodes;
-  const std::size_t spares = asks_for(settings, "membership") && can_grow ? 1 : 0;
-  if (machines) names.resize(nodes + spares);
-  return raft::make_target({.nodes = nodes,
-                            .spares = spares,
-                            .run_directory = directory,
-                            .network = network_of(settings),
-                            .needs = needs,
-                            .concurrency = settings.number("concurrency"),
-                            .disks = disks,
-                            .machines = machines,
-                            .names = names,
-                            .binary = settings.text("binary"),
-                            .upgrades = settings.list("upgrade-to"),
-                            .reads = serializable ? "index" : reads,
-                            .max_clock_drift = settings.share("max-clock-drift"),
-                            .objects = objects,
-                            .serializable = serializable,
-                            .fsync = settings.text("fsync") == "always",
-                            .operation_timeout = timeout});
+  const auto remote = remote_of(settings, console);
+  if (!remote) return remote.error();
+  const auto& [machines, names] = remote.value();
+  const std::size_t nodes = settings.number("nodes");
+  const bool can_grow = row.facts.changes_members && (!machines || names.size() > nodes);
+  return row.start({.nodes = nodes,
+                    .spares = asks_for(settings, "membership") && can_grow ? 1U : 0U,
+                    .run_directory = directory,
+                    .network = network_of(settings),
+                    .needs = network_needs(settings, schedule),
+                    .concurrency = settings.number("concurrency"),
+                    .disks = disks_of(settings, schedule),
+                    .machines = machines,
+                    .names = names,
+                    .binary = settings.text("binary"),
+                    .upgrades = settings.list("upgrade-to"),
+                    .reads = settings.text("reads"),
+                    .max_clock_drift = settings.share("max-clock-drift"),
+                    .objects = objects,
+                    .fsync = settings.text("fsync"),
+                    .operation_timeout = timeout});
 }
 
 }  // namespace faultline::cli

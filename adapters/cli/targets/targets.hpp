@@ -6,6 +6,7 @@
 #include <string>
 
 #include <faultline/live/target.hpp>
+#include <faultline/live/target_row.hpp>
 #include <faultline/result.hpp>
 #include <faultline/schedule.hpp>
 
@@ -14,11 +15,14 @@
 
 namespace faultline::cli {
 
-// Fills in what depends on the target (its read path; of redis: one node, and no partitions unless asked for) and on the inventory (how
+// The target whose protocol is spoken with a running cluster of this one.
+const live::TargetRow& reached_as(const live::TargetRow& row);
+// Of --target; with --endpoints as it is reached.
+const live::TargetRow& target_row(const Settings& settings);
+
+// Fills in what depends on the target (its read path; of one server: one node, and no partitions unless asked for) and on the inventory (how
 // many nodes). Bad input: a read path, fsync policy or workload that the target does not have; an inventory that is wrong, or too small.
 Result<void> settle_target(Settings& settings);
-// The whole path of a program that is named by its path, or as the PATH finds it; empty: there is none.
-std::string find_program(const std::string& name);
 // `schedule`: the faults of this run; null: they are drawn. REQUIRES: settle_target() succeeded. The console outlives the target's set_up().
 Result<std::unique_ptr<live::Target>> make_target(const Settings& settings, const std::filesystem::path& directory,
                                                   const Schedule* schedule, Console& console);

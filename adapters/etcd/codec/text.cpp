@@ -11,7 +11,7 @@
 namespace faultline::etcd {
 namespace {
 
-using Json = nlohmann::json;
+using JsonTree = nlohmann::json;
 constexpr int max_depth = 64;
 constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
@@ -50,18 +50,18 @@ Error no_json(const Value& value, std::string_view why) {
                           "Use null, booleans, numbers, strings, lists and maps with string keys.");
 }
 
-Result<Json> to_json(const Value& value, int depth) {
+Result<JsonTree> to_json(const Value& value, int depth) {
   if (depth > max_depth) return no_json(Value("..."), fmt::format("it is nested deeper than {}", max_depth));
   switch (value.kind()) {
-    case Value::Kind::null: return Json(nullptr);
-    case Value::Kind::boolean: return Json(value.as_boolean());
-    case Value::Kind::integer: return Json(value.as_integer());
+    case Value::Kind::null: return JsonTree(nullptr);
+    case Value::Kind::boolean: return JsonTree(value.as_boolean());
+    case Value::Kind::integer: return JsonTree(value.as_integer());
     case Value::Kind::real:
       if (!std::isfinite(value.as_real())) return no_json(value, "JSON has only finite numbers");
-      return Json(value.as_real());
-    case Value::Kind::string: return Json(value.as_text());
+      return JsonTree(value.as_real());
+    case Value::Kind::string: return JsonTree(value.as_text());
     case Value::Kind::list: {
-      Json list = Json::array();
+      JsonTree list = JsonTree::array();
       for (const Value& item : value.as_list()) {
         auto json = to_json(item, depth + 1);
         if (!json) return json.error();
@@ -70,7 +70,7 @@ Result<Json> to_json(const Value& value, int depth) {
       return list;
     }
     case Value::Kind::map: {
-      Json map = Json::object();
+      JsonTree map = JsonTree::object();
       for (const auto& [key, item] : value.as_map()) {
         if (!key.is_string()) return no_json(value, "a JSON object has only string keys");
         auto json = to_json(item, depth + 1);
@@ -84,27 +84,27 @@ Result<Json> to_json(const Value& value, int depth) {
 }
 
 // nullopt: too deep, or an integer beyond 64 bits.
-std::optional<Value> to_value(const Json& json, int depth) {
+std::optional<Value> to_value(const JsonTree& json, int depth) {
   if (depth > max_depth) return std::nullopt;
   switch (json.type()) {
-    case Json::value_t::null: return Value();
-    case Json::value_t::boolean: return Value(json.get<bool>());
-    case Json::value_t::number_integer: return Value(json.get<std::int64_t>());
-    case Json::value_t::number_unsigned:
+    case JsonTree::value_t::null: return Value();
+    case JsonTree::value_t::boolean: return Value(json.get<bool>());
+    case JsonTree::value_t::number_integer: return Value(json.get<std::int64_t>());
+    case JsonTree::value_t::number_unsigned:
       if (json.get<std::uint64_t>() > INT64_MAX) return std::nullopt;
       return Value(json.get<std::int64_t>());
-    case Json::value_t::number_float: return Value(json.get<double>());
-    case Json::value_t::string: return Value(json.get_ref<const std::string&>());
-    case Json::value_t::array: {
+    case JsonTree::value_t::number_float: return Value(json.get<double>());
+    case JsonTree::value_t::string: return Value(json.get_ref<const std::string&>());
+    case JsonTree::value_t::array: {
       std::vector<Value> items;
-      for (const Json& item : json) {
+      for (const JsonTree& item : json) {
         auto value = to_value(item, depth + 1);
         if (!value) return std::nullopt;
         items.push_back(std::move(*value));
       }
       return Value::list(std::move(items));
     }
-    case Json::value_t::object: {
+    case JsonTree::value_t::object: {
       std::vector<Value::Entry> entries;
       for (const auto& [key, item] : json.items()) {
         auto value = to_value(item, depth + 1);
@@ -167,14 +167,14 @@ Result<std::string> to_stored(const Value& value) {
   if (!json) return json.error();
   try {
     return json.value().dump();
-  } catch (const Json::exception&) {
+  } catch (const JsonTree::exception&) {
     return no_json(value, "it holds bytes that are no UTF-8");
   }
 }
 
 Value from_stored(std::string_view bytes) {
   if (auto value = plain_value(bytes)) return *std::move(value);
-  const Json json = Json::parse(bytes, nullptr, false);
+  const JsonTree json = JsonTree::parse(bytes, nullptr, false);
   if (!json.is_discarded()) {
     if (auto value = to_value(json, 0)) {
       // Other spellings of the same value ("1e0", " 1") are not what this harness wrote, and no VALUE compare would

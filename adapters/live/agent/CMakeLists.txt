@@ -7,7 +7,7 @@ file(GLOB clock_sources CONFIGURE_DEPENDS ${root}/adapters/live/clock/*.cpp)
 file(GLOB base_sources CONFIGURE_DEPENDS ${root}/history/base/*.cpp)
 file(GLOB_RECURSE disk_sources CONFIGURE_DEPENDS ${root}/adapters/live/disk/*.cpp)
 set(live_sources leftovers/leftovers leftovers/leftovers_heal
-    local/cpu_pressure local/daemon local/file_rot local/mounts local/namespaces local/node_clock local/procfs local/spawn
+    local/cpu_pressure local/daemon local/file_rot leftovers/mounts leftovers/namespaces local/node_clock local/procfs local/programs local/spawn
     network/cutter network/frame_tap network/lane network/sounding
     network/packets/packet_filter network/packets/packet_queue network/packets/queue_socket)
 list(TRANSFORM live_sources PREPEND ${root}/adapters/live/)
@@ -18,7 +18,7 @@ add_executable(faultline-agent ${framer_sources} ${agent_sources} ${live_sources
 target_include_directories(faultline-agent PRIVATE . ${root} ${root}/adapters/live ${root}/adapters/live/clock ${root}/adapters/live/disk ${root}/history
                            ${root}/history/base ${root}/nemesis)
 target_link_libraries(faultline-agent PRIVATE faultline_flags fmt::fmt-header-only nlohmann_json::nlohmann_json Threads::Threads)
-target_link_options(faultline-agent PRIVATE -static -s -Wl,--no-warnings)
+target_link_options(faultline-agent PRIVATE -static -s -fuse-ld=bfd -Wl,--no-warnings)
 target_compile_options(faultline-agent PRIVATE -O1 -g0)
 if(FAULTLINE_SANITIZE)
   # GCC 12 takes the assertions of this preset without sanitizers for overflows of memcpy.

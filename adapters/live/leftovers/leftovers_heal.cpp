@@ -21,10 +21,10 @@
 
 #include "history/base/descriptor.hpp"
 #include "leftovers_format.hpp"
-#include "local/mounts.hpp"
-#include "local/namespaces.hpp"
 #include "local/pidfd.hpp"
 #include "local/procfs.hpp"
+#include "mounts.hpp"
+#include "namespaces.hpp"
 #include "network/packets/packet_filter.hpp"
 
 namespace faultline::live {

@@ -18,6 +18,7 @@
 #include <functional>
 #include <thread>
 
+#include <faultline/live/programs.hpp>
 #include <faultline/text.hpp>
 
 namespace faultline::live {
@@ -165,24 +166,14 @@ bool wait_to_read(int descriptor, Duration limit) {
   }
 }
 
-bool is_program(const std::string& path) { return ::access(path.c_str(), X_OK) == 0; }
-
 }  // namespace
 
 Result<std::string> find_program(const std::string& name) {
-  if (name.find('/') != std::string::npos) {
-    if (is_program(name)) return name;
+  errno = EISDIR;  // unless access() finds another reason
+  if (auto found = program_in(name, search_path() + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"))
+    return *found;
+  if (name.find('/') != std::string::npos)
     return Error::environment("cannot execute " + name + ": " + errno_text(errno));
-  }
-  const char* path = std::getenv("PATH");
-  std::string rest =
-      std::string(path != nullptr ? path : "") + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-  while (!rest.empty()) {
-    const auto colon = std::min(rest.find(':'), rest.size());
-    const std::string directory = rest.substr(0, colon);
-    rest.erase(0, colon + 1);
-    if (!directory.empty() && is_program(directory + "/" + name)) return directory + "/" + name;
-  }
   return Error::environment("program '" + name + "' not found in PATH", "install the package that holds it");
 }
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "history/base/descriptor.hpp"
-#include "mounts.hpp"
+#include "leftovers/mounts.hpp"
 #include "spawn.hpp"
 
 namespace faultline::live {

@@ -7,7 +7,7 @@ namespace faultline::live {
 namespace {
 
 constexpr Duration longest_backlog = std::chrono::seconds(2);
-constexpr Duration resend = std::chrono::milliseconds(200);  // Linux's least retransmission timeout
+constexpr Duration retransmission = std::chrono::milliseconds(200);  // Linux's least retransmission timeout
 constexpr Duration least_lateness = std::chrono::milliseconds(5);
 constexpr std::size_t packet_overhead = 40;  // headers of IP and TCP
 
@@ -53,7 +53,7 @@ bool Link::cross(const PacketRules& rules, std::size_t bytes, bool whole, Fate& 
   if (lost || (damaged && !whole)) {
     seen.lost = 1;
     if (whole) return false;
-    fate.at += resend;
+    fate.at += retransmission;
   } else if (damaged) {
     fate.damaged = true;
   }

@@ -14,7 +14,7 @@
 #include <fstream>
 
 #include "history/base/descriptor.hpp"
-#include "local/namespaces.hpp"
+#include "leftovers/namespaces.hpp"
 #include "local/spawn.hpp"
 #include "sounding.hpp"
 #include "traffic_counters.hpp"

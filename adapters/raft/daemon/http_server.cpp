@@ -21,7 +21,7 @@ namespace asio = boost::asio;
 namespace http = boost::beast::http;
 using asio::ip::tcp;
 using boost::system::error_code;
-using Clock = std::chrono::steady_clock;
+using Steady = std::chrono::steady_clock;
 
 namespace {
 
@@ -81,7 +81,7 @@ struct HttpServer::Shared {
   asio::steady_timer pause;
   std::map<std::uint64_t, std::shared_ptr<Connection>> connections;
   std::uint64_t next_id = 0;
-  Clock::time_point now = Clock::now();  // of the last sweep: exact enough for a minute
+  Steady::time_point now = Steady::now();  // of the last sweep: exact enough for a minute
   bool closed = false;
 };
 
@@ -98,7 +98,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
 
   void start() { read(); }
   void drop();
-  [[nodiscard]] bool is_overdue(Clock::time_point now) const { return now > deadline_; }
+  [[nodiscard]] bool is_overdue(Steady::time_point now) const { return now > deadline_; }
 
   void reply(std::uint64_t exchange, const OutgoingReply& reply);
   void begin_stream(std::uint64_t exchange, int status, std::string_view content_type);
@@ -132,7 +132,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   std::string sending_;  // being sent
   std::function<void()> on_closed_;
   std::uint64_t exchange_ = 0;
-  Clock::time_point deadline_ = Clock::time_point::max();
+  Steady::time_point deadline_ = Steady::time_point::max();
   bool busy_ = false;     // an exchange is under way
   bool reading_ = false;  // a read is pending
   bool understanding_ = false;
@@ -155,7 +155,7 @@ void Connection::renew_deadline() {
   const bool receiving = !busy_ && parser_->got_some() && !parser_->is_done();
   const bool waiting = !sending_.empty();
   deadline_ = receiving || waiting ? server_->now + server_->options.transfer_timeout + sweep_interval
-                                   : Clock::time_point::max();
+                                   : Steady::time_point::max();
 }
 
 void Connection::read() {
@@ -367,7 +367,7 @@ void HttpServer::sweep(std::shared_ptr<Shared> shared) {
   server.sweeper.expires_after(sweep_interval);
   server.sweeper.async_wait([shared = std::move(shared)](error_code) mutable {
     if (shared->closed) return;
-    shared->now = Clock::now();
+    shared->now = Steady::now();
     std::vector<std::shared_ptr<Connection>> overdue;
     for (const auto& [id, connection] : shared->connections) {
       if (connection->is_overdue(shared->now)) overdue.push_back(connection);

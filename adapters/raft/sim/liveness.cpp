@@ -34,9 +34,9 @@ Liveness excused(Liveness liveness, std::string why) {
   return liveness;
 }
 
-class Phase {
+class LivenessPhase {
  public:
-  Phase(SimWorld& world, Cluster& cluster, const SimRun& run, Rng rng)
+  LivenessPhase(SimWorld& world, Cluster& cluster, const SimRun& run, Rng rng)
       : world_(world), cluster_(cluster), run_(run), rng_(std::move(rng)) {}
 
   Liveness go() {
@@ -337,7 +337,7 @@ class Phase {
 Duration liveness_bound(const SimRun& run) { return 40 * *run.election_timeout + std::chrono::seconds(10); }
 
 Liveness check_liveness(SimWorld& world, Cluster& cluster, const SimRun& run, Rng rng) {
-  return Phase(world, cluster, run, std::move(rng)).go();
+  return LivenessPhase(world, cluster, run, std::move(rng)).go();
 }
 
 }  // namespace faultline::raft::sim

@@ -32,7 +32,7 @@ struct BalanceWay {
 
   [[nodiscard]] auto place() const { return std::tuple(sum, placed, used); }
 };
-using Ways = std::vector<BalanceWay>;
+using BalanceWays = std::vector<BalanceWay>;
 
 class BalanceSearch {
  public:
@@ -97,7 +97,7 @@ class BalanceSearch {
   }
 
   void complete(std::uint32_t item) {
-    Ways after;
+    BalanceWays after;
     for (BalanceWay& way : ways_) {
       if ((way.placed & bit(item)) != 0) {
         after.push_back(way);
@@ -114,10 +114,10 @@ class BalanceSearch {
   }
 
   // At once, or after some of the reads under way.
-  void place(const BalanceWay& from, std::uint32_t item, Ways& after) {
-    Ways here{from};
+  void place(const BalanceWay& from, std::uint32_t item, BalanceWays& after) {
+    BalanceWays here{from};
     for (std::size_t between = 0; !here.empty(); ++between) {
-      Ways there;
+      BalanceWays there;
       for (const BalanceWay& way : here) {
         if (problem_.reads[item]) {
           reach(way, number(item), none, after);
@@ -151,7 +151,7 @@ class BalanceSearch {
   }
 
   // All ways from one to this sum, up to a limit, that do not use the change `without`.
-  void reach(const BalanceWay& from, std::int64_t sum, std::uint32_t without, Ways& there) {
+  void reach(const BalanceWay& from, std::int64_t sum, std::uint32_t without, BalanceWays& there) {
     groups_.clear();
     for (const std::uint32_t change : changes_) {
       if (change == without || (from.placed & bit(change)) != 0) continue;
@@ -181,7 +181,7 @@ class BalanceSearch {
   }
 
   // Of each group from `g` on none, then more and more; `rest` is left to go, by them alone if `exact`.
-  void choose(const BalanceWay& from, std::size_t g, std::int64_t rest, bool exact, Ways& there) {
+  void choose(const BalanceWay& from, std::size_t g, std::int64_t rest, bool exact, BalanceWays& there) {
     if (choices_ > effort_.choices || !pulse_.beat()) return;
     if (exact && (rest < least_[g] || rest > most_[g])) return;
     if (g == groups_.size()) return take(from, rest, exact, there);
@@ -192,7 +192,7 @@ class BalanceSearch {
     group.taken = 0;
   }
 
-  void take(const BalanceWay& from, std::int64_t rest, bool exact, Ways& there) {
+  void take(const BalanceWay& from, std::int64_t rest, bool exact, BalanceWays& there) {
     ++choices_;
     BalanceWay way = from;
     if (!exact && (rest == 0 || !use_lost(way, rest, most_of_the_lost))) return;
@@ -230,7 +230,7 @@ class BalanceSearch {
   }
 
   // Of those that came to the same place the one that used fewest changes without return, and of all the ones that did.
-  void keep_the_likely(Ways& ways) const {
+  void keep_the_likely(BalanceWays& ways) const {
     std::stable_sort(ways.begin(), ways.end(),
                      [](const BalanceWay& a, const BalanceWay& b) { return a.place() < b.place(); });
     const auto same = [](const BalanceWay& a, const BalanceWay& b) { return a.sum == b.sum && a.placed == b.placed; };
@@ -248,7 +248,7 @@ class BalanceSearch {
   Slots busy_ = 0;
   std::vector<std::uint32_t> changes_, reads_;  // under way
   std::vector<Lost> lost_;
-  Ways ways_;
+  BalanceWays ways_;
   Steps steps_;
   std::vector<Group> groups_;
   std::vector<std::int64_t> least_, most_;  // what the groups from this one on can add

@@ -51,6 +51,21 @@ def check(binary, folder, port):
         require(code in (3, 64) and expected in said, f'exit code {code}; it does not say: {expected}', said)
     code, said = faultline(binary, folder, ['--endpoints', f'redis://{address}'], {'REDISCLI_AUTH': PASSWORD}, verb='doctor')
     require(code == 0 and address in said, f'doctor: exit code {code}', said)
+    check_healing(binary, folder, port)
+
+
+def check_healing(binary, folder, port):
+    """What a killed run left goes; keys of others stay, and so do those of a run that still writes."""
+    ask(port, 'MSET', 'faultline/abcdefgh/r0', '1', 'faultline/abcdefgh/r1', '2', 'faultline/my-config/x', '3', 'faultline/stillrun/r0', '0')
+    with subprocess.Popen(['redis-cli', '-p', str(port), '-r', '-1', '-i', '0.1', 'INCR', 'faultline/stillrun/r0'],
+                          env={'REDISCLI_AUTH': PASSWORD}, stdout=subprocess.DEVNULL) as writer:
+        try:
+            words = ['--heal', '--endpoints', f'redis://127.0.0.1:{port}', '--user', f'{USER}:{PASSWORD}']
+            code, said = faultline(binary, folder, words, verb='doctor')
+        finally:
+            writer.kill()
+    require(code == 0 and 'removed faultline/abcdefgh/: 2 keys' in said and 'faultline/stillrun/ is in use' in said, 'doctor --heal', said)
+    require(sorted(ask(port, 'KEYS', '*').split()) == ['faultline/my-config/x', 'faultline/stillrun/r0', 'theirs'], 'the wrong keys went', said)
 
 
 def main():

@@ -12,7 +12,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-EtcdOptions one_node(const Folder& folder) {
+live::TargetOptions one_node(const Folder& folder) {
   return {.nodes = 1,
           .run_directory = folder.run(),
           .network = live::NetworkKind::proxy,
@@ -149,7 +149,7 @@ void a_dead_and_a_paused_node(live::Target& target) {
 TEST(RealEtcd, OneNodePerformsEveryOperationAndSurvivesKillAndPause) {
   if (!etcd_is_present()) return;
   const Folder folder;
-  EtcdOptions options = one_node(folder);
+  live::TargetOptions options = one_node(folder);
   options.operation_timeout = 5s;
   const Up up(make_etcd_target(options));
   ASSERT_TRUE(up.is_up);
@@ -196,13 +196,13 @@ TEST_P(ThreeNodes, TakePartitionKillAndPauseAndLeaveNothingBehind) {
     return;
   }
   const Folder folder;
-  EtcdOptions options{.nodes = 3,
-                      .run_directory = folder.run(),
-                      .network = GetParam(),
-                      .heartbeat_interval = 50ms,
-                      .election_timeout = 500ms,
-                      .reads = Reads::serializable,
-                      .operation_timeout = 1s};
+  live::TargetOptions options{.nodes = 3,
+                              .run_directory = folder.run(),
+                              .network = GetParam(),
+                              .heartbeat_interval = 50ms,
+                              .election_timeout = 500ms,
+                              .reads = "serializable",
+                              .operation_timeout = 1s};
   {
     const Up up(make_etcd_target(options));
     ASSERT_TRUE(up.is_up);
@@ -274,7 +274,7 @@ INSTANTIATE_TEST_SUITE_P(RealEtcd, ThreeNodes, testing::Values(live::NetworkKind
 TEST(EtcdTarget, AMissingBinaryIsNamedWithThePackageThatHasIt) {
   const Folder folder;
   for (const char* binary : {"no-such-etcd", "/no/such/etcd", "/tmp"}) {
-    EtcdOptions options = one_node(folder);
+    live::TargetOptions options = one_node(folder);
     options.binary = binary;
     const auto target = make_etcd_target(options);
     const auto up = target->set_up();
@@ -289,7 +289,7 @@ TEST(EtcdTarget, AMissingBinaryIsNamedWithThePackageThatHasIt) {
 TEST(EtcdTarget, ADaemonThatDiesAtStartIsNamedWithItsLogAndLastWords) {
   if (!etcd_is_present()) return;
   const Folder folder;
-  EtcdOptions options = one_node(folder);
+  live::TargetOptions options = one_node(folder);
   options.heartbeat_interval = 100ms;
   options.election_timeout = 100ms;  // etcd wants five heartbeats
   const auto target = make_etcd_target(options);
@@ -385,7 +385,7 @@ TEST(EndpointsTarget, TestsARunningClusterWithoutFaultsAndRemovesItsKeys) {
     expect_ok(s.perform("read"), Value());
 
     // What a killed run left goes, and no keys of others.
-    const EndpointsOptions cluster{.urls = {client_url(folder)}};
+    const live::EndpointsOptions cluster{.urls = {client_url(folder)}};
     const auto write_as = [&](const std::string& run_id) {
       auto killed = make_endpoints_target({.urls = cluster.urls, .run_id = run_id});
       ASSERT_TRUE(killed.ok() && killed.value()->set_up().ok());
@@ -393,11 +393,11 @@ TEST(EndpointsTarget, TestsARunningClusterWithoutFaultsAndRemovesItsKeys) {
     };
     write_as("abcdefgh");
     write_as("my-config");
-    const auto left = remove_left_keys(cluster, 1ms);
+    const auto left = make_endpoints_target(cluster).value()->remove_left_keys(1ms);
     ASSERT_TRUE(left.ok()) << left.error().to_string();
     EXPECT_EQ(left.value().removed, std::vector<std::string>{"faultline/abcdefgh/: 1 key"});
     EXPECT_TRUE(left.value().in_use.empty());
-    EXPECT_TRUE(remove_left_keys(cluster, 1ms).value().removed.empty());
+    EXPECT_TRUE(make_endpoints_target(cluster).value()->remove_left_keys(1ms).value().removed.empty());
     expect_ok(owner.perform("read"), 1);
   });
 }

@@ -3,6 +3,7 @@ foreach(program gossip victim)
   add_executable(live_${program} ${program}/${program}.cpp)
   target_link_libraries(live_${program} PRIVATE faultline::live faultline_flags Threads::Threads)
   target_include_directories(live_${program} PRIVATE "${PROJECT_SOURCE_DIR}")
+  faultline_optimise(live_${program} g system)
 endforeach()
 
 faultline_tests(live WAITS DEPENDS live PRIVATE fmt::fmt)

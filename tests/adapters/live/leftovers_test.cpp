@@ -10,7 +10,7 @@
 #include <faultline/rng.hpp>
 
 #include "adapters/live/leftovers/leftovers_format.hpp"
-#include "adapters/live/local/namespaces.hpp"
+#include "adapters/live/leftovers/namespaces.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "support.hpp"
 

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 #include <poll.h>
 
-#include "adapters/live/local/namespaces.hpp"
+#include "adapters/live/leftovers/namespaces.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/live/network/packets/packet_filter.hpp"
 #include "adapters/live/network/proxy/proxy.hpp"

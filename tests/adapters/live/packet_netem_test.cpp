@@ -11,7 +11,7 @@
 
 #include <fstream>
 
-#include "adapters/live/local/namespaces.hpp"
+#include "adapters/live/leftovers/namespaces.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "support.hpp"
 

@@ -24,14 +24,17 @@ add_link_options(${checks})
 add_subdirectory("${root}/history" history)
 
 # Of the larger rooms only what reads files.
-add_library(faultline_fuzz_readers STATIC ../exercise.cpp ../readers.cpp ../certificate.cpp ../schedule.cpp ../settings.cpp
+add_library(faultline_fuzz_readers STATIC ../exercise.cpp ../readers.cpp ../certificate.cpp ../schedule.cpp ../settings.cpp choices.cpp
   ${root}/checker/proof/certificate.cpp ${root}/checker/proof/digest.cpp ${root}/checker/verdict.cpp
   ${root}/nemesis/schedule.cpp ${root}/nemesis/fault.cpp ${root}/nemesis/grudge.cpp ${root}/nemesis/resolve.cpp ${root}/nemesis/drawing/packages.cpp
   ${root}/nemesis/drawing/draw.cpp ${root}/nemesis/kinds.cpp ${root}/nemesis/parameters.cpp
   ${root}/adapters/cli/options/settings.cpp ${root}/adapters/cli/options/password.cpp ${root}/adapters/cli/files.cpp ${root}/adapters/cli/options/options.cpp ${root}/adapters/cli/options/units.cpp)
-target_include_directories(faultline_fuzz_readers PUBLIC ${root} ${root}/checker ${root}/workloads ${root}/nemesis ..)
+target_include_directories(faultline_fuzz_readers PUBLIC ${root} ${root}/checker ${root}/workloads ${root}/nemesis
+                           ${root}/adapters/cli ${root}/adapters/live ..)
 target_link_libraries(faultline_fuzz_readers PUBLIC faultline::history fmt::fmt nlohmann_json::nlohmann_json
                       tomlplusplus::tomlplusplus CLI11::CLI11 PRIVATE faultline_flags)
+faultline_batch(faultline_fuzz_readers ${root})
+faultline_optimise(faultline_fuzz_readers 2 standard)
 
 foreach(target jsonl jepsen_edn jepsen_log jepsen_tsv kv_log values certificate schedule settings)
   add_executable(${target} entry.cpp)

@@ -9,6 +9,7 @@
 #include <set>
 
 #include "matrix_file.hpp"
+#include "options/catalogue.hpp"
 #include "options/options.hpp"
 #include "options/units.hpp"
 
@@ -89,7 +90,12 @@ class Expansion {
       const auto found = target.options.find(option);
       return found != target.options.end() && found->second == text;
     };
-    return is("target", "redis") || is("nodes", "1") ? "kill,pause" : "partition,kill,pause";
+    const auto is_one_server = [&](const live::TargetFacts& facts) {
+      return facts.is_one_server && is("target", facts.name);
+    };
+    return std::any_of(target_facts.begin(), target_facts.end(), is_one_server) || is("nodes", "1")
+               ? "kill,pause"
+               : "partition,kill,pause";
   }
 
   bool block_fits(const Block& block, const Subject& target) {

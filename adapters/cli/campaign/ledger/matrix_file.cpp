@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 
+#include "options/catalogue.hpp"
 #include "options/options.hpp"
 #include "options/units.hpp"
 
@@ -435,14 +436,13 @@ MatrixFile read_matrix_file(std::string_view path, std::string_view bytes) {
   }
   Reader reader(file);
   reader.read(table);
-  for (const char* name : {"raft", "etcd", "redis", "sim"}) {
-    const auto same = [&](const Subject& target) { return target.name == name; };
-    if (std::any_of(file.matrix.targets.begin(), file.matrix.targets.end(), same)) continue;
-    Subject target{
-        .name = name, .simulated = name == std::string_view("sim"), .options = {}, .versions = {}, .place = {}};
-    target.options["target"] = target.simulated ? "raft" : name;
-    file.matrix.targets.push_back(std::move(target));
-  }
+  const auto offer = [&targets = file.matrix.targets](std::string_view name, std::string_view system, bool simulated) {
+    if (std::any_of(targets.begin(), targets.end(), [&](const Subject& own) { return own.name == name; })) return;
+    targets.push_back(
+        {.name = std::string(name), .simulated = simulated, .options = {{"target", std::string(system)}}});
+  };
+  for (const live::TargetFacts& facts : target_facts) offer(facts.name, facts.name, false);
+  offer("sim", target_facts.front().name, true);
   std::vector<std::string_view> names;
   for (const Subject& target : file.matrix.targets) names.push_back(target.name);
   for (const Item& item : reader.known_targets()) {

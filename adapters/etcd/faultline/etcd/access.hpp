@@ -8,20 +8,13 @@
 #include <string>
 #include <utility>
 
+#include <faultline/live/certificates.hpp>
 #include <faultline/live/network.hpp>
 #include <faultline/result.hpp>
 
 namespace faultline::etcd {
 
-// PEM files, named as etcdctl names them.
-struct Certificates {
-  std::string cacert;  // the authorities that may have signed a server's certificate; empty: the system's
-  std::string cert;    // the client's own; empty: it shows none
-  std::string key;
-
-  [[nodiscard]] bool are_named() const { return !cacert.empty() || !cert.empty() || !key.empty(); }
-};
-
+using live::Certificates;
 class Tls;    // the same, read; see tls.hpp
 class Login;  // a user's token, see login.hpp
 

@@ -4,13 +4,13 @@ target_link_libraries(live_clock_target PRIVATE faultline_flags Threads::Threads
 target_compile_options(live_clock_target PRIVATE -O2 -fno-sanitize=all)
 target_link_options(live_clock_target PRIVATE -fno-sanitize=all)
 
-faultline_tests(live_clock COMPUTES DEPENDS clock)
+faultline_tests(live_clock DEPENDS clock)
 add_dependencies(live_clock_test live_clock_target)
 target_compile_definitions(live_clock_test PRIVATE FL_CLOCK_TARGET="$<TARGET_FILE:live_clock_target>"
                                                    FL_CLOCK_LIBRARY="$<TARGET_FILE:faultline_clock>")
 
-# Prints how long patching stops a busy process; not a test.
-add_executable(live_clock_bench bench/bench.cpp)
+# Prints how long patching stops a busy process; not a test, and built only when it is asked for.
+add_executable(live_clock_bench EXCLUDE_FROM_ALL bench/bench.cpp)
 target_link_libraries(live_clock_bench PRIVATE faultline::clock faultline_flags GTest::gtest Threads::Threads)
 target_include_directories(live_clock_bench PRIVATE "${PROJECT_SOURCE_DIR}")
 target_compile_definitions(live_clock_bench PRIVATE FL_CLOCK_TARGET="$<TARGET_FILE:live_clock_target>")

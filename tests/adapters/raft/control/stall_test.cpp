@@ -8,10 +8,12 @@
 #include <gtest/gtest.h>
 
 #include <faultline/checker.hpp>
+#include <faultline/etcd/target.hpp>
 #include <faultline/live/live_world.hpp>
-#include <faultline/raft/target.hpp>
 #include <faultline/run.hpp>
 #include <faultline/workload.hpp>
+
+#include "adapters/raft/control/row.hpp"
 
 namespace faultline::raft {
 namespace {
@@ -44,7 +46,7 @@ class Folder {
 // The history of a run whose thread stands still once.
 History stalled_run(Generator clients, std::string_view name) {
   const Folder folder;
-  TargetOptions options{.nodes = 3, .run_directory = folder.run()};
+  live::TargetOptions options{.nodes = 3, .run_directory = folder.run()};
   options.network = live::NetworkKind::proxy;
   options.binary = FL_RAFTD;
   options.concurrency = 10;

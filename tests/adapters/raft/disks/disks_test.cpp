@@ -10,8 +10,10 @@
 #include <gtest/gtest.h>
 
 #include <faultline/etcd/probe.hpp>
+#include <faultline/etcd/target.hpp>
 #include <faultline/live/disk.hpp>
-#include <faultline/raft/target.hpp>
+
+#include "adapters/raft/control/row.hpp"
 
 namespace faultline::raft {
 namespace {
@@ -27,11 +29,11 @@ class Cluster {
     EXPECT_NE(::mkdtemp(name.data()), nullptr);
     folder_ = name;
     ::setenv("FAULTLINE_STATE", (folder_ / "state").c_str(), 1);
-    TargetOptions options{.nodes = 3, .spares = spares, .run_directory = folder_ / "run"};
+    live::TargetOptions options{.nodes = 3, .spares = spares, .run_directory = folder_ / "run"};
     options.network = live::NetworkKind::proxy;
     options.disks = {.supervised = true, .reads = true, .seed = 7};
     options.binary = FL_RAFTD;
-    options.fsync = fsync;
+    options.fsync = fsync ? "always" : "off";
     options.snapshot_entries = 50;
     target_ = make_target(std::move(options));
     const auto up = target_->set_up();

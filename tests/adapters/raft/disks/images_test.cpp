@@ -12,9 +12,11 @@
 #include <gtest/gtest.h>
 
 #include <faultline/etcd/probe.hpp>
+#include <faultline/etcd/target.hpp>
 #include <faultline/live/leftovers.hpp>
 #include <faultline/live/local_cluster.hpp>
-#include <faultline/raft/target.hpp>
+
+#include "adapters/raft/control/row.hpp"
 
 namespace faultline::raft {
 namespace {
@@ -49,11 +51,11 @@ class Folder {
   Folder(const Folder&) = delete;
   Folder& operator=(const Folder&) = delete;
   [[nodiscard]] std::unique_ptr<live::Target> raft(bool fsync) const {
-    TargetOptions options{.nodes = 3, .run_directory = path_ / "run"};
+    live::TargetOptions options{.nodes = 3, .run_directory = path_ / "run"};
     options.network = live::NetworkKind::proxy;
     options.disks = {.images = true};
     options.binary = FL_RAFTD;
-    options.fsync = fsync;
+    options.fsync = fsync ? "always" : "off";
     return make_target(std::move(options));
   }
   // File systems that are mounted below it.

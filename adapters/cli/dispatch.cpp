@@ -1,4 +1,4 @@
-// faultline: parses the verb and its options, calls it, and turns what nothing else caught into exit code 3.
+// Parses the verb and its options, calls it, and turns what nothing else caught into exit code 3.
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -36,7 +36,7 @@ int unknown_verb(const std::string& word) {
                            near.empty() ? "" : fmt::format("; did you mean '{}'?", near), fmt::join(names, ", ")));
 }
 
-int call(const VerbSpec& verb, const std::vector<std::string>& words) {
+int call(const VerbSpec& verb, const std::vector<std::string>& words, const Commands& commands) {
   auto settings = Settings::parse(verb, words);
   if (!settings) {
     if (std::find(words.begin(), words.end(), "--json") == words.end()) return usage(settings.error().to_string());
@@ -47,21 +47,14 @@ int call(const VerbSpec& verb, const std::vector<std::string>& words) {
   if (settings.value().flag("help")) return print(help_text(verb));
   install_signal_handlers();
   Console console(settings.value());
-  if (verb.name == "run") return run_command(std::move(settings).value(), console);
-  if (verb.name == "sim") return sim_command(settings.value(), console);
-  if (verb.name == "replay") return replay_command(settings.value(), console);
-  if (verb.name == "check") return check_command(settings.value(), console);
-  if (verb.name == "shrink") return shrink_command(settings.value(), console);
-  if (verb.name == "verify") return verify_command(settings.value(), console);
-  if (verb.name == "report") return report_command(settings.value(), console);
-  if (verb.name == "serve") return serve_command(settings.value(), console);
-  if (verb.name == "campaign") return campaign_command(settings.value(), console);
-  if (verb.name == "merge") return merge_command(settings.value(), console);
-  FL_ASSERT(verb.name == "doctor");
-  return doctor_command(settings.value(), console);
+  const auto command = commands.find(verb.name);
+  if (command != commands.end()) return command->second(settings.value(), console);
+  return fail(
+      Error::environment(fmt::format("this program is built without the verb '{}'", verb.name), "use `faultline`"),
+      console);
 }
 
-int dispatch(const std::vector<std::string>& words) {
+int dispatch(const std::vector<std::string>& words, const Commands& commands) {
   if (words.empty()) {
     std::fputs(help_text().c_str(), stderr);
     return usage_exit;
@@ -79,21 +72,22 @@ int dispatch(const std::vector<std::string>& words) {
   }
   const VerbSpec* verb = find_verb(word);
   if (!verb) return unknown_verb(word);
-  return call(*verb, {words.begin() + 1, words.end()});
+  return call(*verb, {words.begin() + 1, words.end()}, commands);
 }
 
 }  // namespace
-}  // namespace faultline::cli
 
-int main(int argc, char** argv) {
+int run_program(int argc, char** argv, const Commands& commands) {
   try {
-    faultline::cli::remember_call(argc > 0 ? argv[0] : nullptr);
-    return faultline::cli::dispatch({argv + 1, argv + argc});
+    remember_call(argc > 0 ? argv[0] : nullptr);
+    return dispatch({argv + 1, argv + argc}, commands);
   } catch (const boost::system::system_error& error) {  // whose what() names a source file of the library
     std::fprintf(stderr, "faultline: error: %s\n", error.code().message().c_str());
-    return faultline::cli::harness_exit;
+    return harness_exit;
   } catch (const std::exception& error) {
     std::fprintf(stderr, "faultline: error: %s\n", error.what());
-    return faultline::cli::harness_exit;
+    return harness_exit;
   }
 }
+
+}  // namespace faultline::cli

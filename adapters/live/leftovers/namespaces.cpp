@@ -7,7 +7,7 @@
 #include <cerrno>
 
 #include "history/base/descriptor.hpp"
-#include "spawn.hpp"
+#include "local/spawn.hpp"
 
 namespace faultline::live {
 

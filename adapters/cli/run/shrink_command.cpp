@@ -7,9 +7,9 @@
 
 #include <filesystem>
 
-#include "checking.hpp"
+#include "check/checking.hpp"
+#include "check/judge.hpp"
 #include "commands.hpp"
-#include "judge.hpp"
 #include "options/units.hpp"
 #include "run_folder/run_directory.hpp"
 #include "run_folder/run_info.hpp"

@@ -1,0 +1,71 @@
+#include "choices.hpp"
+
+#include <faultline/checker.hpp>
+#include <faultline/swarm.hpp>
+#include <faultline/workload.hpp>
+
+#include <algorithm>
+
+#include "catalogue.hpp"
+#include "units.hpp"
+
+namespace faultline::cli {
+
+namespace {
+
+// The choices that `of` gives for each row, each once.
+template <class Rows, class Of>
+std::string gathered(const Rows& rows, Of of, std::string_view separator = "|") {
+  std::vector<std::string> all;
+  for (const auto& row : rows) {
+    for (std::string& word : split(of(row), '|')) {
+      if (std::find(all.begin(), all.end(), word) == all.end()) all.push_back(std::move(word));
+    }
+  }
+  return join(all, separator);
+}
+
+// The simulator has one version of its daemon, and no clients that keep leases alive.
+Choices choices_of(bool is_live) {
+  const auto target = [=](const live::TargetFacts& facts) { return is_live || facts.is_simulated ? facts.name : ""; };
+  const auto workload = [=](const WorkloadInfo& info) {
+    return is_live || info.objects < Objects::locks ? info.name : "";
+  };
+  const auto package = [=](const Package& one) {
+    return one.name != sequences_package && (is_live || one.kind != "upgrade") ? one.name : "";
+  };
+  return {gathered(target_facts, target), gathered(workloads(), workload), gathered(packages(), package) + "|none"};
+}
+
+}  // namespace
+
+Choices live_choices() { return choices_of(true); }
+Choices simulated_choices() { return choices_of(false); }
+
+std::string reads_choices() {
+  return gathered(target_facts, [](const live::TargetFacts& facts) { return facts.reads; });
+}
+std::string fsync_choices() {
+  return gathered(target_facts, [](const live::TargetFacts& facts) { return facts.fsync; });
+}
+std::string preset_choices() {
+  return gathered(presets(), [](const Preset& preset) { return preset.name; });
+}
+std::string model_choices() {
+  return gathered(model_names(), [](std::string_view name) { return name; });
+}
+
+std::string fsync_by_target() {
+  const auto words = [](const live::TargetFacts& facts) {
+    const auto policies = split(facts.fsync, '|');
+    return policies.size() < 2 ? "" : std::string(facts.name) + " " + join(policies, ", ");
+  };
+  return gathered(target_facts, words, "; ");
+}
+
+std::string cluster_targets(std::string_view separator) {
+  return gathered(
+      target_facts, [](const live::TargetFacts& facts) { return facts.is_one_server ? "" : facts.name; }, separator);
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,24 @@
+// What options may be, from the tables of targets, workloads, packages, presets and models: as "a|b|c", for OptionSpec::choices.
+#pragma once
+
+#include <string>
+
+namespace faultline::cli {
+
+struct Choices {
+  std::string targets, workloads, packages;
+};
+Choices live_choices();
+Choices simulated_choices();
+
+std::string reads_choices();
+std::string fsync_choices();
+std::string preset_choices();
+std::string model_choices();
+
+// For help: "raft always, off; redis always, everysec, no", of the targets that have a choice.
+std::string fsync_by_target();
+// "raft, etcd": those that take --binary and --inventory.
+std::string cluster_targets(std::string_view separator);
+
+}  // namespace faultline::cli

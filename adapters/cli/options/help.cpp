@@ -1,0 +1,146 @@
+// The table of verbs and options as help, man page and completion.
+#include <fmt/format.h>
+
+#include "options.hpp"
+#include "units.hpp"
+
+namespace faultline::cli {
+
+namespace {
+
+std::string left_column(const OptionSpec& option) {
+  std::string text = fmt::format("--{}", option.name);
+  if (option.kind != OptionKind::flag) text += fmt::format(" {}", option.placeholder);
+  return text;
+}
+
+// Options that share a description stand on one line: all but the first leave it empty.
+struct Entry {
+  std::string names;
+  const OptionSpec* first;
+};
+std::vector<Entry> entries_of(std::span<const OptionSpec> options) {
+  std::vector<Entry> entries;
+  for (const OptionSpec& option : options) {
+    if (option.help.empty() && !entries.empty()) {
+      entries.back().names += ", " + left_column(option);
+    } else {
+      entries.push_back({left_column(option), &option});
+    }
+  }
+  return entries;
+}
+
+std::string description_of(const OptionSpec& option) {
+  std::string help = option.help;
+  if (!option.choices.empty()) help += fmt::format(" ({})", join(split(option.choices, '|'), ", "));
+  if (!option.fallback.empty()) help += fmt::format(" [{}]", option.fallback);
+  return help;
+}
+
+std::string option_lines(std::span<const OptionSpec> options) {
+  std::string out;
+  for (const auto& [names, option] : entries_of(options))
+    out += fmt::format("  {:<30} {}\n", names, description_of(*option));
+  return out;
+}
+
+std::string manual_entries(std::span<const OptionSpec> options) {
+  std::string out;
+  for (const auto& [names, option] : entries_of(options))
+    out += fmt::format(".TP\n.B {}\n{}\n", names, description_of(*option));
+  return out;
+}
+
+constexpr std::string_view exit_codes =
+    "0 valid, 1 violation found, 2 unknown, 3 harness or cluster failure, 64 usage, 130 interrupted";
+
+std::string with_blanks(std::string_view choices) { return join(split(choices, '|'), " "); }
+
+std::string verb_names() {
+  std::vector<std::string> names;
+  for (const VerbSpec& verb : verbs()) names.emplace_back(verb.name);
+  return join(names, " ");
+}
+
+std::string fish_completion() {
+  std::string out = fmt::format("complete -c faultline -n __fish_use_subcommand -f -a '{}'\n", verb_names());
+  for (const VerbSpec& verb : verbs()) {
+    for (const OptionSpec& option : verb.options) {
+      out += fmt::format("complete -c faultline -n '__fish_seen_subcommand_from {}' -l {} -d {}", verb.name,
+                         option.name, shell_word(option.help));
+      out += option.choices.empty() ? "\n" : fmt::format(" -x -a '{}'\n", with_blanks(option.choices));
+    }
+  }
+  return out;
+}
+
+// By the verb and the word before the cursor: the choices of an option, else the options of the verb.
+std::string bash_completion() {
+  std::string cases;
+  for (const VerbSpec& verb : verbs()) {
+    std::vector<std::string> flags;
+    for (const auto options : {std::span(verb.options), common_options()}) {
+      for (const OptionSpec& option : options) {
+        flags.push_back(fmt::format("--{}", option.name));
+        if (!option.choices.empty())
+          cases += fmt::format("    {}:{}) words=\"{}\" ;;\n", verb.name, flags.back(), with_blanks(option.choices));
+      }
+    }
+    cases += fmt::format("    {}:*) [ \"$COMP_CWORD\" -gt 1 ] && words=\"{}\" ;;\n", verb.name, join(flags, " "));
+  }
+  return fmt::format(R"sh(_faultline() {{
+  local word=${{COMP_WORDS[COMP_CWORD]}} words="{}"
+  case ${{COMP_WORDS[1]}}:${{COMP_WORDS[COMP_CWORD - 1]}} in
+{}  esac
+  COMPREPLY=($(compgen -W "$words" -- "$word"))
+}}
+complete -o default -F _faultline faultline
+)sh",
+                     verb_names(), cases);
+}
+
+}  // namespace
+
+std::string help_text() {
+  std::string out =
+      "faultline tests distributed systems: clients, faults, recorded histories, verdicts with proofs\n\n";
+  out += "  faultline run --time-limit 30s          three nodes, faults, a verdict and a report\n";
+  out += "  faultline check history.jsonl           judge a history recorded anywhere\n\nVerbs:\n";
+  for (const VerbSpec& verb : verbs()) out += fmt::format("  {:<10} {}\n", verb.name, verb.summary);
+  out += "\nfaultline VERB --help explains each; --version, --man, --completion bash|zsh|fish\n";
+  return out + fmt::format("Exit codes: {}\n", exit_codes);
+}
+
+std::string help_text(const VerbSpec& verb) {
+  std::string out = fmt::format("  {}\n\n{}\n\nusage: faultline {} {} [options]\n\n", verb.example, verb.summary,
+                                verb.name, verb.arguments);
+  out += option_lines(verb.options);
+  if (verb.name == "run") {
+    out += fmt::format("  {:<30} {}\n", "--set KEY=VALUE", "any key of the configuration: nemesis.pause.interval=5s");
+  }
+  out += "\n" + option_lines(common_options());
+  return out + fmt::format("\nExit codes: {}\n", exit_codes);
+}
+
+std::string man_page() {
+  std::string out =
+      ".TH FAULTLINE 1\n.SH NAME\nfaultline \\- fault tests for distributed systems, with verdicts that can be "
+      "checked\n.SH SYNOPSIS\n";
+  for (const VerbSpec& verb : verbs())
+    out += fmt::format(".B faultline {}\n{} [options]\n.br\n", verb.name, verb.arguments);
+  for (const VerbSpec& verb : verbs()) {
+    out += fmt::format(".SH {}\n{}.\nExample:\n.B {}\n", verb.name, verb.summary, verb.example);
+    out += manual_entries(verb.options);
+  }
+  out += ".SH COMMON OPTIONS\n" + manual_entries(common_options());
+  return out + fmt::format(".SH EXIT STATUS\n{}\n", exit_codes);
+}
+
+std::string completion_script(std::string_view shell) {
+  if (shell == "fish") return fish_completion();
+  if (shell == "zsh") return "autoload -U +X bashcompinit && bashcompinit\n" + bash_completion();
+  return shell == "bash" ? bash_completion() : "";
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,24 @@
+// etcd as a system under test: a cluster that is started here, or one that is running already.
+#pragma once
+
+#include <faultline/live/target_row.hpp>
+
+namespace faultline::etcd {
+
+// Each node has an empty data directory. Variables of the harness's environment that etcd or Go's HTTP client would read (ETCD_*,
+// proxies) do not reach the daemons; fsync stays on.
+std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options);
+// Nodes are named as its members once it is set up. Bad input: a URL that is none or is there twice, certificates that cannot be used.
+Result<std::unique_ptr<live::RunningTarget>> make_endpoints_target(live::EndpointsOptions options);
+
+inline constexpr live::TargetRow row{.facts = {.name = "etcd",
+                                               .program = "etcd",
+                                               .package = "etcd-server",
+                                               .is_optional = false,
+                                               .reads = "linearizable|serializable",
+                                               .variables = "ETCDCTL_",
+                                               .password_variable = "ETCDCTL_PASSWORD"},
+                                     .start = make_etcd_target,
+                                     .reach = make_endpoints_target};
+
+}  // namespace faultline::etcd

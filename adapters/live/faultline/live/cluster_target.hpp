@@ -1,0 +1,65 @@
+// A Target whose daemons faultline starts, made of the little that is a system's own: how a node is started and asked, and its client.
+//
+// Thread rules: see Target and LocalCluster, whose threads call the functions of a SystemControl.
+#pragma once
+
+#include <faultline/live/local_cluster.hpp>
+#include <faultline/live/target.hpp>
+#include <faultline/live/target_row.hpp>
+#include <faultline/workload.hpp>
+
+namespace faultline::live {
+
+// What a run asks of a system; each takes what it has.
+struct TargetOptions {
+  std::size_t nodes = 3;                // named n1, n2, …
+  std::size_t spares = 0;               // further ones, that a change of membership may take in
+  std::filesystem::path run_directory;  // logs go to <run directory>/nodes/<name>/
+  std::string run_id;                   // short, [a-z0-9-]; empty: a fresh one
+  NetworkKind network = NetworkKind::automatic;
+  NetworkNeeds needs;
+  std::size_t concurrency = 1;  // process p is of worker p mod concurrency
+  DiskOptions disks;
+  std::shared_ptr<Machines> machines;  // where the nodes live; null: on this machine
+  std::vector<NodeName> names;         // with machines: of nodes and spares, instead of n1, n2, …
+  std::string binary;                  // empty: the usual one, see find_daemon()
+  std::vector<std::string> upgrades;   // further versions of it, that the fault `upgrade` goes on to
+  Duration heartbeat_interval = std::chrono::milliseconds(100);
+  Duration election_timeout = std::chrono::milliseconds(1000);
+  std::string reads;              // one of TargetFacts::reads; empty: the first
+  double max_clock_drift = 0.01;  // that reads by lease may rely on
+  Objects objects = Objects::values;
+  std::string fsync = "always";           // one of TargetFacts::fsync
+  std::uint64_t snapshot_entries = 1000;  // small enough that a short run takes snapshots too
+  Duration operation_timeout = std::chrono::seconds(5);
+  Duration ready_limit = std::chrono::seconds(60);
+};
+
+// What is known of the daemons.
+struct Daemons {
+  std::vector<std::string> programs;  // by version
+  std::string version;                // as a node that was ready told it last; empty: none was yet
+};
+
+struct SystemControl {
+  // REQUIRED. How to start `self`: the arguments behind the program, and the environment.
+  NodeSpec (*node_spec)(const TargetOptions& options, const NodePlace& self, std::span<const NodePlace> all);
+  // REQUIRED. One attempt: the node's version if it serves, else why not yet.
+  Result<std::string> (*ready)(const Endpoint& node, Duration limit);
+  bool (*leads)(const Endpoint& node, Duration limit) = nullptr;
+  // REQUIRED.
+  std::function<std::unique_ptr<Client>(boost::asio::any_io_executor, const NodeName&, const ClientRoute&)> client;
+  // REQUIRED. For Target::describe(), which adds the network.
+  std::map<std::string, std::string> (*describe)(const TargetOptions& options, const Daemons& daemons);
+  // See LocalClusterOptions.
+  MakeFramer framer;
+  std::function<std::unique_ptr<RoleSource>(const NodePlace& node)> roles;
+  std::optional<MembershipControl> membership;
+  // The cluster's faults less those that the system cannot survive. Asked before the nodes start, and again once they are ready.
+  std::unique_ptr<FaultPort> (*narrow_faults)(FaultPort& cluster, const TargetOptions& options,
+                                              const Daemons& daemons) = nullptr;
+};
+
+std::unique_ptr<Target> make_cluster_target(const TargetFacts& facts, TargetOptions options, SystemControl system);
+
+}  // namespace faultline::live

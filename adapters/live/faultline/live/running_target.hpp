@@ -1,0 +1,56 @@
+// RunningTarget: a cluster that somebody else runs. Nothing is started, stopped or broken; a run keeps to a folder of keys of its own,
+// faultline/<run id>/, which tear_down() removes.
+//
+// Thread rules: see Target. Passwords stay in memory: they are never part of a message.
+#pragma once
+
+#include <faultline/live/certificates.hpp>
+#include <faultline/live/target.hpp>
+#include <faultline/workload.hpp>
+
+namespace faultline::live {
+
+struct EndpointsOptions {
+  // "https://10.0.0.1:2379", one per node. Without a scheme certificates mean https, as for etcdctl.
+  std::vector<std::string> urls;
+  Certificates certificates;   // for https
+  std::string user, password;  // empty: nobody's
+  std::string run_id;          // the run's keys start with faultline/<run id>/; empty: a fresh one
+  std::string reads = "linearizable";
+  Objects objects = Objects::values;
+  Duration operation_timeout = std::chrono::seconds(5);
+  Duration ready_limit = std::chrono::seconds(10);
+};
+
+struct LeftKeys {
+  std::vector<std::string> removed;  // "faultline/k3j2x9ab/: 12 keys"
+  std::vector<std::string> in_use;   // folders that changed meanwhile: their run goes on
+};
+
+class RunningTarget : public Target, public FaultPort {
+ public:
+  // Deletes what runs that were killed left in the cluster. It watches for `pause` which folders still change. Instead of set_up().
+  Result<LeftKeys> remove_left_keys(Duration pause);
+
+  [[nodiscard]] std::vector<NodeName> nodes() const override = 0;
+  Result<void> enter_client_network() final { return {}; }
+  FaultPort& faults() final { return *this; }
+  [[nodiscard]] std::map<std::string, std::string> unavailable_faults() const final;
+  [[nodiscard]] Result<void> supports(const Fault& fault) const final;
+  Result<Value> apply(const Fault& fault) final { return supports(fault).error(); }
+  Result<Value> heal(const Fault&) final { return Value::map({}); }
+  Result<Value> heal_all() override { return Value::map({}); }
+
+ protected:
+  explicit RunningTarget(EndpointsOptions options);
+
+  // The folders below the prefix, each with a number that changes when its keys do: {"faultline/k3j2x9ab/": 4711}.
+  virtual Result<std::map<std::string, std::int64_t>> folders(const std::string& prefix) = 0;
+  // How many keys it had.
+  virtual Result<std::int64_t> remove_folder(const std::string& folder) = 0;
+
+  const EndpointsOptions options_;
+  const std::string key_prefix_;
+};
+
+}  // namespace faultline::live

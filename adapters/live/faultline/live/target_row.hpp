@@ -1,0 +1,47 @@
+// TargetRow: all that the command line and campaigns know of a built-in system: its facts, and how a Target of it is made.
+//
+// Constant data. Each system has its row in the row.hpp of its folder, and adapters/cli/options/catalogue.hpp lists the rows. Lists of
+// words are separated by '|', and their first is the default.
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include <faultline/result.hpp>
+
+namespace faultline::live {
+
+struct Target;
+struct TargetOptions;
+class RunningTarget;
+struct EndpointsOptions;
+
+struct TargetFacts {
+  std::string_view name;     // as in --target
+  std::string_view program;  // its daemon
+  std::string_view package;  // of Debian, that has the program; empty: it is built with faultline and lies beside it
+  bool is_optional = true;   // whether an installation of faultline is whole without that package
+  std::string_view reads = "linearizable";
+  std::string_view fsync = "always";
+  std::string_view models;     // of the workloads that its client can perform; empty: all
+  bool is_one_server = false;  // on this machine, in one version
+  bool changes_members = false;
+  bool reads_wall_clock = true;
+  bool is_simulated = false;  // `faultline sim` runs it, too
+
+  // Of a cluster that is already running.
+  std::string_view speaks_as;  // the target whose protocol it has; empty: its own
+  std::string_view scheme;     // that tells its URLs from those of others: "redis://"
+  std::string_view variables;  // what its tool's CACERT, CERT, KEY and USER begin with; empty: it has none
+  std::string_view password_variable;
+  bool has_password_without_user = false;
+};
+
+struct TargetRow {
+  TargetFacts facts;
+  std::unique_ptr<Target> (*start)(TargetOptions options);
+  // Null: only as `speaks_as` says, or not at all. Bad input: URLs or certificates that cannot be used.
+  Result<std::unique_ptr<RunningTarget>> (*reach)(EndpointsOptions options) = nullptr;
+};
+
+}  // namespace faultline::live

@@ -1,0 +1,20 @@
+// The in-tree Raft as a system under test: N raftd, for any user, with spare nodes for changes of membership.
+#pragma once
+
+#include <faultline/live/target_row.hpp>
+
+namespace faultline::raft {
+
+std::unique_ptr<live::Target> make_target(live::TargetOptions options);
+
+inline constexpr live::TargetRow row{.facts = {.name = "raft",
+                                               .program = "raftd",
+                                               .reads = "index|lease|local|serializable",
+                                               .fsync = "always|off",
+                                               .changes_members = true,
+                                               .reads_wall_clock = false,
+                                               .is_simulated = true,
+                                               .speaks_as = "etcd"},
+                                     .start = make_target};
+
+}  // namespace faultline::raft

@@ -1,0 +1,17 @@
+// Some choices for each option, so that the reader of settings can be fuzzed without compiling every room that has a table.
+#include "adapters/cli/options/choices.hpp"
+
+namespace faultline::cli {
+
+Choices live_choices() {
+  return {"raft|etcd", "register|cas-register|set", "partition|kill|pause|packet|power|clock|none"};
+}
+Choices simulated_choices() { return live_choices(); }
+std::string reads_choices() { return "index|lease|linearizable|serializable"; }
+std::string fsync_choices() { return "always|off"; }
+std::string preset_choices() { return "default"; }
+std::string model_choices() { return "register"; }
+std::string fsync_by_target() { return ""; }
+std::string cluster_targets(std::string_view) { return ""; }
+
+}  // namespace faultline::cli
