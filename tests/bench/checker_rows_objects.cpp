@@ -101,13 +101,15 @@ class Strings {
 
 // Two operations in a hundred never return: a deadline that was missed, a client that was killed.
 template <class Object>
-Row with_open_ones(std::string_view model, Object object) {
-  return {.name = std::string(model) + ", 2 % open, C=10, N=100,000",
+Row with_open_ones(std::string_view model, Object object, unsigned clients = 10) {
+  return {.name = std::string(model) + ", 2 % open, C=" + std::to_string(clients) + ", N=100,000",
           .model = std::string(model),
           .expected = "valid",
           .seconds_at_most = 1,
           .megabytes_at_most = 200,
-          .make = [object](const std::string& path) { ClosedLoop(object, 100'000, 10, 1, 0.02).write(path); }};
+          .make = [object, clients](const std::string& path) {
+            ClosedLoop(object, 100'000, clients, 1, 0.02).write(path);
+          }};
 }
 
 }  // namespace
@@ -135,10 +137,11 @@ void add_object_rows(Table& table) {
   table.push_back(with_open_ones("append-list", Growing("append-list")));
   table.push_back(with_open_ones("counter", Growing("counter")));
   for (const std::int64_t least : {1, -5}) {
-    Row row = with_open_ones("counter", Growing("counter", least, 5));
-    row.name = "counter, by " + std::to_string(least) + " to 5" + row.name.substr(row.name.find(','));
-    row.seconds_at_most = least > 0 ? 1 : 5;
-    table.push_back(std::move(row));
+    for (const unsigned clients : {10, 50}) {
+      Row row = with_open_ones("counter", Growing("counter", least, 5), clients);
+      row.name = "counter, by " + std::to_string(least) + " to 5" + row.name.substr(row.name.find(','));
+      table.push_back(std::move(row));
+    }
   }
 }
 

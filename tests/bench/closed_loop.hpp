@@ -36,6 +36,10 @@ class ClosedLoop {
 
   void write(const std::string& path) {
     std::ofstream out(path, std::ios::binary);
+    write(out);
+  }
+
+  void write(std::ostream& out) {
     for (std::uint32_t c = 0; c < clients_.size(); ++c) schedule(below(think), What::invoke, c);
     while (!queue_.empty()) {
       const auto [at, sequence, what, c] = queue_.top();

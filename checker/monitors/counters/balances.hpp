@@ -1,9 +1,9 @@
-// Balances: an order for a counter that grows and falls by different amounts. Private to checker/.
+// Balances: an order for a counter that changes by different amounts. Private to checker/.
 //
-// As in sums.hpp the search goes from event to event and places nothing before a completion asks for it: then, after some of the reads
-// under way, what completed. To the sum that a read shows leads any choice of the changes under way; changes that never returned make up
-// the rest. Only a few ways are followed, those that used fewest of the latter. So it finds an order or knows nothing: which counters have
-// none is left to the general search.
+// A beam search. As in sums.hpp it goes from event to event and places nothing before a completion asks for it: then, after some of the
+// reads under way, what completed. To the sum that a read shows lead the changes under way that return first; changes that never returned
+// make up the rest. Only the ways that leave most open are followed; where none survives, it goes back a little and follows more. So it
+// finds an order or knows nothing: which counters have none is left to sums.hpp and the general search.
 #pragma once
 
 #include <optional>

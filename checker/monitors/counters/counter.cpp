@@ -16,8 +16,8 @@
 //   j - s changes happened after a read of level >= s returned and before one of level < j was invoked.
 //
 // Several amounts. Only bounds: a read shows at least what has been added for certain, less what may have been taken away, and at most the
-// converse; and where nothing is taken away, a read that follows another shows no less. What passes then is searched: see sums.hpp, and
-// balances.hpp for what grows and falls.
+// converse; and where nothing is taken away, a read that follows another shows no less. What passes then is searched: balances.hpp finds
+// most orders quickly, and sums.hpp can also show that a counter that only grows has none.
 #include <algorithm>
 #include <cstdlib>
 #include <queue>
@@ -285,7 +285,8 @@ class CounterMonitor {
       problem.numbers[reading.item] = reading.shows;
       problem.reads[reading.item] = true;
     }
-    const SumResult found = grows ? search_sums(problem, pulse_) : SumResult{search_balances(problem, pulse_)};
+    SumResult found{search_balances(problem, pulse_)};
+    if (!found.order && grows && !pulse_.spent()) found = search_sums(problem, pulse_);
     died_at_ = found.died_at;
     if (found.order) lay_out(*found.order);
   }

@@ -25,10 +25,11 @@ class Steps {
     return items;
   }
 
+  [[nodiscard]] bool is_untidy() const { return steps_.size() > tidy_at_; }
   // Forgets now and then what led nowhere. `ways` are all there are; each has a field `last`.
   template <class Way>
   void tidy(std::vector<Way>& ways) {
-    if (steps_.size() <= tidy_at_) return;
+    if (!is_untidy()) return;
     std::vector<std::uint32_t> now(steps_.size(), none);
     for (const Way& way : ways) {
       for (std::uint32_t s = way.last; s != none && now[s] == none; s = steps_[s].before) now[s] = 0;
