@@ -1,6 +1,7 @@
 #include "quick_replay.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <deque>
 #include <optional>
 #include <queue>
@@ -137,11 +138,14 @@ class Numbers {
       if (slot.value == nullptr || *slot.value == value) return slot;
     }
   }
+  // Values whose number is 0 again are forgotten, so that the table of a short queue stays in the processor's cache.
   void grow() {
-    std::vector<Slot> before(std::max<std::size_t>(16, 2 * slots_.size()));
+    used_ = 0;
+    for (const Slot& slot : slots_) used_ += slot.number != 0;
+    std::vector<Slot> before(std::bit_ceil(std::max<std::size_t>(16, 4 * used_)));
     before.swap(slots_);
     for (const Slot& slot : before) {
-      if (slot.value != nullptr) slot_of(*slot.value) = slot;
+      if (slot.number != 0) slot_of(*slot.value) = slot;
     }
   }
 
