@@ -16,6 +16,12 @@ bool eat(const char*& at, const char (&word)[N]) {
   return true;
 }
 
+// As libraries leave one behind a comma or a colon.
+const char* past_blank(const char* at) { return *at == ' ' ? at + 1 : at; }
+
+// Past the brace that ends a line, and its line break. nullptr otherwise.
+const char* past_line(const char* at) { return eat(at, "}\n") || eat(at, "}\r\n") ? at : nullptr; }
+
 // The next eight bytes, the first of them lowest.
 std::uint64_t word_at(const char* at) {
   std::uint64_t word = 0;
@@ -86,11 +92,26 @@ const char* flat_list(const char* at, std::vector<Value>& items) {
   if (*at != '[') return nullptr;
   do {
     std::int64_t number = 0;
-    at = integer(at + 1, number);
+    at = integer(past_blank(at + 1), number);
     if (at == nullptr) return nullptr;
     items.emplace_back(number);
   } while (*at == ',');
   return *at == ']' ? at + 1 : nullptr;
+}
+
+[[gnu::always_inline]] inline const char* event_type(const char* at, EventType& type) {
+  if (eat(at, "\"invoke\"")) {
+    type = EventType::invoke;
+  } else if (eat(at, "\"ok\"")) {
+    type = EventType::ok;
+  } else if (eat(at, "\"fail\"")) {
+    type = EventType::fail;
+  } else if (eat(at, "\"info\"")) {
+    type = EventType::info;
+  } else {
+    return nullptr;
+  }
+  return at;
 }
 
 std::string_view between(const char* at, const char* past) { return {at, static_cast<std::size_t>(past - at)}; }
@@ -106,6 +127,7 @@ FastJsonl::Taken FastJsonl::take(std::string_view window, std::uint64_t first_li
     Parsed parsed;
     while (at < end) {
       const char* past = line(at, end, static_cast<std::uint32_t>(number), parsed);
+      if (past == nullptr) past = loose_line(at, end, parsed);
       if (past == nullptr) break;
       at = past;
       ++number;
@@ -125,9 +147,62 @@ const char* FastJsonl::line(const char* at, const char* end, std::uint32_t numbe
   if (*at == ',') {
     at = extras(at, end, parsed);
   } else {
-    at = *at == '}' && at[1] == '\n' ? at + 2 : nullptr;
+    at = past_line(at);
   }
-  return at != nullptr && intern(parsed) && recorder_.add_row(parsed.row, parsed.index) ? at : nullptr;
+  return at != nullptr && intern(parsed) && recorder_.add_row(parsed.row, parsed.index, true) ? at : nullptr;
+}
+
+// Fields in any order, each once, and extras behind them. REQUIRES: line() has just refused the same line.
+const char* FastJsonl::loose_line(const char* at, const char* end, Parsed& parsed) {
+  enum : unsigned {
+    has_type = 1,
+    has_process = 2,
+    has_f = 4,
+    has_value = 8,
+    has_key = 16,
+    has_time = 32,
+    has_index = 64
+  };
+  constexpr unsigned needed = has_type | has_process | has_f;
+  if (at[0] != '{' || at[1] != '"') return nullptr;
+  parsed.new_function = parsed.new_key = parsed.new_extras = {};
+  parsed.row.key_id = parsed.row.extra_id = 0;
+  parsed.row.value = Value();
+  parsed.index = -1;
+  std::int64_t time = 0;
+  unsigned seen = 0;
+  do {
+    const char* next = past_blank(at + 1);
+    const auto is = [&](unsigned field, const auto& name) {
+      if ((seen & field) != 0 || !eat(next, name)) return false;
+      seen |= field;
+      next = past_blank(next);
+      return true;
+    };
+    if (is(has_type, "\"type\":")) {
+      at = event_type(next, parsed.row.type);
+    } else if (is(has_process, "\"process\":")) {
+      at = natural(next, parsed.row.process);
+    } else if (is(has_f, "\"f\":")) {
+      at = function(next, parsed);
+    } else if (is(has_value, "\"value\":")) {
+      at = value(next, parsed.row.value);
+    } else if (is(has_key, "\"key\":")) {
+      at = key(next, parsed);
+    } else if (is(has_time, "\"time\":")) {
+      at = natural(next, time);
+    } else if (is(has_index, "\"index\":")) {
+      at = natural(next, parsed.index);
+    } else {
+      break;
+    }
+  } while (at != nullptr && *at == ',');
+  if (at == nullptr || (seen & needed) != needed) return nullptr;
+  parsed.row.time = (seen & has_time) != 0 ? Instant(Duration(time)) : no_time;
+  at = *at == ',' ? extras(at, end, parsed) : past_line(at);
+  return at != nullptr && intern(parsed) && recorder_.add_row(parsed.row, parsed.index, (seen & has_value) != 0)
+             ? at
+             : nullptr;
 }
 
 const char* FastJsonl::head(const char* at, Parsed& parsed) {
@@ -137,18 +212,7 @@ const char* FastJsonl::head(const char* at, Parsed& parsed) {
     if ((at = natural(at, time)) == nullptr) return nullptr;
     parsed.row.time = Instant(Duration(time));
   }
-  if (!eat(at, ",\"type\":\"")) return nullptr;
-  if (eat(at, "invoke\"")) {
-    parsed.row.type = EventType::invoke;
-  } else if (eat(at, "ok\"")) {
-    parsed.row.type = EventType::ok;
-  } else if (eat(at, "fail\"")) {
-    parsed.row.type = EventType::fail;
-  } else if (eat(at, "info\"")) {
-    parsed.row.type = EventType::info;
-  } else {
-    return nullptr;
-  }
+  if (!eat(at, ",\"type\":") || (at = event_type(at, parsed.row.type)) == nullptr) return nullptr;
   if (!eat(at, ",\"process\":") || (at = natural(at, parsed.row.process)) == nullptr) return nullptr;
   if (!eat(at, ",\"f\":") || (at = function(at, parsed)) == nullptr) return nullptr;
   if (eat(at, ",\"key\":") && (at = key(at, parsed)) == nullptr) return nullptr;
@@ -259,7 +323,7 @@ const char* FastJsonl::value(const char* at, Value& value) {
   }
   if (*at == '[') {
     const char* past = at + 1;
-    while (is_digit(*past) || *past == ',' || *past == '-') ++past;
+    while (is_digit(*past) || *past == ',' || *past == ' ' || *past == '-') ++past;
     if (*past == ']' && remembered(at, past + 1, value) != nullptr) return past + 1;
     std::vector<Value> items;
     past = flat_list(at, items);
@@ -297,10 +361,10 @@ const char* FastJsonl::extras(const char* at, const char* end, Parsed& parsed) {
   std::vector<Value::Entry> entries;
   while (*at == ',') {
     Value::Entry& entry = entries.emplace_back();
-    at = extra_name(at + 1, entry.first);
-    if (at == nullptr || *at != ':' || (at = value(at + 1, entry.second)) == nullptr) return nullptr;
+    at = extra_name(past_blank(at + 1), entry.first);
+    if (at == nullptr || *at != ':' || (at = value(past_blank(at + 1), entry.second)) == nullptr) return nullptr;
   }
-  if (*at != '}' || at + 1 != newline) return nullptr;
+  if (past_line(at) == nullptr) return nullptr;
   const std::size_t written = entries.size();
   parsed.extra = Value::map(std::move(entries));
   if (parsed.extra.as_map().size() != written) return nullptr;

@@ -1,7 +1,8 @@
-// FastJsonl: reads lines exactly as the native writer spells them, several times faster than a general JSON parser.
+// FastJsonl: reads plain lines, several times faster than a general JSON parser.
 // Private to history/.
 //
-// It takes a line only if every byte is where the writer would have put it: fields in order, no blanks, no escapes,
+// It takes a line as the native writer spells it, and a little more slowly as JSON libraries do: fields in another order,
+// a blank behind commas and colons. It takes no escapes, and only
 // values that are null, booleans, integers below 10^18, plain text or flat lists of such integers, in extras too.
 // Anything else, and anything the recorder objects to, it leaves to simdjson, so what it accepts is a subset and means
 // the same (tests compare both on mutated lines). Text that has been seen lately (keys, lists, strings, extras) is
@@ -115,6 +116,7 @@ class FastJsonl {
   }
 
   const char* line(const char* at, const char* end, std::uint32_t number, Parsed& parsed);
+  const char* loose_line(const char* at, const char* end, Parsed& parsed);
   const char* head(const char* at, Parsed& parsed);
   const char* function(const char* at, Parsed& parsed) const;
   const char* key(const char* at, Parsed& parsed) const;

@@ -221,7 +221,7 @@ std::optional<Complaint> Recorder::append(Event event, std::size_t at) {
   return std::nullopt;
 }
 
-bool Recorder::add_row(History::Row& row, std::int64_t index) {
+bool Recorder::add_row(History::Row& row, std::int64_t index, bool names_value) {
   if (!plain_) return false;
   if (index >= 0) {
     if (index <= last_index_) return false;
@@ -229,7 +229,7 @@ bool Recorder::add_row(History::Row& row, std::int64_t index) {
   }
   if ((row.key_id != 0 ? line_with_key_ : line_without_key_) == 0 || (line_with_key_ != 0 && line_without_key_ != 0))
     return false;
-  if (row.time < last_time_ && row.time != no_time) return false;
+  if (row.time < std::max(last_time_, last_client_time_) && row.time != no_time) return false;
   const Instant time = row.time;
   const std::uint32_t line = row.line;
   const std::uint32_t extra = row.extra_id;
@@ -250,7 +250,12 @@ bool Recorder::add_row(History::Row& row, std::int64_t index) {
     last_index_ = index;
     last_index_line_ = line;
   }
-  if (time != no_time) last_time_ = time;
+  if (time != no_time) {
+    last_client_time_ = last_time_ = time;
+  } else if (client_without_time_ == 0) {
+    client_without_time_ = line;
+  }
+  names_value_ = names_value_ || names_value;
   largest_process_ = std::max(largest_process_, process);
   return true;
 }

@@ -60,7 +60,7 @@ class Recorder {
 
   // The same for a client's event in the shape of a row, if no rule is broken, nothing deserves a remark and no option
   // rewrites values. False, with nothing changed, if add() has to look at it. `index` < 0: none.
-  bool add_row(History::Row& row, std::int64_t index);
+  bool add_row(History::Row& row, std::int64_t index, bool names_value);
   [[nodiscard]] bool takes_rows() const { return takes_rows_; }
 
   // What the file's names of fields mean; lives as long as the recorder.

@@ -140,10 +140,10 @@ void Recorder::take(Rewritten rewritten, std::string_view kind) {
 }
 
 Result<void> Recorder::settle_values(std::string_view file) {
-  const bool names_value = names_value_ || largest_process_ >= 0;  // rows always do
   const bool lines_asserted = last_index_ >= 0 || options_.order != LineOrder::automatic;
-  const auto doubt = misplaced_field(history_, names_, unread_->names(),
-                                     {.keys = !options_.independent, .values = !names_value, .times = !lines_asserted});
+  const auto doubt =
+      misplaced_field(history_, names_, unread_->names(),
+                      {.keys = !options_.independent, .values = !names_value_, .times = !lines_asserted});
   if (doubt) return in_line(file, doubt->line, doubt->text, doubt->remedy);
   if (line_of_every_key_ != 0) {
     auto spread = with_every_key(history_);

@@ -18,6 +18,7 @@ struct Mix {
   bool cas = false;        // a third of the operations, on 5 values; else reads and writes of unique values
   bool node = false;       // completions name the node that answered
   bool revisions = false;  // and carry a number that differs on every line
+  bool blanks = false;     // behind commas and colons, as Python writes them
 };
 
 // A closed loop of clients: each step completes or invokes one of them. The values mean nothing; only their shape does.
@@ -55,7 +56,10 @@ std::string history_text(std::size_t operations, const Mix& mix) {
       ++invoked;
     }
   }
-  return text;
+  if (!mix.blanks) return text;
+  std::string spaced;
+  for (const char c : text) spaced.append(1, c).append(c == ',' || c == ':' ? " " : "");
+  return spaced;
 }
 
 void parse(benchmark::State& state, const Mix& mix) {
@@ -75,6 +79,7 @@ BENCHMARK_CAPTURE(parse, register_10_keys, Mix{})->Arg(1'000'000)->Unit(benchmar
 BENCHMARK_CAPTURE(parse, register_1_key_100_clients, Mix{.clients = 100, .keys = 1})
     ->Arg(1'000'000)
     ->Unit(benchmark::kMillisecond);
+BENCHMARK_CAPTURE(parse, register_blanks, Mix{.blanks = true})->Arg(1'000'000)->Unit(benchmark::kMillisecond);
 BENCHMARK_CAPTURE(parse, cas_10_keys, Mix{.cas = true})->Arg(1'000'000)->Unit(benchmark::kMillisecond);
 BENCHMARK_CAPTURE(parse, register_nodes, Mix{.node = true})->Arg(1'000'000)->Unit(benchmark::kMillisecond);
 BENCHMARK_CAPTURE(parse, register_revisions, Mix{.node = true, .revisions = true})

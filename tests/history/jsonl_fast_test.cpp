@@ -92,6 +92,30 @@ std::string plain_history(Rng& rng) {
   return text;
 }
 
+// The same lines as other programs write them: fields in any order, some left out, blanks, carriage returns, times that go back.
+std::string respelled(std::string_view native, Rng& rng) {
+  const std::string blank = rng.chance(0.7) ? " " : "";
+  const std::vector<std::string_view> optional{"", "index", "index", "time", "value"};
+  const std::string_view dropped = rng.pick(optional);
+  std::string text;
+  for (; !native.empty(); native.remove_prefix(native.find('\n') + 1)) {
+    const Value event = parse_json(native.substr(0, native.find('\n'))).value();
+    std::vector<std::string> fields, extras;
+    for (const auto& [key, value] : event.as_map()) {
+      const std::string_view name = key.as_text();
+      if (name == dropped || (name == "time" && rng.chance(0.03))) continue;
+      std::string written = name == "time" && rng.chance(0.05) ? "7" : to_json(value);
+      if (value.is_list()) written.insert(written.find(',') + 1, blank);
+      (name == "error" ? extras : fields).push_back(to_json(key) + ":" + blank + written);
+    }
+    rng.shuffle(std::span(fields));
+    fields.insert(fields.end(), extras.begin(), extras.end());
+    for (const std::string& field : fields) text += (&field == fields.data() ? "{" : "," + blank) + field;
+    text += rng.chance(0.2) ? "}\r\n" : "}\n";
+  }
+  return text;
+}
+
 TEST(FastJsonl, AgreesWithTheGeneralParserOnMutatedLines) {
   const std::vector<std::string> pieces{"0",
                                         "9",
@@ -129,6 +153,7 @@ TEST(FastJsonl, AgreesWithTheGeneralParserOnMutatedLines) {
   for (std::uint64_t seed = 0; seed < 6000; ++seed) {
     Rng rng(seed);
     std::string text = plain_history(rng);
+    if (seed % 2 == 1) text = respelled(text, rng);
     for (std::uint64_t n = rng.below(3); n > 0; --n) {
       const std::size_t at = rng.below(text.size());
       const std::size_t cut = rng.chance(0.5) ? 0 : std::min<std::size_t>(rng.below(6), text.size() - at);
