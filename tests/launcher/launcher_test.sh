@@ -8,22 +8,38 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 mkdir -p "$scratch"/{history,checker,workloads,nemesis,reports,adapters,.cmake,.ci}
 cp "$root/faultline" "$scratch/"
-cp "$root"/.ci/{install,packages} "$scratch/.ci/"
+cp "$root"/.ci/{install,jobs,packages} "$scratch/.ci/"
 grep -E '^run (build-essential|cmake|ninja-build|git)$' "$root/.ci/packages" >"$scratch/.ci/packages"
 cp "$root/CMakePresets.json" "$scratch/"
 cat >"$scratch/CMakeLists.txt" <<'END'
 cmake_minimum_required(VERSION 3.25)
 project(tiny LANGUAGES CXX)
-add_executable(faultline adapters/main.cpp)
-set_target_properties(faultline PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
+foreach(program faultline faultline-check raftd faultline-agent)
+  add_executable(${program} adapters/main.cpp)
+endforeach()
 END
 say() { printf '#include <cstdio>\nint main(int n, char** a) { std::printf("%s %%s\\n", n > 1 ? a[1] : ""); return %s; }\n' "$1" "$2" >"$scratch/adapters/main.cpp"; }
 expect() { [ "$1" = "$2" ] || { echo "expected '$2', found '$1'"; exit 1; }; }
 cd /
 
+# An installed copy needs no build, and the launcher does not take itself for one.
+mkdir "$scratch/installed"
+ln -s "$(type -P echo)" "$scratch/installed/faultline"
+expect "$(PATH=$scratch:$scratch/installed:$PATH "$scratch/faultline" --from-package run now)" "run now"
+[ ! -e "$scratch/build" ]
+
+# Each verb builds what it needs, and no more.
+built() { (LC_ALL=C && cd "$scratch/build/release/bin" && echo *); }
 say one 0
+expect "$("$scratch/faultline" check 2>"$scratch/log")" "one check"
+expect "$(built)" "faultline-check"
 expect "$("$scratch/faultline" run 2>"$scratch/log")" "one run"
 grep -q building "$scratch/log"
+expect "$(built)" "faultline faultline-check raftd"
+echo 'inventory = "nodes.toml"' >"$scratch/remote.toml"
+expect "$("$scratch/faultline" run "$scratch/remote.toml" 2>"$scratch/log")" "one run"
+expect "$(built)" "faultline faultline-agent faultline-check raftd"
 
 expect "$("$scratch/faultline" check 2>"$scratch/log")" "one check"
 expect "$(cat "$scratch/log")" ""
