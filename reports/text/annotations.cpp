@@ -15,7 +15,7 @@ using namespace reports;
 
 namespace {
 
-constexpr std::size_t max_lines = 10;  // the runner keeps that many of a step
+constexpr std::size_t max_annotations = 10;  // the runner keeps that many of a step
 
 std::string line(std::string_view title, std::string_view message) {
   return fmt::format("::error title={}::{}\n", workflow_text(title, true), workflow_text(message, false));
@@ -32,7 +32,7 @@ std::string render_annotations(const ReportInput& input) {
   std::string text;
   const auto& anomalies = input.verdict->anomalies;
   const std::size_t total = std::max<std::size_t>(anomalies.size(), 1);
-  const std::size_t shown = total > max_lines ? max_lines - 1 : total;
+  const std::size_t shown = total > max_annotations ? max_annotations - 1 : total;
   for (std::size_t i = 0; i < shown; ++i) {
     const std::string name = anomalies.empty() ? found.front().name : anomalies[i].name;
     const Value key = anomalies.empty() ? found.front().key : anomalies[i].key;

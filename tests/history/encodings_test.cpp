@@ -28,7 +28,7 @@ std::string gzip(std::string_view text) {
   zlib.next_out = reinterpret_cast<Bytef*>(out.data());
   zlib.avail_out = static_cast<uInt>(out.size());
   EXPECT_EQ(::deflate(&zlib, Z_FINISH), Z_STREAM_END);
-  out.resize(out.size() - zlib.avail_out);
+  out.resize(zlib.total_out);
   ::deflateEnd(&zlib);
   return out;
 }

@@ -30,7 +30,7 @@ class JournalTest : public ::testing::Test {
     return std::string(std::istreambuf_iterator<char>(file), {});
   }
   static Event invoke(Process process) { return {.process = process, .f = "write", .value = Value(process)}; }
-  static Instant at(std::int64_t milliseconds) { return Instant(std::chrono::milliseconds(milliseconds)); }
+  static Instant at(std::int64_t ms) { return Instant(std::chrono::milliseconds(ms)); }
 
   std::filesystem::path folder_;
 };

@@ -7,34 +7,37 @@
 namespace faultline {
 namespace {
 
-const std::string first = R"({"type":"invoke","process":0,"f":"write","value":[{"a":"]}"}]})";
-const std::string second = R"({"type":"ok","process":0,"f":"write","value":[{"a":"]}"}]})";
+const std::string first_event = R"({"type":"invoke","process":0,"f":"write","value":[{"a":"]}"}]})";
+const std::string second_event = R"({"type":"ok","process":0,"f":"write","value":[{"a":"]}"}]})";
 
 TEST(JsonLists, AreReadInEveryLayout) {
-  const History expected = read_ok(first + "\n" + second + "\n").history;
+  const History expected = read_ok(first_event + "\n" + second_event + "\n").history;
   for (const std::string& text :
-       {"[" + first + "," + second + "]", first + ",\n" + second + "\n", "[\n  " + first + ",\n  " + second + "\n]\n",
-        R"({"history":[)" + first + "," + second + "]}",
-        R"({"seed":7,"events":[)" + first + "," + second + R"(],"x":{}})", "[" + first + "]\n[" + second + "]",
-        "{\n\"type\":\"invoke\",\"process\":0,\n\"f\":\"write\",\"value\":[{\"a\":\"]}\"}]}\n" + second}) {
+       {"[" + first_event + "," + second_event + "]", first_event + ",\n" + second_event + "\n",
+        "[\n  " + first_event + ",\n  " + second_event + "\n]\n",
+        R"({"history":[)" + first_event + "," + second_event + "]}",
+        R"({"seed":7,"events":[)" + first_event + "," + second_event + R"(],"x":{}})",
+        "[" + first_event + "]\n[" + second_event + "]",
+        "{\n\"type\":\"invoke\",\"process\":0,\n\"f\":\"write\",\"value\":[{\"a\":\"]}\"}]}\n" + second_event}) {
     const ReadResult read = read_ok(text);
     EXPECT_EQ(difference(expected, read.history), "") << text;
     EXPECT_EQ(read.format, Format::jsonl);
   }
-  EXPECT_NE(find_remark(read_ok(R"({"seed":7,"events":[)" + first + "]}"), "beside-the-list"), nullptr);
-  EXPECT_EQ(find_remark(read_ok(R"({"events":[)" + first + "]}"), "beside-the-list"), nullptr);
+  EXPECT_NE(find_remark(read_ok(R"({"seed":7,"events":[)" + first_event + "]}"), "beside-the-list"), nullptr);
+  EXPECT_EQ(find_remark(read_ok(R"({"events":[)" + first_event + "]}"), "beside-the-list"), nullptr);
 }
 
 TEST(JsonLists, ErrorsNameLineAndColumnOfTheFile) {
-  EXPECT_TRUE(begins_with(read_error("[" + first + ",\n  {\"type\":\"okay\",\"process\":0,\"f\":\"r\"}]"),
+  EXPECT_TRUE(begins_with(read_error("[" + first_event + ",\n  {\"type\":\"okay\",\"process\":0,\"f\":\"r\"}]"),
                           "h:2:11: error: expected a type"));
-  EXPECT_TRUE(begins_with(read_error("[" + first + ", " + R"({"type":"ok","process":4,"f":"r"}])"),
-                          "h:1:" + std::to_string(first.size() + 4) + ": error: expected an invocation of process 4"));
-  EXPECT_TRUE(begins_with(read_error("[" + first + ",\n7]"), "h:2:1: error: expected a JSON object, found '7]'"));
+  EXPECT_TRUE(
+      begins_with(read_error("[" + first_event + ", " + R"({"type":"ok","process":4,"f":"r"}])"),
+                  "h:1:" + std::to_string(first_event.size() + 4) + ": error: expected an invocation of process 4"));
+  EXPECT_TRUE(begins_with(read_error("[" + first_event + ",\n7]"), "h:2:1: error: expected a JSON object, found '7]'"));
 }
 
 TEST(JsonLists, EveryCutIsAnError) {
-  const std::string whole = "[" + first + ",\n" + second + "]";
+  const std::string whole = "[" + first_event + ",\n" + second_event + "]";
   for (std::size_t size = 3; size < whole.size(); ++size) {
     EXPECT_TRUE(holds(read_error(whole.substr(0, size)), "error: expected ")) << size;
   }

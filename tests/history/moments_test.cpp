@@ -41,9 +41,9 @@ TEST(Moments, FractionsAreSecondsAndKeepEveryDigitOfText) {
   EXPECT_EQ(read(shell, "1734512345.123456789"), 0);
   EXPECT_EQ(read(shell, "1734512345.123456790"), 1);
   EXPECT_EQ(read(shell, "1734512344.123456789"), -1'000'000'000);
-  Moments milliseconds;
-  EXPECT_EQ(read(milliseconds, 1734512345123.5), 0);
-  EXPECT_EQ(read(milliseconds, 1734512345124.0), 500'000);
+  Moments millis;
+  EXPECT_EQ(read(millis, 1734512345123.5), 0);
+  EXPECT_EQ(read(millis, 1734512345124.0), 500'000);
 }
 
 TEST(Moments, DatesCountFromTheFirstAcrossZonesAndSpellings) {

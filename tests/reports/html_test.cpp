@@ -225,7 +225,7 @@ TEST(Html, FaultsTintOnlyLanesOfAffectedNodes) {
 }
 
 TEST(Html, AValidPageShowsTheBeginningOfALegalOrder) {
-  for (const samples::Sample& sample : samples::sample_pages()) {
+  for (const samples::Sample& sample : samples::pages()) {
     if (sample.name != "ordered") continue;
     const Document document = markup::parse(render_html(sample.input));
     EXPECT_EQ(document.error, "");

@@ -238,10 +238,10 @@ TEST(PageData, NothingForAnEmptyHistory) {
 
 TEST(PageData, TheSameInputGivesTheSameBytes) {
   const samples::Sample sample = samples::named("stale-read");
-  std::string first, second;
+  std::string first, one_second;
   write_page_data(sample.input, [&](std::string_view piece) { first += piece; });
-  write_page_data(sample.input, [&](std::string_view piece) { second += piece; });
-  EXPECT_EQ(first, second);
+  write_page_data(sample.input, [&](std::string_view piece) { one_second += piece; });
+  EXPECT_EQ(first, one_second);
 }
 
 TEST(PageSelection, CarriesFailedKeysWholeAndEveryNthOfTheRest) {
@@ -315,8 +315,8 @@ TEST(PageHeader, TellsTermsOffsetsAndLogs) {
 
 // --- logs of nodes -------------------------------------------------------------------------------------------------------------------
 
-constexpr std::int64_t second = 1'000'000'000;
-constexpr std::int64_t day_one = 1'792'454'400 * second;  // 2026-10-20 00:00:00 UTC
+constexpr std::int64_t one_second = 1'000'000'000;
+constexpr std::int64_t day_one = 1'792'454'400 * one_second;  // 2026-10-20 00:00:00 UTC
 
 std::vector<std::int64_t> seconds_of(std::string_view text, std::int64_t began = day_one) {
   std::vector<std::int64_t> list;
@@ -326,17 +326,17 @@ std::vector<std::int64_t> seconds_of(std::string_view text, std::int64_t began =
 }
 
 TEST(NodeLog, ReadsTheUsualTimes) {
-  EXPECT_EQ(seconds_of("2026-10-20T00:00:01Z up\n"), std::vector<std::int64_t>{second});
-  EXPECT_EQ(seconds_of("2026-10-20 00:00:01.5 I | up\n"), std::vector<std::int64_t>{second * 3 / 2});
-  EXPECT_EQ(seconds_of("2026/10/20 01:00:01 up"), std::vector<std::int64_t>{3601 * second});
-  EXPECT_EQ(seconds_of("2026-10-20T02:00:01.000000001+02:00 up\n"), std::vector<std::int64_t>{second + 1});
+  EXPECT_EQ(seconds_of("2026-10-20T00:00:01Z up\n"), std::vector<std::int64_t>{one_second});
+  EXPECT_EQ(seconds_of("2026-10-20 00:00:01.5 I | up\n"), std::vector<std::int64_t>{one_second * 3 / 2});
+  EXPECT_EQ(seconds_of("2026/10/20 01:00:01 up"), std::vector<std::int64_t>{3601 * one_second});
+  EXPECT_EQ(seconds_of("2026-10-20T02:00:01.000000001+02:00 up\n"), std::vector<std::int64_t>{one_second + 1});
   EXPECT_EQ(seconds_of("{\"level\":\"info\",\"ts\":\"2026-10-20T00:00:02.25Z\",\"msg\":\"x\"}\n"),
-            std::vector<std::int64_t>{second * 9 / 4});
+            std::vector<std::int64_t>{one_second * 9 / 4});
 }
 
 TEST(NodeLog, LinesWithoutATimeBelongToTheOneBefore) {
   EXPECT_EQ(seconds_of("banner\n2026-10-20T00:00:01Z panic\n  at main\n\n2026-10-20T00:00:02Z up\n"),
-            (std::vector<std::int64_t>{second, second, 2 * second}));
+            (std::vector<std::int64_t>{one_second, one_second, 2 * one_second}));
 }
 
 TEST(NodeLog, WhatIsNoTimeIsNone) {
@@ -350,7 +350,7 @@ TEST(NodeLog, CountsLeapDays) {
   const auto days = [](std::string_view a, std::string_view b) {
     const std::string text = std::string(a) + "T00:00:00Z\n" + std::string(b) + "T00:00:00Z\n";
     const auto both = seconds_of(text);
-    return (both.at(1) - both.at(0)) / (86'400 * second);
+    return (both.at(1) - both.at(0)) / (86'400 * one_second);
   };
   EXPECT_EQ(days("2024-02-28", "2024-03-01"), 2);
   EXPECT_EQ(days("2026-02-28", "2026-03-01"), 1);

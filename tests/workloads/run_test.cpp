@@ -319,7 +319,7 @@ TEST(Run, RecordedTimesNeverRunBackwards) {
 
 TEST(Run, AGeneratorThatCanNeverGoOnIsNamed) {
   struct Stuck final : Generator::Node {
-    Step invocation_of(const Context&) const override { return Step::pending(never); }
+    Step op(const Context&) const override { return Step::pending(never); }
   };
   const RunResult result = run_ok(make_generator<Stuck>());
   ASSERT_TRUE(result.failure);

@@ -234,7 +234,7 @@ class CampaignVerb {
     if (!report) return fail(report.error(), console_);
     print_campaign(report.value(), out, console_);
     if (settings_.flag("open")) open_in_browser(out / "index.html", console_);
-    const int code = campaign_exit_code(report.value());
+    const int code = final_exit_code(report.value());
     return end.failure && code != 1 ? end.failure->exit_code() : code;
   }
 

@@ -118,7 +118,7 @@ int merge_command(const Settings& settings, Console& console) {
   if (!report) return fail(report.error(), console);
   print_campaign(report.value(), out, console);
   if (settings.flag("open")) open_in_browser(out / "index.html", console);
-  return campaign_exit_code(report.value());
+  return final_exit_code(report.value());
 }
 
 }  // namespace faultline::cli

@@ -186,7 +186,7 @@ Result<CampaignReport> write_campaign_pages(const campaign::Matrix& matrix, cons
   return report;
 }
 
-int campaign_exit_code(const CampaignReport& report) {
+int final_exit_code(const CampaignReport& report) {
   const int code = campaign_exit_code(report);
   return code == 0 && !report.unwritten.empty() ? 3 : code;
 }
@@ -200,7 +200,7 @@ void print_campaign(const CampaignReport& report, const fs::path& out, Console& 
   const CampaignCounts counts = campaign_counts(report);
   nlohmann::ordered_json object{{"schema", 1},
                                 {"verdict", campaign_verdict(report)},
-                                {"exit_code", campaign_exit_code(report)},
+                                {"exit_code", final_exit_code(report)},
                                 {"reason", campaign_headline(report) + ": " + campaign_sentence(report)},
                                 {"campaign", report.name},
                                 {"directory", out.string()},

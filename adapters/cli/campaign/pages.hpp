@@ -48,7 +48,7 @@ Result<CampaignReport> write_campaign_pages(const campaign::Matrix& matrix, cons
                                             const CampaignPages& pages, Console& console);
 
 // That of the campaign's verdict; of a clean one whose pages could not all be written that of a failed harness.
-int campaign_exit_code(const CampaignReport& report);
+int final_exit_code(const CampaignReport& report);
 
 // The last words on stdout.
 void print_campaign(const CampaignReport& report, const std::filesystem::path& out, Console& console);

@@ -20,7 +20,7 @@ namespace faultline::cli {
 
 namespace {
 
-Error cannot(const std::filesystem::path& path, const char* what) {
+Error child_cannot(const std::filesystem::path& path, const char* what) {
   return Error::environment(fmt::format("{}: cannot {}: {}", path.string(), what, std::strerror(errno)),
                             "check that the folder exists, is writable and has room");
 }
@@ -76,10 +76,10 @@ Result<Child> Child::start(const ChildCommand& command) {
   std::vector<std::string> variables = environment_of(command);
   std::vector<char*> word_list = pointers(words), variable_list = pointers(variables);
   const int out = created(command.out);
-  if (out < 0) return cannot(command.out, "create it");
+  if (out < 0) return child_cannot(command.out, "create it");
   const int err = created(command.err);
   if (err < 0) {
-    Error error = cannot(command.err, "create it");
+    Error error = child_cannot(command.err, "create it");
     ::close(out);
     return error;
   }

@@ -53,11 +53,11 @@ struct Effect {
   std::map<std::string, std::int64_t> counts;
   std::string told;  // whatever was said, for messages
 
-  void add(const Result<Value>& done) {
-    EXPECT_TRUE(done.ok()) << told << done.error().to_string();
-    if (!done) return;
-    told += done.value().to_string() + "\n";
-    for (const auto& [name, value] : done.value().as_map()) {
+  void add(const Result<Value>& finished) {
+    EXPECT_TRUE(finished.ok()) << told << finished.error().to_string();
+    if (!finished) return;
+    told += finished.value().to_string() + "\n";
+    for (const auto& [name, value] : finished.value().as_map()) {
       const std::string key(name.as_text());
       if (value.is_integer()) counts[key] += value.as_integer();
       if (value.is_map()) counts[key] += static_cast<std::int64_t>(value.as_map().size());

@@ -26,15 +26,15 @@ struct TimedCluster {
   }
   // How far a node's clock is ahead, in seconds; by its own word, if that did not travel for long.
   [[nodiscard]] double ahead(const NodeName& node, const std::string& which) const {
-    const auto milliseconds = [](auto time) {
+    const auto in_ms = [](auto time) {
       return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
     };
     std::int64_t difference = 0;
     EXPECT_TRUE(test::eventually([&] {
       const auto asked = std::chrono::steady_clock::now();
       auto status = test::parse_status(test::ask(cluster.place(node).addresses.client, 2s));
-      const auto truth = which == "wall" ? milliseconds(std::chrono::system_clock::now())
-                                         : milliseconds(std::chrono::steady_clock::now());
+      const auto truth =
+          which == "wall" ? in_ms(std::chrono::system_clock::now()) : in_ms(std::chrono::steady_clock::now());
       difference = std::atoll(status[which].c_str()) - truth;
       return std::chrono::steady_clock::now() - asked < 500ms && !status.empty();
     }));

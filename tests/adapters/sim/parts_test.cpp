@@ -15,7 +15,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Ticks second = 1'000'000'000;
+constexpr Ticks one_second = 1'000'000'000;
 
 // --- queue -------------------------------------------------------------------------------------------------------------------
 
@@ -88,25 +88,25 @@ TEST(Work, OwnsWhatCannotBeCopiedSmallOrLarge) {
 TEST(Clock, RunsAtItsRateAndTellsWhenItWillReadSoMuch) {
   const VirtualClock clock(100, rate_of_drift(50));
   EXPECT_EQ(clock.read(0), 100);
-  EXPECT_NEAR(static_cast<double>(clock.read(second)), 1'000'050'100, 2);
-  EXPECT_NEAR(static_cast<double>(clock.when(1'000'050'100, 0)), second, 2);
+  EXPECT_NEAR(static_cast<double>(clock.read(one_second)), 1'000'050'100, 2);
+  EXPECT_NEAR(static_cast<double>(clock.when(1'000'050'100, 0)), one_second, 2);
   EXPECT_EQ(clock.when(50, 7), 7);
 }
 
 TEST(Clock, NeverFallsUnderRatesFreezesAndForwardJumps) {
   Rng rng(2);
   for (int round = 0; round < 300; ++round) {
-    VirtualClock clock(rng.between(0, second), rate_of_drift(rng.between(-200, 200)));
+    VirtualClock clock(rng.between(0, one_second), rate_of_drift(rng.between(-200, 200)));
     Ticks now = 0, last = clock.read(0);
     for (int step = 0; step < 100; ++step) {
-      now += static_cast<Ticks>(rng.below(second));
+      now += static_cast<Ticks>(rng.below(one_second));
       ASSERT_GE(clock.read(now), last);
       last = clock.read(now);
       const std::uint64_t what = rng.below(5);
       if (what == 0) clock.run_at(now, rate_of_factor(0.3));
       if (what == 1) clock.freeze(now);
       if (what == 2) clock.steady(now);
-      if (what == 3) clock.jump(now, static_cast<Ticks>(rng.below(second)));
+      if (what == 3) clock.jump(now, static_cast<Ticks>(rng.below(one_second)));
       if (what == 4) clock.run_at(now, rate_of_factor(7));
       ASSERT_GE(clock.read(now), last);
       last = clock.read(now);
@@ -124,7 +124,7 @@ TEST(Clock, WhenIsTheFirstTimeItReadsSoMuch) {
     const Ticks own = clock.read(now) + rng.between(-100, 5000);
     const Ticks at = clock.when(own, now);
     if (at == never) {
-      ASSERT_LT(clock.read(now + second), own);
+      ASSERT_LT(clock.read(now + one_second), own);
       continue;
     }
     ASSERT_GE(clock.read(at), own);

@@ -22,7 +22,7 @@ constexpr const char* schedule = R"({"version":1,"seed":11,"decisions":[
 {"id":9,"at":"11500ms","for":"1s","fault":{"kind":"wipe","nodes":["n2"]}},
 {"id":12,"at":"16s","for":"1s","fault":{"kind":"restart","nodes":["n1","n3"]}},
 {"id":13,"at":"19s","for":"1s","fault":{"kind":"upgrade","nodes":["n1","n2"],"parameters":{"to":2}}}PACKETS]})";
-constexpr const char* packets = R"(,
+constexpr const char* packet_faults = R"(,
 {"id":10,"at":"13s","for":"1s","fault":{"kind":"packet","nodes":["n1"],"parameters":{"delay":"20ms","jitter":"5ms","loss":0.05}}},
 {"id":11,"at":"14500ms","for":"500ms","fault":{"kind":"clog","nodes":["n2"]}})";
 
@@ -32,7 +32,7 @@ TEST(RemoteCampaign, TheSameScheduleIsValidHereAndOverSshAndEachOfItsFaultsBites
   Nodes nodes;
   const bool queues = test::can_queue_packets();
   std::string text = schedule;
-  text.replace(text.find("PACKETS"), std::string("PACKETS").size(), queues ? packets : "");
+  text.replace(text.find("PACKETS"), std::string("PACKETS").size(), queues ? packet_faults : "");
   std::ofstream(nodes.folder() / "faults.json") << text;
   const fs::path inventory = nodes.write_inventory("", nodes.raft_table());
   const fs::path next = nodes.folder() / "raftd-next";  // another version of the daemon, for who goes by names

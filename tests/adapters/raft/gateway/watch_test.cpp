@@ -29,7 +29,7 @@ kv::Command random_write(Rng& rng) {
   return {.request = kv::Put{.key = key, .value = std::to_string(rng.below(10))}};
 }
 
-std::vector<json> lines_of(const std::string& text) {
+std::vector<json> messages_of(const std::string& text) {
   std::vector<json> lines;
   std::istringstream stream(text);
   for (std::string line; std::getline(stream, line);) lines.push_back(json::parse(line)["result"]);
@@ -48,13 +48,14 @@ TEST(WatchSession, RandomPollsShowEveryEventOnceInOrderInWholeRevisions) {
     const kv::Revision from = rng.between(1, 25);
     const std::string at_once = session.start(member.header(), member.store(),
                                               {WatchCreate{.key = "a", .range_end = "z", .start_revision = from}});
-    ASSERT_TRUE(lines_of(at_once)[0]["created"]);
+    ASSERT_TRUE(messages_of(at_once)[0]["created"]);
     std::vector<std::pair<std::int64_t, std::string>> seen;
     std::int64_t last = 0;
     for (int i = 0; i < 60; ++i) {
       if (i < 40) member.apply(random_write(rng));
       if (i < 40 && rng.chance(0.5)) continue;
-      for (const json& line : lines_of(session.poll(member.header(), member.store(), rng.chance(0.5) ? 1 : 1 << 20))) {
+      for (const json& line :
+           messages_of(session.poll(member.header(), member.store(), rng.chance(0.5) ? 1 : 1 << 20))) {
         ASSERT_GT(number(line["events"][0]["kv"]["mod_revision"]), last) << "a revision was split";
         for (const json& event : line["events"]) {
           last = number(event["kv"]["mod_revision"]);
@@ -77,7 +78,7 @@ TEST(WatchSession, AWatcherThatIsUpToDateGetsAMessagePerRevision) {
   WatchSession session;
   session.start(member.header(), member.store(), {WatchCreate{.key = "a"}});
   for (int i = 0; i < 3; ++i) member.apply({.request = kv::Put{.key = "a"}});
-  const auto lines = lines_of(session.poll(member.header(), member.store(), 1 << 20));
+  const auto lines = messages_of(session.poll(member.header(), member.store(), 1 << 20));
   ASSERT_EQ(lines.size(), 3U);
   EXPECT_EQ(lines[0]["header"]["revision"], "2");
   EXPECT_TRUE(session.poll(member.header(), member.store(), 1 << 20).empty());
@@ -90,7 +91,7 @@ TEST(WatchSession, CompactionEndsOnlyTheWatcherThatLagsBehindIt) {
   session.start(member.header(), member.store(),
                 {WatchCreate{.key = "a", .start_revision = 2}, WatchCreate{.key = "a", .start_revision = 5}});
   member.apply({.request = kv::Compaction{4}});
-  const auto lines = lines_of(session.poll(member.header(), member.store(), 1 << 20));
+  const auto lines = messages_of(session.poll(member.header(), member.store(), 1 << 20));
   ASSERT_EQ(lines.size(), 2U);
   EXPECT_EQ(lines[0]["compact_revision"], "4");
   EXPECT_FALSE(lines[0]["header"].contains("revision"));

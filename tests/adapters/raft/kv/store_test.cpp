@@ -32,7 +32,7 @@ struct Machine {
 };
 
 Put conditional(std::string key) { return {.key = std::move(key), .ignore_value = true}; }
-const std::string end(1, '\0');
+const std::string no_end(1, '\0');
 
 TEST(Store, IsBornAtRevisionOneAndCountsChangingEntriesOnly) {
   Machine m;
@@ -107,7 +107,7 @@ TEST(Store, AKeyTwiceInATransactionIsRefusedWhereEtcdRefusesIt) {
   const Operation put{Put{.key = "k"}};
   const Operation del{DeleteRange{.key = "k"}};
   EXPECT_FALSE(refused({del, del}));
-  EXPECT_FALSE(refused({{DeleteRange{.key = "a", .range_end = end}}, put}));
+  EXPECT_FALSE(refused({{DeleteRange{.key = "a", .range_end = no_end}}, put}));
   EXPECT_TRUE(refused({{DeleteRange{.key = "a", .range_end = "z"}}, put}));
   EXPECT_FALSE(refused({{DeleteRange{.key = "l", .range_end = "z"}}, put}));
   EXPECT_FALSE(refused({nested({put}), nested({del})}));
@@ -175,10 +175,10 @@ TEST(Store, CompactionKeepsWhatCanBeAskedFromItsRevisionOn) {
   EXPECT_EQ(m.range({.key = "k", .revision = 7}).kvs.at(0).value, "3");
   EXPECT_EQ(std::get<Failure>(m.store.range({.key = "k", .revision = 6})), errors::compacted());
   EXPECT_EQ(m.store.record_count(), 3U) << "k@3, k@8 and the tombstone at the compact revision itself";
-  const WatchPage page = m.store.watch({.key = "a", .range_end = end, .start_revision = 7});
+  const WatchPage page = m.store.watch({.key = "a", .range_end = no_end, .start_revision = 7});
   ASSERT_EQ(page.batches.size(), 2U);
   EXPECT_TRUE(page.batches[0].events.at(0).deleted);
-  EXPECT_EQ(m.store.watch({.key = "a", .range_end = end, .start_revision = 6}).compacted, 7);
+  EXPECT_EQ(m.store.watch({.key = "a", .range_end = no_end, .start_revision = 6}).compacted, 7);
   m(Compaction{8});
   EXPECT_EQ(m.store.record_count(), 1U);
 }
@@ -243,7 +243,7 @@ TEST(Store, ALeaseTakesItsKeysAlongInOneRevision) {
   m.put("moved");
   EXPECT_EQ(m.store.lease_keys(LeaseId{7}), (std::vector<std::string>{"a", "b"}));
   EXPECT_EQ(m(LeaseRevoke{LeaseId{7}}).revision, 6 + 0);
-  EXPECT_EQ(m.range({.key = "a", .range_end = end}).count, 1);
+  EXPECT_EQ(m.range({.key = "a", .range_end = no_end}).count, 1);
   EXPECT_TRUE(m.store.leases().empty());
 }
 

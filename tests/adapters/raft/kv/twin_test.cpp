@@ -17,7 +17,7 @@ std::uint64_t rounds(std::uint64_t usual) {
   return text == nullptr ? usual : std::strtoull(text, nullptr, 10);
 }
 
-std::string bytes_of(View view) {
+std::string snapshot_bytes(View view) {
   const std::uint64_t size = view.size();
   Exporter exporter(std::move(view));
   std::string all;
@@ -88,17 +88,17 @@ void compare_with_twin(std::uint64_t seed, std::uint64_t entries) {
     if (rng.chance(0.2)) expect_same_page(store, twin, random.watch(twin.revision()), 1 + rng.below(8));
     if (rng.chance(0.1)) expect_same_tables(store, twin);
     if (rng.chance(0.02)) {
-      const std::string bytes = bytes_of(store.view());
+      const std::string bytes = snapshot_bytes(store.view());
       Store copy = restored(bytes, rng);
       ASSERT_EQ(copy.hash(), store.hash());
-      ASSERT_EQ(bytes_of(copy.view()), bytes);
+      ASSERT_EQ(snapshot_bytes(copy.view()), bytes);
       store = std::move(copy);
     }
     if (rng.chance(0.02)) {
       if (frozen) {
-        ASSERT_EQ(bytes_of(std::move(frozen->first)), frozen->second) << "a view changed under the store's feet";
+        ASSERT_EQ(snapshot_bytes(std::move(frozen->first)), frozen->second) << "a view changed under the store's feet";
       }
-      frozen.emplace(store.view(), bytes_of(store.view()));
+      frozen.emplace(store.view(), snapshot_bytes(store.view()));
     }
     if (testing::Test::HasFatalFailure()) return;
   }

@@ -13,7 +13,7 @@
 namespace faultline::raft::storage {
 namespace {
 
-constexpr Identity identity{7, {1}};
+constexpr Identity crash_identity{7, {1}};
 
 // What a log says.
 struct State {
@@ -53,7 +53,7 @@ class Lives {
 
   // One life of the log, up to the failure or to the end of the run; true: nothing failed.
   bool live(MemoryDisk& disk) {
-    auto opened = Wal::open(disk, "wal", identity, options_);
+    auto opened = Wal::open(disk, "wal", crash_identity, options_);
     if (!opened) {
       EXPECT_TRUE(disk.failed()) << opened.error().to_string();
       return false;
