@@ -117,9 +117,11 @@ class Numbers {
  public:
   std::uint64_t& of(const Value& value) {
     if (2 * used_ >= slots_.size()) grow();
-    Slot& slot = slot_of(value);
+    const bool is_integer = value.is_integer();
+    const Slot wanted{&value, is_integer ? static_cast<std::uint64_t>(value.as_integer()) : value.hash(), is_integer};
+    Slot& slot = slot_of(wanted);
     if (slot.value == nullptr) {
-      slot.value = &value;
+      slot = wanted;
       ++used_;
     }
     return slot.number;
@@ -129,13 +131,17 @@ class Numbers {
  private:
   struct Slot {
     const Value* value = nullptr;
+    std::uint64_t print = 0;  // an integer itself, so that the history need not be looked at again; else a hash
+    bool is_integer = false;
     std::uint64_t number = 0;
   };
 
-  Slot& slot_of(const Value& value) {
-    for (std::uint64_t at = value.hash();; ++at) {
+  Slot& slot_of(const Slot& wanted) {
+    for (std::uint64_t at = wanted.print * 0x9e3779b97f4a7c15ULL >> shift_;; ++at) {
       Slot& slot = slots_[at & (slots_.size() - 1)];
-      if (slot.value == nullptr || *slot.value == value) return slot;
+      if (slot.value == nullptr) return slot;
+      if (slot.print != wanted.print || slot.is_integer != wanted.is_integer) continue;
+      if (slot.is_integer || *slot.value == *wanted.value) return slot;
     }
   }
   // Values whose number is 0 again are forgotten, so that the table of a short queue stays in the processor's cache.
@@ -144,13 +150,15 @@ class Numbers {
     for (const Slot& slot : slots_) used_ += slot.number != 0;
     std::vector<Slot> before(std::bit_ceil(std::max<std::size_t>(16, 4 * used_)));
     before.swap(slots_);
+    shift_ = 64 - std::countr_zero(slots_.size());
     for (const Slot& slot : before) {
-      if (slot.number != 0) slot_of(*slot.value) = slot;
+      if (slot.number != 0) slot_of(slot) = slot;
     }
   }
 
   std::vector<Slot> slots_;  // a power of two, half of them free
   std::size_t used_ = 0;
+  int shift_ = 0;  // of a product, to its highest bits (Fibonacci hashing)
 };
 
 Does queue_function(std::string_view f) {
@@ -200,27 +208,34 @@ class PriorityObject {
  public:
   explicit PriorityObject(const Value& initial) {
     if (!initial.is_list()) return;
-    for (const Value& value : initial.as_list()) inside_.push(&value);
+    for (const Value& value : initial.as_list()) inside_.emplace(value);
   }
   static Does named(std::string_view f) { return queue_function(f); }
   bool take(const Step& step) {
     if (step.does == Does::puts) {
-      inside_.push(step.input);
+      inside_.emplace(*step.input);
       return true;
     }
     if (inside_.empty()) return step.output == nullptr || step.output->is_null();
-    if (step.output != nullptr && *step.output != *inside_.top()) return false;
+    if (step.output != nullptr && *step.output != *inside_.top().value) return false;
     inside_.pop();
     return true;
   }
 
  private:
+  struct Waiting {
+    explicit Waiting(const Value& element)
+        : value(&element), integer(element.is_integer() ? std::optional(element.as_integer()) : std::nullopt) {}
+    const Value* value;
+    std::optional<std::int64_t> integer;  // most are, and are compared without a look at the history
+  };
   struct LeavesLater {
-    bool operator()(const Value* a, const Value* b) const {
-      return least_first ? by_priority(*a, *b) > 0 : by_priority(*a, *b) < 0;
+    bool operator()(const Waiting& a, const Waiting& b) const {
+      const auto order = a.integer && b.integer ? *a.integer <=> *b.integer : by_priority(*a.value, *b.value);
+      return least_first ? order > 0 : order < 0;
     }
   };
-  std::priority_queue<const Value*, std::vector<const Value*>, LeavesLater> inside_;
+  std::priority_queue<Waiting, std::vector<Waiting>, LeavesLater> inside_;
 };
 
 class CounterObject {
