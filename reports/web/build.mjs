@@ -53,6 +53,7 @@ const files = {
   'runs.css': await bundle('src/runs.css'),
   'NOTICES.txt': notices(),
 };
+// oxlint-disable-next-line no-control-regex
 for (const name of ['shell.js', 'runs.js']) refuse(name, files[name], [/<\/script/i, /<!--/, /\beval\(/, /new Function/, /[\x00-\x08\x0b-\x1f]/, /\)FAULTLINE"/]);
 for (const name of ['shell.css', 'runs.css']) refuse(name, files[name], [/<\//, /url\(/i, /@import/, /\)FAULTLINE"/]);
 const bytes = Buffer.byteLength(files['shell.js']) + Buffer.byteLength(files['shell.css']);

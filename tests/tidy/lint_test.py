@@ -1,0 +1,49 @@
+#!/usr/bin/env python3
+"""tests/lint finds a planted fault in each language, and in C++ only where something has changed."""
+import json
+import shutil
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+HALF = 'double half(int n) { return 1.0 * (n / 2); }\n'
+
+
+class Lint(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        self.write('history/a.cpp', '#include "a.hpp"\n')
+        self.write('history/a.hpp', HALF)
+        batch = self.write('build/dev/Unity/unity.cxx', f'#include "{self.root}/history/a.cpp"\n')
+        self.write('build/dev/compile_commands.json', json.dumps([{'file': str(batch), 'command': 'c++ -std=c++20'}]))
+        self.write('tests/fine.sh', '#!/bin/sh\necho fine\n')
+        for name in ('tests/lint', '.clang-tidy'):
+            shutil.copy(ROOT / name, self.root / name)
+        for words in (['init'], ['add', '.'], ['-c', 'user.name=test', '-c', 'user.email=test@localhost', 'commit', '-m', 'Begin']):
+            subprocess.run(['git', *words], cwd=self.root, check=True, capture_output=True)
+
+    def write(self, name, text):
+        path = self.root / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+        return path
+
+    def lint(self, language):
+        return subprocess.run([self.root / 'tests/lint', '--since', 'HEAD', language], capture_output=True, text=True, check=False)
+
+    def test_each_language(self):
+        for language, name, text, finding in (('cpp', 'history/a.hpp', '// Changed.\n' + HALF, 'bugprone-integer-division'),
+                                              ('shell', 'tests/tool', '#!/bin/sh\ncd "$1"\nls\n', 'SC2164'),
+                                              ('python', 'tests/tool.py', 'print(nowhere)\n', 'undefined name')):
+            with self.subTest(language):
+                self.assertEqual(self.lint(language).returncode, 0)
+                self.write(name, text)
+                done = self.lint(language)
+                self.assertEqual(done.returncode, 1)
+                self.assertIn(finding, done.stdout)
+
+
+if __name__ == '__main__':
+    unittest.main()
