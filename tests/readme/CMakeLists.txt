@@ -7,3 +7,6 @@ add_test(NAME readme.every_command_of_raftd_works
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/raft_readme_test.py $<TARGET_FILE:raftd>
                  ${PROJECT_SOURCE_DIR}/adapters/raft/README.md)
 set_tests_properties(readme.every_command_of_raftd_works PROPERTIES TIMEOUT 300)
+add_test(NAME readme.a_workload_is_one_row
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/one_row_test.py ${PROJECT_SOURCE_DIR} ${CMAKE_BINARY_DIR})
+set_tests_properties(readme.a_workload_is_one_row PROPERTIES TIMEOUT 300 PROCESSORS 2)

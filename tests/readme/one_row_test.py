@@ -1,0 +1,42 @@
+#!/usr/bin/env python3
+"""A workload is a line in the table, as the README says: adds one, builds the program with it, and runs it in both worlds.
+
+usage: one_row_test.py ROOT BUILD
+"""
+import json
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / 'mutants'))
+from building import Builder  # noqa: E402
+from patches import Hunk, Mutant  # noqa: E402
+
+TABLE = 'constexpr WorkloadRow workload_rows[] = {'
+ROW = '{{"guest-list", "set", "guests who sign in", Objects::sets}, use_sets},'
+
+
+def main():
+    root, build = (Path(name).resolve() for name in sys.argv[1:3])
+    patch = Mutant(name='row', path=Path(__file__), kind='', section='', breaks='', detectors=[], real='', preset='', budget=0, options={},
+                   files={'workloads/workload.cpp': [Hunk(1, [TABLE], [TABLE, ROW])]})
+    program = Builder(root, build, jobs=1, quick=True).build('faultline', patch)
+    with tempfile.TemporaryDirectory() as folder:
+        environment = {**os.environ, 'FAULTLINE_STATE': f'{folder}/state', 'PATH': f'{build}/bin:{os.environ["PATH"]}'}
+
+        def said(*words):
+            return subprocess.run([program, *words], cwd=folder, env=environment, stdout=subprocess.PIPE, text=True, check=True).stdout
+
+        for words in (['run', '--help'], ['sim', '--help'], ['--man'], ['--completion', 'bash'], ['--completion', 'fish']):
+            assert 'guest-list' in said(*words), words
+        assert 'none failed' in said('sim', '--workload', 'guest-list', '--seeds', '1..2', '--nemesis', 'none')
+        for target in ('raft', 'redis'):
+            verdict = json.loads(said('run', '--target', target, '--workload', 'guest-list', '--nemesis', 'none', '--time-limit', '2s',
+                                      '--operation-timeout', '20s', '--json'))
+            assert (verdict['verdict'], verdict['model'], verdict['workload']) == ('valid', 'set', 'guest-list'), verdict
+
+
+if __name__ == '__main__':
+    main()
