@@ -21,6 +21,9 @@ if(NOT FAULTLINE_SANITIZE)
   find_library(FAULTLINE_HEAP mimalloc REQUIRED)
 endif()
 
+# Where checks and simulations spend their time; see faultline_link_first.
+set(FAULTLINE_FAST_ROOMS raft_core raft_kv raft_storage raft_host raft_gateway sim raft_sim history checker workloads etcd_codec)
+
 add_subdirectory(history)
 add_subdirectory(checker)
 add_subdirectory(workloads)

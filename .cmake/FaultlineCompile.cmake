@@ -7,7 +7,7 @@ set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
-set(CMAKE_CXX_FLAGS_RELEASE "-O2")
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -fno-semantic-interposition")
 set(CMAKE_CXX_FLAGS_DEV "-O1 -g1 -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS")
 find_package(Threads REQUIRED)
 
@@ -16,13 +16,18 @@ find_package(Threads REQUIRED)
 add_compile_options(-fPIC -pipe $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
 
 add_library(faultline_flags INTERFACE)
+# Warnings are errors where the project is developed. A user's build does not look for them: that takes time, and a new compiler has new ones.
 # GCC 12 takes the frames of coroutines for pointers of another allocator (mismatched-new-delete), and the sources of a batch for headers
 # (subobject-linkage).
-target_compile_options(faultline_flags INTERFACE
-  -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wno-sign-conversion -Wnon-virtual-dtor -Woverloaded-virtual -Wold-style-cast
-  -Wimplicit-fallthrough -Wno-missing-field-initializers -Werror
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict -Wno-maybe-uninitialized -Wno-mismatched-new-delete -Wno-subobject-linkage -Wduplicated-cond
-                           -Wlogical-op>)
+if(FAULTLINE_TESTS OR FAULTLINE_BENCH)
+  target_compile_options(faultline_flags INTERFACE
+    -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wno-sign-conversion -Wnon-virtual-dtor -Woverloaded-virtual -Wold-style-cast
+    -Wimplicit-fallthrough -Wno-missing-field-initializers -Werror
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict -Wno-maybe-uninitialized -Wno-mismatched-new-delete -Wno-subobject-linkage -Wduplicated-cond
+                             -Wlogical-op>)
+else()
+  target_compile_options(faultline_flags INTERFACE -w)
+endif()
 
 if(FAULTLINE_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all)
@@ -45,9 +50,13 @@ set(FAULTLINE_HEADERS_standard <algorithm> <array> <atomic> <charconv> <chrono> 
 set(FAULTLINE_HEADERS_system ${FAULTLINE_HEADERS_standard} <filesystem> <fstream> <mutex> <thread> <nlohmann/json.hpp>)
 set(FAULTLINE_HEADERS_tests ${FAULTLINE_HEADERS_standard} <filesystem> <fstream> <mutex> <thread> <gtest/gtest.h>)
 
-# Optimises the target at `level` (3, 2, 1, g or 0) and lets it share the precompiled FAULTLINE_HEADERS_<headers> with others of that level.
+# Optimises the target at `level` (3, 2, 1 or g) and lets it share the precompiled FAULTLINE_HEADERS_<headers> with others of that level.
 function(faultline_optimise target level headers)
   set(option $<$<CONFIG:Release,Dev>:-O${level}>)
+  # The code of the tests themselves has sanitizers in the preset `thorough` alone: they double its time to compile, and slow its oracles.
+  if(headers STREQUAL "tests" AND NOT FAULTLINE_SANITIZE STREQUAL "thorough")
+    list(APPEND option -fno-sanitize=all $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>)
+  endif()
   target_compile_options(${target} PRIVATE ${option})
   # A compiler cache cannot look into precompiled headers.
   if(CMAKE_CXX_COMPILER_LAUNCHER)

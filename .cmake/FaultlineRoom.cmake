@@ -66,9 +66,17 @@ function(faultline_room name)
   endif()
 endfunction()
 
+# Of the instances of a template the linker keeps the first that it meets, so the objects of well optimised rooms go in front.
+function(faultline_link_first target)
+  foreach(room IN LISTS ARGN)
+    target_link_libraries(${target} PRIVATE $<TARGET_OBJECTS:faultline_${room}>)
+  endforeach()
+endfunction()
+
 function(faultline_program name main)
-  cmake_parse_arguments(PROGRAM "UNINSTALLED" "" "DEPENDS;PRIVATE" ${ARGN})
+  cmake_parse_arguments(PROGRAM "UNINSTALLED" "" "FIRST;DEPENDS;PRIVATE" ${ARGN})
   add_executable(${name} ${main})
+  faultline_link_first(${name} ${PROGRAM_FIRST})
   foreach(dependency IN LISTS PROGRAM_DEPENDS)
     target_link_libraries(${name} PRIVATE faultline::${dependency})
   endforeach()
@@ -80,7 +88,7 @@ function(faultline_program name main)
   endif()
 endfunction()
 
-# Its own sources are not optimised, as they take longer to compile than to run; COMPUTES says that they do search or simulate much.
+# Its own sources are hardly optimised, as they take longer to compile than to run; COMPUTES says that they do search or simulate much.
 # Labels let `ctest -L` choose. tests/run has two slots for each core: WAITS says that a test mostly waits for daemons, timeouts and
 # sockets and takes one of them; whatever computes takes two, which is a core.
 function(faultline_tests name)
@@ -108,7 +116,7 @@ function(faultline_tests name)
   if(TESTS_COMPUTES)
     faultline_optimise(${target} 1 tests)
   else()
-    faultline_optimise(${target} 0 tests)
+    faultline_optimise(${target} g tests)
   endif()
   gtest_discover_tests(${target} TEST_PREFIX "${name}." DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
                        PROPERTIES TIMEOUT ${TESTS_TIMEOUT} PROCESSORS ${slots} ${TESTS_PROPERTIES})

@@ -3,5 +3,5 @@
 find_package(nlohmann_json REQUIRED)
 faultline_room(checker EXPORTED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
                                              monitors/sets proof explain explain/classes online
-               DEPENDS history
+               APART proof/brute_force.cpp proof/judged_model.cpp register/search.cpp DEPENDS history
                PRIVATE fmt::fmt Threads::Threads $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

@@ -20,5 +20,6 @@ faultline_room(cli WAITS SOURCES_FROM run run_folder targets sim campaign campai
                DEPENDS cli_check live remote serve raft_sim ${targets}
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
-faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP})
-faultline_program(faultline-check "main/check.cpp;main/heap.cpp" UNINSTALLED DEPENDS cli_check PRIVATE ${FAULTLINE_HEAP})
+faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP}
+                  FIRST ${FAULTLINE_FAST_ROOMS})
+faultline_program(faultline-check "main/check.cpp;main/heap.cpp" UNINSTALLED FIRST history checker DEPENDS cli_check PRIVATE ${FAULTLINE_HEAP})

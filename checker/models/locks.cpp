@@ -1,4 +1,4 @@
-// Locks that are held until they are released. See models_leases.cpp for those that end by themselves.
+// Locks that are held until they are released. See leases.cpp for those that end by themselves.
 #include <faultline/assert.hpp>
 #include <faultline/models.hpp>
 #include <faultline/rng.hpp>

@@ -267,7 +267,8 @@ await claim('printed, a page takes two sheets', async () => {
 await claim('screenshots of first screen, whole page, dark, mobile and print', async () => {
   for (const name of ['stale-read', 'nodes', 'wide-and-deep', 'valid', 'sized-1000000']) {
     await using(name, {}, async page => {
-      const shot = (kind, fullPage) => page.screenshot({path: join(screenshots, `${name}-${kind}.png`), fullPage});
+      const shot = (kind, fullPage) => (name === 'stale-read' || process.env.FL_SCREENSHOTS) &&
+        page.screenshot({path: join(screenshots, `${name}-${kind}.png`), fullPage});
       await settle(page);
       await shot('first', false);
       await shot('whole', true);

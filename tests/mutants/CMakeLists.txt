@@ -12,8 +12,8 @@ faultline_optimise(mutants_judge g system)
 faultline_optimise(mutants_drive g system)
 add_test(NAME mutants.histories COMMAND Python3::Interpreter ${runner} histories ${cache} --program $<TARGET_FILE:mutants_judge>)
 # Each planted bug by its own script, in parts that run beside other tests. A part compiles some sources anew for each of its bugs.
-foreach(part RANGE 1 9)
+foreach(part RANGE 1 3)
   add_test(NAME mutants.scripts.${part}
-           COMMAND Python3::Interpreter ${runner} scripts ${cache} --jobs 1 --part ${part}/9)
+           COMMAND Python3::Interpreter ${runner} scripts ${cache} --jobs 1 --part ${part}/3)
   set_tests_properties(mutants.scripts.${part} PROPERTIES TIMEOUT 900 PROCESSORS 2 COST 50)
 endforeach()

@@ -3,7 +3,10 @@
 A mutant compiles only the batches that its patch touches, itself or through headers, with the very commands of that build, and links
 them in front of that build's archives: of what an archive has, too, the linker takes the object named first. So the clean program is
 the build's own, and 45 mutants cost about fifty objects. An object is known by its command and everything it includes from the tree;
-two runs may share one cache."""
+two runs may share one cache.
+
+A quick build beside the preset dev compiles single sources instead. The rest of their batch comes from the archive and calls the new functions, because GCC
+neither inlines nor binds what another object may replace (-fPIC). If it did, the bug would survive its script, and that test would fail."""
 
 import concurrent.futures
 import fcntl
@@ -147,7 +150,8 @@ class Builder:
         sum_ = hashlib.sha256()
         for word in self.recipe(program).link:
             if word.endswith((".a", ".o")):
-                sum_.update((self.folder / word).read_bytes())
+                status = (self.folder / word).stat()
+                sum_.update(f"{word} {status.st_size} {status.st_mtime_ns}".encode())
         return sum_.hexdigest()
 
     def build(self, program: str, mutant: Mutant | None = None) -> Path:
@@ -166,7 +170,7 @@ class Builder:
             del words[output:output + 2]
             first = next(i for i, word in enumerate(words) if word.endswith((".a", ".o")))
             words[first:first] = map(str, objects)
-            self._run([*words, "-Wl,-S", "-o"], built, self.folder)
+            self._run([*words, "-Wl,-S,--allow-multiple-definition", "-o"], built, self.folder)
         return built
 
     def compile_changed(self, mutant: Mutant) -> int:
@@ -174,8 +178,11 @@ class Builder:
         return len(self._objects("drive", mutant))
 
     def _objects(self, program: str, mutant: Mutant) -> list[Path]:
-        sources = self.recipe(program).sources
+        recipe = self.recipe(program)
+        sources = recipe.sources
         clean, tree = Tree(self.root, self.folders()), Tree(self.root, self.folders(), apply(mutant, self.root))
+        if self.quick and "-fno-semantic-interposition" not in recipe.link:
+            sources = {member: words for path, words in sources.items() for member in clean.needs(path) if member.endswith(".cpp")}
         changed = [path for path in sources if set(tree.needs(path)) & set(mutant.files) and clean.digest(path) != tree.digest(path)]
         objects = [self.cache / "objects" / f"{tree.digest(path, shlex.join(self._command(sources[path])))}.o" for path in changed]
         missing = [(path, file) for path, file in zip(changed, objects) if not file.exists()]

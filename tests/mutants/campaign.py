@@ -19,7 +19,7 @@ ASSERTED = {
     "snapshot.index > commit_": "I:MON",
 }
 SEEDS_AT_ONCE = 200
-# The columns of the matrix: nemesis/presets.cpp says what each is.
+# The columns of the matrix: nemesis/drawing/presets.cpp says what each is.
 PRESETS = ["none", "kill", "partition", "directed", "frames", "power", "io", "pause", "clock", "membership", "snapshot",
            "swarm", "default"]
 

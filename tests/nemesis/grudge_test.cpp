@@ -333,7 +333,8 @@ TEST(Resolve, WhatIsUnknownIsRefusedByName) {
   EXPECT_EQ(refused(fault("kill", {{"target", Value::list({"n7"})}})), "unknown node 'n7'\n  known: n1, n2, n3");
   EXPECT_FALSE(refused(fault("kill", {{"target", Value::list({})}})).empty());
   EXPECT_FALSE(refused(fault("kill", {})).empty());
-  EXPECT_EQ(refused(fault("membership", {{"change", "shrnk"}})), "unknown change 'shrnk'\n  did you mean 'shrink'?");
+  EXPECT_EQ(refused(fault("membership", {{"change", "shrnk"}})),
+            "unknown change of membership 'shrnk'\n  did you mean 'shrink'?");
   EXPECT_EQ(refused(fault("membership", {{"change", "shrink"}, {"target", "all"}})),
             "unknown target of a shrink 'all'\n  known: one, primaries");
   EXPECT_FALSE(refused(fault("membership", {{"change", "shrink"}})).empty());

@@ -20,8 +20,8 @@ std::string at(LogIndex index, Term term) { return text(index) + "/" + text(term
 std::string ids(const std::vector<Member>& members) {
   std::string all;
   for (const Member& member : members) {
-    all += " " + text(member.id);
-    if (member.stay > StayId{1}) all += "@" + text(begin_of(member.stay));  // the entry that began it
+    all.append(" ").append(text(member.id));
+    if (member.stay > StayId{1}) all.append("@").append(text(begin_of(member.stay)));  // the entry that began it
   }
   return all;
 }

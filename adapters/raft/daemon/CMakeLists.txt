@@ -1,4 +1,6 @@
 # raftd: the reference target. Its room is a library, so that tests reach the parts.
-faultline_room(raft_daemon EXCEPT main.cpp DEPENDS raft_host raft_gateway live
-               PRIVATE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11)
-faultline_program(raftd main.cpp DEPENDS raft_daemon PRIVATE fmt::fmt)
+faultline_room(raft_daemon EXCEPT main.cpp APART events.cpp metrics.cpp node.cpp
+               DEPENDS raft_host raft_gateway live PRIVATE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11)
+# CLI11 takes long to optimise, and runs once.
+set_source_files_properties(settings.cpp PROPERTIES COMPILE_OPTIONS -Og SKIP_PRECOMPILE_HEADERS ON)
+faultline_program(raftd main.cpp FIRST raft_core raft_kv raft_storage raft_host raft_gateway DEPENDS raft_daemon PRIVATE fmt::fmt)

@@ -1,6 +1,6 @@
 #include "client.hpp"
 
-#include <nlohmann/json.hpp>
+#include <faultline/formats.hpp>
 
 #include <algorithm>
 
@@ -86,12 +86,10 @@ void RaftClient::receive(std::string bytes) {
 }
 
 void RaftClient::receive_session(const etcd::Reply& reply) {
-  const auto json = nlohmann::json::parse(reply.body, nullptr, false);
-  const auto id = json.is_object() ? json.find("ID") : json.end();
-  if (reply.status != 200 || !json.is_object() || id == json.end() || !id->is_string()) {
+  const auto json = parse_json(reply.body);
+  if (reply.status != 200 || !json || !json.value().get("ID").is_string())
     return end_unanswered(false, "no session: " + reply.body);
-  }
-  session_ = id->get<std::string>();
+  session_ = json.value().get("ID").as_text();
   send();
 }
 

@@ -61,7 +61,7 @@ Performed perform(const Schedule& schedule, const SimOptions& options) {
           counter(note.value.get("done"), name.as_text());
   }
   if (const auto healed = world.heal_all(); !healed) result.problem = healed.error().to_string();
-  world.run_until(world.now() + 40s);
+  for (int waited = 0; waited < 40 && !world.settled(); ++waited) world.run_until(world.now() + 1s);
   if (!world.settled()) result.problem = "members are still being changed";
   const auto probed = world.heal_all();
   if (!probed || !probed.value().get("refused").is_null()) result.problem = "not all are back";

@@ -6,8 +6,6 @@ project(faultline_fuzz LANGUAGES CXX)
 get_filename_component(root "${CMAKE_CURRENT_SOURCE_DIR}/../../.." ABSOLUTE)
 list(APPEND CMAKE_MODULE_PATH "${root}/.cmake")
 include(FaultlineRoom)
-# The build of everything judges warnings; here another compiler would judge them again, by rules of its own.
-target_compile_options(faultline_flags INTERFACE -w)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_package(simdjson REQUIRED)

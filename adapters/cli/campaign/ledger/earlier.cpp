@@ -15,8 +15,8 @@ constexpr std::size_t most_remembered = 90;
 
 std::string cell_name(const CampaignCell& cell) { return cell.target + " × " + cell.workload + " × " + cell.nemesis; }
 
-const PastFinding* find(const PastCampaign& past_one, const std::string& id) {
-  for (const PastFinding& finding : past_one.findings) {
+const PastFinding* find(const PastCampaign& record, const std::string& id) {
+  for (const PastFinding& finding : record.findings) {
     if (finding.id == id) return &finding;
   }
   return nullptr;
@@ -24,19 +24,19 @@ const PastFinding* find(const PastCampaign& past_one, const std::string& id) {
 
 }  // namespace
 
-std::string to_json(const PastCampaign& past_one) {
-  const CampaignNight& c = past_one.counts;
-  Json object{{"schema", 1},          {"name", past_one.name}, {"utc", c.utc},
-              {"verdict", c.verdict}, {"runs", c.runs},        {"valid", c.valid}};
+std::string to_json(const PastCampaign& record) {
+  const CampaignNight& c = record.counts;
+  Json object{{"schema", 1},          {"name", record.name}, {"utc", c.utc},
+              {"verdict", c.verdict}, {"runs", c.runs},      {"valid", c.valid}};
   object["new"] = c.fresh;
   object["known"] = c.known;
   object["unknown"] = c.unknown;
   object["broken"] = c.broken;
   object["seconds"] = c.seconds;
-  object["seconds_per_simulated"] = past_one.seconds_per_simulated;
-  object["seconds_beside_live"] = past_one.seconds_beside_live;
+  object["seconds_per_simulated"] = record.seconds_per_simulated;
+  object["seconds_beside_live"] = record.seconds_beside_live;
   object["findings"] = Json::array();
-  for (const PastFinding& f : past_one.findings) {
+  for (const PastFinding& f : record.findings) {
     object["findings"].push_back({{"id", f.id},
                                   {"target", f.target},
                                   {"workload", f.workload},
@@ -45,15 +45,15 @@ std::string to_json(const PastCampaign& past_one) {
                                   {"failed", f.failed},
                                   {"runs", f.runs}});
   }
-  object["cells"] = past_one.cells;
+  object["cells"] = record.cells;
   return object.dump(1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
 
 Result<PastCampaign> past_from(std::string_view json) try {
   const Json object = Json::parse(json);
   if (object.at("schema").get<int>() != 1) return Error::environment("its schema is not 1");
-  PastCampaign past_one{.name = object.at("name").get<std::string>(), .counts = {}, .findings = {}, .cells = {}};
-  CampaignNight& c = past_one.counts;
+  PastCampaign record{.name = object.at("name").get<std::string>(), .counts = {}, .findings = {}, .cells = {}};
+  CampaignNight& c = record.counts;
   c.utc = object.at("utc").get<std::string>();
   c.verdict = object.at("verdict").get<std::string>();
   c.runs = object.at("runs").get<std::size_t>();
@@ -63,58 +63,58 @@ Result<PastCampaign> past_from(std::string_view json) try {
   c.unknown = object.at("unknown").get<std::size_t>();
   c.broken = object.at("broken").get<std::size_t>();
   c.seconds = object.at("seconds").get<double>();
-  past_one.seconds_per_simulated = object.value("seconds_per_simulated", 0.0);
-  past_one.seconds_beside_live = object.value("seconds_beside_live", 0.0);
+  record.seconds_per_simulated = object.value("seconds_per_simulated", 0.0);
+  record.seconds_beside_live = object.value("seconds_beside_live", 0.0);
   for (const Json& f : object.at("findings")) {
-    past_one.findings.push_back({.id = f.at("id").get<std::string>(),
-                                 .target = f.at("target").get<std::string>(),
-                                 .workload = f.at("workload").get<std::string>(),
-                                 .anomaly = f.at("class").get<std::string>(),
-                                 .known = f.at("known").get<bool>(),
-                                 .failed = f.at("failed").get<std::size_t>(),
-                                 .runs = f.at("runs").get<std::size_t>()});
+    record.findings.push_back({.id = f.at("id").get<std::string>(),
+                               .target = f.at("target").get<std::string>(),
+                               .workload = f.at("workload").get<std::string>(),
+                               .anomaly = f.at("class").get<std::string>(),
+                               .known = f.at("known").get<bool>(),
+                               .failed = f.at("failed").get<std::size_t>(),
+                               .runs = f.at("runs").get<std::size_t>()});
   }
-  past_one.cells = object.at("cells").get<std::vector<std::string>>();
-  c.findings = past_one.findings.size();
-  return past_one;
+  record.cells = object.at("cells").get<std::vector<std::string>>();
+  c.findings = record.findings.size();
+  return record;
 } catch (const nlohmann::json::exception& error) {
   return Error::environment(fmt::format("it is no record of a campaign: {}", error.what()));
 }
 
 PastCampaign past_of(const CampaignReport& report) {
   const CampaignCounts counts = campaign_counts(report);
-  PastCampaign past_one{.name = report.name, .counts = {}, .findings = {}, .cells = {}};
-  past_one.counts = {.utc = report.utc,
-                     .verdict = campaign_verdict(report),
-                     .runs = counts.done,
-                     .valid = counts.valid,
-                     .findings = report.findings.size(),
-                     .fresh = counts.fresh,
-                     .known = counts.known,
-                     .unknown = counts.unknown,
-                     .broken = counts.broken,
-                     .seconds = report.seconds};
+  PastCampaign record{.name = report.name, .counts = {}, .findings = {}, .cells = {}};
+  record.counts = {.utc = report.utc,
+                   .verdict = campaign_verdict(report),
+                   .runs = counts.done,
+                   .valid = counts.valid,
+                   .findings = report.findings.size(),
+                   .fresh = counts.fresh,
+                   .known = counts.known,
+                   .unknown = counts.unknown,
+                   .broken = counts.broken,
+                   .seconds = report.seconds};
   for (const CampaignFinding& f : report.findings) {
-    past_one.findings.push_back({.id = f.id,
-                                 .target = f.target,
-                                 .workload = f.workload,
-                                 .anomaly = f.anomaly,
-                                 .known = f.state == FindingState::known,
-                                 .failed = f.failed,
-                                 .runs = f.runs});
+    record.findings.push_back({.id = f.id,
+                               .target = f.target,
+                               .workload = f.workload,
+                               .anomaly = f.anomaly,
+                               .known = f.state == FindingState::known,
+                               .failed = f.failed,
+                               .runs = f.runs});
   }
   for (const CampaignCell& cell : report.cells) {
-    if (cell.runs > cell.not_run) past_one.cells.push_back(cell_name(cell));
+    if (cell.runs > cell.not_run) record.cells.push_back(cell_name(cell));
   }
-  return past_one;
+  return record;
 }
 
 void compare(CampaignReport& report, const std::vector<PastCampaign>& earlier) {
   for (CampaignFinding& finding : report.findings) {
     finding.nights = earlier.size();
-    for (const PastCampaign& past_one : earlier) {
-      if (find(past_one, finding.id) == nullptr) continue;
-      if (finding.nights_seen++ == 0) finding.since = past_one.counts.utc;
+    for (const PastCampaign& record : earlier) {
+      if (find(record, finding.id) == nullptr) continue;
+      if (finding.nights_seen++ == 0) finding.since = record.counts.utc;
     }
     if (finding.nights_seen > 0 && finding.state == FindingState::fresh) finding.state = FindingState::again;
   }

@@ -128,7 +128,7 @@ TEST(RemoteLease, ANodeHealsWhatLapsesAndTheNextStartReportsIt) {
             .apply({.kind = "clock",
                     .nodes = {"n3"},
                     .grudge = {},
-                    .parameters = Value::map({{"change", "jump"}, {"by", "1h"}})})
+                    .parameters = Value::map({{"clock", "wall"}, {"change", "jump"}, {"by", "1h"}})})
             .ok();
     std::ofstream(nodes.folder() / "broken") << done;
     ::pause();
@@ -173,7 +173,7 @@ bool break_all(LocalCluster& cluster, bool packets) {
   std::ofstream(cluster.place("n3").data_directory / "resting") << "as it was";
   return apply("bit_flip", "n3", Value::map({{"file", "resting"}})) &&
          apply("slow_disk", "n1", Value::map({{"latency", "20ms"}})) &&
-         apply("io_error", "n2", Value::map({{"file", "unsynced"}})) &&
+         apply("io_error", "n2", Value::map({{"call", "write"}, {"file", "unsynced"}})) &&
          apply("pressure", "n2", Value::map({{"speed", 0.1}})) &&
          (!packets ||
           (apply("packet", "n1", Value::map({{"delay", "50ms"}, {"loss", 0.1}})) && apply("clog", "n3", Value())));
