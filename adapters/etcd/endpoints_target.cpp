@@ -75,8 +75,9 @@ class EndpointsTarget final : public live::RunningTarget {
       node.gateway.endpoint = std::move(resolved).value();
       const auto version = ask_version(node.gateway, options_.ready_limit);
       if (!version) return unusable(node, version.error());
-      const auto status = ask_whether_it_serves(node.gateway, options_.ready_limit);
+      auto status = ask_whether_it_serves(node.gateway, options_.ready_limit);
       if (!status) return unusable(node, status.error());
+      if (status.value().version.empty()) status.value().version = version.value();
       versions.insert(version.value());
       // Which some users may not ask for.
       const auto members = ask_members(node.gateway, options_.ready_limit);

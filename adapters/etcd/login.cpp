@@ -56,10 +56,16 @@ std::optional<Error> refusal(const Reply& reply) {
   if (!error) return std::nullopt;
   if (error->message.starts_with("etcdserver: authentication failed"))
     return Error::environment("the user's name or password is wrong", "check --user and where its password is from");
-  if (error->message == "etcdserver: permission denied")
+  if (denies_permission(reply))
     return Error::environment("this user may not read and write keys under faultline/",
                               "etcdctl role grant-permission ROLE --prefix=true readwrite faultline/");
   return std::nullopt;
+}
+
+bool denies_permission(const Reply& reply) {
+  const auto object = parse_object(reply.body);
+  const auto error = object ? parse_error(object->root()) : std::nullopt;
+  return error && error->message == "etcdserver: permission denied";
 }
 
 Result<std::string> parse_token(const Reply& reply) {

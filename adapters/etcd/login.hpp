@@ -54,6 +54,8 @@ class Login {
 bool wants_token(const Reply& reply);
 // Why the gateway lets nobody in like that, and what would help; nothing: that is not what the reply says.
 std::optional<Error> refusal(const Reply& reply);
+// The user is known, and may not do this.
+bool denies_permission(const Reply& reply);
 // What authenticate answered: a token, "" where users are off, else the error.
 Result<std::string> parse_token(const Reply& reply);
 

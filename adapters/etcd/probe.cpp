@@ -57,9 +57,14 @@ Result<std::string> ask_version(const Gateway& gateway, Duration limit) {
 
 Result<MemberStatus> ask_whether_it_serves(const Gateway& gateway, Duration limit) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
-  auto status = ask_status(gateway, limit);
+  const auto answer = call(gateway, status_request(), limit);
+  // etcd 3.5.30 and early 3.6 tell their status to root alone (etcd-io/etcd#21663); the read shows the same.
+  const bool is_withheld = answer && denies_permission(answer.value());
+  const auto told = is_withheld ? answer : let_in(gateway, answer);
+  if (!told) return told.error();
+  auto status = is_withheld ? MemberStatus() : parse_status(told.value());
   if (!status) return status.error();
-  if (status.value().leader == 0) return Error::environment(named(gateway, "knows no leader"));
+  if (!is_withheld && status.value().leader == 0) return Error::environment(named(gateway, "knows no leader"));
 
   auto read = Conversation::start(probe_invocation("read"), {});
   FL_ASSERT(read.ok());
@@ -70,6 +75,7 @@ Result<MemberStatus> ask_whether_it_serves(const Gateway& gateway, Duration limi
   FL_ASSERT(completion.has_value());
   if (completion->type != EventType::ok)
     return Error::environment(named(gateway, "no linearizable read: " + completion->error));
+  if (is_withheld) status.value().member_id = completion->member_id.value_or(0);
   return status;
 }
 

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstdio>
 
 namespace faultline::etcd {
@@ -16,7 +17,9 @@ class Upgrades final : public FaultPort {
   std::vector<NodeName> nodes() const override { return cluster_.nodes(); }
   std::vector<NodeName> primaries() override { return cluster_.primaries(); }
   Result<void> supports(const Fault& fault) const override {
-    const Minor to = minor_of(fault);
+    // Where all other versions are older, no upgrade can change anything.
+    const Minor other = *std::max_element(minors_.begin() + 1, minors_.end());
+    const Minor to = fault.kind == "upgrade" ? std::min(minor_of(fault), other) : newest_;
     return to < minors_.front() ? refusal(minors_.front(), to) : cluster_.supports(fault);
   }
   Result<Value> apply(const Fault& fault) override {

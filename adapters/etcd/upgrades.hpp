@@ -21,7 +21,7 @@ Minor minor_in(const std::string& text);
 // By running the program.
 Minor ask_minor(const std::string& program);
 
-// `minors`: of the versions that upgrades choose from; the first is where the cluster begins. The cluster outlives it.
+// `minors`: of the two or more versions that upgrades choose from; the first is where the cluster begins. The cluster outlives it.
 std::unique_ptr<FaultPort> without_ways_back(FaultPort& cluster, std::vector<Minor> minors);
 
 }  // namespace faultline::etcd

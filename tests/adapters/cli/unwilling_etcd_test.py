@@ -10,7 +10,7 @@ The server is this script's own, on a port of the loopback that nobody else has.
   few       every seventieth operation is done, the others are refused
   full      writes are refused for want of space, reads find nothing
 Every run must end unknown (exit code 2) and name the cause, also when it is watched and as a cell of a campaign. A server that does its
-work is the control: its run is valid.
+work is the control: its run is valid, also if it tells its status to root alone, as etcd 3.5.30 does (discreet).
 """
 import base64
 import collections
@@ -24,6 +24,7 @@ import threading
 
 PROBE = 'faultline-probe'
 HEADER = {'cluster_id': '1', 'member_id': '2', 'revision': '7', 'raft_term': '3'}
+WILLING = ('works', 'discreet')
 CAUSES = {'refuses': 'too many requests', 'silent': 'timeout', 'missing': '404', 'few': 'too many requests',
           'full': 'database space exceeded'}
 
@@ -67,7 +68,9 @@ class Answers(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         asked = json.loads(self.rfile.read(int(self.headers.get('Content-Length', 0))) or b'{}')
         key = base64.b64decode(asked.get('key', '')).decode('utf-8', 'replace')
-        if self.path == '/v3/maintenance/status':
+        if self.path == '/v3/maintenance/status' and self.server.mode == 'discreet':
+            self.answer({'message': 'etcdserver: permission denied', 'code': 7}, 403)
+        elif self.path == '/v3/maintenance/status':
             self.answer({'header': HEADER, 'version': '3.4.23', 'leader': '2', 'raftTerm': '3'})
         elif self.path == '/v3/cluster/member/list':
             self.answer({'header': HEADER, 'members': [{'ID': '2', 'name': 'mock', 'clientURLs': [self.server.url]}]})
@@ -130,14 +133,14 @@ def check_run(faultline, mode, folder):
         etcd = Etcd(mode)
         threading.Thread(target=etcd.serve_forever, daemon=True).start()
         try:
-            seen = run(run_command(faultline, etcd, *watched), folder, 0 if mode == 'works' else 2)
+            seen = run(run_command(faultline, etcd, *watched), folder, 0 if mode in WILLING else 2)
         finally:
             etcd.ended.set()
             etcd.shutdown()
             etcd.server_close()
         outcomes = collections.Counter({name: seen[name] for name in ('succeeded', 'failed', 'open')})
         require(sum(outcomes.values()) == seen['operations'] > 0, f'{mode}: the outcomes do not add up', seen)
-        if mode == 'works':
+        if mode in WILLING:
             require(seen['verdict'] == 'valid' and not seen['untested'], 'a server that works is not valid', seen)
             continue
         require(seen['verdict'] == 'unknown' and seen['untested'], f'{mode}: not unknown', seen)
@@ -175,7 +178,7 @@ seeds = "1..2"
 
 def main():
     faultline = pathlib.Path(sys.argv[1]).resolve()
-    chosen = sys.argv[2:] or ['works', *CAUSES, 'campaign']
+    chosen = sys.argv[2:] or [*WILLING, *CAUSES, 'campaign']
     for mode in chosen:
         with tempfile.TemporaryDirectory(prefix='faultline-unwilling-') as folder:
             if mode == 'campaign':

@@ -44,8 +44,9 @@ TEST(Upgrades, NeverLeadBackToAnOlderMinorVersion) {
 
 TEST(Upgrades, AnOlderVersionThanTheFirstIsRefusedBeforehand) {
   Willing cluster;
-  const auto faults = without_ways_back(cluster, {{3, 5}, {3, 4}});
+  const auto faults = without_ways_back(cluster, {{3, 5}, {3, 4}, {3, 5}});
   EXPECT_TRUE(faults->supports(upgrade_to(1)).ok());
+  EXPECT_FALSE(without_ways_back(cluster, {{3, 5}, {3, 4}})->supports(upgrade_to(1)).ok()) << "it can go nowhere";
   EXPECT_FALSE(faults->supports(upgrade_to(2)).ok());
 }
 

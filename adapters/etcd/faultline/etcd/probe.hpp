@@ -23,7 +23,8 @@ Result<MemberStatus> ask_status(const Gateway& gateway, Duration limit);
 Result<std::vector<Member>> ask_members(const Gateway& gateway, Duration limit);
 Result<std::string> ask_version(const Gateway& gateway, Duration limit);
 
-// The node's status, if it knows a leader and answers a linearizable read; else the error says what it lacks.
+// The node's status, if it knows a leader and answers a linearizable read; else the error says what it lacks. A user who may not ask
+// for the status learns `member_id` alone.
 Result<MemberStatus> ask_whether_it_serves(const Gateway& gateway, Duration limit);
 
 // Deletes every key that starts with the prefix; how many there were.
