@@ -187,7 +187,7 @@ EventIndex History::end(Client& client, Row& row) {
   return i;
 }
 
-EventIndex History::append_row(Row& row) {
+[[gnu::flatten]] EventIndex History::append_row(Row& row) {
   if (size() >= max_events) return none;
   Client& who = client(row.process);
   if (row.type == EventType::invoke) return who.open == none && who.retired == none ? begin(who, row) : none;

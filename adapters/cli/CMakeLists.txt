@@ -11,7 +11,7 @@ endif()
 configure_file(version.hpp.in generated/version.hpp @ONLY)
 
 # What judging a file needs. Of the targets it knows the facts alone.
-faultline_room(cli_check WAITS SOURCES_FROM . options check DEPENDS history checker workloads nemesis reports
+faultline_room(cli_check LIGHT SOURCES_FROM . options check DEPENDS history checker workloads nemesis reports
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 tomlplusplus::tomlplusplus Boost::headers)
 target_include_directories(faultline_cli_check PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated ../live)
 

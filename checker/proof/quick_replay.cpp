@@ -145,10 +145,11 @@ class Numbers {
     }
   }
   // Values whose number is 0 again are forgotten, so that the table of a short queue stays in the processor's cache.
-  void grow() {
+  [[gnu::noinline]] void grow() {
+    constexpr std::size_t roomy = 1024;  // up to here it doubles anyway, so that this is seldom done
     used_ = 0;
     for (const Slot& slot : slots_) used_ += slot.number != 0;
-    std::vector<Slot> before(std::bit_ceil(std::max<std::size_t>(16, 4 * used_)));
+    std::vector<Slot> before(std::bit_ceil(std::max({std::size_t{16}, 4 * used_, std::min(2 * slots_.size(), roomy)})));
     before.swap(slots_);
     shift_ = 64 - std::countr_zero(slots_.size());
     for (const Slot& slot : before) {
@@ -487,7 +488,7 @@ class QuickReplay {
   }
 
   // Up to an operation of another stretch.
-  bool follow(Course& course) {
+  [[gnu::flatten]] bool follow(Course& course) {
     constexpr std::uint64_t polls_every = 4096;
     for (; !course.order.empty(); course.order = course.order.subspan(1)) {
       const OperationIndex o = course.order.front();
@@ -525,7 +526,7 @@ class QuickReplay {
   }
 
   // What the verifier's own reading makes of it; few are read so, and each is kept.
-  std::optional<Step> read_duty(OperationIndex o, Does does) {
+  [[gnu::noinline]] std::optional<Step> read_duty(OperationIndex o, Does does) {
     const Duty duty = duties_.of(o);
     if (duty.obligation == Obligation::nothing || (duty.call.failed && does != Does::swaps)) return std::nullopt;
     if (duty.obligation == Obligation::must && Object::named(duty.call.f) != does) return std::nullopt;

@@ -118,7 +118,7 @@ std::string_view between(const char* at, const char* past) { return {at, static_
 
 }  // namespace
 
-FastJsonl::Taken FastJsonl::take(std::string_view window, std::uint64_t first_line) {
+[[gnu::flatten]] FastJsonl::Taken FastJsonl::take(std::string_view window, std::uint64_t first_line) {
   const char* const start = window.data();
   const char* const end = start + window.size();
   const char* at = start;
@@ -290,7 +290,7 @@ bool FastJsonl::intern(Parsed& parsed) {
 }
 
 // What follows the opening quote, closing quote included, if that fits a word; else among the other texts.
-void FastJsonl::remember_function(std::string_view text, FunctionId id) {
+[[gnu::noinline]] void FastJsonl::remember_function(std::string_view text, FunctionId id) {
   constexpr std::size_t most_short = 8;
   const std::size_t size = text.size() - 1;
   if (size > 8 || short_functions_.size() == most_short) {
@@ -350,7 +350,7 @@ const char* FastJsonl::remembered(const char* at, const char* past, Value& value
   return past;
 }
 
-const char* FastJsonl::extras(const char* at, const char* end, Parsed& parsed) {
+[[gnu::noinline]] const char* FastJsonl::extras(const char* at, const char* end, Parsed& parsed) {
   const auto* newline = static_cast<const char*>(std::memchr(at, '\n', static_cast<std::size_t>(end - at)));
   if (newline == nullptr) return nullptr;
   const std::string_view text = between(at, newline);
