@@ -1,0 +1,1 @@
+faultline_room(valkey TARGET WAITS DEPENDS redis)
