@@ -242,8 +242,6 @@ constexpr KindRow kind_rows[] = {
     {{"truncate", "black", "cuts off the ends of files", shows::truncated, "disk"}, read_truncate},
     {{"wipe", "black", "removes the data directory of a node", shows::wipe, "wipe"}, without_parameters<action::Wipe>},
     {{"pressure", "yellow", "lets nodes run slowly", shows::pressure, "pressure"}, read_pressure},
-    {{"deaf", "orange", "lets nodes hear no other node", shows::partition, "deaf"},
-     without_parameters<action::Deafness>},
 };
 static_assert(std::size(kind_rows) == std::variant_size_v<action::Any>, "every action has one row");
 

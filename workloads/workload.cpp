@@ -196,7 +196,6 @@ struct WorkloadRow {
 
 // The command line, campaigns, targets and the simulator know a workload by its row alone.
 constexpr WorkloadRow workload_rows[] = {
-    {{"guest-list", "set", "guests who sign in", Objects::sets}, use_sets},
     {{"register", "register", "reads and writes of unique values on many keys"}, use_registers},
     {{"cas-register", "cas-register", "reads, writes and compare-and-sets of few values on many keys"},
      use_cas_registers},

@@ -84,16 +84,6 @@ struct Application {
   Result<Value> operator()(const action::BitFlip& asked);
   Result<Value> operator()(const action::Truncate& asked);
   Result<Value> operator()(const action::Wipe& asked);
-  Result<Value> operator()(const action::Deafness&) {
-    std::vector<PlacePair> cuts;
-    for (const NodeIndex deaf : active.aimed_at) {
-      for (Place from = 0; from < engine.nodes.size(); ++from) {
-        if (from != deaf) cuts.emplace_back(from, deaf);
-      }
-    }
-    take_links(cuts);
-    return (*this)(action::Partition());
-  }
   Result<Value> operator()(const action::Membership& asked);
   Result<Value> operator()(const action::Pressure& asked);
   Result<Value> operator()(const action::CrashPoint& asked) { return lay_on_disks("armed", &asked); }

@@ -62,7 +62,6 @@ struct Healing {
     for (const std::uint32_t link : active.links) --engine.links[link].cuts;
     add("dropped_packets", counters().dropped);
   }
-  void operator()(const action::Deafness&) { (*this)(action::Partition()); }
   void operator()(const action::Clog&) {
     for (const std::uint32_t link : active.links) engine.unclog(link);
     add("held_packets", counters().held);

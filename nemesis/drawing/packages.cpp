@@ -284,7 +284,6 @@ Fault draw_disk(const Drawing& drawing, Rng& rng) {
   return fault_with(kind, std::move(entries));
 }
 
-Fault draw_deaf(const Drawing&, Rng&) { return fault_with("deaf", {{"target", "one"}}); }
 Fault draw_wipe(const Drawing&, Rng&) { return fault_with("wipe", {{"target", "one"}}); }
 
 Fault draw_pressure(const Drawing& drawing, Rng& rng) {
@@ -328,7 +327,6 @@ constexpr Package all_packages[] = {
     {sequences_package, "partition",
      "faults that belong together: each new leader lost, leases under bent clocks, rot while down", sequence_questions,
      draw_leader_lost},
-    {"deaf", "deaf", "lets a node hear no other node", {}, draw_deaf},
 };
 
 }  // namespace

@@ -142,10 +142,9 @@ struct Truncate {
   std::string file;
 };
 struct Wipe {};
-struct Deafness {};
 
 using Any = std::variant<Partition, Clog, SwizzleClog, Packet, Kill, Restart, Upgrade, Pause, Pressure, Membership,
-                         Clock, CrashPoint, IoError, FsyncError, FullDisk, SlowDisk, BitFlip, Truncate, Wipe, Deafness>;
+                         Clock, CrashPoint, IoError, FsyncError, FullDisk, SlowDisk, BitFlip, Truncate, Wipe>;
 
 // The fault need not be resolved, and its target or shape is not looked at: see validate(). `nodes`: those that it may name; empty: any.
 // Bad input: an unknown kind, parameter or node, a value of the wrong type or out of range, a parameter that is missing.

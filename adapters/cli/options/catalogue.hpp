@@ -6,12 +6,11 @@
 #include "adapters/etcd/row.hpp"
 #include "adapters/raft/control/row.hpp"
 #include "adapters/redis/row.hpp"
-#include "adapters/valkey/row.hpp"
 
 namespace faultline::cli {
 
 // The first is the default.
-inline constexpr std::array target_rows{raft::row, etcd::row, redis::row, valkey::row};
+inline constexpr std::array target_rows{raft::row, etcd::row, redis::row};
 
 // A program that uses these alone need not link the targets.
 inline constexpr auto target_facts = [] {

@@ -181,22 +181,4 @@ class Handler<action::SwizzleClog> final : public NetworkHandler {
   action::SwizzleClog asked_;
 };
 
-template <>
-class Handler<action::Deafness> final : public NetworkHandler {
- public:
-  Handler(Cluster& cluster, const Fault& fault, const action::Deafness&)
-      : NetworkHandler(cluster, fault, Effect::cuts) {}
-
-  Result<void> check() const override { return machines_can(Ability::partitions); }
-
-  Result<Value> apply() override {
-    for (const NodeName& deaf : fault_.nodes) {
-      for (const NodePlace& from : cluster_.places) {
-        if (from.name != deaf) burden_.grudge[deaf].insert(from.name);
-      }
-    }
-    return begin({});
-  }
-};
-
 }  // namespace faultline::live

@@ -1,1 +1,0 @@
-faultline_room(valkey TARGET WAITS DEPENDS redis)
