@@ -1,4 +1,5 @@
-#include "framers.hpp"
+// The part of faultline-agent that knows the frames of raftd.
+#include "adapters/live/agent/network/framers.hpp"
 
 #include "adapters/raft/control/peer_framer.hpp"
 
