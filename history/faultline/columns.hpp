@@ -123,7 +123,7 @@ class PackedColumn {
     return little(number);
   }
 
-  void make_room() {
+  [[gnu::noinline]] void make_room() {
     constexpr std::size_t first = 16;
     if (last_.size() == block_size) {
       pack();
@@ -146,21 +146,22 @@ class PackedColumn {
   }
 
   void pack() {
+    const std::uint64_t* const numbers = last_.data();  // asked once: any byte that is written might be one of `last_`
     std::uint64_t least = std::numeric_limits<std::uint64_t>::max();  // of what is not 0, less one
     std::uint64_t most = 0;
     for (std::size_t i = 0; i < block_size; ++i) {
-      least = std::min(least, last_[i] - 1);
-      most = std::max(most, last_[i]);
+      least = std::min(least, numbers[i] - 1);
+      most = std::max(most, numbers[i]);
     }
     const std::uint64_t range = most == 0 ? 0 : most - least;
     const auto width = static_cast<std::uint32_t>((std::bit_width(range) + 7) / 8);
     unsigned char* const bytes = room_for(block_size * width + word);
     if (width == 1) {  // the common case, in a loop that compilers know how to do several at a time
       for (std::size_t i = 0; i < block_size; ++i)
-        bytes[i] = static_cast<unsigned char>(last_[i] == 0 ? 0 : last_[i] - least);
+        bytes[i] = static_cast<unsigned char>(numbers[i] == 0 ? 0 : numbers[i] - least);
     } else {
       for (std::size_t i = 0; i < block_size; ++i) {
-        const std::uint64_t rest = little(last_[i] == 0 ? 0 : last_[i] - least);
+        const std::uint64_t rest = little(numbers[i] == 0 ? 0 : numbers[i] - least);
         std::memcpy(bytes + i * width, &rest, word);
       }
     }
@@ -215,7 +216,7 @@ class NarrowColumn {
     }
     ++size_;
   }
-  void widen(std::uint32_t number) {
+  [[gnu::noinline]] void widen(std::uint32_t number) {
     std::vector<std::uint8_t> ones;
     std::vector<std::uint16_t> twos;
     std::vector<std::uint32_t> fours;
