@@ -179,7 +179,7 @@ class BruteForce {
 
   bool first_visit(const State& state) {
     std::vector<State>& seen = visited_[placed_];
-    for (const State& other : seen) {
+    for (const auto& other : seen) {
       if (model_.equal(other, state)) return false;
     }
     seen.push_back(state);

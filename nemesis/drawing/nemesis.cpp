@@ -41,8 +41,9 @@ struct Conductor final : Generator::Node {
     if (!due) {
       Conductor next = *this;
       if (run) next.end = context.now + *run;
-      next.due = context.now + next.hurried(context.now);
-      return Step::pending(*next.due, make_generator<Conductor>(std::move(next)));
+      const Instant first = context.now + next.hurried(context.now);
+      next.due = first;
+      return Step::pending(first, make_generator<Conductor>(std::move(next)));
     }
     if (context.now < *due) return Step::pending(*due);
     Conductor next = *this;

@@ -77,7 +77,7 @@ struct Setting {
   [[nodiscard]] std::uint64_t growth() const { return trace.growth() + places.growth() + uses.growth(); }
   [[nodiscard]] std::uint64_t bytes() const {
     return window.bytes() + trace.bytes() + places.bytes() + uses.bytes() + write_class.capacity() * sizeof(ClassId) +
-           cas_classes_into.capacity() * sizeof(cas_classes_into[0]);
+           cas_classes_into.capacity() * sizeof(typename decltype(cas_classes_into)::value_type);
   }
 };
 
