@@ -6,7 +6,7 @@
 namespace faultline::raft::kv {
 namespace {
 
-std::string quoted(std::string_view bytes) {
+std::string in_quotes(std::string_view bytes) {
   constexpr std::size_t shown_max = 40;
   std::string text = '"' + escape_controls(bytes.substr(0, shown_max), '"') + '"';
   if (bytes.size() > shown_max) text += "… (" + std::to_string(bytes.size()) + " bytes)";
@@ -19,11 +19,11 @@ std::string number(Number value) {
 }
 
 std::string range_text(std::string_view key, std::string_view range_end) {
-  return range_end.empty() ? quoted(key) : "[" + quoted(key) + ", " + quoted(range_end) + ")";
+  return range_end.empty() ? in_quotes(key) : "[" + in_quotes(key) + ", " + in_quotes(range_end) + ")";
 }
 
 std::string text(const Put& put) {
-  std::string out = "put " + quoted(put.key) + ' ' + (put.ignore_value ? "same value" : quoted(put.value));
+  std::string out = "put " + in_quotes(put.key) + ' ' + (put.ignore_value ? "same value" : in_quotes(put.value));
   if (put.ignore_lease) return out + " same lease";
   return put.lease == no_lease ? out : out + " lease " + number(put.lease);
 }
@@ -38,7 +38,7 @@ std::string text(const Compare& compare) {
   constexpr const char* results[] = {"=", ">", "<", "!="};
   return std::string(targets[static_cast<int>(compare.target)]) + ' ' + range_text(compare.key, compare.range_end) +
          ' ' + results[static_cast<int>(compare.result)] + ' ' +
-         (compare.target == Compare::Target::value ? quoted(compare.value) : number(compare.number));
+         (compare.target == Compare::Target::value ? in_quotes(compare.value) : number(compare.number));
 }
 
 std::string text(const Txn& txn);
@@ -74,7 +74,7 @@ std::string text(const SessionExpire& expire) {
 }
 
 std::string text(const KeyValue& kv) {
-  return quoted(kv.key) + '=' + quoted(kv.value) + " @" + number(kv.mod_revision) + " v" + number(kv.version);
+  return in_quotes(kv.key) + '=' + in_quotes(kv.value) + " @" + number(kv.mod_revision) + " v" + number(kv.version);
 }
 std::string text(const std::vector<KeyValue>& kvs) {
   std::string out = "[";
