@@ -122,6 +122,21 @@ function(faultline_tests name)
                        PROPERTIES TIMEOUT ${TESTS_TIMEOUT} PROCESSORS ${slots} ${TESTS_PROPERTIES})
 endfunction()
 
+# Each method test_… of these files NAME_test.py is a test; see tests/support/as_a_user.py.
+function(faultline_user_tests prefix)
+  foreach(name IN LISTS ARGN)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${name}_test.py)
+    file(STRINGS ${name}_test.py methods REGEX "^    def test_")
+    list(TRANSFORM methods REPLACE "^    def test_([a-z0-9_]+).*" "\\1")
+    foreach(method IN LISTS methods)
+      add_test(NAME ${prefix}.${name}.${method} COMMAND Python3::Interpreter -B -m unittest -v -k *.test_${method} ${name}_test
+               WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+      set_tests_properties(${prefix}.${name}.${method} PROPERTIES TIMEOUT 900 SKIP_REGULAR_EXPRESSION "OK \\(skipped="
+                           ENVIRONMENT "FAULTLINE=${CMAKE_BINARY_DIR}/bin/faultline;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support")
+    endforeach()
+  endforeach()
+endfunction()
+
 function(faultline_install_package)
   get_property(exported GLOBAL PROPERTY FAULTLINE_EXPORTED)
   install(TARGETS ${exported} EXPORT faultline ARCHIVE DESTINATION "${CMAKE_INSTALL_LIBDIR}")

@@ -1,6 +1,7 @@
 if(FAULTLINE_TESTS)
   find_package(GTest REQUIRED)
   include(GoogleTest)
+  find_package(Python3 REQUIRED COMPONENTS Interpreter)
   foreach(folder
       history
       checker checker/proof checker/register checker/monitors checker/online
@@ -8,7 +9,7 @@ if(FAULTLINE_TESTS)
       adapters/live adapters/live/clock adapters/live/disk adapters/live/remote adapters/sim adapters/etcd adapters/etcd/conformance
       adapters/raft/core adapters/raft/storage adapters/raft/kv adapters/raft/gateway adapters/raft/host adapters/raft/daemon adapters/raft/sim
       adapters/raft/control adapters/raft/disks adapters/redis
-      adapters/serve adapters/cli
+      adapters/systems adapters/serve adapters/cli
       browser campaigns fuzz launcher readme tidy install scenarios mutants)
     if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")
       add_subdirectory(${folder})

@@ -179,6 +179,15 @@ Result<Work> use_sets(const Rng& rng, const WorkloadOptions& options) {
               final_reads_of_sets(options.keys)};
 }
 
+// More is taken than put, so that queues stay short and what is lost is missed soon.
+Result<Work> use_queues(const Rng& rng, const WorkloadOptions& options) {
+  const auto draw = [](std::int64_t& writes, Rng& r) {
+    return r.chance(0.55) ? Invocation{"dequeue", {}, {}} : Invocation{"enqueue", ++writes, {}};
+  };
+  return Work{on_live_keys(rng.fork("operations"), options, lifetime_of_keys(options), "q", draw),
+              final_reads_of("dequeue", options.keys)};
+}
+
 template <bool Fenced>
 Result<Work> use_locks(const Rng& rng, const WorkloadOptions& options) {
   return Work{
@@ -196,16 +205,25 @@ struct WorkloadRow {
 
 // The command line, campaigns, targets and the simulator know a workload by its row alone.
 constexpr WorkloadRow workload_rows[] = {
-    {{"register", "register", "reads and writes of unique values on many keys"}, use_registers},
-    {{"cas-register", "cas-register", "reads, writes and compare-and-sets of few values on many keys"},
+    {{"register", "register", "reads and writes of unique values on many keys", Objects::values, "read|write"},
+     use_registers},
+    {{"cas-register", "cas-register", "reads, writes and compare-and-sets of few values on many keys", Objects::values,
+      "read|write|cas"},
      use_cas_registers},
-    {{"kv-append", "kv", "gets, puts and appends of unique tokens on many keys"}, use_strings},
-    {{"set", "set", "additions of unique elements to many sets, and reads of whole sets", Objects::sets}, use_sets},
-    {{"lock", "mutex", "few locks with leases, taken, held and let go", Objects::locks}, use_locks<false>},
+    {{"kv-append", "kv", "gets, puts and appends of unique tokens on many keys", Objects::values, "get|put|append"},
+     use_strings},
+    {{"set", "set", "additions of unique elements to many sets, and reads of whole sets", Objects::sets, "read|add"},
+     use_sets},
+    {{"queue", "fifo-queue", "unique elements through many first-in, first-out queues", Objects::queues,
+      "dequeue|enqueue"},
+     use_queues},
+    {{"lock", "mutex", "few locks with leases, taken, held and let go", Objects::locks, "acquire|release"},
+     use_locks<false>},
     {{"fenced-lock", "fencing", "the same, and what a lock protects refuses tokens older than one it has seen",
-      Objects::locks},
+      Objects::locks, "acquire|release"},
      use_locks<true>},
-    {{"lease", "lease", "keys with leases, kept alive for a while, and read until they are gone", Objects::leases},
+    {{"lease", "lease", "keys with leases, kept alive for a while, and read until they are gone", Objects::leases,
+      "read|grant|keep"},
      use_leases},
 };
 

@@ -17,7 +17,7 @@ target_include_directories(faultline_cli_check PRIVATE ${CMAKE_CURRENT_BINARY_DI
 
 get_property(targets GLOBAL PROPERTY FAULTLINE_TARGETS)
 faultline_room(cli WAITS SOURCES_FROM run run_folder targets sim campaign campaign/ledger
-               DEPENDS cli_check live remote serve raft_sim ${targets}
+               DEPENDS cli_check live remote containers systems serve raft_sim ${targets}
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP}

@@ -54,4 +54,10 @@ Result<std::string> read_file(const std::filesystem::path& path) {
   return utf8_text(std::move(bytes));
 }
 
+std::string beside(const std::string& path, const std::string& file) {
+  std::error_code ignored;
+  const std::filesystem::path found = std::filesystem::path(path).parent_path() / file;
+  return std::filesystem::exists(found, ignored) ? found.string() : file;
+}
+
 }  // namespace faultline::cli

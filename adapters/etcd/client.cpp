@@ -103,7 +103,7 @@ class GatewayClient final : public live::Client {
                                                  local_end(*options_))),
         keeper_(std::make_shared<Keeper>(std::move(executor), options_->endpoint, local_end(*options_),
                                          options_->outside)) {
-    FL_ASSERT(options_->outside || options_->codec.objects < Objects::locks);
+    FL_ASSERT(options_->outside || !are_held(options_->codec.objects));
   }
   ~GatewayClient() override {
     connection_->abandon();
@@ -113,8 +113,7 @@ class GatewayClient final : public live::Client {
   GatewayClient& operator=(const GatewayClient&) = delete;
 
   awaitable<Event> perform(Event invocation) override {
-    if (options_->codec.objects >= Objects::locks)
-      return hold_one(connection_, options_, keeper_, std::move(invocation));
+    if (are_held(options_->codec.objects)) return hold_one(connection_, options_, keeper_, std::move(invocation));
     return perform_one(connection_, options_, std::move(invocation));
   }
 

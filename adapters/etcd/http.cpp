@@ -39,12 +39,6 @@ const std::string& host_of(const Gateway& gateway) {
   return gateway.host.empty() ? gateway.endpoint.host : gateway.host;
 }
 
-std::string host_header(const Gateway& gateway) {
-  const std::string& host = host_of(gateway);
-  const bool is_v6 = host.find(':') != std::string::npos;
-  return fmt::format("{}{}{}:{}", is_v6 ? "[" : "", host, is_v6 ? "]" : "", gateway.endpoint.port);
-}
-
 // HTTP/2 begins with a frame of settings, whoever asks.
 bool is_http2(std::string_view bytes) {
   return bytes.size() >= 9 && bytes.substr(0, 2) == std::string_view("\0\0", 2) && bytes[3] == 4 && bytes[4] == 0;
@@ -79,10 +73,8 @@ bool Connection::is_spoilt() {
   return n >= 0 || errno != EAGAIN;
 }
 
-// A fresh socket, bound to the local end before it connects. A port that is still in use is passed over.
-bool Connection::bind_to(const LocalEnd& end) {
+bool bind_to(tcp::socket& socket, const LocalEnd& end) {
   boost::system::error_code error;
-  auto& socket = stream_.socket();
   socket.close(error);
   const auto local = asio::ip::make_address(end.address.empty() ? "0.0.0.0" : end.address, error);
   if (!error) socket.open(tcp::v4(), error);
@@ -159,7 +151,7 @@ asio::awaitable<Exchange> Connection::exchange(std::shared_ptr<Connection> self,
     if (bad_address) co_return self->failed(End::not_sent, "connecting", bad_address);
     self->tls_.reset();
     self->stream_.expires_at(deadline);
-    if ((!self->from_.address.empty() || self->from_.ports) && !self->bind_to(self->from_))
+    if ((!self->from_.address.empty() || self->from_.ports) && !bind_to(self->stream_.socket(), self->from_))
       co_return self->failed(End::not_sent, "binding", asio::error::address_in_use);
     const auto [error] =
         co_await self->stream_.async_connect(tcp::endpoint(address, self->gateway_.endpoint.port), as_tuple);
@@ -190,8 +182,10 @@ asio::awaitable<Exchange> Connection::exchange(std::shared_ptr<Connection> self,
   self->stream_.expires_never();
   const bool reusable = parser.keep_alive();
   auto response = parser.release();
-  co_return self->replied(
+  Exchange done = self->replied(
       {response.result_int(), text_of(response[http::field::content_type]), std::move(response.body())}, reusable);
+  done.location = text_of(response[http::field::location]);
+  co_return done;
 }
 
 asio::awaitable<Exchange> Connection::ask(std::shared_ptr<Connection> self, const Request& request, Deadline deadline) {
@@ -238,6 +232,12 @@ asio::awaitable<Exchange> Connection::ask_as_user(std::shared_ptr<Connection> se
   if (exchange.end != Exchange::End::replied || !wants_token(exchange.reply)) co_return exchange;
   if (auto refused = co_await next_token(self, token.number, deadline)) co_return std::move(*refused);
   co_return co_await Connection::exchange(self, post(request, self->gateway_, login.token().text), deadline);
+}
+
+std::string host_header(const Gateway& gateway) {
+  const std::string& host = host_of(gateway);
+  const bool is_v6 = host.find(':') != std::string::npos;
+  return fmt::format("{}{}{}:{}", is_v6 ? "[" : "", host, is_v6 ? "]" : "", gateway.endpoint.port);
 }
 
 std::string post(const Request& request, const Gateway& gateway, std::string_view token) {

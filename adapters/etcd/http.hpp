@@ -34,9 +34,10 @@ struct Exchange {
     lost,      // it may have arrived, the reply did not
   };
   End end = End::lost;
-  Reply reply;           // if replied
-  std::string error;     // else
-  std::string remedy{};  // if more can be said
+  Reply reply;             // if replied
+  std::string error;       // else
+  std::string remedy{};    // if more can be said
+  std::string location{};  // the header of that name, if replied
 };
 
 class TlsStream;
@@ -82,7 +83,6 @@ class Connection {
   // Closed by the server, or holding bytes that nobody asked for.
   [[nodiscard]] bool is_spoilt();
   void close();
-  bool bind_to(const LocalEnd& end);
   Exchange failed(Exchange::End end, const char* phase, boost::system::error_code error);
   Exchange replied(Reply reply, bool reusable);
 
@@ -97,6 +97,11 @@ class Connection {
   bool abandoned_ = false;
 };
 
+// A fresh socket, bound to the local end before it connects. A port that is still in use is passed over.
+bool bind_to(boost::asio::ip::tcp::socket& socket, const LocalEnd& end);
+
+// The value of the header Host.
+std::string host_header(const Gateway& gateway);
 // The bytes of a request.
 std::string post(const Request& request, const Gateway& gateway, std::string_view token = {});
 std::string get(std::string_view path, const Gateway& gateway);

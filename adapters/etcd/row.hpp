@@ -11,11 +11,15 @@ std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options);
 // Nodes are named as its members once it is set up. Bad input: a URL that is none or is there twice, certificates that cannot be used.
 Result<std::unique_ptr<live::RunningTarget>> make_endpoints_target(live::EndpointsOptions options);
 
+// Of the workloads that can be said in etcd's JSON gateway.
+inline constexpr std::string_view gateway_models = "register|cas-register|kv|set|mutex|fencing|lease";
+
 inline constexpr live::TargetRow row{.facts = {.name = "etcd",
                                                .program = "etcd",
                                                .package = "etcd-server",
                                                .is_optional = false,
                                                .reads = "linearizable|serializable",
+                                               .models = gateway_models,
                                                .variables = "ETCDCTL_",
                                                .password_variable = "ETCDCTL_PASSWORD"},
                                      .start = make_etcd_target,

@@ -7,71 +7,50 @@ namespace faultline::live {
 
 namespace {
 
-TargetOptions completed(TargetOptions options, const TargetFacts& facts) {
-  if (facts.is_one_server) options.nodes = 1;
+TargetOptions completed(TargetOptions options) {
   FL_ASSERT(options.nodes > 0);
   if (options.run_id.empty()) options.run_id = fresh_run_id();
-  if (options.reads.empty()) options.reads = facts.reads.substr(0, facts.reads.find('|'));
   while (options.names.size() < options.nodes + options.spares)
     options.names.push_back("n" + std::to_string(options.names.size() + 1));
   return options;
 }
 
-class ClusterTarget final : public Target {
+class BuiltInTarget final : public ClusterTarget {
  public:
-  ClusterTarget(const TargetFacts& facts, TargetOptions options, SystemControl system)
-      : facts_(facts),
-        options_(completed(std::move(options), facts)),
-        system_(std::move(system)),
-        cluster_(cluster_options()) {
+  BuiltInTarget(const TargetFacts& facts, TargetOptions options, SystemControl system)
+      : ClusterTarget(std::move(options)), facts_(facts), system_(std::move(system)) {
+    cluster_.emplace(with_system(cluster_options()));
     daemons_.programs = {options_.binary.empty() ? std::string(facts_.program) : options_.binary};
     daemons_.programs.insert(daemons_.programs.end(), options_.upgrades.begin(), options_.upgrades.end());
     narrow_faults();
   }
+  ~BuiltInTarget() override { (void)tear_down().ok(); }
 
   Result<void> set_up() override {
     if (auto found = find_programs(); !found) return found;
-    auto up = cluster_.set_up();
+    auto up = cluster_->set_up();
     if (up) narrow_faults();
     return up;
   }
-  Result<void> enter_client_network() override { return cluster_.enter_client_network(); }
-  std::vector<NodeName> nodes() const override { return cluster_.nodes(); }
-  FaultPort& faults() override { return narrowed_ ? *narrowed_ : cluster_; }
-  EventPort* events() override { return &cluster_; }
-  Endpoint client_endpoint(const NodeName& node) const override { return cluster_.place(node).addresses.client; }
-  std::optional<Error> lost() const override { return cluster_.lost(); }
-  Result<void> tear_down() override { return cluster_.tear_down(); }
+  FaultPort& faults() override { return narrowed_ ? *narrowed_ : *cluster_; }
 
   std::unique_ptr<Client> open_client(boost::asio::any_io_executor executor, Process process,
                                       const NodeName& node) override {
     const std::size_t worker = static_cast<std::size_t>(process) % options_.concurrency;
-    return system_.client(std::move(executor), node, cluster_.client_route(node, worker));
+    return system_.client(std::move(executor), node, cluster_->client_route(node, worker));
   }
 
   std::map<std::string, std::string> describe() const override {
     Daemons known = daemons();
     if (known.version.empty()) known.version = "unknown";
     auto description = system_.describe(options_, known);
-    description["network"] = cluster_.network_description();
+    description["network"] = cluster_->network_description();
     return description;
   }
 
-  // Of the kinds that need nothing of the run but a system and machines that can take them.
   std::map<std::string, std::string> unavailable_faults() const override {
-    const std::pair<const char*, Value> samples[] = {{"partition", {}},
-                                                     {"clog", {}},
-                                                     {"swizzle_clog", {}},
-                                                     {"wipe", {}},
-                                                     {"packet", Value::map({{"delay", "1ms"}})},
-                                                     {"membership", Value::map({{"change", "shrink"}})},
-                                                     {"clock", Value::map({{"clock", "wall"}, {"change", "freeze"}})}};
-    std::map<std::string, std::string> unavailable;
+    auto unavailable = ClusterTarget::unavailable_faults();
     if (facts_.is_one_server) unavailable["partition"] = "there is one node, and nobody to cut it off from";
-    for (const auto& [kind, parameters] : samples) {
-      const auto supported = cluster_.supports({.kind = kind, .parameters = parameters});
-      if (!supported) unavailable.emplace(kind, supported.error().message);
-    }
     return unavailable;
   }
 
@@ -93,24 +72,14 @@ class ClusterTarget final : public Target {
   }
 
   void narrow_faults() {
-    if (system_.narrow_faults != nullptr) narrowed_ = system_.narrow_faults(cluster_, options_, daemons());
+    if (system_.narrow_faults != nullptr) narrowed_ = system_.narrow_faults(*cluster_, options_, daemons());
   }
 
-  LocalClusterOptions cluster_options() {
-    const auto spare = options_.names.begin() + static_cast<std::ptrdiff_t>(options_.nodes);
-    LocalClusterOptions cluster{.nodes = {options_.names.begin(), spare},
-                                .spares = {spare, spare + static_cast<std::ptrdiff_t>(options_.spares)},
-                                .run_id = options_.run_id,
-                                .run_directory = options_.run_directory,
-                                .network = options_.network,
-                                .framer = system_.framer,
-                                .needs = options_.needs,
-                                .machines = options_.machines,
-                                .ready_limit = options_.ready_limit,
-                                .versions = 1 + options_.upgrades.size(),
-                                .disks = options_.disks,
-                                .roles = system_.roles,
-                                .membership = system_.membership};
+  LocalClusterOptions with_system(LocalClusterOptions cluster) {
+    cluster.framer = system_.framer;
+    cluster.versions = 1 + options_.upgrades.size();
+    cluster.roles = system_.roles;
+    cluster.membership = system_.membership;
     cluster.node_spec = [this](const NodePlace& self, std::span<const NodePlace> all) {
       NodeSpec spec = system_.node_spec(options_, self, all);
       spec.command.insert(spec.command.begin(), daemons_.programs[self.version]);
@@ -131,18 +100,50 @@ class ClusterTarget final : public Target {
   }
 
   const TargetFacts facts_;
-  const TargetOptions options_;
   const SystemControl system_;
   mutable std::mutex mutex_;  // guards daemons_.version, which the cluster's threads set
   Daemons daemons_;
-  LocalCluster cluster_;  // behind all that its destructor still calls
   std::unique_ptr<FaultPort> narrowed_;
 };
 
 }  // namespace
 
+ClusterTarget::ClusterTarget(TargetOptions options) : options_(completed(std::move(options))) {}
+
+LocalClusterOptions ClusterTarget::cluster_options() const {
+  const auto spare = options_.names.begin() + static_cast<std::ptrdiff_t>(options_.nodes);
+  return {.nodes = {options_.names.begin(), spare},
+          .spares = {spare, spare + static_cast<std::ptrdiff_t>(options_.spares)},
+          .run_id = options_.run_id,
+          .run_directory = options_.run_directory,
+          .network = options_.network,
+          .needs = options_.needs,
+          .machines = options_.machines,
+          .ready_limit = options_.ready_limit,
+          .disks = options_.disks};
+}
+
+// Of the kinds that need nothing of the run but a system and machines that can take them.
+std::map<std::string, std::string> ClusterTarget::unavailable_faults() const {
+  const std::pair<const char*, Value> samples[] = {{"partition", {}},
+                                                   {"clog", {}},
+                                                   {"swizzle_clog", {}},
+                                                   {"wipe", {}},
+                                                   {"packet", Value::map({{"delay", "1ms"}})},
+                                                   {"membership", Value::map({{"change", "shrink"}})},
+                                                   {"clock", Value::map({{"clock", "wall"}, {"change", "freeze"}})}};
+  std::map<std::string, std::string> unavailable;
+  for (const auto& [kind, parameters] : samples) {
+    const auto supported = cluster_->supports({.kind = kind, .parameters = parameters});
+    if (!supported) unavailable.emplace(kind, supported.error().message);
+  }
+  return unavailable;
+}
+
 std::unique_ptr<Target> make_cluster_target(const TargetFacts& facts, TargetOptions options, SystemControl system) {
-  return std::make_unique<ClusterTarget>(facts, std::move(options), std::move(system));
+  if (facts.is_one_server) options.nodes = 1;
+  if (options.reads.empty()) options.reads = facts.reads.substr(0, facts.reads.find('|'));
+  return std::make_unique<BuiltInTarget>(facts, std::move(options), std::move(system));
 }
 
 }  // namespace faultline::live

@@ -226,11 +226,10 @@ void LiveWorld::Impl::collect() {
   desk->done.clear();
 }
 
-// The new client of a worker whose process retired is pinned to the same node.
+// The new client of a worker whose process retired is pinned to the same node. The old one still lives while it is opened, to hand on what it may.
 Client& LiveWorld::Impl::client_of(Process process, Slot& slot) {
   const std::size_t worker = static_cast<std::size_t>(process) % options.concurrency;
   if (slot.client && slot.process == process) return *slot.client;
-  slot.client.reset();
   slot.client = target.open_client(context.get_executor(), process, nodes[worker % nodes.size()]);
   slot.process = process;
   FL_ASSERT(slot.client);

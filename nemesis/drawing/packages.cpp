@@ -129,7 +129,8 @@ Fault fault_with(std::string_view kind, Entries parameters) {
 }
 
 void add_file(Entries& entries, const Drawing& drawing, Rng& rng) {
-  if (!drawing.files.empty() && rng.chance(0.5)) entries.emplace_back("file", rng.pick(drawing.files));
+  if (!drawing.files.empty() && (drawing.only_files || rng.chance(0.5)))
+    entries.emplace_back("file", rng.pick(drawing.files));
 }
 
 // --- packages --------------------------------------------------------------------------------------------------------
@@ -229,7 +230,7 @@ Fault draw_crash(const Drawing& drawing, Rng& rng) {
   Entries entries{{"target", target}, {"call", call}, {"edge", answer("edge")}, {"disk", answer("disk")}};
   const bool rare = call != "fsync" && call != "write";
   entries.emplace_back("nth", static_cast<std::int64_t>(rare ? rng.between(1, 3) : answer.sized(1, 100)));
-  if (!rare) add_file(entries, drawing, rng);
+  if (!rare || drawing.only_files) add_file(entries, drawing, rng);
   return fault_with("crash_point", std::move(entries));
 }
 

@@ -71,6 +71,7 @@ struct Drawing {
   std::optional<double> drift;               // what the system was promised of monotonic clocks; none: nothing
   std::size_t versions = 1;                  // of the daemon, that upgrades choose from
   const Weights* taste = nullptr;            // null: the package's own weights
+  bool only_files = false;                   // no disk fault is about other files than `files`
 };
 
 struct Package {

@@ -29,6 +29,9 @@ ROOMS = {
     'adapters/live/remote': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/ssh',
                               'adapters/live/agent/wire/clock_json.hpp', 'adapters/live/agent/wire/disk_json.hpp',
                               'adapters/live/agent/wire/traffic_json.hpp', 'reports/sha256.hpp'), False),
+    'adapters/live/containers': (('history', 'nemesis', 'adapters/live'), False),
+    # Of etcd it uses the HTTP connection, with its TLS, and the fence of locks.
+    'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/etcd'), False),
     'adapters/raft/core': (('history/base',), True),
     'adapters/raft/kv': (('history/base', 'adapters/raft/core'), True),
     'adapters/raft/storage': (('history/base', 'adapters/raft/core'), True),

@@ -6,6 +6,7 @@
 //   kv-append     get, put and append on strings; each token is unique on its key, so that a get shows which appends it
 //                 saw and in what order: lost and doubled writes stay visible long after they happened.
 //   set           add and read of whole sets: every element is added once; each set is read at the end.
+//   queue         enqueue of unique elements, and dequeue, which gives nil if the queue is empty.
 //   lock          acquire and release of few locks. A client holds a lock from the completion of its acquire until it asks
 //                 for the release, as code does that knows only `lock` and `unlock`; its lease is kept alive all the while.
 //   fenced-lock   the same locks, and writes [token n] to what they protect, which stands outside the system under test and
@@ -50,13 +51,17 @@ struct WorkloadOptions {
 };
 
 // What the keys of a workload stand for: a client performs `read` differently on each.
-enum class Objects : std::uint8_t { values, sets, locks, leases };
+enum class Objects : std::uint8_t { values, sets, locks, leases, queues };
+// Whether clients have to keep what they hold alive.
+constexpr bool are_held(Objects objects) { return objects == Objects::locks || objects == Objects::leases; }
 
 struct WorkloadInfo {
   std::string_view name;
   std::string_view model;  // as check() knows it
   std::string_view description;
   Objects objects = Objects::values;
+  std::string_view
+      functions;  // that a client has to know, separated by '|'; the first can be done on a key that nobody has used
 };
 
 struct Workload {

@@ -61,6 +61,12 @@ Result<void> possible(const Matrix& matrix, const RunSpec& run, Console& console
   return refuse_impossible(settings.value(), nullptr, nullptr, console);
 }
 
+void locate_descriptions(const std::string& campaign_file, campaign::Options& options) {
+  for (auto& [name, text] : options) {
+    if (name == "system" || name == "compose") text = beside(campaign_file, text);
+  }
+}
+
 void check_versions(const std::string& path, const Matrix& matrix, std::vector<std::string>& problems) {
   for (const campaign::Subject& target : matrix.targets) {
     for (const campaign::Version& version : target.versions) {
@@ -117,6 +123,8 @@ class CampaignVerb {
     auto matrix = campaign::read_matrix(file, toml.value());
     if (!matrix) return fail(matrix.error(), console_);
     matrix_ = std::move(matrix).value();
+    for (campaign::Subject& target : matrix_.targets) locate_descriptions(file, target.options);
+    for (RunSpec& run : matrix_.runs) locate_descriptions(file, run.options);
     if (settings_.given("parallel")) matrix_.budget.parallel = settings_.number("parallel");
     auto shard = campaign::shard_of(settings_.text("shard"), environment);
     if (!shard) return fail(shard.error(), console_);

@@ -14,5 +14,6 @@ int main(int argc, char** argv) {
                       {"serve", serve_command},
                       {"campaign", campaign_command},
                       {"merge", merge_command},
+                      {"init", init_command},
                       {"doctor", doctor_command}});
 }

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "adapters/systems/starters/languages.hpp"
 #include "catalogue.hpp"
 #include "units.hpp"
 
@@ -50,6 +51,9 @@ std::string fsync_choices() {
 }
 std::string preset_choices() {
   return gathered(presets(), [](const Preset& preset) { return preset.name; });
+}
+std::string language_choices() {
+  return gathered(systems::starter_languages, [](const systems::StarterLanguage& language) { return language.name; });
 }
 std::string model_choices() {
   return gathered(model_names(), [](std::string_view name) { return name; });

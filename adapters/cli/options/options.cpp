@@ -99,10 +99,48 @@ std::vector<OptionSpec> with_access(std::vector<OptionSpec> own) {
   return own;
 }
 
+OptionSpec system_option() {
+  return {"system", text, "FILE.toml", "", "your own system, by its description; `faultline init` writes one", ""};
+}
+OptionSpec compose_option() {
+  return {"compose", text, "FILE.yml", "", "with --system: the nodes are containers of this Compose file", ""};
+}
+OptionSpec nodes_of_option() {
+  return {"nodes-of", list, "SERVICE,…", "", "which services are nodes; default: those of the commonest image", ""};
+}
+
+std::vector<OptionSpec> init_options() {
+  return {
+      {"client", choice, "LANGUAGE", "python", "of the client; http: requests instead of a program",
+       language_choices()},
+      {"bare", flag, "", "", "leave the example server out", ""},
+      {"from", text, "FILE.yml", "", "describe the containers of this Compose file", ""},
+      nodes_of_option(),
+  };
+}
+
+std::vector<OptionSpec> doctor_options() {
+  return with_access({
+      {"heal", flag, "", "", "undo whatever a run that was killed has left behind", ""},
+      system_option(),
+      compose_option(),
+      nodes_of_option(),
+      {"check-client", flag, "", "", "with --system: try its client alone, and break no node", ""},
+      {"nodes", number, "N", "3", "with --system: replicas", ""},
+      {"operation-timeout", duration, "DURATION", "5s", "with --system: a client gives up after this long", ""},
+      {"inventory", text, "FILE.toml", "", "say what the remote nodes of this inventory can do", ""},
+      {"endpoints", list, "URL,…", "",
+       "say whether this cluster can be tested; with --heal: remove the keys that killed runs left in it", ""},
+  });
+}
+
 std::vector<OptionSpec> run_options() {
   const Choices live = live_choices();
   return with_access({
       {"target", choice, "TARGET", target_facts.front().name, "the system under test", live.targets},
+      system_option(),
+      compose_option(),
+      nodes_of_option(),
       {"endpoints", list, "URL,…", "",
        "test a cluster that is already running (no process or network faults); without URLs: $ETCDCTL_ENDPOINTS", ""},
       {"workload", choice, "WORKLOAD", "register", "what the clients do", live.workloads},
@@ -245,12 +283,10 @@ const std::vector<VerbSpec>& verb_table() {
        "faultline campaign tests/campaigns/smoke.toml", 1, 1, campaign_options()},
       {"merge", "DIR…", "one result of the shards of a campaign", "faultline merge shard-1 shard-2 --out merged", 1,
        many, merge_options()},
+      {"init", "[NAME]", "write a description and a client for your own system, ready to run",
+       "faultline init mykv --client python", 0, 1, init_options()},
       {"doctor", "", "say what this machine can do, what is missing and what adds it", "faultline doctor --heal", 0, 0,
-       with_access(
-           {{"heal", flag, "", "", "undo whatever a run that was killed has left behind", ""},
-            {"inventory", text, "FILE.toml", "", "say what the remote nodes of this inventory can do", ""},
-            {"endpoints", list, "URL,…", "",
-             "say whether this cluster can be tested; with --heal: remove the keys that killed runs left in it", ""}})},
+       doctor_options()},
   };
   return table;
 }

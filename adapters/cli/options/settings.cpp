@@ -77,13 +77,6 @@ std::string place_of(const std::string& path, const toml::source_position& posit
   return fmt::format("{}:{}:{}", path, position.line, position.column);
 }
 
-// A run has its schedule beside its configuration, wherever the folder lies by now.
-std::string beside(const std::string& path, const std::string& file) {
-  std::error_code ignored;
-  const std::filesystem::path found = std::filesystem::path(path).parent_path() / file;
-  return std::filesystem::exists(found, ignored) ? found.string() : file;
-}
-
 // `--endpoints` without a value takes those of etcdctl. They are never taken unasked: who types `faultline run` means a cluster of its own.
 std::vector<std::string> with_endpoints(std::vector<std::string> words) {
   const char* const known = std::getenv("ETCDCTL_ENDPOINTS");
@@ -216,7 +209,7 @@ void Settings::read_file(const std::string& path, std::vector<std::string>& prob
     const OptionSpec* option = find_option(*verb_, name);
     std::string problem;
     auto text = option ? text_of(*option, node, problem) : std::optional<std::string>("");
-    if (text && name == "schedule") text = beside(path, *text);
+    if (text && (name == "schedule" || name == "system" || name == "compose")) text = beside(path, *text);
     if (!text) {
       problems.push_back(fmt::format("{}: error: {}", place_of(path, node.source().begin), problem));
     } else {
@@ -369,7 +362,8 @@ std::string Settings::to_toml() const {
   toml::table table;
   for (const OptionSpec& option : verb_->options) {
     const std::string text = this->text(option.name);
-    if (text.empty() || (option.name == "nemesis" && !nemesis_.empty())) continue;
+    if (text.empty() || (option.name == "nemesis" && !nemesis_.empty()) || (option.name == "target" && given("system")))
+      continue;
     if (option.kind == OptionKind::flag) {
       table.insert(option.name, text == "true");
     } else if (option.kind == OptionKind::number && text.size() < 19 && (text.front() != '0' || text == "0")) {

@@ -45,6 +45,7 @@ class Settings {
   [[nodiscard]] const std::map<std::string, std::string>& nemesis_parameters() const { return nemesis_; }
 
   void set(std::string_view name, std::string text) { values_[std::string(name)] = std::move(text); }
+  void set_nemesis_parameter(const std::string& dotted, std::string text) { nemesis_[dotted] = std::move(text); }
 
   // All values, resolved, as a configuration that repeats the run.
   [[nodiscard]] std::string to_toml() const;

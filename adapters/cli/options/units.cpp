@@ -74,37 +74,12 @@ Value parse_value(std::string_view text) {
   return Value::string(text);
 }
 
-std::vector<std::string> split(std::string_view text, char separator) {
-  std::vector<std::string> items;
-  while (!text.empty()) {
-    const std::size_t end = text.find(separator);
-    items.emplace_back(text.substr(0, end));
-    text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-  }
-  return items;
-}
-
-std::string join(const std::vector<std::string>& items, std::string_view separator) {
-  std::string out;
-  for (const std::string& item : items) out += (out.empty() ? "" : std::string(separator)) + item;
-  return out;
-}
-
 std::string shell_word(std::string_view text) {
   constexpr std::string_view plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=,+@%";
   if (!text.empty() && text.find_first_not_of(plain) == std::string_view::npos) return std::string(text);
   std::string quoted = "'";
   for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return quoted + "'";
-}
-
-std::string without_escapes(std::string_view description) {
-  std::string text(description);
-  for (const std::string_view escaped : {"'\\n'", "'\\r'"}) {
-    for (std::size_t at = 0; (at = text.find(escaped, at)) != std::string::npos;)
-      text.replace(at, escaped.size(), "the end of the line");
-  }
-  return text;
 }
 
 std::string harmless_line(std::string_view text) {

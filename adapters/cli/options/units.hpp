@@ -9,6 +9,8 @@
 
 #include <faultline/value.hpp>
 
+#include "history/base/phrases.hpp"
+
 namespace faultline::cli {
 
 // "512MiB", "4GiB", "64KiB", "2GB" in bytes.
@@ -20,14 +22,8 @@ std::optional<double> parse_share(std::string_view text);
 // A value as a person types it: nil, true, 7, 1.5, "text", :keyword; anything else is a string.
 Value parse_value(std::string_view text);
 
-std::vector<std::string> split(std::string_view text, char separator);  // empty text: no items
-std::string join(const std::vector<std::string>& items, std::string_view separator);
-
 // As one word of a shell command: in single quotes unless it is plain.
 std::string shell_word(std::string_view text);
-
-// What the reader of TOML says of a mistake, without the escapes of a programmer.
-std::string without_escapes(std::string_view description);
 
 // Controls spelled out, backslashes as they are: for sentences in which values are quoted already.
 std::string harmless_line(std::string_view text);

@@ -20,7 +20,6 @@
 
 #include <algorithm>
 #include <array>
-#include <thread>
 
 #include "check/judge.hpp"
 #include "commands.hpp"
@@ -31,6 +30,7 @@
 #include "run_folder/run_directory.hpp"
 #include "run_folder/run_info.hpp"
 #include "schedule_file.hpp"
+#include "targets/described.hpp"
 #include "targets/refusals.hpp"
 #include "targets/targets.hpp"
 
@@ -84,6 +84,12 @@ Result<Nemesis> nemesis_of(const Settings& settings, const std::vector<std::stri
   NemesisOptions options{.seed = seed};
   options.drawing.clients = settings.number("concurrency");
   options.drawing.versions = 1 + settings.list("upgrade-to").size();
+  if (const auto described = described_by(settings); described && described.value()) {
+    const systems::NodeDescription& node = described.value()->system.node;
+    options.drawing.versions = std::max<std::size_t>(node.versions.size(), 1);
+    options.drawing.files = node.files;
+    options.drawing.only_files = !node.files.empty();
+  }
   for (const auto& [dotted, text] : settings.nemesis_parameters()) {
     const auto parts = split(dotted, '.');
     if (parts[1] == "mechanism") {
@@ -125,6 +131,7 @@ Result<Setup> prepare(Settings& settings, const Schedule* schedule, Console& con
   Setup setup{.utc = utc_text(), .utc_in_path = utc_compact()};
   setup.seed = settings.given("seed") ? settings.number("seed") : random_seed();
   settings.set("seed", std::to_string(setup.seed));
+  if (schedule != nullptr && settings.given("system")) settings.set("nemesis", join(packages_of(*schedule), ","));
   if (auto settled = settle_target(settings); !settled) return settled.error();
   auto names = schedule == nullptr ? requested_faults(settings, console)
                                    : Result<std::vector<std::string>>(packages_of(*schedule));
@@ -168,11 +175,12 @@ class LiveRun {
   // The history as far as it goes; the failure says what cut it short.
   Result<RunResult> go() {
     console_.phase("setup");
-    if (auto ready = set_up(); !ready) return ready.error();
+    if (auto ready = set_up_unless_interrupted(target_, settings_); !ready) return ready.error();
     if (auto possible = refuse_unavailable(target_, setup_.nemesis, console_); !possible) return possible.error();
     if (settings_.given("endpoints")) {
-      console_.note(fmt::format("up to {} operations a second, on keys under {} alone, which are removed in the end",
-                                settings_.rate("rate"), target_.describe().at("key prefix")));
+      console_.note(fmt::format("up to {} operations a second, on keys under {} alone, which are removed in the end{}",
+                                settings_.rate("rate"), target_.describe().at("key prefix"),
+                                settings_.given("system") ? " if the client knows `delete`" : ""));
     }
     auto world = live::LiveWorld::open(target_, {.concurrency = settings_.number("concurrency"),
                                                  .seed = setup_.seed,
@@ -196,6 +204,7 @@ class LiveRun {
     for (const std::uint64_t missed : setup_.events ? setup_.events->missed() : std::vector<std::uint64_t>())
       console_.note(fmt::format("decision {} was not performed: what it waits for did not happen", missed));
     if (auto flushed = journal.value().flush(live.now()); !flushed && !result.failure) result.failure = flushed.error();
+    if (!lost_) lost_ = target_.lost();
     if (lost_) result.failure = lost_;
     if (watch_) {
       online_ = watch_->stop();
@@ -208,21 +217,6 @@ class LiveRun {
   [[nodiscard]] const std::optional<OnlineInfo>& online() const { return online_; }
 
  private:
-  // An interrupt ends the wait for nodes that start, by tearing down what there is. (Nodes that run already are not waited for.)
-  Result<void> set_up() {
-    const Error interrupted = Error::environment("it was interrupted while its nodes were started");
-    if (interrupts() > 0) return interrupted;
-    std::jthread watcher([this](const std::stop_token& is_over) {
-      while (!is_over.stop_requested() && interrupts() == 0) std::this_thread::sleep_for(std::chrono::milliseconds(20));
-      if (interrupts() > 0 && !settings_.given("endpoints")) (void)target_.tear_down().ok();
-    });
-    auto ready = target_.set_up();
-    watcher.request_stop();
-    watcher.join();
-    if (interrupts() > 0) return interrupted;
-    return ready;
-  }
-
   [[nodiscard]] std::uint64_t memory_limit() const {
     return settings_.optional_size("memory-limit").value_or(default_memory_limit());
   }
@@ -380,10 +374,7 @@ int run_command(Settings settings, Console& console) {
                                  "leave --schedule out, or let faultline start the cluster"),
                 console);
   }
-  Nodes nodes;
-  const std::uint64_t known = settings.given("inventory") ? 0 : settings.number("nodes");
-  for (std::uint64_t n = 1; n <= known; ++n) nodes.push_back(fmt::format("n{}", n));
-  const auto schedule = read_schedule(settings.text("schedule"), nodes);
+  const auto schedule = read_schedule(settings.text("schedule"), known_nodes(settings));
   if (!schedule) return fail(schedule.error(), console);
   auto named = settings.list("nemesis");
   std::erase(named, "none");

@@ -1,4 +1,5 @@
 #include "progress_file.hpp"
+#include "targets/described.hpp"
 
 #include <nlohmann/json.hpp>
 
@@ -19,7 +20,7 @@ constexpr Duration rate_over = std::chrono::seconds(1);
 ProgressFile::ProgressFile(const std::filesystem::path& directory, const Settings& settings)
     : file_(directory / "progress.json"),
       seed_(settings.text("seed")),
-      target_(settings.given("endpoints") ? settings.text("endpoints") : settings.text("target")),
+      target_(name_of_target(settings)),
       workload_(settings.text("workload")),
       limit_(settings.duration("time-limit")) {
   write();

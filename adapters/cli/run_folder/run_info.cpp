@@ -6,13 +6,14 @@
 #include "node_logs.hpp"
 #include "options/units.hpp"
 #include "spelling.hpp"
+#include "targets/described.hpp"
 
 namespace faultline::cli {
 
 RunInfo run_info(const std::filesystem::path& directory, const Settings& settings, const History& history,
                  const std::map<std::string, std::string>& versions) {
   RunInfo info{.directory = directory.string(),
-               .target = settings.given("endpoints") ? settings.text("endpoints") : settings.text("target"),
+               .target = name_of_target(settings),
                .workload = settings.text("workload"),
                .nemesis = settings.list("nemesis"),
                .seed = settings.number("seed"),

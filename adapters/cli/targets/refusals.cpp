@@ -91,10 +91,10 @@ Result<void> refuse_unseen(live::Target& target, const live::EventBoard& events)
 
 Result<void> refuse_impossible(const Settings& settings, const Schedule* schedule, const live::EventBoard* events,
                                Console& console) {
-  if (settings.given("endpoints")) return {};  // it takes no faults at all
   std::error_code ignored;
   const auto target = make_target(settings, std::filesystem::temp_directory_path(ignored), schedule, console);
   if (!target) return target.error();
+  if (settings.given("endpoints")) return {};  // it takes no faults at all
   if (events != nullptr) {
     if (auto seen = refuse_unseen(*target.value(), *events); !seen) return seen;
   }

@@ -4,12 +4,15 @@
 #include <faultline/live/programs.hpp>
 #include <faultline/live/remote.hpp>
 #include <faultline/nemesis.hpp>
+#include <faultline/systems/target.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <thread>
 
 #include "access.hpp"
+#include "described.hpp"
 #include "options/catalogue.hpp"
 #include "options/choices.hpp"
 #include "options/units.hpp"
@@ -18,7 +21,7 @@ namespace faultline::cli {
 namespace {
 
 std::string target_of(const Settings& settings) {
-  return settings.given("endpoints") ? "behind --endpoints" : settings.text("target");
+  return settings.given("endpoints") ? "behind --endpoints" : name_of_target(settings);
 }
 
 live::NetworkKind network_of(const Settings& settings) {
@@ -52,22 +55,33 @@ Result<void> settle_inventory(Settings& settings) {
       "ask for as many as there are, or fewer");
 }
 
+// Nodes that are no daemons of this process.
 struct Remote {
   std::shared_ptr<live::Machines> machines;
   std::vector<NodeName> names;  // of all nodes of the inventory
 };
 
-Result<Remote> remote_of(const Settings& settings, Console& console) {
+Result<Remote> remote_of(const Settings& settings, const std::optional<Described>& described, Console& console) {
   if (!settings.given("inventory")) return Remote{};
   auto inventory = live::remote::read_inventory(settings.text("inventory"));
   if (!inventory) return inventory.error();
   Remote remote;
   for (const auto& node : inventory.value().nodes) remote.names.push_back(node.name);
-  remote.machines = live::remote::make_machines({.inventory = std::move(inventory).value(),
-                                                 .target = settings.text("target"),
-                                                 .upgrades = settings.list("upgrade-to"),
-                                                 .agent = {},
-                                                 .note = [&console](const std::string& text) { console.note(text); }});
+  remote.machines =
+      live::remote::make_machines({.inventory = std::move(inventory).value(),
+                                   .target = name_of_target(settings),
+                                   .uploads = described ? described->system.node.uploads : settings.list("upgrade-to"),
+                                   .agent = {},
+                                   .note = [&console](const std::string& text) { console.note(text); }});
+  return remote;
+}
+
+Remote in_containers(live::containers::ContainerOptions options, const std::filesystem::path& directory, bool images) {
+  Remote remote;
+  for (const auto& node : options.nodes) remote.names.push_back(node.name);
+  options.run_directory = directory;
+  options.images = images;
+  remote.machines = live::containers::make_machines(std::move(options));
   return remote;
 }
 
@@ -92,10 +106,11 @@ Result<void> check_workload(const Settings& settings, const live::TargetFacts& f
 
 // A cluster with other clients.
 Result<void> settle_endpoints(Settings& settings, const live::TargetRow& row) {
+  if (!settings.given("rate")) settings.set("rate", "50/s");
+  if (settings.given("system")) return {};
   if (row.reach == nullptr)
     return Error::bad_input(fmt::format("--target {} cannot be used with --endpoints", row.facts.name),
                             "let faultline start it");
-  if (!settings.given("rate")) settings.set("rate", "50/s");
   const auto usable = row.reach(endpoints_options(settings, row.facts));
   return usable ? Result<void>() : usable.error();
 }
@@ -155,7 +170,7 @@ Result<void> settle_binaries(Settings& settings) {
     }
     settings.set(option, join(programs, ","));
   }
-  if (!asks_for(settings, "upgrade") || settings.given("upgrade-to")) return {};
+  if (!asks_for(settings, "upgrade") || settings.given("upgrade-to") || settings.given("system")) return {};
   return Error::bad_input("--nemesis upgrade needs another version of the daemon to go on to",
                           "name it with --upgrade-to, or use --nemesis rolling");
 }
@@ -247,11 +262,27 @@ const live::TargetRow& reached_as(const live::TargetRow& row) {
 }
 
 const live::TargetRow& target_row(const Settings& settings) {
+  if (settings.given("system")) return systems::row;
   const live::TargetRow& row = row_named(settings.text("target"));
   return settings.given("endpoints") ? reached_as(row) : row;
 }
 
+Nodes known_nodes(const Settings& settings) {
+  const auto described = described_by(settings);
+  if (!described || settings.given("inventory")) return {};
+  if (described.value() && described.value()->containers)
+    return in_containers(*described.value()->containers, {}, false).names;
+  Nodes nodes;
+  for (std::uint64_t n = 1; n <= settings.number("nodes"); ++n) nodes.push_back(fmt::format("n{}", n));
+  return nodes;
+}
+
 Result<void> settle_target(Settings& settings) {
+  const auto described = described_by(settings);
+  if (!described) return described.error();
+  if (described.value()) {
+    if (auto settled = settle_described(settings, *described.value()); !settled) return settled;
+  }
   const live::TargetRow& row = target_row(settings);
   const bool is_ours = !settings.given("endpoints");
   if (auto settled = settle_inventory(settings); !settled) return settled;
@@ -276,37 +307,63 @@ Result<std::unique_ptr<live::Target>> make_target(const Settings& settings, cons
   if (auto checked = check_packet_mechanism(settings, schedule); !checked) return checked.error();
   const live::TargetRow& row = target_row(settings);
   const Duration timeout = settings.duration("operation-timeout");
-  const Objects objects = find_workload(settings.text("workload")).value().objects;
+  const WorkloadInfo workload = find_workload(settings.text("workload")).value();
+  const auto read = described_by(settings);
+  if (!read) return read.error();
+  const std::optional<Described>& described = read.value();
   if (settings.given("endpoints")) {
     live::EndpointsOptions options = endpoints_options(settings, row.facts);
     options.reads = settings.text("reads");
-    options.objects = objects;
+    options.objects = workload.objects;
     options.operation_timeout = timeout;
+    if (described)
+      return systems::reach_target(
+          described->system, {options, directory, settings.number("concurrency"), [] { return interrupts() > 0; }},
+          workload);
     auto reached = row.reach(std::move(options));
     if (!reached) return reached.error();
     return std::unique_ptr<live::Target>(std::move(reached).value());
   }
-  const auto remote = remote_of(settings, console);
+  const auto remote = described && described->containers
+                          ? in_containers(*described->containers, directory, loses_by_image(settings))
+                          : remote_of(settings, described, console);
   if (!remote) return remote.error();
   const auto& [machines, names] = remote.value();
   const std::size_t nodes = settings.number("nodes");
-  const bool can_grow = row.facts.changes_members && (!machines || names.size() > nodes);
-  return row.start({.nodes = nodes,
-                    .spares = asks_for(settings, "membership") && can_grow ? 1U : 0U,
-                    .run_directory = directory,
-                    .network = network_of(settings),
-                    .needs = network_needs(settings, schedule),
-                    .concurrency = settings.number("concurrency"),
-                    .disks = disks_of(settings, schedule),
-                    .machines = machines,
-                    .names = names,
-                    .binary = settings.text("binary"),
-                    .upgrades = settings.list("upgrade-to"),
-                    .reads = settings.text("reads"),
-                    .max_clock_drift = settings.share("max-clock-drift"),
-                    .objects = objects,
-                    .fsync = settings.text("fsync"),
-                    .operation_timeout = timeout});
+  const bool changes_members = described ? described->system.membership.has_value() : row.facts.changes_members;
+  const bool can_grow = changes_members && (!machines || names.size() > nodes);
+  live::TargetOptions options{.nodes = nodes,
+                              .spares = asks_for(settings, "membership") && can_grow ? 1U : 0U,
+                              .run_directory = directory,
+                              .network = network_of(settings),
+                              .needs = network_needs(settings, schedule),
+                              .concurrency = settings.number("concurrency"),
+                              .disks = disks_of(settings, schedule),
+                              .machines = machines,
+                              .names = names,
+                              .binary = settings.text("binary"),
+                              .upgrades = settings.list("upgrade-to"),
+                              .reads = settings.text("reads"),
+                              .max_clock_drift = settings.share("max-clock-drift"),
+                              .objects = workload.objects,
+                              .fsync = settings.text("fsync"),
+                              .operation_timeout = timeout};
+  return described ? systems::make_target(described->system, std::move(options), workload)
+                   : row.start(std::move(options));
+}
+
+Result<void> set_up_unless_interrupted(live::Target& target, const Settings& settings) {
+  const Error interrupted = Error::environment("it was interrupted while its nodes were started");
+  if (interrupts() > 0) return interrupted;
+  std::jthread watcher([&](const std::stop_token& is_over) {
+    while (!is_over.stop_requested() && interrupts() == 0) std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    if (interrupts() > 0 && !settings.given("endpoints")) (void)target.tear_down().ok();
+  });
+  auto ready = target.set_up();
+  watcher.request_stop();
+  watcher.join();
+  if (interrupts() > 0) return interrupted;
+  return ready;
 }
 
 }  // namespace faultline::cli

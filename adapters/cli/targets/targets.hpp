@@ -27,4 +27,9 @@ Result<void> settle_target(Settings& settings);
 Result<std::unique_ptr<live::Target>> make_target(const Settings& settings, const std::filesystem::path& directory,
                                                   const Schedule* schedule, Console& console);
 
+// An interrupt ends the wait for nodes that start, by tearing down what there is. (Nodes that run already are not waited for.)
+Result<void> set_up_unless_interrupted(live::Target& target, const Settings& settings);
+// Their names, before anything is settled; empty: not known yet.
+Nodes known_nodes(const Settings& settings);
+
 }  // namespace faultline::cli

@@ -65,19 +65,6 @@ bool is_resumed(const ProcessIdentity& process) {
 
 }  // namespace
 
-std::string tail_of(const std::filesystem::path& file, std::size_t lines) {
-  const std::string text = text_from(file, 0);
-  std::vector<std::string> all;
-  for (std::size_t at = 0; at < text.size();) {
-    const std::size_t end = std::min(text.find('\n', at), text.size());
-    all.push_back(escape_controls(text.substr(at, end - at)));
-    at = end + 1;
-  }
-  std::string last;
-  for (std::size_t i = all.size() > lines ? all.size() - lines : 0; i < all.size(); ++i) last += all[i] + "\n";
-  return last;
-}
-
 // The log, not a pipe: what the command leaves running would keep a pipe open.
 Result<ShellResult> run_shell(const std::string& command, const std::map<std::string, std::string>& environment,
                               const std::filesystem::path& log, Duration limit) {

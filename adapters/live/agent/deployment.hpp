@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include <faultline/live/machines.hpp>
+#include <faultline/live/daemon.hpp>
 
 namespace faultline::live::agent {
 
@@ -28,9 +28,6 @@ struct ShellResult {
 // Runs a command for /bin/sh to its end, its output appended to the log.
 Result<ShellResult> run_shell(const std::string& command, const std::map<std::string, std::string>& environment,
                               const std::filesystem::path& log, Duration limit);
-
-// The last lines of a file, at most `lines` and 4 KiB, control characters made harmless.
-std::string tail_of(const std::filesystem::path& file, std::size_t lines);
 
 class Deployment final : public NodeDaemon {
  public:

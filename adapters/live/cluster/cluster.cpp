@@ -1,5 +1,7 @@
 #include "cluster.hpp"
 
+#include <fmt/ranges.h>
+
 #include <algorithm>
 #include <thread>
 
@@ -66,22 +68,59 @@ Result<ClusterNode> Cluster::make_node(const NodePlace& place) const {
 Result<void> Cluster::set_up() {
   if (auto built = build(); !built) return built;
   for (const NodePlace& place : places) {
-    if (stopping) return Error::environment("the run was ended before its nodes were started");
     auto node = make_node(place);
     if (!node) return node.error();
     nodes.push_back(std::move(node).value());
-    if (place.joins) continue;
-    if (auto started = start_daemon(place.index); !started) return started;
+  }
+  if (!options.first_node.empty() && std::ranges::count(options.nodes, options.first_node) == 0)
+    return Error::bad_input("there is no node " + options.first_node + " to start first",
+                            fmt::format("there are: {}", fmt::join(options.nodes, ", ")));
+  Indices order = members();
+  const auto is_first = [&](std::size_t node) { return places[node].name == options.first_node; };
+  std::stable_partition(order.begin(), order.end(), is_first);
+  for (const std::size_t node : order) {
+    if (stopping) return Error::environment("the run was ended before its nodes were started");
+    auto started = start_daemon(node);
+    if (started && is_first(node)) started = wait_until_ready({node});
+    if (!started) return started;
   }
   return wait_until_ready(members());
 }
 
+Result<void> Cluster::prepare_start(std::size_t node) {
+  if (!options.before_start) return {};
+  ClusterNode& at = nodes[node];
+  const auto prepared = options.before_start(places[node], at.is_new, [&](const NodeSpec& command) {
+    DaemonSpec spec = at.daemon->spec();
+    spec.command = command.command;
+    spec.environment = command.environment;
+    spec.user = command.user;
+    if (at.disk) at.disk->forget();  // nobody sees what the command writes
+    return machines->run(spec);
+  });
+  return prepared ? prepared
+                  : Error::environment("node " + places[node].name + ": " + prepared.error().message,
+                                       prepared.error().remedy);
+}
+
+// Not for long: some servers listen only once they have a leader.
+void Cluster::wait_until_listening(std::size_t node) const {
+  const auto until = Steady::now() + std::chrono::seconds(3);
+  visit({node}, [&](std::size_t) {
+    while (!stopping && Steady::now() < until && nodes[node].state() == State::running &&
+           !options.listens(places[node]))
+      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  });
+}
+
 Result<void> Cluster::start_daemon(std::size_t node) {
+  if (auto prepared = prepare_start(node); !prepared) return prepared;
   ClusterNode& at = nodes[node];
   DaemonSpec spec = at.daemon->spec();
   NodeSpec again = options.node_spec(places[node], places);
   spec.command = std::move(again.command);
   spec.environment = std::move(again.environment);
+  spec.user = std::move(again.user);
   if (at.disk) {
     const auto step = at.disk->prepare();
     if (!step) return node_error(node, step.error().message);
@@ -94,11 +133,15 @@ Result<void> Cluster::start_daemon(std::size_t node) {
   const auto launch = [&](pid_t pid, const std::function<Result<void>()>& release) {
     return at.clock->launch(pid, release, changes);
   };
-  const auto started = at.daemon->start(changes.empty() ? NodeDaemon::Launch() : launch);
+  const auto started = at.daemon->start(changes.empty() || options.listens ? NodeDaemon::Launch() : launch);
   if (at.disk) at.disk->forked();
   for (const auto& fault : active) fault->daemon_started(node);
   if (!started) return node_error(node, started.error().to_string());
-  network->daemon_started(places[node].name, at.pid());
+  const bool was_new = std::exchange(at.is_new, false);
+  if (auto joined = network->daemon_started(places[node].name, at.pid()); !joined) return joined;
+  if (!options.listens || (was_new && changes.empty())) return {};
+  wait_until_listening(node);
+  for (const ClockChange& change : changes) (void)at.clock->change(at.pid(), change).ok();  // else its clocks are right
   return {};
 }
 
@@ -119,14 +162,22 @@ Result<void> Cluster::tear_down() {
   // A frozen daemon might not stop when it is asked to. If this fails, it is killed.
   for (const ClusterNode& node : nodes) (void)node.clock->restore().ok();
   for (const auto& fault : active) fault->release();
+  Indices running = members();
+  std::erase_if(running, [&](std::size_t node) { return nodes[node].state() == State::down; });
   std::vector<Result<void>> steps(nodes.size());
   {
     std::vector<std::jthread> threads;
     for (std::size_t i = 0; i < nodes.size(); ++i)
-      threads.emplace_back([&, i] { steps[i] = nodes[i].daemon->stop(options.stop_grace); });
+      threads.emplace_back([&, i] {
+        NodeDaemon& daemon = *nodes[i].daemon;
+        steps[i] = machines->keeps_daemons() ? daemon.resume() : daemon.stop(options.stop_grace);
+      });
   }
   for (const ClusterNode& node : nodes) {
     if (node.state() == State::down) node.clock->forget();
+  }
+  for (const std::size_t node : running) {
+    if (nodes[node].daemon->end().starts_with("killed by signal 9")) stubborn.push_back(places[node].name);
   }
   active.clear();
   nodes.clear();
@@ -189,7 +240,10 @@ Error Cluster::node_error(std::size_t node, const std::string& what) const {
     message += "\n  | " + tail.substr(begin, end - begin);
     begin = end + 1;
   }
-  return Error::environment(std::move(message), "read the log of the node");
+  const bool is_taken = tail.find("ddress already in use") != std::string::npos;
+  return Error::environment(
+      std::move(message),
+      is_taken ? "let each node bind the addresses that it is given, with SO_REUSEADDR" : "read the log of the node");
 }
 
 // Runs the work for each of these nodes at once, in threads that are in the client network, and waits for all.
@@ -200,6 +254,13 @@ void Cluster::visit(const Indices& which, const std::function<void(std::size_t)>
       if (network->enter().ok()) work(node);
     });
   }
+}
+
+std::string Cluster::where_it_listens(std::size_t node) const {
+  const auto addresses = machines->listeners(*nodes[node].daemon);
+  if (!addresses) return {};
+  return addresses->empty() ? "; it listens on no TCP port"
+                            : fmt::format("; it listens on {}", fmt::join(*addresses, ", "));
 }
 
 Result<void> Cluster::wait_for_node(std::size_t node, Steady::time_point until) const {
@@ -214,7 +275,8 @@ Result<void> Cluster::wait_for_node(std::size_t node, Steady::time_point until) 
     last = ready.error().message;
     std::this_thread::sleep_for(pause);
   }
-  return node_error(node, "not ready within " + to_text(options.ready_limit) + "; last: " + last);
+  return node_error(node,
+                    "not ready within " + to_text(options.ready_limit) + "; last: " + last + where_it_listens(node));
 }
 
 Result<void> Cluster::wait_until_ready(const Indices& which) const {

@@ -29,6 +29,7 @@ struct ClusterNode {
   std::unique_ptr<DiskFiles> files;
   std::unique_ptr<DiskControl> disk;  // null: not supervised
   Standing standing = Standing::member;
+  bool is_new = true;          // no daemon has run on its data directory
   bool has_suffered = false;   // its disk fails
   bool has_rotten = false;     // what was durable has changed
   bool has_forgotten = false;  // a power loss took something
@@ -103,9 +104,13 @@ struct Cluster {
   std::vector<std::unique_ptr<FaultHandler>> active;  // applied and not healed yet, oldest first
   std::size_t version = 0;                            // that all members run once everything is healed
   std::vector<std::string> unexpected_exits;
+  std::vector<NodeName> stubborn;  // killed in the end, as SIGTERM did not stop them
 
  private:
   Result<void> build();
+  Result<void> prepare_start(std::size_t node);
+  void wait_until_listening(std::size_t node) const;
+  [[nodiscard]] std::string where_it_listens(std::size_t node) const;
   Result<ClusterNode> make_node(const NodePlace& place) const;
   void visit(const Indices& which, const std::function<void(std::size_t)>& work) const;
   Result<void> wait_for_node(std::size_t node, Steady::time_point until) const;

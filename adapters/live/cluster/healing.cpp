@@ -130,6 +130,7 @@ Result<Value> Cluster::heal_all() {
     failures.check(ready);
   }
   if (!failures.any()) failures.check(restore_founders());
+  if (!failures.any() && options.serves) visit({0}, [&](std::size_t) { failures.check(options.serves()); });
   if (failures.any()) return failures.error("read the logs of the nodes");
 
   std::vector<Value> running;

@@ -34,10 +34,15 @@ LocalCluster::LocalCluster(LocalClusterOptions options) : cluster_(std::make_uni
 LocalCluster::~LocalCluster() { (void)tear_down().ok(); }
 
 // Without the lock, which a fault may hold for long: none of this changes between set_up() and tear_down().
-void LocalCluster::stop_waiting() { cluster_->stopping = true; }
+void LocalCluster::stop_waiting() {
+  cluster_->stopping = true;
+  cluster_->machines->stop_waiting();
+}
 std::vector<NodeName> LocalCluster::nodes() const { return cluster_->options.nodes; }
 std::span<const NodePlace> LocalCluster::places() const { return cluster_->places; }
 const NodePlace& LocalCluster::place(const NodeName& node) const { return cluster_->places[cluster_->index_of(node)]; }
+NodeAddresses LocalCluster::addresses(const NodeName& node) const { return cluster_->network->addresses(node); }
+bool LocalCluster::is_stopping() const { return cluster_->stopping; }
 std::optional<Error> LocalCluster::lost() const { return cluster_->machines->lost(); }
 Result<void> LocalCluster::can_watch(const EventTrigger& trigger) const { return cluster_->can_watch(trigger); }
 
@@ -60,6 +65,11 @@ Result<void> LocalCluster::tear_down() {
   stop_waiting();
   const std::lock_guard lock(cluster_->mutex);
   return cluster_->tear_down();
+}
+
+std::vector<NodeName> LocalCluster::take_stubborn() {
+  const std::lock_guard lock(cluster_->mutex);
+  return std::exchange(cluster_->stubborn, {});
 }
 
 Result<void> LocalCluster::enter_client_network() const {

@@ -20,6 +20,7 @@ constexpr auto attempt_pause = std::chrono::milliseconds(50);
 Result<void> Cluster::empty_data(std::size_t node) {
   if (auto emptied = machines->empty_data(places[node]); !emptied) return emptied;
   if (nodes[node].disk) nodes[node].disk->forget();
+  nodes[node].is_new = true;
   nodes[node].has_rotten = nodes[node].has_forgotten = false;
   return {};
 }

@@ -161,6 +161,12 @@ Result<Leftovers::Id> Leftovers::intend_filter(std::string_view tool, std::strin
   return intend({"filter", std::string(tool), std::string(name)});
 }
 
+Result<Leftovers::Id> Leftovers::intend_undo(std::string_view done, const std::vector<std::string>& command) {
+  std::vector<std::string> fields{"undo", std::string(done)};
+  fields.insert(fields.end(), command.begin(), command.end());
+  return intend(std::move(fields));
+}
+
 Result<Leftovers::Id> Leftovers::intend_node(std::string_view connection, std::string_view name) {
   return intend({"node", std::string(connection), std::string(name)});
 }

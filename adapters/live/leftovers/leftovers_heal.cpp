@@ -23,6 +23,7 @@
 #include "leftovers_format.hpp"
 #include "local/pidfd.hpp"
 #include "local/procfs.hpp"
+#include "local/spawn.hpp"
 #include "mounts.hpp"
 #include "namespaces.hpp"
 #include "network/packets/packet_filter.hpp"
@@ -88,6 +89,11 @@ struct Claims {
     std::string name;
   };
   std::vector<Clock> clocks;
+  struct Undo {
+    std::string done;
+    std::vector<std::string> command;
+  };
+  std::vector<Undo> undos;
   std::vector<std::string> namespaces;
   std::vector<fs::path> folders;
   std::vector<fs::path> cgroups;
@@ -113,6 +119,8 @@ void add_claim(Claims& claims, const std::vector<std::string>& fields) {
     claims.filters.push_back({fields[3], fields[4]});
   } else if (kind == "node" && fields.size() == 5) {
     claims.nodes.push_back({fields[3], fields[4]});
+  } else if (kind == "undo" && fields.size() > 4) {
+    claims.undos.push_back({fields[3], {fields.begin() + 4, fields.end()}});
   } else if (kind == "namespace" && fields.size() == 4) {
     claims.namespaces.push_back(fields[3]);
   } else if (kind == "cgroup" && fields.size() == 4) {
@@ -190,6 +198,7 @@ class Healer {
     for (const auto& cgroup : claims_.cgroups) remove_cgroup(cgroup);
     for (const auto& name : claims_.namespaces) remove_namespace(name);
     for (const auto& mount : claims_.mounts) unmount(mount);
+    for (const auto& undo : claims_.undos) run(undo);
     for (const auto& folder : claims_.folders) remove_folder(folder);
     return clean_;
   }
@@ -228,6 +237,11 @@ class Healer {
     if (!healed) return failed("cannot heal " + what + ": " + healed.error().to_string());
     for (const std::string& line : healed.value())
       report_.done.push_back("node " + node.name + ": " + line);  // says its run
+  }
+
+  void run(const Claims::Undo& undo) {
+    const auto ran = output_of(run_command(undo.command, "", "", std::chrono::minutes(2)), undo.command.front());
+    ran ? done(undo.done) : failed("not " + undo.done + ": " + ran.error().message);
   }
 
   void remove_filter(const Claims::Filter& filter) {

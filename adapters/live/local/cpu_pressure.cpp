@@ -75,12 +75,12 @@ fs::path cgroup_of(pid_t process) {
 }  // namespace
 
 Result<std::unique_ptr<CpuPressure>> CpuPressure::start(NodeDaemon& daemon, const std::string& name, double speed,
-                                                        Leftovers& leftovers) {
+                                                        Leftovers& leftovers, bool may_change_cgroup) {
   FL_ASSERT(speed > 0);
   FL_ASSERT(speed <= 1);
   std::unique_ptr<CpuPressure> pressure(new CpuPressure(daemon, leftovers));
   const fs::path parent = parent_of_cgroups();
-  if (!parent.empty() && pressure->limit(parent, name, speed)) {
+  if (may_change_cgroup && !parent.empty() && pressure->limit(parent, name, speed)) {
     if (auto joined = pressure->join(); !joined) return joined.error();
     return pressure;
   }

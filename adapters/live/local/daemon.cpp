@@ -58,15 +58,30 @@ int try_port(const Endpoint& endpoint) {
   return 0;
 }
 
+// " by process 4711 (nginx)", as far as this user may see.
+std::string holder_of(const Endpoint& port) {
+  for (const pid_t pid : all_processes()) {
+    std::error_code gone;
+    if (!std::filesystem::equivalent("/proc/thread-self/ns/net", "/proc/" + std::to_string(pid) + "/ns/net", gone))
+      continue;
+    for (const std::string& address : listening_of(pid)) {
+      if (!address.ends_with(":" + std::to_string(port.port))) continue;
+      const std::string name = read_proc("/proc/" + std::to_string(pid) + "/comm");
+      return " by process " + std::to_string(pid) + " (" + escape_controls(name.substr(0, name.find('\n'))) + ")";
+    }
+  }
+  return {};
+}
+
 Result<void> wait_for_ports(const DaemonSpec& spec) {
   Result<void> outcome;
   const auto look = [&] {
     for (const auto& port : spec.ports) {
       int error = 0;
       if (wait_until([&] { return (error = try_port(port)) != EADDRINUSE; }) && error == 0) continue;
-      outcome =
-          Error::environment("node " + spec.name + " cannot listen on " + port.to_string() + ": " + errno_text(error),
-                             "end the program that holds the port");
+      outcome = Error::environment(
+          "node " + spec.name + " cannot listen on " + port.to_string() + ": " + errno_text(error) + holder_of(port),
+          "end the program that holds the port");
       return;
     }
   };
@@ -102,6 +117,9 @@ struct Daemon::Run {
   Leftovers* leftovers = nullptr;  // null once the Daemon is gone
   std::optional<Leftovers::Id> intent;
 
+  std::string family_mark;  // "NAME=value" of family_variable; empty: the process group is all
+
+  [[nodiscard]] std::vector<pid_t> family() const;
   void supervise(const SpawnSpec& plan);
   void reap(pid_t pid);
   int signal_group(int number);
@@ -112,8 +130,19 @@ struct Daemon::Run {
   }
 };
 
+std::vector<pid_t> Daemon::Run::family() const {
+  if (family_mark.empty()) return {};
+  std::set<pid_t> all;
+  for (const auto& some : {family_of(identity.pid), processes_with_environment(family_mark)})
+    all.insert(some.begin(), some.end());
+  return {all.begin(), all.end()};
+}
+
 // REQUIRES: the caller holds the lock and the process is not reaped, so neither its pid nor its group can have been recycled.
 int Daemon::Run::signal_group(int number) {
+  for (const pid_t member : family()) {
+    if (::getpgid(member) != identity.pid) ::kill(member, number);
+  }
   const bool leader =
       pinned ? ::pidfd_send_signal(pinned.get(), number, nullptr, 0) == 0 : ::kill(identity.pid, number) == 0;
   const int error = leader ? 0 : errno;
@@ -149,10 +178,14 @@ void Daemon::Run::reap(pid_t pid) {
     if (seen) std::this_thread::sleep_for(look_again);
   }
   const std::lock_guard lock(mutex);
+  const std::vector<pid_t> orphans = family();
+  for (const pid_t orphan : orphans) ::kill(orphan, SIGKILL);
   ::kill(-pid, SIGKILL);  // what it started and did not take along; the zombie still keeps the group's number ours
   int status = 0;
   ::waitpid(pid, &status, 0);
   end = describe_end(status);
+  if (!orphans.empty() && !asked && status == 0)
+    end += " and left a child behind: a daemon must stay in the foreground";
   state = State::down;
   if (leftovers != nullptr && intent) leftovers->healed(*intent);
   changed.notify_all();
@@ -193,7 +226,7 @@ Result<void> Daemon::start(const Launch& launch) {
     if (!opened) return opened.error();
     space = std::move(opened).value();
   }
-  SpawnSpec plan{.command = spec_.command,
+  SpawnSpec plan{.command = as_user(spec_.user, spec_.command),
                  .environment = spec_.environment,
                  .working_directory = spec_.working_directory.string(),
                  .output = log.value().get(),
@@ -204,6 +237,8 @@ Result<void> Daemon::start(const Launch& launch) {
   if (leftovers_ != nullptr) plan.environment[std::string(run_variable)] = leftovers_->run_id();
   run_ = std::make_shared<Run>();
   run_->leftovers = leftovers_;
+  if (const auto mark = spec_.environment.find(family_variable); mark != spec_.environment.end())
+    run_->family_mark = mark->first + "=" + mark->second;
   try {
     run_->supervisor = std::thread([run = run_, plan] { run->supervise(plan); });
   } catch (const std::system_error& e) {
@@ -368,9 +403,9 @@ void Daemon::set_spec(DaemonSpec spec) {
   spec_ = std::move(spec);
 }
 
-std::string Daemon::log_tail(std::size_t lines) const {
+std::string tail_of(const std::filesystem::path& file, std::size_t lines) {
   constexpr std::streamoff most = 4096;
-  std::ifstream in(spec_.log_file, std::ios::binary | std::ios::ate);
+  std::ifstream in(file, std::ios::binary | std::ios::ate);
   if (!in) return {};
   const std::streamoff size = in.tellg();
   in.seekg(std::max<std::streamoff>(0, size - most));

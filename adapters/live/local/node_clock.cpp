@@ -1,5 +1,9 @@
 #include "node_clock.hpp"
 
+#include <utility>
+
+#include "procfs.hpp"
+
 namespace faultline::live {
 
 Result<void> NodeClock::intend(const ClockUndo& undo) {
@@ -11,13 +15,13 @@ Result<void> NodeClock::intend(const ClockUndo& undo) {
 }
 
 Result<void> NodeClock::change(pid_t pid, const ClockChange& change) {
-  if (fault_ && fault_->pid() != pid) forget();
+  if (std::exchange(daemon_, pid) != pid) forget();
   if (!patched_) {
     const auto journal = [this](const ClockUndo& undo) { return intend(undo); };
     if (fault_) {
       if (auto again = fault_->reattach(journal); !again) return again;
     } else {
-      auto attached = ClockFault::attach(pid, journal);
+      auto attached = ClockFault::attach(server_of(pid), journal);
       if (!attached) return attached.error();
       fault_.emplace(std::move(attached).value());
     }
@@ -29,6 +33,7 @@ Result<void> NodeClock::change(pid_t pid, const ClockChange& change) {
 Result<void> NodeClock::launch(pid_t pid, const std::function<Result<void>()>& release,
                                const std::vector<ClockChange>& changes) {
   forget();
+  daemon_ = pid;
   start_error_.reset();
   std::optional<Result<void>> released;
   const auto release_once = [&] {

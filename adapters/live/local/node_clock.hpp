@@ -20,7 +20,7 @@ class NodeClock final : public ClockControl {
   // `leftovers` outlives it.
   NodeClock(Leftovers& leftovers, std::string name) : leftovers_(&leftovers), name_(std::move(name)) {}
 
-  // Patches the process unless it is patched already, and makes the change.
+  // Patches the process, or the server that it has started, unless it is patched already, and makes the change.
   Result<void> change(pid_t pid, const ClockChange& change) override;
   // A Daemon::Launch that makes the changes before the first instruction of the daemon. If that is impossible the daemon starts with its
   // clocks right, and start_error() says why.
@@ -29,7 +29,7 @@ class NodeClock final : public ClockControl {
   [[nodiscard]] const std::optional<Error>& start_error() const { return start_error_; }
 
   // Whether the process with this pid is patched.
-  [[nodiscard]] bool bends(pid_t pid) const override { return patched_ && fault_->pid() == pid; }
+  [[nodiscard]] bool bends(pid_t pid) const override { return patched_ && daemon_ == pid; }
   // REQUIRES: bends(). See ClockFault.
   Result<ClockSkew> read_back() override { return fault_->read_back(); }
   // How often the daemon read the clocks of the group.
@@ -48,6 +48,7 @@ class NodeClock final : public ClockControl {
   Leftovers* leftovers_;
   std::string name_;
   std::optional<ClockFault> fault_;  // also after restore(), for the next change
+  pid_t daemon_ = 0;                 // whose fault_ it is
   bool patched_ = false;
   std::optional<Leftovers::Id> intent_;
   std::optional<Error> start_error_;

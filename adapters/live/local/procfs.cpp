@@ -1,11 +1,16 @@
 #include "procfs.hpp"
 
+#include <arpa/inet.h>
 #include <dirent.h>
 
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cstdio>
+#include <filesystem>
+#include <map>
 #include <memory>
+#include <set>
 #include <sstream>
 #include <string_view>
 
@@ -118,6 +123,55 @@ std::string boot_id() {
   std::string id = read_proc("/proc/sys/kernel/random/boot_id");
   while (!id.empty() && id.back() == '\n') id.pop_back();
   return id;
+}
+
+std::vector<pid_t> family_of(pid_t pid) {
+  std::multimap<pid_t, pid_t> children;
+  std::vector<pid_t> family;
+  for (const pid_t other : all_processes()) {
+    const auto stat = read_stat(other);
+    if (!stat || stat->state == 'Z' || stat->state == 'X') continue;
+    if (other == pid) family.push_back(pid);
+    if (other != pid) children.emplace(stat->parent, other);
+  }
+  for (std::size_t i = 0; i < family.size(); ++i) {
+    for (auto [child, end] = children.equal_range(family[i]); child != end; ++child) family.push_back(child->second);
+  }
+  return family;
+}
+
+std::vector<std::string> listening_of(pid_t pid) {
+  std::set<std::string> open;
+  std::error_code error, gone;
+  for (std::filesystem::directory_iterator at(proc_path(pid, "fd"), error), end; !error && at != end;
+       at.increment(error))
+    open.insert(std::filesystem::read_symlink(*at, gone));
+  std::vector<std::string> found;
+  std::istringstream lines(read_proc(proc_path(pid, "net/tcp")) + read_proc(proc_path(pid, "net/tcp6")));
+  for (std::string line; std::getline(lines, line);) {
+    // Columns as in proc_net(5); the state 0A is "listening".
+    std::array<char, 33> host{};
+    unsigned port = 0;
+    unsigned long inode = 0;
+    if (std::sscanf(line.c_str(), "%*s %32[0-9A-F]:%x %*s 0A %*s %*s %*s %*s %*s %lu", host.data(), &port, &inode) != 3)
+      continue;
+    if (!open.contains("socket:[" + std::to_string(inode) + "]")) continue;
+    const in_addr address{static_cast<in_addr_t>(std::strtoul(host.data(), nullptr, 16))};
+    std::array<char, INET_ADDRSTRLEN> text{};
+    const bool is_v4 = host[8] == '\0';
+    const std::string name = is_v4                 ? ::inet_ntop(AF_INET, &address, text.data(), text.size())
+                             : address.s_addr == 0 ? "[::]"
+                                                   : "[…]";
+    found.push_back(name + ":" + std::to_string(port));
+  }
+  return found;
+}
+
+pid_t server_of(pid_t pid) {
+  for (const pid_t member : family_of(pid)) {
+    if (!listening_of(member).empty()) return member;
+  }
+  return pid;
 }
 
 }  // namespace faultline::live

@@ -235,13 +235,16 @@ Result<void> GatedChild::release() {
 namespace {
 
 // Drains a running command until it closes both outputs; false: the limit passed.
-bool drain(Descriptor& output, Descriptor& errors, CommandResult& result, Clock::time_point until) {
+bool drain(Descriptor& output, Descriptor& errors, CommandResult& result, Clock::time_point until,
+           const std::function<bool()>& is_stopping) {
+  constexpr int look_again_ms = 100;
   constexpr std::size_t most = 1U << 20;
   while (output || errors) {
     std::array<pollfd, 2> watched{pollfd{output.get(), POLLIN, 0}, pollfd{errors.get(), POLLIN, 0}};
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(until - Clock::now()).count();
-    if (left <= 0) return false;
-    if (::poll(watched.data(), watched.size(), static_cast<int>(left)) < 0 && errno != EINTR) return false;
+    if (left <= 0 || (is_stopping && is_stopping())) return false;
+    if (::poll(watched.data(), watched.size(), std::min(static_cast<int>(left), look_again_ms)) < 0 && errno != EINTR)
+      return false;
     const auto take = [](Descriptor& from, short events, std::string& into) {
       if (events == 0) return;
       std::array<char, 4096> chunk{};
@@ -271,7 +274,8 @@ Result<Descriptor> file_of(const std::string& text) {
 }  // namespace
 
 Result<CommandResult> run_command(const std::vector<std::string>& command, const std::string& input,
-                                  const std::string& name_space, Duration limit) {
+                                  const std::string& name_space, Duration limit,
+                                  const std::function<bool()>& is_stopping) {
   const auto until = Clock::now() + limit;
   auto in = file_of(input);
   auto out = make_pipe();
@@ -292,7 +296,7 @@ Result<CommandResult> run_command(const std::vector<std::string>& command, const
   err.value().writer.reset();
   CommandResult result;
   const auto released = child.value().release();
-  const bool ended = released.ok() && drain(out.value().reader, err.value().reader, result, until);
+  const bool ended = released.ok() && drain(out.value().reader, err.value().reader, result, until, is_stopping);
   const pid_t pid = child.value().pid();
   if (!ended) ::kill(-pid, SIGKILL);
   int status = 0;
@@ -333,6 +337,48 @@ Result<void> run_in_namespace(const std::string& name_space, const std::function
   }
   if (error != 0) return Error::environment("cannot enter network namespace " + name_space + ": " + errno_text(error));
   return {};
+}
+
+std::vector<std::string> as_user(const std::string& user, std::vector<std::string> command) {
+  // Unlike su and runuser, setpriv becomes the command, so that signals reach it.
+  constexpr const char* script =
+      R"sh(exec setpriv --reuid "$0" --regid "$(id -g -- "$0")" --init-groups --pdeathsig keep -- "$@")sh";
+  if (!user.empty()) command.insert(command.begin(), {"/bin/sh", "-c", script, user});
+  return command;
+}
+
+std::vector<std::string> within(const std::string& folder, const std::map<std::string, std::string>& environment,
+                                const std::vector<std::string>& command) {
+  std::vector<std::string> whole{"env"};
+  for (const auto& [name, value] : environment) whole.push_back(name + "=" + value);
+  whole.insert(whole.end(), {"/bin/sh", "-c", R"(cd "$1" && shift && exec "$@")", "sh", folder});
+  whole.insert(whole.end(), command.begin(), command.end());
+  return whole;
+}
+
+Result<std::string> output_of(Result<CommandResult> ran, const std::string& program) {
+  if (!ran) {
+    const std::string& why = ran.error().message;  // may name the first word of within()
+    return Error::environment(why.starts_with("env ") ? program + why.substr(3) : why, ran.error().remedy);
+  }
+  if (ran.value().status == 0) return std::move(ran.value().output);
+  return Error::environment(program + " ended with status " + std::to_string(ran.value().status) +
+                            last_lines(ran.value().errors.empty() ? ran.value().output : ran.value().errors));
+}
+
+std::string last_lines(std::string_view text) {
+  constexpr int most_lines = 10;
+  constexpr std::size_t widest = 300;
+  std::string quoted;
+  for (int lines = 0; lines < most_lines && !text.empty();) {
+    const std::size_t begin = text.rfind('\n') + 1;
+    if (begin < text.size()) {
+      quoted.insert(0, "\n  | " + escape_controls(clip(text.substr(begin), widest)));
+      ++lines;
+    }
+    text = text.substr(0, begin == 0 ? 0 : begin - 1);
+  }
+  return quoted;
 }
 
 }  // namespace faultline::live

@@ -3,6 +3,8 @@
 #include "cpu_pressure.hpp"
 #include "node_clock.hpp"
 #include "node_disk.hpp"
+#include "procfs.hpp"
+#include "spawn.hpp"
 #include "volume.hpp"
 
 namespace faultline::live {
@@ -109,6 +111,21 @@ class ThisMachine final : public Machines {
 
   Result<LossReport> shut_down_image(const NodeName& node) override { return volumes_.at(node)->lose(); }
 
+  Result<std::string> run(const DaemonSpec& spec) override {
+    const auto command = within(spec.working_directory, spec.environment, as_user(spec.user, spec.command));
+    return output_of(
+        run_command(command, "", spec.name_space, std::chrono::minutes(2), [this] { return is_stopping_.load(); }),
+        spec.command.front());
+  }
+
+  std::optional<std::vector<std::string>> listeners(const NodeDaemon& daemon) const override {
+    std::vector<std::string> all;
+    for (const pid_t pid : family_of(daemon.identity().pid)) {
+      for (std::string& address : listening_of(pid)) all.push_back(std::move(address));
+    }
+    return all;
+  }
+
   std::string program_of(const NodeDaemon& daemon) const override {
     std::error_code ignored;
     return fs::read_symlink("/proc/" + std::to_string(daemon.identity().pid) + "/exe", ignored).string();
@@ -144,6 +161,7 @@ class ThisMachine final : public Machines {
     return Error::environment("cannot empty " + folder.string() + ": " + error.message());
   }
 
+  void stop_waiting() override { is_stopping_ = true; }
   std::optional<Error> lost() const override { return std::nullopt; }
 
   // The logs are where they belong already.
@@ -168,6 +186,7 @@ class ThisMachine final : public Machines {
   const NetworkKind network_;
   const MakeFramer framer_;
   const bool has_images_;
+  std::atomic<bool> is_stopping_{false};
   std::string run_id_;
   Leftovers* journal_ = nullptr;
   fs::path scratch_;

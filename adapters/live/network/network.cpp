@@ -68,6 +68,12 @@ Result<void> try_namespace(FilterTool tool) {
 
 }  // namespace
 
+std::vector<Endpoint> ports_above(Endpoint last, std::size_t count) {
+  std::vector<Endpoint> ports;
+  while (ports.size() < count) ports.push_back({last.host, ++last.port});
+  return ports;
+}
+
 void add_counters(NetworkCounters& counters, const TrafficCounters& traffic) {
   counters["held_packets"] = traffic.held;
   counters["delayed_packets"] = traffic.delayed;

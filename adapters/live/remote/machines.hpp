@@ -43,9 +43,13 @@ using RemoteNodes = std::vector<std::unique_ptr<RemoteNode>>;
 // Runs it for each node at once; the errors of all, one a line.
 Result<void> on_each(const RemoteNodes& nodes, const std::function<Result<void>(RemoteNode&)>& work);
 
+// `uploads`: paths on the node by the names of the files here.
+std::vector<std::string> with_uploads(std::vector<std::string> command,
+                                      const std::map<std::string, std::string>& uploads);
+
 class RemoteDaemon final : public NodeDaemon {
  public:
-  // `program`: a path on the node instead of the command's first word; may be empty. `uploads`: the same for some first words. The node
+  // `program`: a path on the node instead of the command's first word; may be empty. `uploads`: see with_uploads(). The node
   // outlives it.
   RemoteDaemon(RemoteNode& node, InventoryTarget target, std::string program,
                std::map<std::string, std::string> uploads, DaemonSpec spec);
@@ -161,7 +165,7 @@ class RemoteNetwork final : public Network {
   [[nodiscard]] const std::vector<NodeName>& nodes() const override { return names_; }
   [[nodiscard]] NodeAddresses addresses(const NodeName& node) const override;
   [[nodiscard]] std::filesystem::path name_space(const NodeName&) const override { return {}; }
-  void daemon_started(const NodeName&, pid_t) override {}
+  Result<void> daemon_started(const NodeName&, pid_t) override { return {}; }
   Result<void> apply(const Grudge& grudge) override;
   Result<void> shape(const Traffic& traffic) override;
   [[nodiscard]] Result<void> can_shape(const PacketRules& rules) const override;

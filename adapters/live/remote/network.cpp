@@ -106,7 +106,10 @@ RemoteNode& RemoteNetwork::node_of(const NodeName& name) const {
 NodeAddresses RemoteNetwork::addresses(const NodeName& name) const {
   const RemoteNode& node = node_of(name);
   const Endpoint peer{node.address, node.link.node().peer_port};
-  return {.peer_listen = peer, .peer_advertise = peer, .client = {node.address, node.link.node().client_port}};
+  return {.peer_listen = peer,
+          .peer_advertise = peer,
+          .client = {node.address, node.link.node().client_port},
+          .more = ports_above({node.address, std::max(peer.port, node.link.node().client_port)}, needs_.more_ports)};
 }
 
 // What is in force already is not loaded again.

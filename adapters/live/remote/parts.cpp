@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "adapters/live/agent/wire/clock_json.hpp"
+#include "adapters/live/local/spawn.hpp"
 #include "machines.hpp"
 
 namespace faultline::live::remote {
@@ -36,6 +37,16 @@ void RemoteNode::note(const Json& reply) {
   }
   bent = reply.value("bent", bent);
   settles = Duration(reply.value("settles_ns", std::int64_t(0)));
+}
+
+std::vector<std::string> with_uploads(std::vector<std::string> command,
+                                      const std::map<std::string, std::string>& uploads) {
+  for (std::string& word : command) {
+    for (const auto& [here, there] : uploads) {
+      if (word == here || word.ends_with("=" + here)) word.replace(word.size() - here.size(), here.size(), there);
+    }
+  }
+  return command;
 }
 
 RemoteDaemon::RemoteDaemon(RemoteNode& node, InventoryTarget target, std::string program,
@@ -71,14 +82,10 @@ Result<void> RemoteDaemon::request_start() {
     if (auto declared = node_.link.ask(std::move(declaration)); !declared) return declared.error();
     node_.declared = true;
   }
-  std::vector<std::string> command = spec_.command;
-  const auto uploaded = uploads_.find(command.front());
-  if (!target_.start.empty())
-    command = {"/bin/sh", "-c", target_.start};
-  else if (uploaded != uploads_.end())
-    command.front() = uploaded->second;
-  else if (!program_.empty())
-    command.front() = program_;
+  std::vector<std::string> command = with_uploads(spec_.command, uploads_);
+  if (!program_.empty() && !uploads_.contains(spec_.command.front())) command.front() = program_;
+  command =
+      target_.start.empty() ? as_user(spec_.user, command) : std::vector<std::string>{"/bin/sh", "-c", target_.start};
   auto environment = spec_.environment;
   for (const auto& [name, value] : node_.environment) environment[name] = value;
   Json changes = Json::array();

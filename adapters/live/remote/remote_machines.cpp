@@ -9,6 +9,7 @@
 #include <faultline/live/remote.hpp>
 #include <faultline/text.hpp>
 
+#include "adapters/live/local/spawn.hpp"
 #include "client_ports.hpp"
 #include "machines.hpp"
 
@@ -143,6 +144,14 @@ class RemoteMachines final : public Machines {
   }
 
   Result<LossReport> shut_down_image(const NodeName&) override { return can(Ability::disk_images, {}).error(); }
+  Result<std::string> run(const DaemonSpec& spec) override {
+    std::string script = "exec";
+    const auto command = as_user(spec.user, with_uploads(spec.command, uploads_[spec.name]));
+    for (const std::string& word : within(spec.working_directory, spec.environment, command))
+      script += " " + shell_quoted(word);
+    return output_of_script(node_of(spec.name), script, "setup");
+  }
+  bool keeps_data() const override { return !nodes_.empty() && !target_.start.empty(); }
   std::string program_of(const NodeDaemon& daemon) const override { return daemon.spec().command.front(); }
 
   Result<void> can(Ability ability, std::string_view kind) const override {
@@ -258,7 +267,7 @@ class RemoteMachines final : public Machines {
   // Uploads come first: while one is under way nothing renews a lease.
   Result<void> start(RemoteNode& node, Leftovers& journal) {
     journal_ = &journal;
-    std::vector<std::string> files = options_.upgrades;
+    std::vector<std::string> files = options_.uploads;
     if (!target_.upload.empty()) files.push_back(target_.upload);
     for (const std::string& file : files) {
       auto uploaded = node.link.upload(file);
@@ -282,6 +291,11 @@ class RemoteMachines final : public Machines {
 
   Result<void> run_script(RemoteNode& node, const std::string& command, const char* what) {
     if (command.empty()) return {};
+    const auto output = output_of_script(node, command, what);
+    return output ? Result<void>() : output.error();
+  }
+
+  Result<std::string> output_of_script(RemoteNode& node, const std::string& command, const char* what) {
     auto done = node.link.ask({{"do", "command"},
                                {"command", command},
                                {"environment", node.environment},
@@ -295,7 +309,7 @@ class RemoteMachines final : public Machines {
                       masked(escape_controls(done.value().value("output", "")), node.link.node().secrets)),
           "run it by hand on the node");
     }
-    return {};
+    return done.value().value("output", "");
   }
 
   // Logs are fetched whatever else fails. A node that is lost keeps its entry in the journal: a later run, or `doctor --heal`, goes there.

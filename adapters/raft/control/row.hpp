@@ -3,6 +3,8 @@
 
 #include <faultline/live/target_row.hpp>
 
+#include "adapters/etcd/row.hpp"
+
 namespace faultline::raft {
 
 std::unique_ptr<live::Target> make_target(live::TargetOptions options);
@@ -11,6 +13,7 @@ inline constexpr live::TargetRow row{.facts = {.name = "raft",
                                                .program = "raftd",
                                                .reads = "index|lease|local|serializable",
                                                .fsync = "always|off",
+                                               .models = etcd::gateway_models,
                                                .changes_members = true,
                                                .reads_wall_clock = false,
                                                .is_simulated = true,

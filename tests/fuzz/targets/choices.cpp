@@ -10,6 +10,7 @@ Choices simulated_choices() { return live_choices(); }
 std::string reads_choices() { return "index|lease|linearizable|serializable"; }
 std::string fsync_choices() { return "always|off"; }
 std::string preset_choices() { return "default"; }
+std::string language_choices() { return "python|http"; }
 std::string model_choices() { return "register"; }
 std::string fsync_by_target() { return ""; }
 std::string cluster_targets(std::string_view) { return ""; }

@@ -35,6 +35,29 @@ struct TargetOptions {
   Duration ready_limit = std::chrono::seconds(60);
 };
 
+// What all targets on a LocalCluster share. The derived class makes the cluster, and tears it down while its callbacks still work.
+class ClusterTarget : public Target {
+ public:
+  Result<void> enter_client_network() override { return cluster_->enter_client_network(); }
+  [[nodiscard]] std::vector<NodeName> nodes() const override { return cluster_->nodes(); }
+  FaultPort& faults() override { return *cluster_; }
+  EventPort* events() override { return &*cluster_; }
+  [[nodiscard]] Endpoint client_endpoint(const NodeName& node) const override {
+    return cluster_->place(node).addresses.client;
+  }
+  [[nodiscard]] std::map<std::string, std::string> unavailable_faults() const override;
+  [[nodiscard]] std::optional<Error> lost() const override { return cluster_->lost(); }
+  Result<void> tear_down() override { return cluster_->tear_down(); }
+
+ protected:
+  explicit ClusterTarget(TargetOptions options);
+  // As far as the run decides them, and not the system.
+  [[nodiscard]] LocalClusterOptions cluster_options() const;
+
+  const TargetOptions options_;  // with a run id and all names
+  std::optional<LocalCluster> cluster_;
+};
+
 // What is known of the daemons.
 struct Daemons {
   std::vector<std::string> programs;  // by version

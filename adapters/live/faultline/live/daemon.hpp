@@ -22,6 +22,13 @@
 
 namespace faultline::live {
 
+// The last lines of a file, at most `lines` and 4 KiB, control characters made harmless.
+std::string tail_of(const std::filesystem::path& file, std::size_t lines);
+
+// A daemon with this variable, whose value no other daemon has, may have children that leave its process group. Its signals go to its
+// descendants as well, and to whatever has inherited the variable.
+inline constexpr const char* family_variable = "FAULTLINE_DAEMON";
+
 class Daemon final : public NodeDaemon {
  public:
   // `leftovers` may be null; otherwise it must outlive the daemon.
@@ -53,8 +60,7 @@ class Daemon final : public NodeDaemon {
   [[nodiscard]] const DaemonSpec& spec() const override;
   // For the next start. REQUIRES: state() is down.
   void set_spec(DaemonSpec spec) override;
-  // The last lines of the log file, at most `lines` and 4 KiB, control characters made harmless.
-  [[nodiscard]] std::string log_tail(std::size_t lines = 10) const override;
+  [[nodiscard]] std::string log_tail(std::size_t lines = 10) const override { return tail_of(spec_.log_file, lines); }
 
  private:
   struct Run;

@@ -75,6 +75,8 @@ class Leftovers {
   Result<Id> intend_filter(std::string_view tool, std::string_view name);
   // Work on another machine; `connection` is what a HealNode needs to get there, without secrets.
   Result<Id> intend_node(std::string_view connection, std::string_view name);
+  // What only another program can undo, by this command; `done` says what it has then done: "restarted container db".
+  Result<Id> intend_undo(std::string_view done, const std::vector<std::string>& command);
   // The thing is gone, or undone.
   void healed(Id id);
 

@@ -59,7 +59,10 @@ struct MembershipControl {
 struct NodeSpec {
   std::vector<std::string> command;                // argv; the first is a path or found in PATH
   std::map<std::string, std::string> environment;  // in addition to the harness's own
+  std::string user;                                // empty: the one who starts it
 };
+// See Machines::run().
+using RunOnNode = std::function<Result<std::string>(const NodeSpec& command)>;
 
 // Faults of disks: calls are seen only of a daemon that was started for that, and they take some microseconds longer then.
 struct DiskOptions {
@@ -98,6 +101,15 @@ struct LocalClusterOptions {
   std::function<std::unique_ptr<RoleSource>(const NodePlace& node)> roles;
   // Without it the fault `membership` is not available.
   std::optional<MembershipControl> membership;
+
+  // What has to be done on a node before its daemon starts; `is_new`: with an empty data directory. Before node_spec, in its thread.
+  std::function<Result<void>(const NodePlace& node, bool is_new, const RunOnNode& run)> before_start;
+  // The others are started for the first time once this one is ready; empty: all at once.
+  NodeName first_node;
+  // Of a command that may go on to another program, as scripts do: whether the server itself is there. Its clocks are bent only then.
+  std::function<bool(const NodePlace& node)> listens;
+  // Waits, once all nodes are ready after heal_all(), until clients are served.
+  std::function<Result<void>()> serves;
 };
 
 // Whether DiskOptions::images works here, by trying; the error says what is missing.
@@ -117,6 +129,8 @@ class LocalCluster final : public FaultPort, public EventPort {
   Result<void> set_up();
   // Stops daemons, removes namespaces and scratch folders; logs stay. Idempotent; also after a half-done set_up().
   Result<void> tear_down();
+  // The nodes that tear_down() had to kill since this was last asked.
+  [[nodiscard]] std::vector<NodeName> take_stubborn();
   // Ends every wait for readiness in this cluster early, with an error; safe from any thread. For an impatient Ctrl-C.
   void stop_waiting();
 
@@ -125,6 +139,10 @@ class LocalCluster final : public FaultPort, public EventPort {
   // Spares last. REQUIRES: set_up() came as far as building the network.
   [[nodiscard]] std::span<const NodePlace> places() const;
   [[nodiscard]] const NodePlace& place(const NodeName& node) const;
+  // As they are now: those of a container change when it is restarted. Never waits. REQUIRES: as for client_route().
+  [[nodiscard]] NodeAddresses addresses(const NodeName& node) const;
+  // Whether stop_waiting() was called.
+  [[nodiscard]] bool is_stopping() const;
   // How the client of a worker reaches a node. Never waits. REQUIRES: set_up() succeeded, and tear_down() was not called.
   [[nodiscard]] ClientRoute client_route(const NodeName& node, std::size_t worker) const;
   // How the nodes are connected: a sentence for Target::describe().

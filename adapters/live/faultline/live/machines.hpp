@@ -37,6 +37,7 @@ struct DaemonSpec {
   // What the child does right before it executes the command, with a descriptor that is open at the start: async-signal-safe, 0 is success.
   int (*before_exec)(int descriptor) = nullptr;
   int before_exec_descriptor = -1;
+  std::string user;  // empty: the one who starts it
 };
 
 // One daemon of a node. See Daemon for what each call promises.
@@ -149,6 +150,12 @@ struct Machines {
   virtual Result<std::unique_ptr<NodePressure>> press(NodeDaemon& daemon, double speed) = 0;
   // The file system of the node loses its power. REQUIRES: Ability::disk_images, and its daemon is down.
   virtual Result<LossReport> shut_down_image(const NodeName& node) = 0;
+  // Runs a command on the node to its end, as a daemon would be started there, for two minutes at most. Its output.
+  virtual Result<std::string> run(const DaemonSpec& command) = 0;
+  // Where the processes of the daemon listen; nothing if that cannot be seen.
+  [[nodiscard]] virtual std::optional<std::vector<std::string>> listeners(const NodeDaemon&) const {
+    return std::nullopt;
+  }
   // What the daemon executes, as far as that can be seen.
   [[nodiscard]] virtual std::string program_of(const NodeDaemon& daemon) const = 0;
   // The error says what is missing. `kind`: of the fault that needs it, if one does. From any thread, also before open().
@@ -157,6 +164,12 @@ struct Machines {
   virtual Result<void> empty_data(const NodePlace& place) = 0;
   // Says which node is lost, once one is: the run cannot go on. Never waits. REQUIRES: not while open() or close() is under way.
   [[nodiscard]] virtual std::optional<Error> lost() const = 0;
+  // Whether close() decides what becomes of the daemons; else the cluster stops them before.
+  [[nodiscard]] virtual bool keeps_daemons() const { return false; }
+  // Whether what clients have written outlives the run.
+  [[nodiscard]] virtual bool keeps_data() const { return false; }
+  // Ends long commands of open() and run() early. From any thread.
+  virtual void stop_waiting() {}
   // Fetches the logs into `logs`/<node>/, removes what was made. Idempotent; also after a half-done open().
   virtual Result<void> close(const std::filesystem::path& logs) = 0;
 };

@@ -15,7 +15,7 @@
 // Clients are not nodes. With `needs.client_links` each worker's client has an address, or ports, of its own (see ClientRoute), so that
 // clients can be cut from nodes one by one; what the harness asks nodes itself is never cut.
 //
-// Thread rules: calls come from one thread at a time (LocalCluster serialises them), except enter(), which any thread may call
+// Thread rules: calls come from one thread at a time (LocalCluster serialises them), except enter(), addresses() and client_route(), which any thread may call
 // between set_up() and tear_down(). Every call is bounded.
 #pragma once
 
@@ -49,12 +49,16 @@ struct Endpoint {
 };
 
 struct NodeAddresses {
-  Endpoint peer_listen;     // where the daemon binds for its peers
-  Endpoint peer_advertise;  // what its peers are told; differs from peer_listen behind the proxy
-  Endpoint client;          // where the daemon binds for clients, and where they connect
+  Endpoint peer_listen;        // where the daemon binds for its peers
+  Endpoint peer_advertise;     // what its peers are told; differs from peer_listen behind the proxy
+  Endpoint client;             // where the daemon binds for clients, and where they connect
+  std::vector<Endpoint> more;  // see NetworkNeeds::more_ports
 
   friend bool operator==(const NodeAddresses&, const NodeAddresses&) = default;
 };
+
+// The next ones of that host.
+std::vector<Endpoint> ports_above(Endpoint last, std::size_t count);
 
 // The local ports that one client's connections come from, each from the next. Any thread.
 class SourcePorts {
@@ -108,7 +112,7 @@ struct Network {
   // The namespace a node's daemon must be started in: a path under /run/netns; empty if it needs none.
   [[nodiscard]] virtual std::filesystem::path name_space(const NodeName& node) const = 0;
   // Says which process is the node's daemon now; its process group counts as the node. 0: none. The proxy needs it to tell who connects.
-  virtual void daemon_started(const NodeName& node, pid_t pid) = 0;
+  virtual Result<void> daemon_started(const NodeName& node, pid_t pid) = 0;
 
   // Makes `grudge` the whole truth about who drops whom; an empty one heals. In force for every packet or byte when it returns.
   virtual Result<void> apply(const Grudge& grudge) = 0;
@@ -157,6 +161,7 @@ struct NetworkNeeds {
   bool client_links = false;  // partitions include clients; through the proxy it costs clients a hop
   std::size_t workers = 64;   // whose clients these are, at most
   PacketMechanism mechanism = PacketMechanism::automatic;  // another one rules out the proxy
+  std::size_t more_ports = 0;  // of each node, beside those for peers and clients; the proxy does not stand before them
 };
 
 struct NetworkOptions {

@@ -96,6 +96,11 @@ Result<void> ProxyNetwork::set_up() {
     peer_ports_.push_back(std::move(peer).value());
     client_ports_.push_back(std::move(client).value());
   }
+  while (more_ports_.size() < options_.nodes.size() * options_.needs.more_ports) {
+    auto port = reserve_port();
+    if (!port) return port.error();
+    more_ports_.push_back(std::move(port).value());
+  }
   proxy_ = std::make_unique<Proxy>(std::move(targets), std::move(clients), options_.framer);
   auto advertised = proxy_->start();
   if (!advertised) return advertised.error();
@@ -117,13 +122,17 @@ std::size_t ProxyNetwork::index_of(const NodeName& node) const {
 NodeAddresses ProxyNetwork::addresses(const NodeName& node) const {
   const std::size_t i = index_of(node);
   FL_ASSERT(i < advertised_.size());
+  std::vector<Endpoint> more;
+  for (std::size_t k = 0; k < options_.needs.more_ports; ++k)
+    more.push_back({loopback, more_ports_[i * options_.needs.more_ports + k].number});
   return {.peer_listen = {loopback, peer_ports_[i].number},
           .peer_advertise = {loopback, advertised_[i]},
-          .client = {loopback, client_ports_[i].number}};
+          .client = {loopback, client_ports_[i].number},
+          .more = std::move(more)};
 }
 
-void ProxyNetwork::daemon_started(const NodeName& node, pid_t pid) {
-  if (proxy_) (void)proxy_->set_process(index_of(node), pid).ok();
+Result<void> ProxyNetwork::daemon_started(const NodeName& node, pid_t pid) {
+  return proxy_ ? proxy_->set_process(index_of(node), pid) : Result<void>();
 }
 
 Result<void> ProxyNetwork::apply(const Grudge& grudge) {
@@ -305,6 +314,7 @@ Result<void> ProxyNetwork::tear_down() {
   proxy_.reset();
   peer_ports_.clear();
   client_ports_.clear();
+  more_ports_.clear();
   advertised_.clear();
   return {};
 }

@@ -24,7 +24,7 @@ class ProxyNetwork final : public Network {
   [[nodiscard]] const std::vector<NodeName>& nodes() const override { return options_.nodes; }
   [[nodiscard]] NodeAddresses addresses(const NodeName& node) const override;
   [[nodiscard]] std::filesystem::path name_space(const NodeName&) const override { return {}; }
-  void daemon_started(const NodeName& node, pid_t pid) override;
+  Result<void> daemon_started(const NodeName& node, pid_t pid) override;
   Result<void> apply(const Grudge& grudge) override;
   Result<void> shape(const Traffic& traffic) override;
   [[nodiscard]] Result<void> can_shape(const PacketRules& rules) const override;
@@ -63,6 +63,7 @@ class ProxyNetwork final : public Network {
   std::string reason_;
   std::vector<Port> peer_ports_;
   std::vector<Port> client_ports_;
+  std::vector<Port> more_ports_;  // those of one node beside each other
   std::vector<std::uint16_t> advertised_;
   std::unique_ptr<Proxy> proxy_;
   bool was_shaped_ = false;

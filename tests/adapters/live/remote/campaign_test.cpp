@@ -66,5 +66,31 @@ TEST(RemoteCampaign, TheSameScheduleIsValidHereAndOverSshAndEachOfItsFaultsBites
   }
 }
 
+// One run of it, or all with FL_WHOLE in the environment.
+TEST(RemoteCampaign, TheSmokeCampaignPassesWithRaftdByDescriptionHereAndOverSsh) {
+  if (!test::can_host_nodes()) return;
+  Nodes nodes;
+  const auto replaced = [](std::string text, const std::string& old, const std::string& by) {
+    return text.replace(text.find(old), old.size(), by);
+  };
+  const std::string description = live::test::read_file(FL_SOURCE_DIR "/tests/adapters/systems/raftd/system.toml");
+  std::ofstream(nodes.folder() / "system.toml")
+      << replaced(description, "[\"raftd", "[\"./" + fs::relative(nodes.raftd(), nodes.folder().path()).string());
+  std::string smoke = replaced(live::test::read_file(FL_SOURCE_DIR "/tests/campaigns/smoke.toml"), "parallel-live = 2",
+                               "parallel-live = 1");
+  if (std::getenv("FL_WHOLE") == nullptr)
+    smoke = smoke.substr(0, smoke.find("[[matrix]]")) +
+            "[matrix]\ntarget = 'raftd'\nworkload = 'cas-register'\nnemesis = 'partition,kill'\nrate = '100/s'\nseeds "
+            "= '1..1'\n";
+  for (const std::string& where : {std::string(), "\ninventory = '" + nodes.write_inventory().string() + "'"}) {
+    std::ofstream(nodes.folder() / "smoke.toml")
+        << replaced(smoke, "[targets.raftd]", "[targets.raftd]\nsystem = 'system.toml'" + where);
+    const fs::path out = nodes.folder() / (where.empty() ? "here" : "there");
+    const auto done = nodes.faultline({"campaign", nodes.folder() / "smoke.toml", "--out", out});
+    EXPECT_EQ(done.status, 0) << done.output << done.errors;
+    EXPECT_EQ(run_command({"grep", "-rq", "described-raftd", out / "runs"}, "", "").value().status, 0);
+  }
+}
+
 }  // namespace
 }  // namespace faultline::live::remote

@@ -1,0 +1,40 @@
+// Containers of Docker or Podman on this machine as the nodes of a LocalCluster; see Machines. Needs root.
+//
+// The runtime starts, stops and kills them. Rules and queues go into their network namespaces, signals and clocks to their processes, and
+// clients talk to their own addresses. Containers that exist already are *borrowed*: their files are not touched, and those that ran
+// before run afterwards. A Compose project that does not run is brought up under a name of the run's own, and removed with its volumes.
+#pragma once
+
+#include <faultline/live/machines.hpp>
+
+namespace faultline::live::containers {
+
+struct Service {
+  std::string name;
+  std::string image;  // or what it is built from
+  std::size_t replicas = 1;
+  std::vector<std::uint16_t> ports;  // inside the container: published ones, then exposed ones
+};
+
+// The services of a Compose file that are nodes: those named, else the largest group with one image. Bad input, with line and column.
+Result<std::vector<Service>> node_services(const std::filesystem::path& file, const std::vector<std::string>& named);
+
+struct ContainerNode {
+  NodeName name;
+  std::string source;       // the service; without a Compose file the container
+  std::size_t replica = 0;  // of the service
+};
+std::vector<ContainerNode> nodes_of(const std::vector<Service>& services);
+
+struct ContainerOptions {
+  std::string runtime;            // docker or podman; empty: the first of them that answers
+  std::filesystem::path compose;  // empty: the containers exist
+  std::vector<ContainerNode> nodes;
+  std::vector<std::uint16_t> ports;  // of each node: for clients, for peers, further ones. REQUIRES: at least two.
+  std::filesystem::path run_directory;
+  bool images = false;  // volumes lie on file systems whose power can go
+};
+
+std::shared_ptr<Machines> make_machines(ContainerOptions options);
+
+}  // namespace faultline::live::containers

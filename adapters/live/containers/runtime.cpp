@@ -1,0 +1,119 @@
+#include "runtime.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+#include <faultline/formats.hpp>
+#include <faultline/live/programs.hpp>
+
+#include "adapters/live/local/spawn.hpp"
+
+namespace faultline::live::containers {
+namespace {
+
+constexpr auto runtime_limit = std::chrono::minutes(1);
+constexpr auto compose_limit = std::chrono::minutes(15);  // it may pull and build images
+
+std::string text_of(const Value& value) { return value.is_string() ? std::string(value.as_text()) : ""; }
+std::int64_t number_of(const Value& value) { return value.is_integer() ? value.as_integer() : 0; }
+
+Inspected inspected(const Value& said) {
+  const Value& labels = said.get("Config").get("Labels");
+  Inspected container{.id = text_of(said.get("Id")),
+                      .name = text_of(said.get("Name")),
+                      .project = text_of(labels.get(project_label)),
+                      .service = text_of(labels.get("com.docker.compose.service")),
+                      .folder = text_of(labels.get("com.docker.compose.project.working_dir")),
+                      .files = text_of(labels.get("com.docker.compose.project.config_files")),
+                      .pid = static_cast<pid_t>(number_of(said.get("State").get("Pid"))),
+                      .exit_code = number_of(said.get("State").get("ExitCode")),
+                      .vanishes = said.get("HostConfig").get("AutoRemove") == Value(true)};
+  if (container.name.starts_with('/')) container.name.erase(0, 1);
+  if (const Value& networks = said.get("NetworkSettings").get("Networks"); networks.is_map()) {
+    for (const auto& network : networks.as_map())
+      container.addresses.push_back(text_of(network.second.get("IPAddress")));
+  }
+  std::erase(container.addresses, "");
+  if (const Value& mounts = said.get("Mounts"); mounts.is_list()) {
+    for (const Value& mount : mounts.as_list()) {
+      if (mount.get("Type") == Value("volume"))
+        container.volumes[text_of(mount.get("Name"))] = text_of(mount.get("Source"));
+    }
+  }
+  return container;
+}
+
+}  // namespace
+
+Result<Runtime> Runtime::find(const std::string& wanted) {
+  std::string reasons;
+  for (const std::string& name : wanted.empty() ? std::vector<std::string>{"docker", "podman"} : std::vector{wanted}) {
+    const Runtime runtime(name);
+    const auto answer = runtime.call({"ps", "-q"});
+    if (answer) return runtime;
+    reasons += "\n" + answer.error().message;
+  }
+  return Error::environment("no container runtime answers:" + reasons,
+                            "start Docker, or: apt install podman podman-compose");
+}
+
+Result<std::string> Runtime::call(std::vector<std::string> words) const {
+  const std::string name = program_ + " " + words.front();
+  words.insert(words.begin(), program_);
+  return output_of(run_command(words, "", "", runtime_limit), name);
+}
+
+Result<Inspected> Runtime::inspect(const std::string& container) const {
+  const auto text = call({"container", "inspect", container});
+  if (!text) return text.error();
+  const auto said = parse_json(text.value());
+  if (said && said.value().is_list() && said.value().as_list().size() == 1) return inspected(said.value().as_list()[0]);
+  return Error::environment("what " + program_ + " says of the container " + container +
+                            " is no list of one JSON object");
+}
+
+Result<std::vector<Inspected>> Runtime::labelled(const std::string& label) const {
+  const auto ids = call({"ps", "-aq", "--filter", "label=" + label});
+  if (!ids) return ids.error();
+  std::vector<Inspected> all;
+  std::istringstream words(ids.value());
+  for (std::string id; words >> id;) {
+    if (auto container = inspect(id)) all.push_back(std::move(container).value());  // else it is gone by now
+  }
+  std::ranges::sort(all, {}, &Inspected::name);
+  return all;
+}
+
+void Runtime::save_log(const std::string& container, std::int64_t since, const std::filesystem::path& file) const {
+  // If there is none, the file says why.
+  (void)run_command({"/bin/sh", "-c", R"(exec "$0" logs --since "$1" "$2" >"$3" 2>&1)", program_, std::to_string(since),
+                     container, file},
+                    "", "", runtime_limit)
+      .ok();
+}
+
+Result<std::string> Runtime::compose_up(const std::filesystem::path& file, const std::string& project,
+                                        const std::string& option, const std::function<bool()>& is_stopping) const {
+  std::vector<std::string> command{program_, "compose"};
+  const bool has_own_program = program_in(program_ + "-compose").has_value();
+  if (has_own_program && (program_ == "podman" || !call({"compose", "version"}))) command = {program_ + "-compose"};
+  command.insert(command.end(), {"-f", file, "-p", project, "up", option});
+  const auto ran = run_command(within(file.parent_path(), {}, command), "", "", compose_limit, is_stopping);
+  if (auto output = output_of(ran, program_ + " compose"); !output) return output;
+  return ran.value().errors;
+}
+
+// Not `compose down -v`: that also removes volumes with a `name` of their own, which the user's project shares.
+std::vector<std::string> Runtime::removal(const std::string& project) const {
+  constexpr const char* script = R"sh(set -e
+ids=$("$0" ps -aq --filter "label=$2=$1")
+for id in $ids; do "$0" stop -t 0 "$id"; done
+for id in $ids; do "$0" rm -f -v "$id" || true; done
+for id in $("$0" ps -aq --filter "label=$2=$1"); do "$0" rm -f -v "$id"; done
+for kind in pod volume network; do
+  for name in $("$0" $kind ls --format '{{.Name}}' | grep -E "^(pod_$1|$1_.*)$"); do "$0" $kind rm "$name"; done
+done)sh";
+  return {"/bin/sh", "-c", script, program_, project, project_label};
+}
+
+}  // namespace faultline::live::containers

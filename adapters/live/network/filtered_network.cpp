@@ -1,0 +1,353 @@
+#include "filtered_network.hpp"
+
+#include <arpa/inet.h>
+#include <poll.h>
+#include <sys/random.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "history/base/descriptor.hpp"
+#include "local/spawn.hpp"
+#include "sounding.hpp"
+#include "traffic_counters.hpp"
+
+namespace faultline::live {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+constexpr auto sounding_limit = std::chrono::seconds(5);  // it ends as soon as all have arrived
+
+sockaddr_in socket_address(const std::string& host, std::uint16_t port) {
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(port);
+  ::inet_pton(AF_INET, host.c_str(), &address.sin_addr);
+  return address;
+}
+
+// Where nonces are sent from and to: a datagram needs one direction only, so each pair is tested for itself.
+struct Mailbox {
+  Descriptor socket;
+  sockaddr_in address{};
+};
+
+Result<Mailbox> open_mailbox(const std::string& name_space, const std::string& host) {
+  Mailbox box;
+  int error = 0;
+  auto entered = run_in_namespace(name_space, [&] {
+    box.socket = Descriptor(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    box.address = socket_address(host, 0);
+    socklen_t size = sizeof box.address;
+    auto* address = reinterpret_cast<sockaddr*>(&box.address);
+    if (::bind(box.socket.get(), address, size) != 0 || ::getsockname(box.socket.get(), address, &size) != 0)
+      error = errno;
+  });
+  if (!entered) return entered.error();
+  if (error != 0) return Error::environment("cannot open a probe socket on " + host + ": " + errno_text(error));
+  return box;
+}
+
+// (from, to): the pairs no nonce has crossed yet.
+using Pairs = std::set<std::pair<std::size_t, std::size_t>>;
+
+struct Nonce {
+  std::uint64_t secret;
+  std::uint64_t from;
+};
+
+Pairs unreached(const std::vector<Mailbox>& boxes, Duration limit) {
+  Pairs missing;
+  for (std::size_t from = 0; from < boxes.size(); ++from) {
+    for (std::size_t to = 0; to < boxes.size(); ++to) {
+      if (from != to) missing.emplace(from, to);
+    }
+  }
+  std::uint64_t secret = 0;
+  FL_ASSERT(::getrandom(&secret, sizeof secret, 0) == sizeof secret);
+  std::vector<pollfd> watched;
+  for (const auto& box : boxes) watched.push_back({box.socket.get(), POLLIN, 0});
+  const auto until = Clock::now() + limit;
+  while (!missing.empty() && Clock::now() < until) {
+    for (const auto& [from, to] : missing) {
+      const Nonce nonce{secret, from};
+      ::sendto(boxes[from].socket.get(), &nonce, sizeof nonce, 0, reinterpret_cast<const sockaddr*>(&boxes[to].address),
+               sizeof boxes[to].address);
+    }
+    constexpr int resend_ms = 50;
+    const auto resend = Clock::now() + std::chrono::milliseconds(resend_ms);
+    while (!missing.empty() && Clock::now() < resend) {
+      if (::poll(watched.data(), watched.size(), resend_ms) <= 0) break;
+      for (std::size_t to = 0; to < boxes.size(); ++to) {
+        Nonce nonce{};
+        while (::recv(boxes[to].socket.get(), &nonce, sizeof nonce, 0) == sizeof nonce) {
+          if (nonce.secret == secret) missing.erase({nonce.from, to});
+        }
+      }
+    }
+  }
+  return missing;
+}
+
+}  // namespace
+
+FilteredNetwork::FilteredNetwork(NetworkOptions options, FilterTool tool)
+    : options_(std::move(options)), tool_(tool), wanted_(options_.nodes.size()) {}
+
+Result<void> FilteredNetwork::install(std::vector<Site> sites, const std::string& harness) {
+  FL_ASSERT(filters_.empty());
+  sites_ = std::move(sites);
+  FilterSpec plan{.name = filter_name(), .harness = harness, .sources = {}};
+  for (const Site& site : sites_) plan.sources.push_back(site.address);
+  for (const Site& site : sites_) filters_.emplace_back(tool_, plan, site.name_space);
+  dropped_.assign(sites_.size(), Cuts());
+  for (PacketFilter& filter : filters_) {
+    if (auto made = filter.set_up(); !made) return made;
+  }
+  return load_filters();
+}
+
+void FilteredNetwork::forget_rules() {
+  queue_.reset();
+  netem_.reset();
+  filters_.clear();
+  dropped_.clear();
+}
+
+Result<void> FilteredNetwork::remove_rules() {
+  std::vector<std::pair<std::string, std::string>> tables{{to_string(tool_), filter_name()}};
+  if (queue_) tables.emplace_back(queue_tool_ == FilterTool::nft ? "nft" : iptables_mangle, queue_name(filter_name()));
+  forget_rules();
+  Result<void> outcome;
+  for (const Site& site : std::exchange(sites_, {})) {
+    const auto entered = run_in_namespace(site.name_space, [&] {
+      for (const auto& table : tables) {
+        if (const auto removed = remove_filter(table.first, table.second); !removed) outcome = removed.error();
+      }
+    });
+    if (!entered) outcome = entered;
+  }
+  return outcome;
+}
+
+Result<void> FilteredNetwork::take_baseline() {
+  constexpr auto limit = std::chrono::seconds(10);
+  auto probed = probe(limit);
+  if (!probed) return probed.error();
+  if (!options_.needs.packets || options_.nodes.size() < 2) return {};
+  constexpr std::int64_t few = 20;
+  auto first = sound(0, 1, few, Duration::zero(), sounding_limit);
+  if (!first) return first.error();
+  baseline_ = first.value().median;
+  return {};
+}
+
+std::string FilteredNetwork::filter_name() const {
+  std::string name = "faultline_" + options_.run_id;
+  std::replace(name.begin(), name.end(), '-', '_');
+  return name;
+}
+
+std::size_t FilteredNetwork::index_of(const NodeName& node) const {
+  const auto found = std::find(options_.nodes.begin(), options_.nodes.end(), node);
+  FL_ASSERT(found != options_.nodes.end());
+  return static_cast<std::size_t>(found - options_.nodes.begin());
+}
+
+Result<void> FilteredNetwork::load_filters() {
+  for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
+    if (wanted_[i] == dropped_[i]) continue;
+    dropped_[i].reset();
+    if (auto loaded = filters_[i].drop({.sources = wanted_[i].nodes, .others = wanted_[i].clients}); !loaded)
+      return loaded;
+    dropped_[i] = wanted_[i];
+  }
+  return {};
+}
+
+Result<void> FilteredNetwork::apply(const Grudge& grudge) {
+  for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
+    wanted_[i].nodes.clear();
+    if (const auto found = grudge.find(options_.nodes[i]); found != grudge.end()) {
+      for (const auto& source : found->second) wanted_[i].nodes.insert(index_of(source));
+    }
+  }
+  return load_filters();
+}
+
+Result<void> FilteredNetwork::cut_clients(const ClientCuts& cuts) {
+  for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
+    wanted_[i].clients.clear();
+    if (const auto found = cuts.find(options_.nodes[i]); found != cuts.end()) {
+      for (const std::size_t worker : found->second)
+        wanted_[i].clients.insert(client_route(options_.nodes[i], worker).from);
+    }
+  }
+  return load_filters();
+}
+
+Result<void> FilteredNetwork::can_shape(const PacketRules&) const {
+  if (!options_.needs.packets) return {};  // not looked into; shape() will say so
+  const auto tool = choose_queue_tool();
+  return tool ? Result<void>() : tool.error();
+}
+
+bool FilteredNetwork::shapes_in_kernel() const {
+  return !bridge_.empty() && options_.needs.packets && options_.needs.mechanism != PacketMechanism::nfqueue &&
+         options_.nodes.size() <= netem_nodes_most && netem_works().ok();
+}
+
+Result<void> FilteredNetwork::start_shaping() {
+  const auto tool = choose_queue_tool();
+  if (!tool) return tool.error();
+  std::vector<PacketQueue::Place> queues;
+  std::vector<PacketNetem::Place> ports;
+  for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
+    const std::string space = sites_[i].name_space;
+    queues.push_back({.name_space = space, .address = sites_[i].address});
+    ports.push_back({.device = sites_[i].bridge_port, .name_space = space, .address = sites_[i].address});
+  }
+  queue_tool_ = tool.value();
+  queue_ = std::make_unique<PacketQueue>(tool.value(), filter_name(), std::move(queues));
+  if (shapes_in_kernel()) netem_ = std::make_unique<PacketNetem>(bridge_, std::move(ports));
+  return {};
+}
+
+Result<void> FilteredNetwork::shape(const Traffic& traffic) {
+  if (!queue_) {
+    if (traffic.empty()) return {};
+    if (auto started = start_shaping(); !started) return started;
+  }
+  PacketQueue::Pairs queued;
+  PacketNetem::Pairs in_kernel;
+  for (const auto& [link, faults] : traffic) {
+    const std::pair pair(index_of(link.first), index_of(link.second));
+    shaped_.insert(pair);
+    const auto rules = netem_ ? netem_rules(faults) : std::nullopt;
+    if (rules) in_kernel[pair] = *rules;
+    if (!rules) queued[pair] = faults;
+  }
+  if (netem_) {
+    if (auto shaped = netem_->shape(in_kernel); !shaped) return shaped;
+  }
+  return queue_->shape(queued);
+}
+
+Result<Sounding> FilteredNetwork::sound(std::size_t from, std::size_t to, std::int64_t count, Duration pace,
+                                        Duration limit) const {
+  auto source = open_mailbox(sites_[from].name_space, sites_[from].address);
+  if (!source) return source.error();
+  auto sink = open_mailbox(sites_[to].name_space, sites_[to].address);
+  if (!sink) return sink.error();
+  const auto send = [&](std::string_view probe) {
+    ::sendto(source.value().socket.get(), probe.data(), probe.size(), 0,
+             reinterpret_cast<const sockaddr*>(&sink.value().address), sizeof sink.value().address);
+  };
+  const auto receive = [&](Duration wait) -> std::optional<std::string> {
+    pollfd watched{sink.value().socket.get(), POLLIN, 0};
+    const auto ms = std::chrono::ceil<std::chrono::milliseconds>(wait).count();
+    if (::poll(&watched, 1, static_cast<int>(ms)) <= 0) return std::nullopt;
+    std::string probe(probe_bytes + 1, '\0');
+    const auto n = ::recv(watched.fd, probe.data(), probe.size(), 0);
+    if (n < 0) return std::nullopt;
+    probe.resize(static_cast<std::size_t>(n));
+    return probe;
+  };
+  return live::sound({.count = count, .pace = pace, .limit = limit}, send, receive);
+}
+
+Result<Sounding> FilteredNetwork::sound(const NodeName& from, const NodeName& to, std::int64_t count, Duration pace,
+                                        Duration limit) {
+  return sound(index_of(from), index_of(to), count, pace, limit);
+}
+
+// How many links were sounded: those that were shaped since the last time.
+Result<std::int64_t> FilteredNetwork::probe_shaped(Duration limit) {
+  const auto until = Clock::now() + limit;
+  std::int64_t links = 0;
+  for (const auto& [from, to] : shaped_) {
+    std::string wrong;
+    do {
+      constexpr std::int64_t train = 100;
+      auto sounding = sound(from, to, train, Duration::zero(), sounding_limit);
+      if (!sounding) return sounding.error();
+      wrong = unlike_clear(sounding.value(), baseline_);
+    } while (!wrong.empty() && Clock::now() < until);
+    if (!wrong.empty())
+      return Error::environment(options_.nodes[from] + "->" + options_.nodes[to] + " is not as it was: " + wrong);
+    ++links;
+  }
+  shaped_.clear();
+  return links;
+}
+
+// Nothing is left that shapes packets, or holds one.
+Result<void> FilteredNetwork::probe_rules(Duration limit) {
+  if (!queue_) return {};
+  auto queued = queue_->has_rules();
+  if (!queued) return queued.error();
+  if (queued.value()) return Error::environment("a rule that queues packets is still loaded");
+  if (const auto held = queue_->counters().under_way; held > 0)
+    return Error::environment(std::to_string(held) + " packets are still held back");
+  return netem_ ? netem_->settle(limit) : Result<void>();
+}
+
+Result<Value> FilteredNetwork::probe(Duration limit) {
+  if (auto clear = probe_rules(limit); !clear) return clear.error();
+  std::vector<Mailbox> boxes;
+  for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
+    auto rules = filters_[i].has_rules();
+    if (!rules) return rules.error();
+    if (rules.value()) return Error::environment("a dropping rule is still loaded on " + options_.nodes[i]);
+    auto box = open_mailbox(sites_[i].name_space, sites_[i].address);
+    if (!box) return box.error();
+    boxes.push_back(std::move(box).value());
+  }
+  const Pairs missing = unreached(boxes, limit);
+  if (missing.empty()) {
+    const auto sounded = probe_shaped(limit);
+    if (!sounded) return sounded.error();
+    return Value::map({{"reachable_pairs", static_cast<std::int64_t>(boxes.size() * (boxes.size() - 1))},
+                       {"sounded_links", sounded.value()}});
+  }
+  std::string text;
+  for (const auto& [from, to] : missing) text += " " + options_.nodes[from] + "->" + options_.nodes[to];
+  return Error::environment("no packet crossed within " + to_text(limit) + ":" + text);
+}
+
+NetworkCounters FilteredNetwork::counters() {
+  std::int64_t sum = 0;
+  for (auto& filter : filters_) {
+    if (const auto dropped = filter.dropped_packets(); dropped.ok()) sum += dropped.value();
+  }
+  NetworkCounters counters{{"dropped_packets", sum}};
+  if (!queue_) return counters;
+  TrafficCounters traffic = queue_->counters();
+  if (netem_) traffic += netem_->counters();
+  add_counters(counters, traffic);
+  return counters;
+}
+
+std::string FilteredNetwork::describe_faults() const {
+  const std::string cuts =
+      std::string("a cut drops packets at the destination (") + to_string(tool_) + "), acknowledgements included";
+  if (!options_.needs.packets) return cuts;
+  const auto tool = choose_queue_tool();
+  if (!tool) return cuts + "; packets cannot be held or changed: " + tool.error().message;
+  const std::string queue = std::string(
+                                "delayed, lost, doubled, reordered, damaged, slowed down and held by the harness at "
+                                "the destination (NFQUEUE, ") +
+                            to_string(tool.value()) + "); what is damaged fails its checksum";
+  if (shapes_in_kernel()) {
+    return cuts +
+           "; packets whose link suffers delay and loss alone are delayed and lost by the kernel (netem), others are " +
+           queue;
+  }
+  const std::string all = cuts + "; packets are " + queue;
+  if (bridge_.empty() || options_.needs.mechanism == PacketMechanism::nfqueue) return all;
+  return all + "; netem takes no part: " +
+         (options_.nodes.size() > netem_nodes_most ? "the cluster has too many nodes" : netem_works().error().message);
+}
+
+}  // namespace faultline::live

@@ -1,0 +1,16 @@
+faultline_room(systems_clients LIGHT SOURCES_FROM clients DEPENDS systems_description etcd PRIVATE fmt::fmt simdjson::simdjson)
+faultline_room(systems_description WAITS SOURCES_FROM description DEPENDS workloads PRIVATE fmt::fmt tomlplusplus::tomlplusplus)
+faultline_room(systems WAITS DEPENDS systems_clients PRIVATE fmt::fmt)
+
+# The starters are part of the program, so that a copy of it alone can write them.
+file(GLOB starters CONFIGURE_DEPENDS starters/*.*)
+list(FILTER starters EXCLUDE REGEX "hpp$")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${starters})
+set(entries "")
+foreach(starter IN LISTS starters)
+  file(READ ${starter} text)
+  get_filename_component(name ${starter} NAME)
+  string(APPEND entries "{\"${name}\", R\"STARTER(${text})STARTER\"},\n")
+endforeach()
+file(CONFIGURE OUTPUT starters.inc CONTENT "@entries@" @ONLY)
+target_include_directories(faultline_systems PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -1,0 +1,249 @@
+#include "clients.hpp"
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include <fmt/format.h>
+
+#include <thread>
+
+#include <faultline/live/daemon.hpp>
+#include <faultline/text.hpp>
+
+#include "adapters/live/local/spawn.hpp"
+#include "description/pattern.hpp"
+#include "history/base/phrases.hpp"
+#include "relay.hpp"
+
+namespace faultline::systems {
+
+namespace {
+
+using Steady = std::chrono::steady_clock;
+// Without it a client whose node is down would be started again and again, and take most operations from those that can do some.
+constexpr auto rest_after_trouble = std::chrono::milliseconds(100);
+
+}  // namespace
+
+// What the processes of one worker share.
+class Clients::Worker {
+ public:
+  struct Handle final : live::Client {
+    explicit Handle(std::shared_ptr<Worker> its) : worker(std::move(its)) {}
+    asio::awaitable<Event> perform(Event invocation) override { return worker->perform(std::move(invocation)); }
+    std::shared_ptr<Worker> worker;
+  };
+
+  Worker(Clients& all, const asio::any_io_executor& executor, std::size_t number, NodeName node)
+      : all_(all), number_(number), node_(std::move(node)), node_value_(node_), timer_(executor) {}
+
+  [[nodiscard]] bool is_busy() const { return is_busy_; }
+
+  asio::awaitable<Event> perform(Event invocation) {
+    const Question question = question_of(invocation);
+    const Deadline asked = Steady::now();
+    Answer answer;
+    is_busy_ = true;
+    if (question.objects == Objects::locks && question.f == "write") {
+      answer = write_behind_fence(invocation);
+    } else {
+      if (!channel_) connect();
+      answer = co_await channel_->ask(question, asked + all_.options_.timeout);
+    }
+    const Deadline answered = Steady::now();
+    if (!answer.is_ok() && !all_.mistake_) all_.mistake_ = all_.mistake_in(answer, question, number_);
+    if (!answer.is_ok() && all_.options_.site(node_, number_).route.to != address_) channel_.reset();
+    if (answer.type == EventType::info && !all_.system_.client.reconnects) channel_.reset();
+    if (answer.type == EventType::info || !answer.is_own) {
+      timer_.expires_after(rest_after_trouble);
+      co_await timer_.async_wait(awaited);
+    }
+    is_busy_ = false;
+    answer.extra.emplace_back("node", node_value_);
+    co_return completion_of(std::move(invocation), question, std::move(answer), asked - all_.origin_,
+                            answered - all_.origin_);
+  }
+
+ private:
+  Question question_of(const Event& invocation) {
+    if (invocation.f == "grant") all_.lease_ttl_ = invocation.value;
+    return {.f = invocation.f,
+            .key = all_.key(invocation.key.as_text()),
+            .value = invocation.f == "keep" ? all_.lease_ttl_ : invocation.value,
+            .objects = all_.options_.workload.objects,
+            .process = invocation.process};
+  }
+
+  // What a lock protects stands outside the system under test.
+  Answer write_behind_fence(const Event& invocation) {
+    const Value& token = invocation.value.as_list()[0];
+    if (!token.is_integer())
+      return {.mistake = R"(fenced-lock needs a whole number as "token" in the answer to acquire)"};
+    if (!all_.fence_.refuses(invocation.key, token.as_integer())) return {.type = EventType::ok, .is_own = true};
+    return {.type = EventType::fail, .error = "a newer token was seen", .is_own = true};
+  }
+
+  void connect() {
+    Site site = all_.options_.site(node_, number_);
+    address_ = site.route.to;
+    if (all_.options_.are_cut_off && all_.system_.client.http.empty())
+      site = relay_.emplace(timer_.get_executor(), site.route).before(site);
+    channel_ = all_.channel(timer_.get_executor(), std::move(site), number_);
+  }
+
+  Clients& all_;
+  const std::size_t number_;
+  const NodeName node_;
+  const Value node_value_;
+  asio::steady_timer timer_;
+  live::Endpoint address_;
+  std::optional<Relay> relay_;
+  std::shared_ptr<Channel> channel_;
+  bool is_busy_ = false;
+};
+
+Desk::Pending Desk::begin(std::shared_ptr<Channel> channel, Question question) {
+  auto pending = std::make_shared<std::optional<Answer>>();
+  asio::co_spawn(loop_, channel->ask(std::move(question), Steady::now() + options_.timeout),
+                 [pending, channel](const std::exception_ptr&, Answer answer) { *pending = std::move(answer); });
+  return pending;
+}
+
+void Desk::run_until(const std::function<bool()>& is_so) {
+  loop_.restart();
+  while (!is_so() && !options_.is_stopping() && !loop_.stopped()) loop_.run_one_for(std::chrono::milliseconds(50));
+}
+
+Answer Desk::finish(const Pending& pending) {
+  run_until([&] { return pending->has_value(); });
+  return pending->value_or(Answer{.error = "the run was ended"});
+}
+
+Result<std::string> run_beside(const Description& system, const Command& command, Duration limit,
+                               const std::function<bool()>& is_stopping) {
+  return live::output_of(
+      live::run_command(live::within(system.file.parent_path(), {}, command), "", "", limit, is_stopping),
+      command.front());
+}
+
+Clients::~Clients() {
+  std::error_code ignored;
+  if (has_built_) std::filesystem::remove_all(options_.folder / "build", ignored);
+}
+
+Result<void> Clients::build() {
+  if (system_.client.run.empty()) return {};
+  std::error_code error;
+  has_built_ = std::filesystem::create_directories(options_.folder / "build", error);
+  if (error) return Error::environment("cannot create " + options_.folder.string() + ": " + error.message());
+  for (const Command& command : system_.client.build) {
+    const Texts values{{"build", options_.folder / "build"}, {"here", system_.file.parent_path()}};
+    const auto built = run_beside(system_, filled(command, values), std::chrono::minutes(10), options_.is_stopping);
+    if (!built) return Error::environment("the client cannot be built: " + built.error().message);
+  }
+  return {};
+}
+
+std::filesystem::path Clients::log_of(std::size_t worker) const {
+  return options_.folder / fmt::format("{}.log", worker);
+}
+
+Error Clients::failure(const std::string& what, std::size_t worker, std::string remedy) const {
+  std::string log;
+  for (const std::string& line : split(live::tail_of(log_of(worker), 10), '\n'))
+    log += line.empty() ? "" : "\n  | " + line;
+  return Error::environment(what + (log.empty() ? "" : "\n  log: " + log_of(worker).string() + log), std::move(remedy));
+}
+
+std::optional<Error> Clients::mistake_in(const Answer& answer, const Question& question, std::size_t worker) const {
+  if (!answer.mistake.empty()) return failure("the client does not work: " + answer.mistake, worker, {});
+  if (!answer.is_unsupported()) return std::nullopt;
+  return Error::environment(
+      fmt::format("the client does not know `{}`, which the workload {} needs", question.f, options_.workload.name),
+      "teach it, or choose another --workload; [workloads] names those that it knows");
+}
+
+std::shared_ptr<Channel> Clients::channel(asio::any_io_executor executor, Site site, std::size_t worker) const {
+  site.values.insert({{"build", options_.folder / "build"}, {"worker", std::to_string(worker)}});
+  if (system_.client.http.empty())
+    return program_channel(std::move(executor), system_, std::move(site), log_of(worker));
+  return http_channel(
+      std::move(executor), system_, std::move(site), [this, worker](std::string_view authority) -> std::optional<Site> {
+        for (const NodeName& node : options_.nodes) {
+          Site other = options_.site(node, worker);
+          if (authority == other.values.at("client") || authority == node + ":" + other.values.at("client.port"))
+            return other;
+        }
+        return std::nullopt;
+      });
+}
+
+Question Clients::first_question() const {
+  Question question{.f = split(options_.workload.functions, '|').front(),
+                    .key = options_.key_prefix + "ready-" + live::fresh_run_id(),
+                    .objects = options_.workload.objects};
+  if (question.f == "acquire") question.value = 1000;
+  return question;
+}
+
+Result<NodeName> Clients::wait_until_served() const {
+  const Deadline until = Steady::now() + system_.node.ready_limit;
+  Question question;
+  Desk desk(options_);
+  std::map<NodeName, std::shared_ptr<Channel>> channels;
+  Answer last;
+  for (std::size_t tried = 0; Steady::now() < until && !options_.is_stopping(); ++tried) {
+    const NodeName& node = options_.nodes[tried % options_.nodes.size()];
+    if (!channels[node]) channels[node] = channel(desk.executor(), options_.site(node, 0), 0);
+    question = first_question();
+    last = desk.ask(channels[node], question);
+    if (auto mistake = mistake_in(last, question, 0)) return *mistake;
+    if (last.is_ok()) return node;
+    if (last.type == EventType::info) channels.erase(node);
+    std::this_thread::sleep_for(rest_after_trouble);
+  }
+  const bool is_silent = !last.is_own && system_.client.http.empty();
+  return failure(
+      fmt::format("no `{}` of a new key succeeded within {}; last: {}", question.f, to_text(system_.node.ready_limit),
+                  escape_controls(last.error)),
+      0,
+      is_silent
+          ? "a client answers each line of its input with one line, and flushes it"
+          : "a key that is not there is `ok` with null (`absent` for HTTP); a slow cluster needs [node] ready.within");
+}
+
+std::unique_ptr<live::Client> Clients::open(asio::any_io_executor executor, Process process, const NodeName& node) {
+  const std::size_t number = static_cast<std::size_t>(process) % options_.concurrency;
+  auto worker = system_.client.reconnects ? workers_[number].lock() : nullptr;
+  if (!worker || worker->is_busy()) workers_[number] = worker = std::make_shared<Worker>(*this, executor, number, node);
+  return std::make_unique<Worker::Handle>(std::move(worker));
+}
+
+std::string Clients::key(std::string_view name) {
+  if (options_.key_prefix.empty()) return std::string(name);
+  return *keys_.insert(options_.key_prefix + std::string(name)).first;
+}
+
+Result<void> Clients::remove_keys() {
+  const std::set<std::string> keys = std::exchange(keys_, {});
+  if (keys.empty() || mistake_) return {};
+  ClientsOptions patient = options_;
+  patient.is_stopping = [] { return false; };
+  patient.timeout = std::chrono::seconds(1);
+  Desk desk(patient);
+  auto next = keys.begin();
+  Answer last;
+  for (const NodeName& node : options_.nodes) {
+    const auto through = channel(desk.executor(), options_.site(node, 0), 0);
+    for (; next != keys.end(); ++next) {
+      last = desk.ask(through, {.f = "delete", .key = *next, .objects = options_.workload.objects});
+      if (!last.is_ok() && last.error != "precondition-failed") break;
+    }
+    if (next == keys.end()) return {};
+    if (last.is_unsupported()) break;
+  }
+  return Error::environment(fmt::format("keys that begin with {} stay in the cluster; `delete`: {}",
+                                        options_.key_prefix, escape_controls(last.error)));
+}
+
+}  // namespace faultline::systems

@@ -1,0 +1,100 @@
+// Clients: all clients of one run against a described system, whoever has started its nodes.
+//
+// Owned by the target. open() and what it returns belong to the world's thread; what waits has a loop of its own, and may be called from
+// any thread that is in the client network.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+
+#include <faultline/etcd/holding.hpp>
+#include <faultline/live/client.hpp>
+
+#include "channel.hpp"
+
+namespace faultline::systems {
+
+struct ClientsOptions {
+  std::vector<NodeName> nodes;
+  std::function<Site(const NodeName& node, std::size_t worker)> site;  // as it is now
+  std::function<bool()> is_stopping;
+  std::filesystem::path folder;  // for logs and builds
+  std::string key_prefix;
+  WorkloadInfo workload;
+  std::size_t concurrency = 1;
+  Duration timeout{};
+  bool are_cut_off = false;  // by some fault of this run
+};
+
+// A loop for whoever waits for answers. It outlives the channels on it.
+class Desk {
+ public:
+  using Pending = std::shared_ptr<std::optional<Answer>>;
+
+  explicit Desk(const ClientsOptions& options) : options_(options) {}
+  asio::any_io_executor executor() { return loop_.get_executor(); }
+  Pending begin(std::shared_ptr<Channel> channel, Question question);
+  // Also ends when the run does.
+  void run_until(const std::function<bool()>& is_so);
+  Answer finish(const Pending& pending);
+  Answer ask(std::shared_ptr<Channel> channel, Question question) {
+    return finish(begin(std::move(channel), std::move(question)));
+  }
+
+ private:
+  const ClientsOptions& options_;
+  asio::io_context loop_{1};
+};
+
+class Clients {
+ public:
+  Clients(const Description& system, ClientsOptions options) : system_(system), options_(std::move(options)) {}
+  ~Clients();
+  Clients(const Clients&) = delete;
+  Clients& operator=(const Clients&) = delete;
+
+  [[nodiscard]] const Description& system() const { return system_; }
+  [[nodiscard]] const ClientsOptions& options() const { return options_; }
+
+  Result<void> build();
+  // One that succeeds on any system that works, about a new key.
+  [[nodiscard]] Question first_question() const;
+  // The first node through which an operation succeeds, within the limit of readiness.
+  Result<NodeName> wait_until_served() const;
+  std::unique_ptr<live::Client> open(asio::any_io_executor executor, Process process, const NodeName& node);
+  [[nodiscard]] std::shared_ptr<Channel> channel(asio::any_io_executor executor, Site site, std::size_t worker) const;
+  // The first one that a client has made: the run cannot go on.
+  [[nodiscard]] const std::optional<Error>& mistake() const { return mistake_; }
+  // With the prefix; it is remembered.
+  std::string key(std::string_view name);
+  // If the client knows `delete`.
+  Result<void> remove_keys();
+
+ private:
+  class Worker;
+  [[nodiscard]] std::filesystem::path log_of(std::size_t worker) const;
+  [[nodiscard]] std::optional<Error> mistake_in(const Answer& answer, const Question& question,
+                                                std::size_t worker) const;
+  [[nodiscard]] Error failure(const std::string& what, std::size_t worker, std::string remedy) const;
+
+  const Description& system_;
+  const ClientsOptions options_;
+  const Deadline origin_ = std::chrono::steady_clock::now();
+  std::map<std::size_t, std::weak_ptr<Worker>> workers_;
+  std::optional<Error> mistake_;
+  std::set<std::string> keys_;
+  bool has_built_ = false;
+  etcd::Fence fence_;
+  Value lease_ttl_;  // as it was last granted
+};
+
+// Of the targets of this room.
+struct HasClients {
+  virtual ~HasClients() = default;
+  virtual Clients& clients() = 0;
+};
+
+// A command of the description on this machine, in its folder and the network of the calling thread. Its output.
+Result<std::string> run_beside(const Description& system, const Command& command, Duration limit,
+                               const std::function<bool()>& is_stopping);
+
+}  // namespace faultline::systems

@@ -1,0 +1,220 @@
+#include "protocol.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include <faultline/formats.hpp>
+#include <faultline/text.hpp>
+
+#include "adapters/etcd/codec/text.hpp"
+#include "description/pattern.hpp"
+#include "history/base/phrases.hpp"
+
+namespace faultline::systems {
+namespace {
+
+constexpr std::size_t longest_error = 200;
+
+std::string plain_text(const Value& value) { return value.is_string() ? std::string(value.as_text()) : to_json(value); }
+
+std::string percent_encoded(std::string_view text) {
+  std::string out;
+  for (const unsigned char c : text) {
+    const bool is_plain = std::isalnum(c) != 0 || c == '-' || c == '_' || c == '.' || c == ':';
+    out += is_plain ? std::string(1, static_cast<char>(c)) : fmt::format("%{:02X}", c);
+  }
+  return out;
+}
+
+using Arguments = std::map<std::string, Value>;
+
+// A text that is one argument and nothing else keeps its type.
+Value filled_json(const Value& json, const Arguments& arguments, const Texts& values) {
+  if (json.is_list()) {
+    std::vector<Value> items;
+    for (const Value& item : json.as_list()) items.push_back(filled_json(item, arguments, values));
+    return Value::list(std::move(items));
+  }
+  if (json.is_map()) {
+    std::vector<Value::Entry> entries;
+    for (const auto& [name, item] : json.as_map())
+      entries.emplace_back(filled(name.as_text(), values), filled_json(item, arguments, values));
+    return Value::map(std::move(entries));
+  }
+  if (!json.is_string()) return json;
+  for (const auto& [name, argument] : arguments) {
+    if (json.as_text() == "{" + name + "}") return argument;
+  }
+  return filled(json.as_text(), values);
+}
+
+// RFC 6901; "json" is the whole.
+std::optional<Value> pointed_at(Value json, std::string_view pointer) {
+  for (std::string step : split(pointer == "json" ? "" : pointer.substr(1), '/')) {
+    for (std::size_t at = 0; (at = step.find('~', at)) != step.npos; ++at)
+      step.replace(at, 2, step[at + 1] == '1' ? "/" : "~");
+    std::size_t index = SIZE_MAX;
+    std::from_chars(step.data(), step.data() + step.size(), index);
+    if (json.is_list() && index < json.as_list().size()) {
+      json = json.as_list()[index];
+    } else if (json.is_map() && std::ranges::count(json.as_map(), Value(step), &Value::Entry::first) > 0) {
+      json = json.get(step);
+    } else {
+      return std::nullopt;
+    }
+  }
+  return json;
+}
+
+// Stores keep text, and all workloads but that of `get` write numbers.
+Value as_written(const Value& value) {
+  if (value.is_list()) {
+    std::vector<Value> items;
+    for (const Value& item : value.as_list()) items.push_back(as_written(item));
+    return Value::list(std::move(items));
+  }
+  if (!value.is_string()) return value;
+  if (value.as_text().empty()) return {};
+  const auto parsed = parse_json(value.as_text());
+  return parsed ? parsed.value() : value;
+}
+
+// Nothing: the body does not have it.
+std::optional<Value> result_in(std::string body, const Question& question, const Mapping& mapping) {
+  body.erase(body.find_last_not_of("\r\n") + 1);
+  std::optional<Value> result = body;
+  if (mapping.value != "text") {
+    const auto json = parse_json(body);
+    if (!json) return std::nullopt;
+    result = pointed_at(json.value(), mapping.value);
+    if (!result && mapping.may_be_missing) return Value();
+  }
+  if (result && result->is_string() && mapping.is_base64) result = etcd::from_base64(result->as_text());
+  return !result || question.f == "get" ? result : as_written(*result);
+}
+
+std::string_view object_field(Objects objects) {
+  if (objects == Objects::sets) return R"(,"object":"set")";
+  return objects == Objects::leases ? R"(,"object":"lease")" : "";
+}
+
+// As the model `lease` wants it.
+Value lease_result(const Question& question, const Value& said, Duration asked, Duration answered) {
+  using std::chrono::milliseconds;
+  std::vector<Value::Entry> result{
+      {"alive", question.f == "grant" || (!said.is_null() && said != Value(false))},
+      {"from", static_cast<std::int64_t>(std::chrono::floor<milliseconds>(asked).count())},
+      {"to", static_cast<std::int64_t>(std::chrono::ceil<milliseconds>(answered).count())}};
+  if (question.f != "read") result.emplace_back("ttl", question.value);
+  return Value::map(std::move(result));
+}
+
+}  // namespace
+
+bool has_result(const Question& question) {
+  const std::string& f = question.f;
+  return f == "read" || f == "get" || f == "dequeue" || f == "acquire" || f == "keep";
+}
+
+std::string line_of(std::int64_t id, const Question& question, std::string_view node) {
+  return fmt::format("{{\"id\":{},\"f\":\"{}\",\"key\":\"{}\",\"value\":{},\"process\":{},\"node\":\"{}\"{}}}\n", id,
+                     question.f, question.key, to_json(question.value), question.process, node,
+                     object_field(question.objects));
+}
+
+Answer answer_of(const Value& said, const Question& question) {
+  Answer answer{.value = said.get("value"), .is_own = true};
+  if (const Value& error = said.get("error"); !error.is_null()) answer.error = clip(plain_text(error), longest_error);
+  for (const char* name : {"revision", "version"}) {
+    if (said.get(name).is_integer()) answer.extra.emplace_back(name, said.get(name));
+  }
+  if (question.f == "acquire" && !said.get("token").is_null()) answer.value = said.get("token");
+  const std::string type = plain_text(said.get("type"));
+  const bool may_be_false = has_result(question) && question.f != "acquire";
+  if (type == "ok" && (!answer.error.empty() || (answer.value == Value(false) && !may_be_false))) {
+    answer.mistake = R"(it says "ok" together with an error or `false`; what was refused is "fail")";
+  } else if (type == "ok" || type == "fail") {
+    answer.type = type == "ok" ? EventType::ok : EventType::fail;
+  } else if (type != "info") {
+    answer.mistake = R"(its "type" is none of "ok", "fail" and "info")";
+  }
+  return answer;
+}
+
+std::string HttpRequest::bytes(std::string_view host) const {
+  return fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n{}", method, path, host, rest);
+}
+
+HttpRequest request_of(const Mapping& mapping, const Question& question, Texts values) {
+  Arguments arguments{{"key", question.key}, {"value", question.value}, {"process", question.process}};
+  if (question.value.is_pair())
+    arguments.insert({{"from", question.value.as_list()[0]}, {"to", question.value.as_list()[1]}});
+  for (const auto& [name, argument] : arguments) {
+    values[name] = values[name + ".text"] = plain_text(argument);
+    values[name + ".base64"] = etcd::to_base64(values[name]);
+  }
+  Texts in_path;
+  for (const std::string& name : placeholders_in(mapping.path)) in_path[name] = percent_encoded(values[name]);
+  const std::string body =
+      mapping.json.is_null() ? filled(mapping.body, values) : to_json(filled_json(mapping.json, arguments, values));
+  Texts headers = filled(mapping.headers, values);
+  if (!mapping.json.is_null() && !headers.contains("content-type")) headers.emplace("Content-Type", "application/json");
+  if (!body.empty() || mapping.method != "GET") headers["Content-Length"] = std::to_string(body.size());
+  HttpRequest request{.method = mapping.method, .path = filled(mapping.path, in_path)};
+  for (const auto& [name, text] : headers) request.rest += fmt::format("{}: {}\r\n", name, text);
+  request.rest += "\r\n" + body;
+  return request;
+}
+
+Answer answer_of(const etcd::Reply& reply, const Question& question, const Mapping& mapping,
+                 const std::set<unsigned>& certainly_not) {
+  const Answer refused{.type = EventType::fail, .error = "precondition-failed", .is_own = true};
+  const auto unclear = [&](EventType type, std::string_view why) {
+    const std::string body = reply.body.substr(0, reply.body.find_last_not_of("\r\n") + 1);
+    return Answer{.type = type,
+                  .error = fmt::format("HTTP {}{} {}", reply.status, why, clip(body, longest_error)),
+                  .is_own = true};
+  };
+  if (mapping.refused.contains(reply.status)) return refused;
+  if (mapping.absent.contains(reply.status))
+    return has_result(question) ? Answer{.type = EventType::ok, .is_own = true} : refused;
+  if (reply.status / 100 != 2)
+    return unclear(certainly_not.contains(reply.status) ? EventType::fail : EventType::info, "");
+  if (mapping.done) {
+    const auto json = parse_json(reply.body);
+    if (!json) return unclear(EventType::info, " without JSON:");
+    // Gateways of protocol buffers leave out what is false.
+    const Value done = pointed_at(json.value(), *mapping.done).value_or(false);
+    if (!done.is_boolean()) return unclear(EventType::info, " where `done` is neither true nor false:");
+    if (!done.as_boolean()) return refused;
+  }
+  Mapping of_key = mapping;
+  of_key.value = filled(mapping.value, {{"key", question.key}});
+  const auto result = has_result(question) ? result_in(reply.body, question, of_key) : Value();
+  if (!result) return unclear(EventType::info, " with nothing at `value`:");
+  return {.type = EventType::ok, .value = *result, .is_own = true};
+}
+
+Event completion_of(Event invocation, const Question& question, Answer answer, Duration asked, Duration answered) {
+  Event completion = std::move(invocation);
+  completion.type = answer.type;
+  if (!answer.is_ok()) {
+    // A read changes nothing. Whoever asks for a release uses the lock no longer, and it may end by itself.
+    if (question.f == "read" || question.f == "get") completion.type = EventType::fail;
+    if (question.f == "release") completion.type = EventType::info;
+    answer.extra.emplace_back("error", answer.error.empty() ? "no reason was given" : answer.error);
+  } else if (question.objects == Objects::leases) {
+    completion.value = lease_result(question, answer.value, asked, answered);
+  } else if (has_result(question)) {
+    const Value absent = question.f == "get"                 ? Value("")
+                         : question.objects == Objects::sets ? Value::list({})
+                                                             : Value();
+    completion.value = answer.value.is_null() ? absent : answer.value;
+  }
+  completion.extra = Value::map(std::move(answer.extra));
+  return completion;
+}
+
+}  // namespace faultline::systems

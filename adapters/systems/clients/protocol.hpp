@@ -1,0 +1,51 @@
+// What a client is asked and answers, as lines of JSON or as HTTP, and what of it goes into the history. Pure.
+//
+// A wrong `fail` invents violations, and a wrong `info` only weakens a test: whatever is not understood is `info`.
+#pragma once
+
+#include <faultline/etcd/codec.hpp>
+#include <faultline/systems/description.hpp>
+
+namespace faultline::systems {
+
+struct Question {
+  std::string f, key;
+  Value value;
+  Objects objects = Objects::values;
+  Process process = 0;
+};
+
+struct Answer {
+  EventType type = EventType::info;
+  Value value;
+  std::string error;
+  std::vector<Value::Entry> extra;  // revision, version, token
+  bool is_own = false;              // the client or its server said so, rather than falling silent
+  std::string mistake;              // how the client broke the protocol: nothing that it says can be trusted
+
+  [[nodiscard]] bool is_ok() const { return type == EventType::ok; }
+  [[nodiscard]] bool is_unsupported() const { return error == "unsupported"; }
+};
+
+// With its newline.
+std::string line_of(std::int64_t id, const Question& question, std::string_view node);
+// `said`: the line as JSON, an object with an id.
+Answer answer_of(const Value& said, const Question& question);
+
+struct HttpRequest {
+  std::string method, path;
+  std::string rest;  // what follows the header Host
+
+  [[nodiscard]] std::string bytes(std::string_view host) const;
+};
+// `values`: of the placeholders that are not the question's.
+HttpRequest request_of(const Mapping& mapping, const Question& question, Texts values);
+Answer answer_of(const etcd::Reply& reply, const Question& question, const Mapping& mapping,
+                 const std::set<unsigned>& certainly_not);
+
+// Whether its answer has a value.
+bool has_result(const Question& question);
+// `asked`, `answered`: since any moment that is the same for all clients.
+Event completion_of(Event invocation, const Question& question, Answer answer, Duration asked, Duration answered);
+
+}  // namespace faultline::systems

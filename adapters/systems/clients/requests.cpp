@@ -1,0 +1,65 @@
+// A client that is a table of HTTP requests.
+#include "adapters/etcd/http.hpp"
+#include "channel.hpp"
+
+namespace faultline::systems {
+namespace {
+
+class Requests final : public Channel {
+ public:
+  Requests(asio::any_io_executor executor, const Description& system, Site site, FindSite find)
+      : executor_(std::move(executor)), client_(system.client), site_(std::move(site)), find_(std::move(find)) {}
+
+  asio::awaitable<Answer> ask(Question question, Deadline deadline) override {
+    using End = etcd::Exchange::End;
+    constexpr int most_redirections = 3;
+    const auto mapping = client_.http.find(question.f);
+    if (mapping == client_.http.end())
+      co_return Answer{.type = EventType::fail, .error = "unsupported", .is_own = true};
+    HttpRequest request = request_of(mapping->second, question, site_.values);
+    auto connection = connection_to(site_);
+    for (int redirections = 0;; ++redirections) {
+      std::string bytes = request.bytes(etcd::host_header(connection->gateway()));
+      const etcd::Exchange exchange = co_await etcd::Connection::exchange(connection, std::move(bytes), deadline);
+      if (exchange.end != End::replied)
+        co_return Answer{.type = exchange.end == End::not_sent ? EventType::fail : EventType::info,
+                         .error = exchange.error};
+      // These say "not here"; 302 and 303 may say "done, look there".
+      const unsigned status = exchange.reply.status;
+      const bool moves = redirections < most_redirections && (status == 301 || status == 307 || status == 308);
+      const std::string& url = exchange.location;
+      const std::size_t begin = url.find("//") + 2, path = url.find('/', begin);
+      const auto next = moves && url.starts_with("http") ? find_(url.substr(begin, path - begin)) : std::nullopt;
+      if (!next) co_return answer_of(exchange.reply, question, mapping->second, client_.certainly_not);
+      if (path != url.npos) request.path = url.substr(path);
+      connection = connection_to(*next);
+    }
+  }
+
+ private:
+  std::shared_ptr<etcd::Connection> connection_to(const Site& site) {
+    constexpr std::size_t longest_reply = 16 << 20;
+    auto& connection = connections_[site.route.to.to_string()];
+    if (connection) return connection;
+    etcd::Gateway gateway(site.route.to);
+    gateway.host = site.host;
+    gateway.tls = site.tls;
+    return connection = std::make_shared<etcd::Connection>(executor_, gateway, longest_reply,
+                                                           etcd::LocalEnd{site.route.from, site.route.ports});
+  }
+
+  const asio::any_io_executor executor_;
+  const ClientDescription& client_;
+  const Site site_;
+  const FindSite find_;
+  std::map<std::string, std::shared_ptr<etcd::Connection>> connections_;
+};
+
+}  // namespace
+
+std::shared_ptr<Channel> http_channel(asio::any_io_executor executor, const Description& system, Site site,
+                                      FindSite find) {
+  return std::make_shared<Requests>(std::move(executor), system, std::move(site), std::move(find));
+}
+
+}  // namespace faultline::systems

@@ -1,0 +1,52 @@
+// Section: one table of a description while it is read. What is wrong with a value is noted with its place, and a harmless one is returned,
+// so that all problems are found at once. Keys that nobody has asked for are problems when the section goes.
+#pragma once
+
+#include <toml++/toml.h>
+
+#include <faultline/systems/description.hpp>
+
+namespace faultline::systems {
+
+// By line and column.
+using Problems = std::multimap<std::pair<unsigned, unsigned>, std::string>;
+// The placeholders that a text may hold.
+using Allowed = std::vector<std::string>;
+
+class Section {
+ public:
+  // `table` may be null: it is not there.
+  Section(const toml::table* table, Problems& problems) : table_(table), problems_(problems) {}
+  ~Section();
+  Section(const Section&) = delete;
+  Section& operator=(const Section&) = delete;
+
+  explicit operator bool() const { return table_ != nullptr; }
+  // Null: it is not there.
+  const toml::node* find(std::string_view key);
+  [[nodiscard]] std::vector<std::string> keys() const;
+  // At the key's value, else at the table.
+  void complain(std::string_view key, const std::string& problem);
+
+  Section section(std::string_view key);
+  std::string text(std::string_view key, const Allowed& allowed = {}, std::string otherwise = {});
+  bool flag(std::string_view key);
+  Command words(std::string_view key, const Allowed& allowed = {});
+  std::vector<Command> commands(std::string_view key, const Allowed& allowed);
+  Texts texts(std::string_view key, const Allowed& allowed);
+  // One number or a list of them.
+  std::set<unsigned> numbers(std::string_view key, unsigned least, unsigned most);
+  Value value(std::string_view key, const Allowed& allowed);
+
+ private:
+  void complain(const toml::source_region& at, const std::string& problem);
+  std::string text_of(const toml::node& node, std::string_view key, const Allowed& allowed);
+  Command words_of(const toml::node& node, std::string_view key, const Allowed& allowed);
+  Value value_of(const toml::node& node, std::string_view key, const Allowed& allowed);
+
+  const toml::table* table_;
+  Problems& problems_;
+  std::vector<std::string> asked_;
+};
+
+}  // namespace faultline::systems

@@ -1,0 +1,21 @@
+// What `faultline init` writes: a description, a client and an example server, made of the files in ../../starters. Pure.
+#pragma once
+
+#include <faultline/systems/description.hpp>
+
+namespace faultline::systems {
+
+struct StarterOptions {
+  std::string name;
+  std::string client;    // one of starter_languages
+  bool is_bare = false;  // without the example server
+  // Of nodes that a Compose file starts: its path from the new folder, and their port for clients, 0 if it names none.
+  std::string compose;
+  std::vector<std::string> services;
+  std::uint16_t port = 0;
+};
+
+// By the names of the files.
+Texts starter_files(const StarterOptions& options);
+
+}  // namespace faultline::systems

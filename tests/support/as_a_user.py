@@ -1,0 +1,102 @@
+"""Tests that use the program as a person would, in a folder of their own. FAULTLINE in the environment names it."""
+import json
+import os
+import pathlib
+import socket
+import subprocess
+import tempfile
+import time
+import unittest
+
+FAULTLINE = pathlib.Path(os.environ['FAULTLINE']).resolve()
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+HAS_NAMESPACES = subprocess.run(['unshare', '-n', '-m', 'true'], capture_output=True, check=False).returncode == 0
+needs_root = unittest.skipUnless(HAS_NAMESPACES, 'needs network namespaces')
+
+
+def free_port():
+    with socket.socket() as probe:
+        probe.bind(('127.0.0.1', 0))
+        return probe.getsockname()[1]
+
+
+class AsAUser(unittest.TestCase):
+    """Each test ends with the check that no process and no journal of its runs is left."""
+
+    maxDiff = None
+
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix='fl-')))
+        self.folder.chmod(0o755)
+        self.environment = {'PATH': f'{FAULTLINE.parent}:/usr/sbin:/usr/bin:/sbin:/bin', 'HOME': str(self.folder), 'TMPDIR': str(self.folder),
+                            'FAULTLINE_STATE': f'{self.folder}/state', 'ASAN_OPTIONS': os.environ.get('ASAN_OPTIONS', ''), 'LANG': 'C.UTF-8'}
+        self.prefix = []
+        self.addCleanup(self.expect_nothing_left)
+
+    def processes(self):
+        found = []
+        for path in pathlib.Path('/proc').glob('[0-9]*/environ'):
+            try:
+                if f'FAULTLINE_STATE={self.folder}/'.encode() in path.read_bytes():
+                    found.append(path.with_name('cmdline').read_text())
+            except OSError:
+                pass
+        return found
+
+    def eventually(self, condition, told=str):
+        deadline = time.monotonic() + 60
+        while not condition():
+            self.assertLess(time.monotonic(), deadline, told())
+            time.sleep(0.05)
+
+    def expect_nothing_left(self):
+        self.eventually(lambda: not self.processes(), self.processes)
+        self.assertEqual(list(self.folder.glob('state/*')), [])
+
+    def write(self, name, text):
+        (self.folder / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.folder / name).write_text(text)
+
+    def read(self, name):
+        return (self.folder / name).read_text()
+
+    def edit(self, name, old, new):
+        self.assertIn(old, self.read(name))
+        self.write(name, self.read(name).replace(old, new))
+
+    def start(self, command, **options):
+        process = subprocess.Popen([*self.prefix, 'bash', '-c', 'exec ' + command], cwd=self.folder, env=self.environment, **options)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def sh(self, command, code=0):
+        """Its standard output; self.said has both outputs. `code` None: any."""
+        done = subprocess.run([*self.prefix, 'bash', '-ec', command], cwd=self.folder, env=self.environment, stdin=subprocess.DEVNULL,
+                              capture_output=True, text=True, errors='replace', check=False)
+        self.said, self.code = done.stderr + done.stdout, done.returncode
+        if code is not None:
+            self.assertEqual(done.returncode, code, f'{command}\n{self.said[-6000:]}')
+        return done.stdout
+
+    def expect(self, command, code, pattern):
+        self.sh(command, code)
+        self.assertRegex(' '.join(self.said.split()), pattern)
+
+    def valid(self, options, seconds):
+        """The result of a run that is valid, and in which each kind of fault had an effect. A busy machine gets more time."""
+        for limit in (seconds, 3 * seconds, 9 * seconds):
+            result = json.loads(self.sh(f'faultline run --json --rate 100/s --operation-timeout 3s --time-limit {limit}s {options}', None))
+            self.assertIn(self.code, (0, 2), self.said[-6000:])
+            if self.code == 0 and all(fault['bit'] for fault in result['faults']):
+                return result
+        self.fail(self.said[-6000:])
+
+    def history(self):
+        return [json.loads(line) for line in self.read('runs/latest/history.jsonl').splitlines()]
+
+    def schedule(self, *decisions):
+        """Of (at, for, fault), in seconds."""
+        listed = [{'id': n, 'at': f'{at:.2f}s', 'for': f'{lasts:.2f}s', 'fault': fault} for n, (at, lasts, fault) in enumerate(decisions, 1)]
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': listed}))
+        return '--schedule faults.json'
