@@ -15,6 +15,11 @@ find_package(Threads REQUIRED)
 # garbage unless it may hold a gigabyte.
 add_compile_options(-fPIC -pipe $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
 
+# A seed means the same run on every processor: arm64 would round a*b+c once, and its char has no sign.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  add_compile_options(-ffp-contract=off -fsigned-char)
+endif()
+
 add_library(faultline_flags INTERFACE)
 # Warnings are errors where the project is developed. A user's build does not look for them: that takes time, and a new compiler has new ones.
 # GCC 12 takes the frames of coroutines for pointers of another allocator (mismatched-new-delete), and the sources of a batch for headers

@@ -28,7 +28,7 @@ Result<Journal> Journal::open(std::string path) {
     return Error::environment(fmt::format("{}: error: cannot create: {}", path, std::strerror(errno)),
                               "name a folder that can be written to");
   }
-  struct stat facts {};
+  struct stat facts{};
   if (::fstat(journal.fd_, &facts) == 0 && facts.st_size > 0) {
     return Error::environment(fmt::format("{}: error: the file already holds a history", path),
                               "give every run a folder of its own");

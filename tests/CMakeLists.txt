@@ -11,7 +11,7 @@ if(FAULTLINE_TESTS)
       adapters/raft/control adapters/raft/disks adapters/redis
       adapters/systems adapters/serve adapters/cli
       browser campaigns fuzz launcher readme tidy install scenarios mutants)
-    if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt")
+    if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" OR NOT folder MATCHES "live/(clock|disk)")
       add_subdirectory(${folder})
     endif()
   endforeach()

@@ -15,9 +15,17 @@ faultline_room(cli_check LIGHT SOURCES_FROM . options check DEPENDS history chec
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 tomlplusplus::tomlplusplus Boost::headers)
 target_include_directories(faultline_cli_check PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated ../live)
 
+faultline_room(cli_sim WAITS SOURCES_FROM sim shrink DEPENDS cli_check raft_sim PRIVATE fmt::fmt nlohmann_json::nlohmann_json)
+if(FAULTLINE_PARTS STREQUAL "portable")
+  faultline_program(faultline main/portable.cpp DEPENDS cli_sim FIRST ${FAULTLINE_FAST_ROOMS})
+  return()
+elseif(FAULTLINE_TESTS)
+  faultline_program(faultline-portable main/portable.cpp UNINSTALLED DEPENDS cli_sim)
+endif()
+
 get_property(targets GLOBAL PROPERTY FAULTLINE_TARGETS)
-faultline_room(cli WAITS SOURCES_FROM run run_folder targets sim campaign campaign/ledger
-               DEPENDS cli_check live remote containers systems serve raft_sim ${targets}
+faultline_room(cli WAITS SOURCES_FROM run run_folder targets campaign campaign/ledger
+               DEPENDS cli_sim live remote containers systems serve ${targets}
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP}

@@ -10,6 +10,7 @@
 
 #include <cstdio>
 #include <cstdlib>
+#include <fstream>
 
 namespace faultline::cli {
 
@@ -123,6 +124,18 @@ void Console::annotations(std::string_view lines) {
 void Console::result(std::string_view text) {
   erase_line();
   put(stdout, text);
+}
+
+void Console::summary(std::string_view markdown) {
+  if (!summary_file_.empty() && !(std::ofstream(summary_file_, std::ios::app) << markdown << std::endl))
+    note("cannot write to " + summary_file_);
+}
+
+std::string Console::take_summary_file() {
+  constexpr const char* variable = "GITHUB_STEP_SUMMARY";
+  std::string file = std::getenv(variable) == nullptr ? "" : std::getenv(variable);
+  ::unsetenv(variable);
+  return file;
 }
 
 }  // namespace faultline::cli

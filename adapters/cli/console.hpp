@@ -30,11 +30,15 @@ class Console {
   void result(std::string_view text);  // stdout
   // Lines that a continuous integration reads on stderr: at most ten in this process, for it takes no more of a step.
   void annotations(std::string_view lines);
+  // Appends to the file that GITHUB_STEP_SUMMARY names, if it does. Processes that this one starts do not.
+  void summary(std::string_view markdown);
 
+  [[nodiscard]] bool wants_summary() const { return !summary_file_.empty(); }
   [[nodiscard]] bool json() const { return json_; }
   [[nodiscard]] TerminalStyle style() const { return style_; }
 
  private:
+  static std::string take_summary_file();
   void erase_line();
   void event(std::string_view kind, std::string_view text);
 
@@ -45,6 +49,7 @@ class Console {
   std::string phase_;
   bool line_drawn_ = false;
   int annotated_ = 0;
+  std::string summary_file_ = take_summary_file();
 };
 
 }  // namespace faultline::cli

@@ -54,7 +54,11 @@ std::string utc_compact() { return formatted_utc("%Y%m%dT%H%M%SZ", std::time(nul
 std::uint64_t peak_rss_bytes() {
   rusage usage{};
   getrusage(RUSAGE_SELF, &usage);
+#if defined(__APPLE__)
+  return static_cast<std::uint64_t>(usage.ru_maxrss);
+#else
   return static_cast<std::uint64_t>(usage.ru_maxrss) * 1024;
+#endif
 }
 
 std::uint64_t default_memory_limit() {
@@ -114,7 +118,7 @@ Result<void> write_file(const std::filesystem::path& path, std::string_view byte
 }
 
 void install_signal_handlers() {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = on_interrupt;
   sigemptyset(&action.sa_mask);
   sigaction(SIGINT, &action, nullptr);

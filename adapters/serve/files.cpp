@@ -71,7 +71,7 @@ std::optional<OpenFile> open_below(const std::filesystem::path& root, const std:
   if (!folder) return std::nullopt;
   // Not blocking: a pipe that somebody put there must not stop the site before it is seen to be none of ours.
   Descriptor file(::openat(folder->get(), parts.back().c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK));
-  struct stat found {};
+  struct stat found{};
   if (file.get() < 0 || ::fstat(file.get(), &found) != 0 || !S_ISREG(found.st_mode)) return std::nullopt;
   return OpenFile{std::move(file), static_cast<std::uint64_t>(found.st_size)};
 }

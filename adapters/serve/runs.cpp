@@ -35,7 +35,7 @@ std::vector<std::string> with(std::vector<std::string> parts, const std::string&
 // Changes whenever the file does; 0 if there is none.
 std::uint64_t stamp_of(const fs::path& root, const std::vector<std::string>& parts) {
   const auto file = open_below(root, parts);
-  struct stat found {};
+  struct stat found{};
   if (!file || ::fstat(file->handle.get(), &found) != 0) return 0;
   const auto changed = static_cast<std::uint64_t>(found.st_mtim.tv_sec) * 1'000'000'000U +
                        static_cast<std::uint64_t>(found.st_mtim.tv_nsec);

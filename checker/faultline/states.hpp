@@ -44,9 +44,11 @@ class Treap {
   // REQUIRES: count(value) > 0.
   [[nodiscard]] Treap without(const Value& value) const;
   // REQUIRES: size() > 0.
-  [[nodiscard]] const Value& greatest() const requires std::same_as<Sorted, SortedByPriority>;
+  [[nodiscard]] const Value& greatest() const
+    requires std::same_as<Sorted, SortedByPriority>;
   // REQUIRES: size() > 0.
-  [[nodiscard]] const Value& least() const requires std::same_as<Sorted, SortedByPriority>;
+  [[nodiscard]] const Value& least() const
+    requires std::same_as<Sorted, SortedByPriority>;
   [[nodiscard]] std::uint64_t hash() const;
   [[nodiscard]] std::vector<Value> sorted() const;  // by Value's order, or by priority
   [[nodiscard]] std::size_t weight() const;         // bytes a change adds

@@ -186,7 +186,9 @@ std::vector<Value> Treap<Sorted>::sorted() const {
 }
 
 template <class Sorted>
-const Value& Treap<Sorted>::greatest() const requires std::same_as<Sorted, SortedByPriority> {
+const Value& Treap<Sorted>::greatest() const
+  requires std::same_as<Sorted, SortedByPriority>
+{
   FL_ASSERT(root_ != nullptr);
   const Node* node = root_.get();
   while (node->right) node = node->right.get();
@@ -194,7 +196,9 @@ const Value& Treap<Sorted>::greatest() const requires std::same_as<Sorted, Sorte
 }
 
 template <class Sorted>
-const Value& Treap<Sorted>::least() const requires std::same_as<Sorted, SortedByPriority> {
+const Value& Treap<Sorted>::least() const
+  requires std::same_as<Sorted, SortedByPriority>
+{
   FL_ASSERT(root_ != nullptr);
   const Node* node = root_.get();
   while (node->left) node = node->left.get();

@@ -216,7 +216,7 @@ class Frontier {
     renew(setting_.uses, &Config::uses, meter);
   }
   // Keeps only what configurations refer to, once much more has gathered.
-  void renew(Interner& interner, Interner::Id Config::*field, Meter& meter) {
+  void renew(Interner& interner, Interner::Id Config::* field, Meter& meter) {
     if (interner.size() < 1024 + 4 * configs_.size()) return;
     Interner fresh;
     for (Config& c : configs_) {

@@ -27,7 +27,7 @@ Result<ByteSource> ByteSource::open(const std::string& path) {
     return Error::environment(fmt::format("{}: error: cannot open: {}", path, std::strerror(error)),
                               "make the file readable");
   }
-  struct stat facts {};
+  struct stat facts{};
   if (::fstat(source.fd_, &facts) == 0) {
     if (S_ISDIR(facts.st_mode)) {
       return Error::bad_input(fmt::format("{}: error: expected a history file, found a folder", path),

@@ -247,8 +247,8 @@ bool describes_operations(std::span<const std::string> names, std::span<const Fi
   const auto any = [&](Column kind) {
     const Names& wanted = names_for(kind);
     return given_column(names, wanted, given) < names.size() ||
-           std::any_of(names.begin(), names.end(),
-                       [&](const std::string& name) { return known_as(name, wanted).certain; });
+           std::any_of(
+               names.begin(), names.end(), [&](const std::string& name) { return known_as(name, wanted).certain; });
   };
   return any(Column::call) && (any(Column::f) || any(Column::value) || any(Column::returned));
 }

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Executes each template under adapters/cli/ci with a small campaign and compares what it made with the campaign run in one piece.
 
-usage: templates_test.py FAULTLINE SOURCE github|gitlab|slurm|kubernetes
+usage: templates_test.py FAULTLINE SOURCE github|action|gitlab|slurm|kubernetes
 
-GitHub and GitLab: the YAML is parsed, and the steps are run by a shell as their runners would: expressions replaced, artefacts copied,
-every job of a matrix on its own. SLURM: a cluster of one node is started. Kubernetes: every field is checked against those of batch/v1,
+GitHub and GitLab: see runners.py.
+SLURM: a cluster of one node is started. Kubernetes: every field is checked against those of batch/v1,
 and the containers' commands are run with the environment of an indexed Job. What is not installed is said and passed over.
 """
 import os
@@ -15,7 +15,10 @@ import subprocess
 import sys
 import tempfile
 
+import yaml
+
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
+import runners
 import slurm_cluster
 
 LIMIT = 280
@@ -35,11 +38,11 @@ class Bench:
         return self.source / 'adapters' / 'cli' / 'ci' / name
 
     def whole(self):
-        """The result of the campaign in one piece, and its exit code."""
+        """The result of the campaign in one piece: a night that fails."""
         out = self.folder / 'whole'
         code = self.shell(f'"{self.binary}" campaign "{self.campaign}" --out "{out}" --quiet', self.folder)
-        assert code in (0, 1, 2), code
-        return (out / 'campaign.json').read_bytes(), code
+        assert code == 1, code
+        return (out / 'campaign.json').read_bytes()
 
     def shell(self, script, cwd, extra=None):
         cwd.mkdir(parents=True, exist_ok=True)
@@ -48,113 +51,67 @@ class Bench:
         print(done.stdout.decode('utf-8', 'replace'), end='')
         return done.returncode
 
-    def checkout(self, name):
-        """A working copy as a runner would have it: the launcher, and what the template names."""
-        folder = self.folder / name
-        folder.mkdir()
-        (folder / 'faultline').symlink_to(self.binary)
-        return folder
-
 
 def yaml_documents(path):
-    try:
-        import yaml
-    except ImportError:
-        print('python3-yaml is not installed: passed over')
-        sys.exit(0)
-    return list(yaml.safe_load_all(path.read_text(encoding='utf-8')))
+    return list(yaml.safe_load_all(path.read_text(encoding='utf-8').replace('TONIGHT', '2027-01-01')))
 
 
-def substituted(text, values):
-    def value(match):
-        name = match.group(1).strip()
-        assert name in values, f'the runner knows no {name}'
-        return str(values[name])
-    return re.sub(r'\$\{\{(.*?)\}\}', value, text)
-
-
-def copy_tree(source, target):
-    shutil.copytree(source, target, symlinks=True, dirs_exist_ok=True)
-
-
-class GitHub:
-    """As much of a runner as the template needs: run steps, expressions, and artefacts as folders."""
-    def __init__(self, bench):
-        self.bench = bench
-        self.workflow = yaml_documents(bench.template('github-actions.yml'))[0]
-        self.artefacts = bench.folder / 'artefacts'
-        self.origin = bench.folder / 'origin.git'
-        self.failed = {}
-
-    def play(self, job_name, matrix, values, name):
-        job = self.workflow['jobs'][job_name]
-        cwd = self.bench.checkout(name)
-        subprocess.run(['git', 'init', '-q', str(cwd)], check=True)
-        subprocess.run(['git', '-C', str(cwd), 'remote', 'add', 'origin', str(self.origin)], check=True)
-        values = {**values, **{f'matrix.{key}': value for key, value in matrix.items()}}
-        environment = {**self.workflow.get('env', {}), **job.get('env', {}), 'CAMPAIGN': str(self.bench.campaign),
-                       'GITHUB_STEP_SUMMARY': str(cwd / 'step-summary.md')}
-        environment = {key: substituted(str(value), values) for key, value in environment.items()}
-        code = 0
-        for step in job['steps']:
-            if code != 0 and step.get('if') != 'always()':
-                continue
-            uses, options = step.get('uses', ''), {k: substituted(str(v), values) for k, v in step.get('with', {}).items()}
-            if 'run' in step:
-                code = code or self.bench.shell(substituted(step['run'], values), cwd, environment)
-            elif uses.startswith('actions/upload-artifact@'):
-                shutil.rmtree(self.artefacts / options['name'], ignore_errors=True)
-                copy_tree(cwd / options['path'], self.artefacts / options['name'])
-            elif uses.startswith('actions/download-artifact@'):
-                prefix = options['pattern'].rstrip('*')
-                for artefact in self.artefacts.iterdir():
-                    if artefact.name.startswith(prefix):
-                        copy_tree(artefact, cwd / options['path'] / artefact.name)
-            else:
-                assert uses.startswith('actions/checkout@'), uses
-        return cwd, code
+def move_to_next_night(shards):
+    for results in shards:
+        results.write_text(re.sub(r'"began":"\d{4}', '"began":"2099', results.read_text(), count=1))
 
 
 def github(bench):
-    runner = GitHub(bench)
-    subprocess.run(['git', 'init', '-q', '--bare', str(runner.origin)], check=True)
-    shards = runner.workflow['jobs']['shard']['strategy']['matrix']['shard']
-    assert runner.workflow['jobs']['morning']['needs'] == 'shard'
-    for shard in shards:
-        _, code = runner.play('shard', {'shard': shard}, {'strategy.job-total': len(shards)}, f'shard-{shard}')
-        assert code == 0, f'shard {shard} ended with {code}'
-    whole, whole_code = bench.whole()
+    runner, workflow = runners.GitHub(bench), yaml_documents(bench.template('github-actions.yml'))[0]
+    shard, morning = workflow['jobs']['shard'], workflow['jobs']['morning']
+    numbers = shard['strategy']['matrix']['shard']
+    assert (morning['needs'], morning['if']) == ('shard', 'always()')
+
+    def play_shard(number):
+        return runner.play(workflow, shard, {'matrix.shard': number, 'strategy.job-total': len(numbers)})[0]
+
+    assert not any(map(play_shard, numbers))
+    whole = bench.whole()
     for night in (1, 2):
-        cwd, code = runner.play('morning', {}, {}, f'morning-{night}')
-        assert code == whole_code, (code, whole_code)
-        assert (cwd / 'night' / 'campaign.json').read_bytes() == whole
-        assert (cwd / 'step-summary.md').read_text().startswith('## ')
-        nights = subprocess.run(['git', '-C', str(runner.origin), 'ls-tree', '--name-only', 'nights'], stdout=subprocess.PIPE, check=True)
-        assert nights.stdout.decode().endswith('-tiny.json\n'), nights.stdout
-        if night == 1:
-            # The second morning has the first one's file in the branch, and has to say something new to commit.
-            for shard in shards:
-                results = runner.artefacts / f'shard-{shard}' / 'results.jsonl'
-                results.write_text(re.sub(r'"began":"\d{4}', '"began":"2099', results.read_text(), count=1))
+        code, summary = runner.play(workflow, morning, {})
+        assert code == 1 and summary.startswith('## ') and ('new' in summary) == (night == 1), (code, summary)
+        assert (bench.folder / 'artefacts/night/campaign.json').read_bytes() == whole
+        assert len(runner.nights()) == night
+        move_to_next_night(bench.folder.glob('artefacts/shard-*/results.jsonl'))
+    runner.is_broken = True
+    assert play_shard(1) != 0
+
+
+def action(bench):
+    runner, composite = runners.GitHub(bench), yaml_documents(bench.template('action.yml'))[0]
+    inputs = {f'inputs.{name}': given.get('default') for name, given in composite['inputs'].items()}
+    inputs.update({'inputs.package': 'tools/faultline.deb', 'inputs.campaign': 'faults/nightly.toml'})
+    job = {'steps': [{'uses': 'actions/checkout@v4'}, *composite['runs']['steps']]}
+    code, summary = runner.play({'permissions': {'contents': 'write'}}, job, inputs)
+    assert code == 1 and len(re.findall('^## ', summary, flags=re.M)) == 1 and len(runner.nights()) == 1, (code, summary)
+    assert (bench.folder / 'artefacts/night/index.html').exists()
+    # A push that is refused does not change the verdict.
+    (bench.folder / 'green.toml').write_text('matrix = { target = "sim", nemesis = "none", time-limit = "2s", seeds = "1..1" }')
+    code, _ = runner.play({'permissions': {'contents': 'read'}}, job, {**inputs, 'inputs.campaign': bench.folder / 'green.toml'})
+    assert code == 0 and len(runner.nights()) == 1
 
 
 def gitlab(bench):
-    pipeline = yaml_documents(bench.template('gitlab-ci.yml'))[0]
-    campaign, morning = pipeline['campaign'], pipeline['morning']
-    assert campaign['stage'] in pipeline['stages'] and morning['stage'] in pipeline['stages'] and morning['needs'] == ['campaign']
-    total = campaign['parallel']
-    last = bench.checkout('morning')
-    for index in range(1, total + 1):
-        cwd = bench.checkout(f'job-{index}')
-        environment = {**pipeline['variables'], 'CAMPAIGN': str(bench.campaign), 'CI_NODE_INDEX': str(index), 'CI_NODE_TOTAL': str(total)}
-        assert bench.shell('\n'.join(campaign['script']), cwd, environment) == 0
-        for path in campaign['artifacts']['paths']:
-            copy_tree(cwd / path, last / path)
-    code = bench.shell('\n'.join(morning['script']), last)
-    whole, whole_code = bench.whole()
-    assert code == whole_code, (code, whole_code)
-    assert (last / 'night' / 'campaign.json').read_bytes() == whole
-    assert (last / morning['artifacts']['reports']['junit']).exists() and list((last / 'nights').glob('*-tiny.json'))
+    runner, pipeline = runners.GitLab(bench), yaml_documents(bench.template('gitlab-ci.yml'))[0]
+    total = pipeline['campaign']['parallel']
+
+    def play_shard(index):
+        return runner.play(pipeline, 'campaign', {'CI_NODE_INDEX': str(index), 'CI_NODE_TOTAL': str(total)})
+
+    assert not any(map(play_shard, range(1, total + 1)))
+    whole, kept = bench.whole(), bench.folder / 'morning'
+    for night in (1, 2):
+        assert runner.play(pipeline, 'morning') == 1
+        assert (kept / 'night/campaign.json').read_bytes() == whole and (kept / pipeline['morning']['artifacts']['reports']['junit']).exists()
+        assert len(list(bench.folder.glob('cache/nights/*'))) == night and ('new' in (kept / 'night/summary.md').read_text()) == (night == 1)
+        move_to_next_night(bench.folder.glob('campaign/shards/*/results.jsonl'))
+    runner.is_broken = True
+    assert play_shard(1) != 0
 
 
 def slurm(bench):
@@ -170,19 +127,22 @@ def slurm(bench):
         cluster = slurm_cluster.Cluster.__new__(slurm_cluster.Cluster)
         cluster.processes = []
         cluster.__init__(folder)
-        job = cluster.ask('sbatch', '--parsable', '--array=1-4', f'--output={bench.folder}/task-%a.log', f'--chdir={bench.folder}',
-                          str(bench.template('slurm-array.sh')),
-                          environment={'FAULTLINE': str(bench.binary), 'CAMPAIGN': str(bench.campaign), 'NIGHT': str(night),
-                                       'HISTORY': str(bench.folder / 'nights'), 'FAULTLINE_STATE': str(bench.folder / 'state')}).strip()
-        assert job.isdigit(), job
-        cluster.await_true('the array and its merge are done', lambda: cluster.ask('squeue', '-h') == '', seconds=LIMIT)
-        for task in range(1, 5):
-            print((bench.folder / f'task-{task}.log').read_text(errors='replace'), end='')
+        variables = {'FAULTLINE': str(bench.binary), 'CAMPAIGN': str(bench.campaign), 'NIGHT': str(night),
+                     'HISTORY': str(bench.folder / 'nights'), 'FAULTLINE_STATE': str(bench.folder / 'state')}
+        # An array with gaps; then one of its shards, which was lost.
+        for array in ('2,3,7', '3'):
+            for lost in ('shards/3', 'merged'):
+                shutil.rmtree(night / lost, ignore_errors=True)
+            cluster.ask('sbatch', f'--array={array}', f'--output={bench.folder}/tasks.log', f'--chdir={bench.folder}',
+                        str(bench.template('slurm-array.sh')), environment=variables)
+            cluster.await_true('the array and its merge are done', lambda: cluster.ask('squeue', '-h') == '', seconds=LIMIT)
+            print((bench.folder / 'tasks.log').read_text(errors='replace'), end='')
+            assert '"2/3"' in (night / 'shards/3/results.jsonl').read_text().partition('\n')[0]
         print((night / 'merge.log').read_text(errors='replace'), end='')
     finally:
         if cluster:
             cluster.close()
-    whole, _ = bench.whole()
+    whole = bench.whole()
     assert (night / 'merged' / 'campaign.json').read_bytes() == whole
     assert list((bench.folder / 'nights').glob('*-tiny.json'))
 
@@ -193,7 +153,7 @@ CONTAINER = {'name': str, 'image': str, 'command': [str], 'args': [str], 'env': 
              'securityContext': {'capabilities': {'add': [str], 'drop': [str]}},
              'resources': {'requests': {'cpu': str, 'memory': str}, 'limits': {'cpu': str, 'memory': str}},
              'volumeMounts': [{'name': str, 'mountPath': str}]}
-JOB = {'apiVersion': str, 'kind': str, 'metadata': {'name': str},
+JOB = {'apiVersion': str, 'kind': str, 'metadata': {'name': str, 'labels': {'step': str}},
        'spec': {'completionMode': str, 'completions': int, 'parallelism': int, 'backoffLimit': int, 'activeDeadlineSeconds': int,
                 'template': {'spec': {'restartPolicy': str, 'containers': [CONTAINER],
                                       'volumes': [{'name': str, 'persistentVolumeClaim': {'claimName': str}}]}}}}
@@ -250,7 +210,7 @@ def kubernetes(bench):
 
     def pod(job, extra):
         one = job['spec']['template']['spec']['containers'][0]
-        script = one['args'][0].replace('/night', str(night))
+        script = one['args'][0].replace('/night/', f'{night}/')
         done = subprocess.run([*one['command'], script], env={**bench.environment, **given, **extra, 'PATH': path}, timeout=LIMIT,
                               stdin=subprocess.DEVNULL, check=False)
         return done.returncode
@@ -258,14 +218,13 @@ def kubernetes(bench):
     for index in range(spec['completions']):
         assert pod(shards, {'JOB_COMPLETION_INDEX': str(index)}) == 0
     code = pod(merge, {})
-    whole, whole_code = bench.whole()
-    assert code == whole_code, (code, whole_code)
-    assert (night / 'merged' / 'campaign.json').read_bytes() == whole
+    assert code == 1, code
+    assert (night / 'night-2027-01-01/merged/campaign.json').read_bytes() == bench.whole()
 
 
 def main():
     bench = Bench(sys.argv[1], sys.argv[2])
-    {'github': github, 'gitlab': gitlab, 'slurm': slurm, 'kubernetes': kubernetes}[sys.argv[3]](bench)
+    {'github': github, 'action': action, 'gitlab': gitlab, 'slurm': slurm, 'kubernetes': kubernetes}[sys.argv[3]](bench)
     shutil.rmtree(bench.folder)
     print('ok')
 

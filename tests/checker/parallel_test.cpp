@@ -71,8 +71,7 @@ TEST(Parallel, StopAtFirstLeavesTheKeysBehindIt) {
 TEST(Parallel, EveryIndexIsWorkedOnOnce) {
   for (const unsigned threads : {0U, 1U, 4U}) {
     std::vector<std::atomic<int>> done(1'000);
-    for_each_in_parallel(
-        done.size(), threads, [&](std::size_t i) { ++done[i]; }, [] {});
+    for_each_in_parallel(done.size(), threads, [&](std::size_t i) { ++done[i]; }, [] {});
     for (const auto& times : done) EXPECT_EQ(times, 1);
   }
 }

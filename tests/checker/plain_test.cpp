@@ -170,9 +170,7 @@ Kind lock(bool tokens) {
           .model = tokens ? "fenced-mutex" : "mutex",
           .options = {},
           .beginning = Value::list({false, tokens ? -8 : 0}),
-          .ask = [](Rng& rng) -> Asked {
-            return {std::array{"acquire", "release", "try_acquire"}[rng.below(3)]};
-          },
+          .ask = [](Rng& rng) -> Asked { return {std::array{"acquire", "release", "try_acquire"}[rng.below(3)]}; },
           .answer = [tokens](const Asked& asked, Rng& rng) -> Value {
             if (asked.f == "release") return {};
             if (asked.f == "try_acquire" && rng.chance(0.5)) return false;
@@ -265,49 +263,49 @@ Kind two_registers() {
     both[at(key)] = value;
     return Value::list(std::move(both));
   };
-  return {
-      .name = "TwoRegisters",
-      .model = "multi-register",
-      .options = {},
-      .beginning = Value::list({Value(), Value()}),
-      .ask = [](Rng& rng) -> Asked {
-        const Value one = rng.chance(0.5) ? "x" : "y", other = one == Value("x") ? "y" : "x";
-        if (rng.chance(0.25)) return {"read"};
-        if (rng.chance(0.3)) return {"write", Value::map({{std::string(one.as_text()), few(rng)}})};
-        const Value second = rng.chance(0.5) ? Value::list({"r", other, Value()}) : Value::list({"w", other, few(rng)});
-        const Value first = rng.chance(0.6) ? Value::list({"w", one, few(rng)}) : Value::list({"r", one, Value()});
-        return {"txn", rng.chance(0.3) ? Value::list({first}) : Value::list({first, second})};
-      },
-      .answer = [](const Asked& asked, Rng& rng) -> Value {
-        if (asked.f == "read") return Value::map({{"x", perhaps(rng)}, {"y", perhaps(rng)}});
-        if (asked.f == "write") return {};
-        std::vector<Value> steps;
-        for (const Value& step : asked.input.as_list()) {
-          const auto parts = step.as_list();
-          steps.push_back(parts[0] == Value("r") ? Value::list({parts[0], parts[1], perhaps(rng)}) : step);
-        }
-        return Value::list(std::move(steps));
-      },
-      .step = [at, stored](const Value& state, const Done& done) -> States {
-        const auto both = state.as_list();
-        if (done.f == "read") {
-          return only_if(done.may_answer(Value::map({{"x", both[0]}, {"y", both[1]}})), state);
-        }
-        Value next = state;
-        if (done.f == "write") {
-          for (const char* key : {"x", "y"}) {
-            if (!done.input.get(key).is_null()) next = stored(next, key, done.input.get(key));
-          }
-          return {next};
-        }
-        for (const Value& step : (done.known ? done.output : done.input).as_list()) {
-          const auto parts = step.as_list();
-          if (parts[0] == Value("w")) next = stored(next, parts[1], parts[2]);
-          const bool lies = parts[0] == Value("r") && next.as_list()[at(parts[1])] != parts[2];
-          if (done.known && lies) return {};
-        }
-        return {next};
-      }};
+  return {.name = "TwoRegisters",
+          .model = "multi-register",
+          .options = {},
+          .beginning = Value::list({Value(), Value()}),
+          .ask = [](Rng& rng) -> Asked {
+            const Value one = rng.chance(0.5) ? "x" : "y", other = one == Value("x") ? "y" : "x";
+            if (rng.chance(0.25)) return {"read"};
+            if (rng.chance(0.3)) return {"write", Value::map({{std::string(one.as_text()), few(rng)}})};
+            const Value second =
+                rng.chance(0.5) ? Value::list({"r", other, Value()}) : Value::list({"w", other, few(rng)});
+            const Value first = rng.chance(0.6) ? Value::list({"w", one, few(rng)}) : Value::list({"r", one, Value()});
+            return {"txn", rng.chance(0.3) ? Value::list({first}) : Value::list({first, second})};
+          },
+          .answer = [](const Asked& asked, Rng& rng) -> Value {
+            if (asked.f == "read") return Value::map({{"x", perhaps(rng)}, {"y", perhaps(rng)}});
+            if (asked.f == "write") return {};
+            std::vector<Value> steps;
+            for (const Value& step : asked.input.as_list()) {
+              const auto parts = step.as_list();
+              steps.push_back(parts[0] == Value("r") ? Value::list({parts[0], parts[1], perhaps(rng)}) : step);
+            }
+            return Value::list(std::move(steps));
+          },
+          .step = [at, stored](const Value& state, const Done& done) -> States {
+            const auto both = state.as_list();
+            if (done.f == "read") {
+              return only_if(done.may_answer(Value::map({{"x", both[0]}, {"y", both[1]}})), state);
+            }
+            Value next = state;
+            if (done.f == "write") {
+              for (const char* key : {"x", "y"}) {
+                if (!done.input.get(key).is_null()) next = stored(next, key, done.input.get(key));
+              }
+              return {next};
+            }
+            for (const Value& step : (done.known ? done.output : done.input).as_list()) {
+              const auto parts = step.as_list();
+              if (parts[0] == Value("w")) next = stored(next, parts[1], parts[2]);
+              const bool lies = parts[0] == Value("r") && next.as_list()[at(parts[1])] != parts[2];
+              if (done.known && lies) return {};
+            }
+            return {next};
+          }};
 }
 
 // Keys that live for two seconds and some, in histories whose events are a second apart.
@@ -337,10 +335,8 @@ Kind mortal_kv() {
             }
             return next;
           },
-          .extra =
-              [](const Asked& asked, Rng& /*rng*/) {
-                return asked.f == "get" ? Value() : Value::map({{"ttl", 2.5}});
-              }};
+          .extra = [](const Asked& asked,
+                      Rng& /*rng*/) { return asked.f == "get" ? Value() : Value::map({{"ttl", 2.5}}); }};
 }
 
 // --- every order -------------------------------------------------------------------------------------------

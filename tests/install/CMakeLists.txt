@@ -2,5 +2,6 @@ set(flags "-O1")
 if(FAULTLINE_SANITIZE)
   set(flags "-O1 -fsanitize=address,undefined")
 endif()
-add_test(NAME install.ten_lines_against_an_installed_tree
+add_test(NAME install.ten_lines_against_the_package
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${CMAKE_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/consumer "${flags}")
+faultline_user_tests(install elsewhere)

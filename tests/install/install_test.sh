@@ -1,12 +1,20 @@
 #!/usr/bin/env bash
-# find_package(faultline) works from an installed tree: installs this build, then configures, builds and runs ten lines against it.
+# find_package(faultline) works from the package: packs this build, unpacks it, and builds and runs ten lines against it.
 # usage: install_test.sh BUILD_DIR CONSUMER_DIR CXX_FLAGS
 set -euo pipefail
 build=$1 consumer=$2 flags=$3
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-cmake --install "$build" --prefix "$scratch/prefix" >"$scratch/log" || { cat "$scratch/log"; exit 1; }
-cmake -S "$consumer" -B "$scratch/build" -G Ninja -DCMAKE_PREFIX_PATH="$scratch/prefix" -DCMAKE_CXX_FLAGS="$flags" >"$scratch/log" 2>&1 ||
+cpack --config "$build/CPackConfig.cmake" -B "$scratch"
+package=$(echo "$scratch"/faultline_*_"$(dpkg --print-architecture)".deb)
+dpkg-deb -x "$package" "$scratch/prefix"
+for file in bin/{faultline,raftd,faultline-agent,faultline-nights} share/{man/man1/faultline.1,bash-completion/completions/faultline}; do
+  test -s "$scratch/prefix/usr/$file"
+done
+# Nothing runs when it is installed, and no server comes with it.
+[ "$(dpkg-deb --ctrl-tarfile "$package" | tar -t | sort | xargs)" = "./control ./md5sums" ]
+[[ $(dpkg-deb -f "$package" Depends Recommends) != *server* && $(dpkg-deb -f "$package" Depends) == *libssh* ]]
+cmake -S "$consumer" -B "$scratch/build" -G Ninja -DCMAKE_PREFIX_PATH="$scratch/prefix/usr" -DCMAKE_CXX_FLAGS="$flags" >"$scratch/log" 2>&1 ||
   { cat "$scratch/log"; exit 1; }
 cmake --build "$scratch/build" >"$scratch/log" 2>&1 || { cat "$scratch/log"; exit 1; }
 "$scratch/build/consumer"

@@ -1,8 +1,10 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME readme.every_command_works
-         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_test.py $<TARGET_FILE:faultline> ${PROJECT_SOURCE_DIR}/README.md)
-# COST, here and elsewhere: what takes long begins first, so that the last minutes do not wait for one test alone.
-set_tests_properties(readme.every_command_works PROPERTIES TIMEOUT 600 COST 200)
+foreach(page . adapters/systems adapters/etcd adapters/cli adapters/cli/sim adapters/cli/campaign history nemesis reports workloads)
+  add_test(NAME readme.every_command_works.${page}
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_test.py $<TARGET_FILE:faultline> ${PROJECT_SOURCE_DIR}/${page}/README.md)
+  # COST, here and elsewhere: what takes long begins first, so that the last minutes do not wait for one test alone.
+  set_tests_properties(readme.every_command_works.${page} PROPERTIES TIMEOUT 600 COST 40)
+endforeach()
 add_test(NAME readme.every_command_of_raftd_works
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/raft_readme_test.py $<TARGET_FILE:raftd>
                  ${PROJECT_SOURCE_DIR}/adapters/raft/README.md)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Every command of the README runs and ends as the README says.
+"""Every command of a page of the manual runs and ends as the page says.
 
 usage: readme_test.py FAULTLINE README    `# exit N` behind a command states its exit code; without it, 0 is expected.
 
@@ -90,8 +90,8 @@ def main():
     cluster = Etcd(folder)
     try:
         pathlib.Path(folder, 'faultline').symlink_to(binary)
-        pathlib.Path(folder, 'tests').symlink_to(readme.parent / 'tests')
-        failed = run_all(folder, {**os.environ, 'FAULTLINE_STATE': f'{folder}/state'}, text, cluster)
+        pathlib.Path(folder, 'tests').symlink_to(pathlib.Path(__file__).resolve().parents[1])
+        failed = run_all(folder, {**os.environ, 'PATH': f'{folder}:/usr/sbin:/usr/bin:/sbin:/bin', 'FAULTLINE_STATE': f'{folder}/state'}, text, cluster)
     finally:
         cluster.stop()
         shutil.rmtree(folder, ignore_errors=True)

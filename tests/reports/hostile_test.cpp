@@ -146,7 +146,9 @@ TEST(Hostile, MarkdownFencesAreLongerThanAnyRunOfBackticks) {
       std::size_t pipes = 0;
       for (std::size_t c = 0; c < line.size(); ++c) pipes += line[c] == '|' && (c == 0 || line[c - 1] != '\\') ? 1 : 0;
       if (cells == 0) cells = pipes;
-      { EXPECT_EQ(pipes, cells) << name_of(i) << ": " << line; }
+      {
+        EXPECT_EQ(pipes, cells) << name_of(i) << ": " << line;
+      }
     }
   }
 }

@@ -84,8 +84,7 @@ struct Decoded {
 
 Decoded decode(const ReportInput& input, std::size_t max_operations = max_page_operations) {
   std::string base64;
-  write_page_data(
-      input, [&](std::string_view piece) { base64 += piece; }, max_operations);
+  write_page_data(input, [&](std::string_view piece) { base64 += piece; }, max_operations);
   Numbers all(inflated(from_base64(base64)));
   const auto header = parse_json(all.part());
   EXPECT_TRUE(header.ok());

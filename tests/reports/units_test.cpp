@@ -378,7 +378,9 @@ TEST(Timeline, LinearizationPointsRiseWithTheStepsAndLieInsideTheirIntervals) {
       double last = 0;
       for (const TimelineBox& box : t.boxes) {
         if (box.step == 0) continue;
-        { EXPECT_GE(box.point, last) << s.name << " step " << box.step; }
+        {
+          EXPECT_GE(box.point, last) << s.name << " step " << box.step;
+        }
         EXPECT_GE(box.point, box.x) << s.name;
         if (!box.context) {
           EXPECT_LE(box.point, box.x + box.width) << s.name;

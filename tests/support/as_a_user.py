@@ -90,7 +90,7 @@ class AsAUser(unittest.TestCase):
             self.assertIn(self.code, (0, 2), self.said[-6000:])
             if self.code == 0 and all(fault['bit'] for fault in result['faults']):
                 return result
-        self.fail(self.said[-6000:])
+        self.fail((result['reason'], result['faults']))
 
     def history(self):
         return [json.loads(line) for line in self.read('runs/latest/history.jsonl').splitlines()]

@@ -93,10 +93,9 @@ TEST(Flat, AMillionOperationsThroughManyCombinators) {
 }
 
 TEST(Flat, SequencesOfManyPartsKeepNothing) {
-  expect_flat(sequence([](std::uint64_t i) {
-                return std::optional(Generator(Invocation{"w", static_cast<int>(i), {}}));
-              }),
-              200'000);
+  expect_flat(
+      sequence([](std::uint64_t i) { return std::optional(Generator(Invocation{"w", static_cast<int>(i), {}})); }),
+      200'000);
   expect_flat(cycle(phases({Invocation{"a", {}, {}}, limit(3, endless("b"))})), 200'000);
   expect_flat(flip_flop({repeat(Invocation{"a", {}, {}}), cycle(until_ok(endless("b")))}), 200'000);
 }

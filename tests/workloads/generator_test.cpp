@@ -93,12 +93,9 @@ TEST(Generator, EndlessSupplyOfNothingEndsWithTheTimeLimit) {
   const Generator nothing = sequence([](std::uint64_t) { return std::optional(Generator()); });
   EXPECT_EQ(invoked(time_limit(20ms, nothing)), "");
   EXPECT_EQ(invoked(time_limit(20ms, filter([](const Event&) { return false; }, counting("a")))), "");
-  EXPECT_EQ(invoked(time_limit(20ms, concurrent_keys(2,
-                                                     [](std::uint64_t i) {
-                                                       return Keyed{static_cast<int>(i), {}};
-                                                     })),
-                    4),
-            "");
+  EXPECT_EQ(
+      invoked(time_limit(20ms, concurrent_keys(2, [](std::uint64_t i) { return Keyed{static_cast<int>(i), {}}; })), 4),
+      "");
   EXPECT_EQ(invoked(cycle(Generator())), "");
   EXPECT_EQ(invoked(repeat(Generator())), "");
 }

@@ -179,7 +179,7 @@ std::uint64_t folder_bytes(const fs::path& folder) {
 }
 
 std::uint64_t free_bytes(const fs::path& folder) {
-  struct statvfs found {};
+  struct statvfs found{};
   if (::statvfs(folder.c_str(), &found) != 0) return UINT64_MAX;
   return static_cast<std::uint64_t>(found.f_bavail) * found.f_frsize;
 }

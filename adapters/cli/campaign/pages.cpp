@@ -192,6 +192,7 @@ int final_exit_code(const CampaignReport& report) {
 }
 
 void print_campaign(const CampaignReport& report, const fs::path& out, Console& console) {
+  console.summary(render_campaign_markdown(report));
   if (!console.json()) {
     console.result(render_campaign_terminal(report, console.style().utf8) +
                    fmt::format("report: {}\n", (out / "index.html").string()));

@@ -2,7 +2,9 @@
 
 #include <fmt/format.h>
 
+#if defined(__linux__)
 #include <sys/prctl.h>
+#endif
 
 #include "files.hpp"
 #include "judge.hpp"
@@ -25,9 +27,11 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
                     Console& console) {
   const std::string path = join(paths, " + ");
   console.phase("read", path);
+#if defined(__linux__)
   // Large pages (main/heap.cpp) hold some megabytes that nobody asked for, which is more than a tenth of a small limit.
   constexpr std::uint64_t small_limit = std::uint64_t{256} << 20U;
   if (limits.memory < small_limit) ::prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
+#endif
   auto asked = read_options(settings);
   if (!asked) return asked.error();
   ReadOptions options = std::move(asked).value();

@@ -27,7 +27,7 @@ namespace faultline::cli {
 std::uint64_t rss_now() {
   char text[128];
   const int file = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
-  if (file < 0) return 0;
+  if (file < 0) return peak_rss_bytes();
   const ssize_t size = ::read(file, text, sizeof text);
   ::close(file);
   std::string_view second(text, size < 0 ? 0 : static_cast<std::size_t>(size));
@@ -301,6 +301,7 @@ Result<void> write_run_files(const std::filesystem::path& directory, ReportInput
 }
 
 void annotate(const ReportInput& input, Console& console) {
+  if (console.wants_summary()) console.summary(render_markdown(input));
   const char* where = std::getenv("GITHUB_ACTIONS");
   if (where != nullptr && std::string_view(where) == "true") console.annotations(render_annotations(input));
 }

@@ -1,39 +1,46 @@
-# A nightly campaign on GitLab CI: four machines, one result. Include it from .gitlab-ci.yml and give it a schedule.
+# A nightly campaign of your system on GitLab CI: four machines, one result. Include it from .gitlab-ci.yml, set the variables, and give the
+# pipeline a schedule.
 #
-# `parallel` numbers the jobs by CI_NODE_INDEX and CI_NODE_TOTAL, which the campaign reads by itself. The cache carries the files of
-# earlier nights. GitLab shows junit.xml of the merged result.
-stages: [campaign, morning]
-
-variables:
-  CAMPAIGN: tests/campaigns/nightly.toml
+# A shard is red if it could not test; what it finds makes the morning red. The cache carries earlier nights, so runners have to share it.
+.faultline:
+  stage: test
+  image: debian:12
+  variables:
+    PACKAGE: tools/faultline.deb # a path in your repository, or a URL; built on the image's release
+    BUILD: apt-get install -y build-essential && make # what builds your system
+    CAMPAIGN: faults/nightly.toml
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "schedule" || $CI_PIPELINE_SOURCE == "web"
+      when: always
+  before_script:
+    - apt-get update
+    - apt-get install -y curl ca-certificates
+    - if [ -e "$PACKAGE" ]; then cp "$PACKAGE" installed.deb; else curl -fsSL -o installed.deb "$PACKAGE"; fi
+    - apt-get install -y ./installed.deb
 
 campaign:
-  stage: campaign
-  image: debian:12
+  extends: .faultline
   parallel: 4
   timeout: 70 minutes
   script:
+    - sh -ec "$BUILD"
     - code=0
-    - ./faultline campaign "$CAMPAIGN" --out "shards/$CI_NODE_INDEX" || code=$?
-    # 1, 2 and 3 are results, which the merge judges; anything else is no result.
-    - case $code in 0|1|2|3) ;; *) exit $code ;; esac
+    - faultline campaign "$CAMPAIGN" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --out "shards/$CI_NODE_INDEX" || code=$?
+    - test $code -le 2
+    - test -s "shards/$CI_NODE_INDEX/campaign.json"
   artifacts:
     when: always
     paths: [shards]
 
 morning:
-  stage: morning
-  image: debian:12
-  when: always
+  extends: .faultline
   needs: [campaign]
   cache:
     key: nights
     paths: [nights]
+    when: always
   script:
-    - code=0
-    - ./faultline merge shards/* --out night --history nights || code=$?
-    - test ! -e night/summary.md || cat night/summary.md
-    - exit $code
+    - faultline merge shards/* --out night --history nights
   artifacts:
     when: always
     paths: [night]

@@ -1,12 +1,19 @@
 # A nightly campaign on Kubernetes: an indexed Job, one completion per shard, and a Job that merges once all are complete.
 #
+#   night=$(date +%F); sed "s/TONIGHT/$night/" kubernetes-job.yaml > tonight.yaml
+#   kubectl apply -f tonight.yaml -l step=campaign
+#   kubectl wait --for=condition=complete --timeout=2h "job/faultline-campaign-$night"
+#   kubectl apply -f tonight.yaml -l step=merge
+#
+# The image is that of the package's Dockerfile, with your system added.
 # Kubernetes sets JOB_COMPLETION_INDEX by itself; JOB_COMPLETIONS has to say the same as `completions`. The claim has to be one that all
 # pods can mount (ReadWriteMany) and hold campaign.toml. A pod that was evicted is started again and goes on where it stopped.
 # Live targets make namespaces and rules of their own: they need the capabilities below; simulated ones need none.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: faultline-campaign
+  name: faultline-campaign-TONIGHT
+  labels: {step: campaign}
 spec:
   completionMode: Indexed
   completions: 16
@@ -18,17 +25,18 @@ spec:
       restartPolicy: OnFailure
       containers:
         - name: shard
-          image: registry.example/faultline:latest
+          image: registry.example/my-system-with-faultline:latest
           command: ["/bin/sh", "-c"]
           args:
             - |
               code=0
-              faultline campaign /night/campaign.toml --out "/night/shards/$JOB_COMPLETION_INDEX" || code=$?
-              # 1, 2 and 3 are results, which the merge judges; anything else is no result.
-              case $code in 0|1|2|3) ;; *) exit $code ;; esac
+              faultline campaign /night/campaign.toml --out "/night/$NIGHT/$JOB_COMPLETION_INDEX" || code=$?
+              # A pod fails if it could not test; what it finds fails the merge.
+              [ $code -le 2 ] && [ -s "/night/$NIGHT/$JOB_COMPLETION_INDEX/campaign.json" ]
           env:
             - name: JOB_COMPLETIONS
               value: "16"
+            - {name: NIGHT, value: night-TONIGHT}
           securityContext:
             capabilities:
               add: ["SYS_ADMIN", "NET_ADMIN", "SYS_PTRACE"]
@@ -42,11 +50,11 @@ spec:
           persistentVolumeClaim:
             claimName: faultline-night
 ---
-# kubectl wait --for=condition=complete --timeout=2h job/faultline-campaign && kubectl apply this one
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: faultline-merge
+  name: faultline-merge-TONIGHT
+  labels: {step: merge}
 spec:
   backoffLimit: 0
   template:
@@ -54,10 +62,12 @@ spec:
       restartPolicy: Never
       containers:
         - name: merge
-          image: registry.example/faultline:latest
+          image: registry.example/my-system-with-faultline:latest
           command: ["/bin/sh", "-c"]
           args:
-            - faultline merge /night/shards/* --out /night/merged --history /night/nights
+            - faultline merge "/night/$NIGHT"/[0-9]* --out "/night/$NIGHT/merged" --history /night/nights
+          env:
+            - {name: NIGHT, value: night-TONIGHT}
           volumeMounts:
             - name: night
               mountPath: /night

@@ -1,26 +1,36 @@
 #!/bin/bash
-# A nightly campaign on a SLURM cluster: one task of the array per shard, and one job behind them that merges.
+# A nightly campaign of your system on a SLURM cluster: one task of the array for each shard, and one job behind them that merges.
 #
-#   sbatch --array=1-16 slurm-array.sh              CAMPAIGN, FAULTLINE and NIGHT may be set before
+#   CAMPAIGN=faults/nightly.toml sbatch --array=1-16 slurm-array.sh       any numbers will do
+#   NIGHT=campaigns/4711 sbatch --array=3 slurm-array.sh                  goes on with task 3 of that night, and merges again
 #
-# The campaign reads its shard from SLURM_ARRAY_TASK_ID, _MIN, _STEP and _COUNT. The folder NIGHT has to be on a file system that all nodes
-# share. A task that was preempted goes on where it stopped when it is queued again. Live targets need a node of their own (--exclusive).
+# NIGHT and HISTORY have to be on a file system that all nodes share; a static build there (FAULTLINE) needs no installation. A task that was
+# preempted goes on where it stopped when it is queued again. Live targets need a node of their own (--exclusive).
 #SBATCH --job-name=faultline
 #SBATCH --requeue
 #SBATCH --open-mode=append
 set -euo pipefail
-FAULTLINE=${FAULTLINE:-faultline}
-CAMPAIGN=${CAMPAIGN:-tests/campaigns/nightly.toml}
-NIGHT=${NIGHT:-$PWD/campaigns/$SLURM_ARRAY_JOB_ID}
-HISTORY=${HISTORY:-$PWD/nights}
+export FAULTLINE=${FAULTLINE:-faultline} NIGHT=${NIGHT:-$PWD/campaigns/$SLURM_ARRAY_JOB_ID} HISTORY=${HISTORY:-$PWD/nights}
+CAMPAIGN=${CAMPAIGN:-faults/nightly.toml}
+task=$SLURM_ARRAY_TASK_ID
+refuse() { echo "$1" >&2 && exit 64; }
 
-mkdir -p "$NIGHT/shards"
-if [ "$SLURM_ARRAY_TASK_ID" = "$SLURM_ARRAY_TASK_MIN" ] && [ ! -e "$NIGHT/merge.job" ]; then
-  # Queued once, by the first task; it waits for all of them, however they end.
-  sbatch --parsable --job-name=faultline-merge --dependency="afterany:$SLURM_ARRAY_JOB_ID" --output="$NIGHT/merge.log" \
-    --wrap "'$FAULTLINE' merge '$NIGHT'/shards/* --out '$NIGHT/merged' --history '$HISTORY'" > "$NIGHT/merge.job"
+# The first array of a night decides its shards.
+if [ ! -e "$NIGHT/tasks" ]; then
+  [ "$SLURM_ARRAY_TASK_COUNT" -gt 1 ] || refuse "an array of one task repeats a shard: say with NIGHT of which night"
+  mkdir -p "$NIGHT/shards"
+  squeue --noheader --array --states=all --jobs="$SLURM_ARRAY_JOB_ID" --format=%K | sort -n >"$NIGHT/tasks.$task"
+  [ "$(wc -l <"$NIGHT/tasks.$task")" = "$SLURM_ARRAY_TASK_COUNT" ] || refuse "squeue does not list all tasks of this array"
+  mv "$NIGHT/tasks.$task" "$NIGHT/tasks"
+fi
+shard=$(grep -nx "$task" "$NIGHT/tasks") || refuse "$NIGHT had no task $task"
+
+# Queued by whichever task comes first; it waits for all of them, however they end.
+if mkdir "$NIGHT/merge-$SLURM_ARRAY_JOB_ID" 2>/dev/null; then
+  sbatch --job-name=faultline-merge --dependency="afterany:$SLURM_ARRAY_JOB_ID" --output="$NIGHT/merge.log" \
+    --wrap '"$FAULTLINE" merge "$NIGHT"/shards/* --out "$NIGHT/merged" --history "$HISTORY"'
 fi
 code=0
-"$FAULTLINE" campaign "$CAMPAIGN" --out "$NIGHT/shards/$SLURM_ARRAY_TASK_ID" || code=$?
-# 1, 2 and 3 are results, which the merge judges; anything else is no result.
-case $code in 0 | 1 | 2 | 3) ;; *) exit "$code" ;; esac
+"$FAULTLINE" campaign "$CAMPAIGN" --shard "${shard%:*}/$(wc -l <"$NIGHT/tasks")" --out "$NIGHT/shards/$task" || code=$?
+# A task fails if it could not test; what it finds fails the merge.
+[ $code -le 2 ] && [ -s "$NIGHT/shards/$task/campaign.json" ]

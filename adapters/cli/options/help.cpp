@@ -1,5 +1,11 @@
 // The table of verbs and options as help, man page and completion.
+#include <faultline/nemesis.hpp>
+#include <faultline/workload.hpp>
+
 #include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
 
 #include "options.hpp"
 #include "units.hpp"
@@ -38,11 +44,38 @@ std::string description_of(const OptionSpec& option) {
   return help;
 }
 
+// A term and what it means, within 100 columns.
+std::string explained(std::string_view term, std::string_view meaning, std::size_t indent) {
+  constexpr std::size_t columns = 100;
+  const auto width = [](std::string_view text) {
+    return static_cast<std::size_t>(std::ranges::count_if(text, [](char c) { return (c & 0xC0) != 0x80; }));
+  };
+  std::string out, line = fmt::format("  {:<{}}", term, indent - 2);
+  if (width(line) > indent) out += std::exchange(line, std::string(indent, ' ')) + "\n";
+  for (const std::string& word : split(meaning, ' ')) {
+    if (width(line) + 1 + width(word) > columns) out += std::exchange(line, std::string(indent, ' ')) + "\n";
+    line += " " + word;
+  }
+  return out + line + "\n";
+}
+
+constexpr std::size_t option_indent = 26;
+
 std::string option_lines(std::span<const OptionSpec> options) {
   std::string out;
   for (const auto& [names, option] : entries_of(options))
-    out += fmt::format("  {:<30} {}\n", names, description_of(*option));
+    out += explained(names, description_of(*option), option_indent);
   return out;
+}
+
+// The workloads or packages of faults that the verb has, each as `entry` writes it, under the heading.
+template <class Rows, class Write>
+std::string choices_explained(const OptionSpec* option, std::string heading, const Rows& rows, Write entry) {
+  if (option == nullptr) return {};
+  for (const auto& row : rows) {
+    if (!why_not(*option, row.name)) heading += entry(row.name, row.description);
+  }
+  return heading;
 }
 
 std::string manual_entries(std::span<const OptionSpec> options) {
@@ -53,7 +86,7 @@ std::string manual_entries(std::span<const OptionSpec> options) {
 }
 
 constexpr std::string_view exit_codes =
-    "0 valid, 1 violation found, 2 unknown, 3 harness or cluster failure, 64 usage, 130 interrupted";
+    "0 valid, 1 violation found, 2 unknown, 3 the run broke, 64 usage, 130 interrupted";
 
 std::string with_blanks(std::string_view choices) { return join(split(choices, '|'), " "); }
 
@@ -93,7 +126,7 @@ std::string bash_completion() {
   local word=${{COMP_WORDS[COMP_CWORD]}} words="{}"
   case ${{COMP_WORDS[1]}}:${{COMP_WORDS[COMP_CWORD - 1]}} in
 {}  esac
-  COMPREPLY=($(compgen -W "$words" -- "$word"))
+  COMPREPLY=($(compgen -P "${{word%"${{word##*,}}"}}" -W "$words" -- "${{word##*,}}"))
 }}
 complete -o default -F _faultline faultline
 )sh",
@@ -117,9 +150,12 @@ std::string help_text(const VerbSpec& verb) {
                                 verb.name, verb.arguments);
   out += option_lines(verb.options);
   if (verb.name == "run") {
-    out += fmt::format("  {:<30} {}\n", "--set KEY=VALUE", "any key of the configuration: nemesis.pause.interval=5s");
+    out += explained("--set KEY=VALUE", "any key of the configuration: nemesis.pause.interval=5s", option_indent);
   }
   out += "\n" + option_lines(common_options());
+  const auto line = [](std::string_view name, std::string_view meaning) { return explained(name, meaning, 15); };
+  out += choices_explained(find_option(verb, "workload"), "\nWorkloads:\n", workloads(), line);
+  out += choices_explained(find_option(verb, "nemesis"), "\nFaults:\n", packages(), line);
   return out + fmt::format("\nExit codes: {}\n", exit_codes);
 }
 
@@ -134,6 +170,11 @@ std::string man_page() {
     out += manual_entries(verb.options);
   }
   out += ".SH COMMON OPTIONS\n" + manual_entries(common_options());
+  const auto entry = [](std::string_view name, std::string_view meaning) {
+    return fmt::format(".TP\n.B {}\n{}\n", name, meaning);
+  };
+  out += choices_explained(find_option(*find_verb("run"), "workload"), ".SH WORKLOADS\n", workloads(), entry);
+  out += choices_explained(find_option(*find_verb("run"), "nemesis"), ".SH FAULTS\n", packages(), entry);
   return out + fmt::format(".SH EXIT STATUS\n{}\n", exit_codes);
 }
 

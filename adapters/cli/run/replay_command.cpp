@@ -14,6 +14,7 @@
 #include "options/units.hpp"
 #include "recurrence.hpp"
 #include "schedule_file.hpp"
+#include "sim/repeat.hpp"
 #include "sim/seeds.hpp"
 #include "sim/simulated.hpp"
 #include "spelling.hpp"
@@ -23,98 +24,13 @@ namespace faultline::cli {
 
 namespace {
 
-using raft::sim::SimResult;
 using raft::sim::SimRun;
-
-struct Recorded {
-  std::optional<RunDirectory> directory;  // of a run; absent: a scenario file
-  std::optional<ScenarioFile> scenario;   // simulated
-  std::optional<Settings> live;           // the run.toml of a live one
-};
-
-Result<Recorded> open_recorded(const std::string& argument) {
-  Recorded recorded;
-  std::error_code ignored;
-  if (!std::filesystem::is_directory(argument, ignored)) {
-    auto scenario = read_scenario(argument);
-    if (!scenario) return scenario.error();
-    recorded.scenario = std::move(scenario).value();
-    return recorded;
-  }
-  auto directory = RunDirectory::open(argument);
-  if (!directory) return directory.error();
-  recorded.directory = directory.value();
-  if (is_simulated(directory.value())) {
-    auto scenario = read_scenario(directory.value().file("simulation.json"));
-    if (!scenario) return scenario.error();
-    recorded.scenario = std::move(scenario).value();
-    return recorded;
-  }
-  auto settings = Settings::from_file(*find_verb("run"), directory.value().file("run.toml").string());
-  if (!settings) return settings.error();
-  recorded.live = std::move(settings).value();
-  return recorded;
-}
 
 Result<Schedule> schedule_in(const RunDirectory& directory) {
   return read_schedule(directory.file("schedule.json"), {});
 }
 
 // --- simulated -------------------------------------------------------------------------------------------------------------------------
-
-// The last lines of the run's own report; its pages are written only where they lie already.
-int tell(const SimResult& result, const ScenarioFile& expected, const std::string& source, std::string_view how,
-         Console& console) {
-  if (result.failure) return fail(*result.failure, console);
-  const bool same = !expected.hash || *expected.hash == result.hash;
-  const std::string signature = result.signature();
-  ReportInput input = simulated_input(result);
-  input.run->directory = source;
-  input.run->repeat = command_on("replay", source) + std::string(how);
-  if (!same) {
-    input.ending = Ending::harness_failure;
-    input.failure = fmt::format(
-        "the run is not the one that was recorded: hash {:016x}, expected {:016x}; another build of faultline, or a "
-        "defect of the simulator",
-        result.hash, *expected.hash);
-  }
-  describe_tool(input);
-  if (console.json()) {
-    console.result(render_verdict_json(input) + "\n");
-    return same ? exit_code_of(result) : 3;
-  }
-  if (!same) console.error(input.failure);
-  std::string text;
-  for (const std::string& line : input.story) text += line + "\n";
-  text += same ? fmt::format("{}hash {:016x}, {} events{}\n", expected.hash ? "repeated exactly: " : "", result.hash,
-                             result.steps,
-                             expected.signature && *expected.signature != signature
-                                 ? fmt::format("; expected {}, found {}",
-                                               expected.signature->empty() ? "no failure" : *expected.signature,
-                                               signature.empty() ? "no failure" : signature)
-                                 : "")
-               : "";
-  const std::string report = render_terminal(input, console.style());
-  // The report of a replay is the run's own, where there is one.
-  std::error_code ignored;
-  const bool has_page = how.empty() && std::filesystem::exists(std::filesystem::path(source) / "report.html", ignored);
-  for (std::size_t at = 0; at < report.size();) {
-    const std::size_t end = std::min(report.find('\n', at), report.size() - 1) + 1;
-    const std::string line = report.substr(at, end - at);
-    if (has_page || line.find("report:") == std::string::npos) text += line;
-    at = end;
-  }
-  console.result(text);
-  return same ? exit_code_of(result) : 3;
-}
-
-int simulate(SimRun run, const ScenarioFile& expected, const std::string& source, std::string_view how,
-             Console& console) {
-  console.note(fmt::format("seed {}  {}", run.seed, source));
-  console.phase("sim");
-  run.trace = run.explain = true;
-  return tell(raft::sim::run_simulation(run), expected, source, how, console);
-}
 
 // The live run's options and schedule for the simulator. What a live run does not decide (delays, latencies) is drawn from its seed.
 Result<SimRun> simulated(const Settings& live, Schedule schedule) {

@@ -21,7 +21,7 @@
 #include "files.hpp"
 #include "options/units.hpp"
 #include "recurrence.hpp"
-#include "run_folder/run_directory.hpp"
+#include "run_directory.hpp"
 #include "schedule_file.hpp"
 #include "spelling.hpp"
 

@@ -9,7 +9,7 @@
 
 #include "console.hpp"
 #include "options/settings.hpp"
-#include "run_folder/run_directory.hpp"
+#include "run_directory.hpp"
 #include "scenario.hpp"
 
 namespace faultline::cli {

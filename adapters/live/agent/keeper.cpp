@@ -41,7 +41,7 @@ Keeper::Keeper(std::filesystem::path folder, std::chrono::milliseconds time_to_l
       time_to_live_(time_to_live),
       service_(std::move(service)),
       listener_(std::move(listener)) {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = [](int) { asked_to_end = true; };
   ::sigaction(SIGTERM, &action, nullptr);
   action.sa_handler = SIG_IGN;

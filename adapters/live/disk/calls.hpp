@@ -56,7 +56,7 @@ class Calls {
  private:
   struct File {  // of the data directory
     Descriptor handle;
-    struct stat status {};
+    struct stat status{};
     FileId id;
     std::string path;
   };

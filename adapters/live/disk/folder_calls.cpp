@@ -35,7 +35,7 @@ std::optional<Calls::Place> Calls::place_of(int base, const std::string& given, 
   const Descriptor from = folder.front() == '/' ? Descriptor() : callers_.base(thread(), base);
   if (folder.front() != '/' && !from) return std::nullopt;
   at.parent = Descriptor(::openat(from.get(), folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  struct stat status {};
+  struct stat status{};
   if (!at.parent || ::fstat(at.parent.get(), &status) != 0) return std::nullopt;
   at.parent_id = id_of(status);
   const auto inner = state_.inside(path_of(at.parent.get()));

@@ -12,7 +12,7 @@ namespace {
 constexpr std::size_t most_changes = 2000;
 
 std::optional<struct stat> look_at(const std::filesystem::path& path) {
-  struct stat status {};
+  struct stat status{};
   if (::lstat(path.c_str(), &status) != 0) return std::nullopt;
   return status;
 }

@@ -71,8 +71,7 @@ Result<std::unique_ptr<DiskSupervisor>> DiskSupervisor::make(DiskSupervisorOptio
     if (!real) return real.error();
     *folder = std::move(real).value();
   }
-  struct stat data {
-  }, shadow{};
+  struct stat data{}, shadow{};
   if (::stat(options.data.c_str(), &data) != 0 || ::stat(options.shadow.c_str(), &shadow) != 0)
     return Error::environment("cannot look at " + options.data.string() + ": " + errno_text(errno));
   if (data.st_dev != shadow.st_dev) {

@@ -58,6 +58,10 @@ Result<void> try_it(DiskSupervisor& supervisor, const fs::path& file) {
 }  // namespace
 
 Result<bool> disk_faults_work() {
+#if !defined(__x86_64__)
+  return Error::environment("the calls of a process are supervised on x86-64 alone",
+                            "use --set nemesis.power.mechanism=image as root, or `faultline sim`");
+#endif
   std::error_code error;
   std::string pattern = (fs::temp_directory_path(error) / "faultline-disk-XXXXXX").string();
   if (error || ::mkdtemp(pattern.data()) == nullptr)

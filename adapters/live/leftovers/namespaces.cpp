@@ -14,7 +14,7 @@ namespace faultline::live {
 std::string namespace_path(const std::string& name) { return "/run/netns/" + name; }
 
 bool namespace_exists(const std::string& name) {
-  struct stat entry {};
+  struct stat entry{};
   return ::lstat(namespace_path(name).c_str(), &entry) == 0;
 }
 

@@ -83,7 +83,7 @@ std::optional<fs::path> rotting_file(const fs::path& folder, const std::string& 
 
 Result<std::vector<FileEdit>> plan_rot(const fs::path& data, const RotSpec& plan, const fs::path& file, Rng& rng) {
   const Descriptor open(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
-  struct stat status {};
+  struct stat status{};
   if (!open || ::fstat(open.get(), &status) != 0) return failed("open", file);
   std::error_code ignored;
   FileEdit edit{.file = file,
@@ -112,7 +112,7 @@ Result<void> make_edits(const std::vector<FileEdit>& edits) {
 Result<bool> take_back(const FileEdit& edit) {
   const Descriptor open(::open(edit.file.c_str(), O_RDWR | O_CLOEXEC));
   if (!open && errno == ENOENT) return false;
-  struct stat status {};
+  struct stat status{};
   if (!open || ::fstat(open.get(), &status) != 0) return failed("open", edit.file);
   const auto offset = static_cast<off_t>(edit.offset);
   if (edit.cuts) {

@@ -40,8 +40,8 @@ Result<void> NodeClock::launch(pid_t pid, const std::function<Result<void>()>& r
     if (!released) released = release();
     return *released;
   };
-  auto attached = ClockFault::attach_at_exec(
-      pid, release_once, [this](const ClockUndo& undo) { return intend(undo); }, changes);
+  auto attached =
+      ClockFault::attach_at_exec(pid, release_once, [this](const ClockUndo& undo) { return intend(undo); }, changes);
   if (attached) {
     fault_.emplace(std::move(attached).value());
     patched_ = true;

@@ -39,6 +39,16 @@ Result<void> configure(ssh_session session, const Address& address, int socket) 
   return Error::bad_input(address.to_string() + ": unusable as an ssh address: " + ssh_get_error(session));
 }
 
+// -1: there is none yet.
+int exit_status_of(ssh_channel channel) {
+#if LIBSSH_VERSION_INT >= SSH_VERSION_INT(0, 11, 0)
+  std::uint32_t status = 0;
+  return ssh_channel_get_exit_state(channel, &status, nullptr, nullptr) == SSH_OK ? static_cast<int>(status) : -1;
+#else
+  return ssh_channel_get_exit_status(channel);
+#endif
+}
+
 }  // namespace
 
 struct Channel::Impl {
@@ -155,12 +165,12 @@ Result<CommandResult> Session::run(const std::string& command, Duration limit) {
     }
   }
   // The exit status comes in a message of its own, perhaps after the end of the output.
-  while (ssh_channel_get_exit_status(channel) == -1 && ssh_channel_is_closed(channel) == 0 && Clock::now() < until) {
+  while (exit_status_of(channel) == -1 && ssh_channel_is_closed(channel) == 0 && Clock::now() < until) {
     std::array<char, 1> nothing{};
     if (ssh_channel_read_timeout(channel, nothing.data(), 1, 0, 20) < 0) break;
     if (ssh_channel_poll_timeout(channel, 20, 0) == SSH_ERROR) break;
   }
-  result.status = ssh_channel_get_exit_status(channel);
+  result.status = exit_status_of(channel);
   return result;
 }
 

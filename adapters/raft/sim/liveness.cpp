@@ -100,8 +100,9 @@ class LivenessPhase {
       const NodeId id{std::uint64_t{node} + 1};
       // Where nobody runs, the founders are all that is known.
       const bool votes = in_force.empty() ? node < *run_.nodes
-                                          : std::any_of(in_force.begin(), in_force.end(),
-                                                        [&](const Config& config) { return config.is_voter(id); });
+                                          : std::any_of(
+                                                in_force.begin(), in_force.end(),
+                                                [&](const Config& config) { return config.is_voter(id); });
       if (votes && world_.is_member(node) && !world_.is_rotten(node)) order.push_back(node);
     }
     rng_.shuffle(std::span(order));
@@ -225,9 +226,12 @@ class LivenessPhase {
     }
     has_mark_ = true;
     const auto behind = [&](const kv::Store* store) {
-      return store->applied() < mark_ || std::any_of(stores.begin(), stores.end(), [&](const kv::Store* other) {
-               return other->applied() == store->applied() && other->hash() != store->hash();
-             });
+      return store->applied() < mark_ ||
+             std::any_of(
+                 stores.begin(), stores.end(),
+                 [&](const kv::Store* other) {
+                   return other->applied() == store->applied() && other->hash() != store->hash();
+                 });
     };
     return std::none_of(stores.begin(), stores.end(), behind) && is_stable();
   }

@@ -1,1 +1,5 @@
-faultline_room(raft_storage HOT DEPENDS raft_core PRIVATE fmt::fmt)
+# The simulator has disks of its own.
+if(FAULTLINE_PARTS STREQUAL "portable")
+  set(without EXCEPT posix_disk.cpp)
+endif()
+faultline_room(raft_storage HOT ${without} DEPENDS raft_core PRIVATE fmt::fmt)

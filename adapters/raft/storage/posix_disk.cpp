@@ -92,7 +92,7 @@ class PosixFile : public File {
   }
 
   Result<std::uint64_t> size() override {
-    struct stat status {};
+    struct stat status{};
     if (::fstat(file_.get(), &status) != 0) return failure("read the size of", path_, errno);
     return static_cast<std::uint64_t>(status.st_size);
   }

@@ -163,6 +163,23 @@ TEST(CampaignShard, EveryRunBelongsToExactlyOneShard) {
   }
 }
 
+TEST(CampaignShard, IsNotGuessedFromAMatrixOfJobsOrAPartOfAnArray) {
+  const auto gitlab = [](const char* job) {
+    return shard_in({{"CI_NODE_INDEX", "2"}, {"CI_NODE_TOTAL", "2"}, {"CI_JOB_NAME", job}}).value().text();
+  };
+  EXPECT_EQ(gitlab("faults 2/2"), "2/2");
+  EXPECT_EQ(gitlab("faults: [arm64]"), "");
+  const auto slurm = [](const char* count, const char* last) {
+    return shard_in({{"SLURM_ARRAY_TASK_ID", "3"},
+                     {"SLURM_ARRAY_TASK_MIN", "3"},
+                     {"SLURM_ARRAY_TASK_COUNT", count},
+                     {"SLURM_ARRAY_TASK_MAX", last}});
+  };
+  EXPECT_EQ(slurm("3", "5").value().text(), "1/3");
+  EXPECT_FALSE(slurm("3", "9").ok());
+  EXPECT_FALSE(slurm("1", "3").ok());
+}
+
 TEST(CampaignShard, ComesFromTheEnvironmentOfEachEngine) {
   EXPECT_EQ(shard_in({}).value().text(), "");
   EXPECT_EQ(shard_in({{"FAULTLINE_SHARD", "2/4"}}).value().text(), "2/4");

@@ -105,10 +105,12 @@ TEST_F(SettingsTest, TooFewArgumentsAreRefused) {
   EXPECT_NE(parsed.error().message.find("expected HISTORY CERTIFICATE, found 1 argument"), std::string::npos);
 }
 
-TEST_F(SettingsTest, EveryVerbsHelpFitsOneScreenAndStartsWithAnExample) {
+TEST_F(SettingsTest, EveryVerbsHelpFitsAHundredColumnsAndStartsWithAnExample) {
   for (const VerbSpec& verb : verbs()) {
     const std::string help = help_text(verb);
-    EXPECT_LE(std::count(help.begin(), help.end(), '\n'), 45) << verb.name;
+    for (const std::string& line : split(help + help_text(), '\n'))
+      EXPECT_LE(std::ranges::count_if(line, [](char c) { return (c & 0xC0) != 0x80; }), 100) << line;
+    EXPECT_EQ(help.find("\n  pause         stops daemons") != help.npos, find_option(verb, "nemesis") != nullptr);
     EXPECT_TRUE(help.starts_with("  faultline ")) << verb.name;
   }
 }

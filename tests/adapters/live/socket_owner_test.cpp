@@ -31,7 +31,7 @@ struct Ends {
     EXPECT_EQ(connected, 0);
     accepted = Descriptor(::accept(listener.get(), reinterpret_cast<sockaddr*>(&address), &size));
     opening = ntohs(address.sin_port);
-    struct stat entry {};
+    struct stat entry{};
     ::fstat(opener.get(), &entry);
     inode = entry.st_ino;
   }

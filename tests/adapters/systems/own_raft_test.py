@@ -21,13 +21,15 @@ TWO_CANDIDATES = [
     (3.5, 2.5, {'kind': 'crash_point', 'nodes': ['n2'], 'parameters': {'call': 'write', 'file': 'log', 'nth': 1, 'edge': 'before'}}),
     (5.5, 2.5, cut('n1', 'n2'))]
 LEADER_ALONE = [(1, 4, {'kind': 'partition', 'parameters': {'shape': 'primaries'}})]
+MISSED = r'although write \d+ .* had completed|[Ww]rite \d+ .* yet no operation ever saw it'
 
 
 @needs_root
 class OwnRaft(AsAUser):
     def stays_valid(self, client, workload):
         for seed in range(int(os.environ.get('RUNS', 1))):
-            result = self.valid(f'--system {PYRAFT}/{client}.toml --workload {workload} --nemesis partition,kill,pause,power,clock --seed {seed}', 12)
+            result = self.valid(f'--system {PYRAFT}/{client}.toml --workload {workload} --nemesis partition,kill,pause,power,clock '
+                                f'--set nemesis.clock.clock=both --seed {seed}', 12)
             self.assertEqual(result['target'], 'pyraft')
 
     def finds(self, plant, decisions, sentence):
@@ -51,12 +53,12 @@ class OwnRaft(AsAUser):
         self.stays_valid('http', 'cas-register')
 
     def test_local_reads_are_stale(self):
-        self.finds('local-reads', LEADER_ALONE, 'read')
+        self.finds('local-reads', LEADER_ALONE, MISSED + '|older|before')
 
     def test_an_early_acknowledgement_loses_a_write(self):
-        self.finds('early-ack', LEADER_ALONE, 'write')
+        self.finds('early-ack', LEADER_ALONE, MISSED)
 
     def test_a_vote_that_is_not_stored_makes_two_leaders(self):
         self.environment['PATIENT'] = '2'
         self.sh(f'faultline run --system {PYRAFT}/http.toml {self.schedule(*TWO_CANDIDATES)} --rate 100/s --time-limit 12s')
-        self.finds('unstored-vote', TWO_CANDIDATES, 'read')
+        self.finds('unstored-vote', TWO_CANDIDATES, MISSED + '|older|before')

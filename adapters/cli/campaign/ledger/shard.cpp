@@ -53,12 +53,18 @@ Result<Shard> shard_of(std::string_view flag, const Environment& environment) {
     // A job of GitLab that is not parallel has a total of 1 and no index.
     if (!index_text) continue;
     const auto count_text = read(pair.count);
+    // GitLab numbers the jobs of `parallel:matrix`, too; only those of `parallel: n` are named "job 2/4".
+    if (const auto job = read("CI_JOB_NAME"); pair.index == "CI_NODE_INDEX" && job && job->ends_with(']')) continue;
     auto index = number(*index_text);
     const auto count = count_text ? number(*count_text) : std::nullopt;
     std::uint64_t first = pair.first, step = 1;
     if (pair.index == "SLURM_ARRAY_TASK_ID") {
       first = number(read("SLURM_ARRAY_TASK_MIN").value_or("0")).value_or(0);
       step = number(read("SLURM_ARRAY_TASK_STEP").value_or("1")).value_or(1);
+      const auto last = number(read("SLURM_ARRAY_TASK_MAX").value_or(""));
+      const bool has_gaps = count && last && first + (*count - 1) * step != *last;
+      const bool repeats_one = count == 1U && index > 1U;
+      if (has_gaps || repeats_one) index.reset();
     }
     const bool fine = index && count && step > 0 && *index >= first && (*index - first) % step == 0 &&
                       (*index - first) / step < *count;

@@ -4,8 +4,8 @@
 // The number comes from --shard i/n (from 1), or from the environment, the first of these that is set:
 //   FAULTLINE_SHARD                                "2/4"; anywhere
 //   FAULTLINE_SHARD_INDEX, FAULTLINE_SHARD_COUNT   from 0, e.g. ${{ strategy.job-index }} and ${{ strategy.job-total }} of a GitHub matrix
-//   CI_NODE_INDEX, CI_NODE_TOTAL                   from 1: `parallel: n` of GitLab CI
-//   SLURM_ARRAY_TASK_ID, _MIN, _STEP, _COUNT       any array with equal steps
+//   CI_NODE_INDEX, CI_NODE_TOTAL                   from 1: `parallel: n` of GitLab CI, and not `parallel:matrix`
+//   SLURM_ARRAY_TASK_ID, _MIN, _STEP, _COUNT       any array with equal steps; not one task alone, unless it is 0 or 1
 //   JOB_COMPLETION_INDEX, JOB_COMPLETIONS          from 0: an indexed Job of Kubernetes, whose template names its completions
 // Half of a pair, or what is no number, is an error: a shard that guesses would run too little, and nobody would know.
 #pragma once

@@ -34,7 +34,7 @@ Result<void> find_files(const fs::path& folder, Tree& tree) {
   const auto found = entries_of(folder);
   if (!found) return found.error();
   for (const fs::path& path : found.value()) {
-    struct stat status {};
+    struct stat status{};
     if (::lstat(path.c_str(), &status) != 0) return failed("look at", path, errno);
     if (S_ISDIR(status.st_mode)) {
       if (auto inner = find_files(path, tree); !inner) return inner;
@@ -67,7 +67,7 @@ Result<void> copy_folder(const fs::path& from, const fs::path& to, Tree& copied)
   if (!found) return found.error();
   for (const fs::path& path : found.value()) {
     const fs::path target = to / path.filename();
-    struct stat status {};
+    struct stat status{};
     if (::lstat(path.c_str(), &status) != 0) return failed("look at", path, errno);
     if (S_ISDIR(status.st_mode)) {
       if (auto inner = copy_folder(path, target, copied); !inner) return inner;
@@ -188,7 +188,7 @@ Result<Tree> copy_of(const Tree& tree, const fs::path& data, const fs::path& sha
 }
 
 Result<Pages> read_pages(int file, const std::set<std::uint64_t>& pages) {
-  struct stat status {};
+  struct stat status{};
   if (::fstat(file, &status) != 0) return Error::environment("cannot look at a file: " + errno_text(errno));
   Pages read{.size = static_cast<std::uint64_t>(status.st_size), .pages = {}};
   for (const std::uint64_t page : pages) {

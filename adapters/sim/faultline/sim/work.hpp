@@ -16,8 +16,8 @@ class Work {
 
   Work() noexcept = default;
   template <class Closure>
-  requires(!std::is_same_v<std::remove_cvref_t<Closure>, Work> && std::is_invocable_v<std::decay_t<Closure>&>)
-      Work(Closure&& closure) {  // NOLINT: implicit by design, as std::function
+    requires(!std::is_same_v<std::remove_cvref_t<Closure>, Work> && std::is_invocable_v<std::decay_t<Closure>&>)
+  Work(Closure&& closure) {  // NOLINT: implicit by design, as std::function
     using Own = std::decay_t<Closure>;
     if constexpr (fits<Own>()) {
       ::new (static_cast<void*>(place_)) Own(std::forward<Closure>(closure));

@@ -13,7 +13,7 @@
 
 #include <faultline/rng.hpp>
 
-#include "adapters/live/clock/stub.hpp"
+#include "adapters/live/clock/x86_64/stub.hpp"
 
 namespace faultline::live::clock {
 namespace {
@@ -202,7 +202,7 @@ TEST(ClockStub, PassesErrorsAndNullThrough) {
   EXPECT_EQ(gettime(CLOCK_REALTIME, nullptr), -EFAULT);
   EXPECT_EQ(gettime(-1, &t), -EINVAL);
   EXPECT_EQ(gettimeofday_entry(nullptr, nullptr), 0);
-  struct timezone zone {};
+  struct timezone zone{};
   EXPECT_EQ(gettimeofday_entry(nullptr, &zone), 0);
   EXPECT_EQ(gettimeofday_entry(reinterpret_cast<timeval*>(1), nullptr), -EFAULT);
   std::int64_t seconds = 0;

@@ -1,4 +1,4 @@
-#include "adapters/live/clock/vdso.hpp"
+#include "adapters/live/clock/x86_64/vdso.hpp"
 
 #include <elf.h>
 #include <gtest/gtest.h>
@@ -12,9 +12,9 @@
 
 #include <faultline/rng.hpp>
 
-#include "adapters/live/clock/patch.hpp"
-#include "adapters/live/clock/process.hpp"
-#include "adapters/live/clock/stub.hpp"
+#include "adapters/live/clock/x86_64/patch.hpp"
+#include "adapters/live/clock/x86_64/process.hpp"
+#include "adapters/live/clock/x86_64/stub.hpp"
 
 namespace faultline::live::clock {
 namespace {

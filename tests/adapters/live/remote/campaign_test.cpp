@@ -1,6 +1,7 @@
 // One schedule, two places: what it does to three nodes on this machine it does to three that are reached by ssh.
 #include <gtest/gtest.h>
 
+#include "history/base/phrases.hpp"
 #include "nodes.hpp"
 
 namespace faultline::live::remote {
@@ -64,6 +65,22 @@ TEST(RemoteCampaign, TheSameScheduleIsValidHereAndOverSshAndEachOfItsFaultsBites
     EXPECT_EQ(nodes.rules(node), "") << node;
     EXPECT_EQ(live::test::entries(nodes.state(node)), std::vector<std::string>{"bin"}) << node;
   }
+}
+
+TEST(RemoteManual, ItsCommandsWork) {
+  if (!test::can_host_nodes() || !test::can_break_disks() || !test::can_queue_packets()) return;
+  Nodes nodes;
+  int commands = 0;
+  for (const std::string& line : split(live::test::read_file(FL_SOURCE_DIR "/adapters/live/remote/README.md"), '\n')) {
+    if (!line.starts_with("faultline ")) continue;
+    std::vector<std::string> words = split(line.substr(line.find(' ') + 1), ' ');
+    std::ranges::replace(words, "nodes.toml", nodes.write_inventory().string());
+    if (words.front() == "run") words.insert(words.end(), {"--rate", "100/s", "--out", nodes.folder() / "runs"});
+    const auto done = nodes.faultline(words);
+    EXPECT_EQ(done.status, 0) << line << done.output << done.errors;
+    ++commands;
+  }
+  EXPECT_GE(commands, 2);
 }
 
 // One run of it, or all with FL_WHOLE in the environment.

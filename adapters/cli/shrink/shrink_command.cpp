@@ -11,9 +11,10 @@
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
-#include "run_folder/run_directory.hpp"
-#include "run_folder/run_info.hpp"
+#include "run_directory.hpp"
 #include "spelling.hpp"
+
+#include <faultline/workload.hpp>
 
 namespace faultline::cli {
 
@@ -38,7 +39,8 @@ Result<Source> source_of(const Settings& settings) {
   if (!run) return run.error();
   source.history = directory.value().file("history.jsonl").string();
   if (source.out.empty()) source.out = directory.value().file("minimal.jsonl").string();
-  if (!settings.given("model")) source.settings.set("model", model_of(run.value().text("workload")));
+  if (!settings.given("model"))
+    source.settings.set("model", std::string(find_workload(run.value().text("workload")).value().model));
   if (!settings.given("format")) source.settings.set("format", "jsonl");
   return source;
 }

@@ -4,9 +4,6 @@
 
 #include <faultline/live/clock.hpp>
 
-#include "patch.hpp"
-#include "process.hpp"
-
 namespace faultline::live {
 
 std::string ClockUndo::to_string() const {
@@ -27,13 +24,16 @@ Result<ClockUndo> ClockUndo::parse(std::string_view text) {
   return undo;
 }
 
-Result<bool> undo_clock_patch(const ClockUndo& undo) {
-  using namespace clock;
-  if (undo.boot_id != boot_identity() || start_time(undo.pid) != undo.start_time) return false;
-  if (thread_state(undo.pid, undo.pid) == 'Z' && threads_of(undo.pid).size() <= 1) return false;
-  const auto taken = on_tracer_thread<TakenOut>([&] { return halt_and_take_out(undo); });
-  if (!taken) return taken.error();
-  return taken.value().any;
+Result<void> check_change(const ClockChange& change) {
+  constexpr double fastest = 1000;
+  constexpr auto farthest = std::chrono::hours(24 * 365 * 10);
+  if (change.kind == ClockChange::Kind::rate && !(change.rate >= 0 && change.rate <= fastest))
+    return Error::bad_input("the rate of a clock must be between 0 and 1000");
+  if (change.kind == ClockChange::Kind::strobe && change.period < std::chrono::microseconds(1))
+    return Error::bad_input("the period of a strobing clock must be at least 1 us");
+  if (change.by > farthest || change.by < -farthest)
+    return Error::bad_input("a clock can be set off by 10 years at most");
+  return {};
 }
 
 }  // namespace faultline::live

@@ -71,18 +71,6 @@ bool is_monotonic(clockid_t clock) {
 
 }  // namespace
 
-Result<void> check_change(const ClockChange& change) {
-  constexpr double fastest = 1000;
-  constexpr auto farthest = std::chrono::hours(24 * 365 * 10);
-  if (change.kind == ClockChange::Kind::rate && !(change.rate >= 0 && change.rate <= fastest))
-    return Error::bad_input("the rate of a clock must be between 0 and 1000");
-  if (change.kind == ClockChange::Kind::strobe && change.period < std::chrono::microseconds(1))
-    return Error::bad_input("the period of a strobing clock must be at least 1 us");
-  if (change.by > farthest || change.by < -farthest)
-    return Error::bad_input("a clock can be set off by 10 years at most");
-  return {};
-}
-
 struct ClockFault::Impl {
   Site site;
   PagesView pages;
@@ -351,6 +339,15 @@ Result<void> clock_faults_work() {
   while (::waitpid(child, nullptr, 0) < 0 && errno == EINTR) {
   }
   return outcome;
+}
+
+Result<bool> undo_clock_patch(const ClockUndo& undo) {
+  using namespace clock;
+  if (undo.boot_id != boot_identity() || start_time(undo.pid) != undo.start_time) return false;
+  if (thread_state(undo.pid, undo.pid) == 'Z' && threads_of(undo.pid).size() <= 1) return false;
+  const auto taken = on_tracer_thread<TakenOut>([&] { return halt_and_take_out(undo); });
+  if (!taken) return taken.error();
+  return taken.value().any;
 }
 
 }  // namespace faultline::live

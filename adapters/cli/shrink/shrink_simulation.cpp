@@ -12,7 +12,7 @@
 #include "commands.hpp"
 #include "files.hpp"
 #include "options/units.hpp"
-#include "simulated.hpp"
+#include "sim/simulated.hpp"
 #include "spelling.hpp"
 
 namespace faultline::cli {

@@ -1,5 +1,0 @@
-foreach(room core storage kv host gateway daemon control sim)
-  if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${room}/CMakeLists.txt")
-    add_subdirectory(${room})
-  endif()
-endforeach()

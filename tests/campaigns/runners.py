@@ -1,0 +1,118 @@
+"""As much of GitHub Actions and GitLab CI as the templates need, by their manuals.
+
+Each job has a fresh checkout, and no faultline until it installs the package. The repository is served over HTTP to those who send the
+header that actions/checkout leaves in the checkout's own configuration; pushing needs `contents: write`.
+"""
+import fnmatch
+import http.server
+import itertools
+import re
+import shutil
+import subprocess
+import threading
+
+
+class Origin(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        body = self.rfile.read(int(self.headers.get('Content-Length', 0)))
+        if self.headers.get('Authorization') not in (['write'] if 'receive-pack' in self.path else ['read', 'write']):
+            return self.send_error(403)
+        path, _, query = self.path.partition('?')
+        said = subprocess.run(['git', 'http-backend'], input=body, capture_output=True, check=True, env={
+            'GIT_PROJECT_ROOT': str(self.server.folder), 'GIT_HTTP_EXPORT_ALL': '1', 'REMOTE_USER': 'ci', 'PATH_INFO': path,
+            'QUERY_STRING': query, 'REQUEST_METHOD': self.command, 'CONTENT_TYPE': self.headers.get('Content-Type', '')})
+        self.wfile.write(b'HTTP/1.0 200 OK\r\n' + said.stdout)
+
+    do_POST = do_GET
+
+    def log_message(self, *_):
+        pass
+
+
+def copy_tree(source, target):
+    if source.exists():
+        shutil.copytree(source, target, symlinks=True, dirs_exist_ok=True)
+
+
+class Runner:
+    """With a user's repository: a Makefile, a campaign, and a package that links to the program under test."""
+
+    def __init__(self, bench):
+        self.bench = bench
+        self.numbers = itertools.count()
+        assert bench.shell(f'''
+            mkdir -p package/{{DEBIAN,usr/bin}} user/{{tools,faults}} stubs
+            printf 'Package: faultline\\nVersion: 1\\nArchitecture: all\\nMaintainer: -\\nDescription: -\\n' >package/DEBIAN/control
+            ln -s "{bench.binary}" "{bench.template('faultline-nights')}" package/usr/bin/
+            dpkg-deb -b package user/tools/faultline.deb
+            cp "{bench.campaign}" user/faults/nightly.toml
+            echo 'all: ; touch built' >user/Makefile
+            git init -q -b main user; git -C user add .; git -C user -c user.name=u -c user.email=u@localhost commit -qm Begin
+            printf '#!/bin/sh\\nfor word; do case $word in */*.deb) dpkg-deb -x "$word" "$RUNNER_TEMP/root";; esac; done\\n' >stubs/apt-get
+            printf '#!/bin/sh\\nexec "$@"\\n' >stubs/sudo; chmod +x stubs/*''', bench.folder) == 0
+        self.server = http.server.ThreadingHTTPServer(('127.0.0.1', 0), Origin)
+        self.server.folder = bench.folder
+        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        self.is_broken = False
+
+    def machine(self):
+        """Its working folder, and its variables."""
+        temp = self.bench.folder / f'machine-{next(self.numbers)}'
+        (temp / 'work').mkdir(parents=True)
+        if self.is_broken:
+            self.bench.shell("printf '#!/bin/sh\\nexit 3\\n' >faultline; chmod +x faultline", temp)
+        return temp / 'work', {'RUNNER_TEMP': str(temp), 'HOME': str(temp), 'GIT_TERMINAL_PROMPT': '0',
+                               'PATH': f'{temp}:{temp}/root/usr/bin:{self.bench.folder}/stubs:/usr/bin:/bin'}
+
+    def check_out(self, cwd, variables, permission):
+        url = f'http://127.0.0.1:{self.server.server_port}/'
+        assert self.bench.shell(f'git clone -q --depth 1 -c "http.{url}.extraheader=AUTHORIZATION: {permission}" {url}user/.git .', cwd, variables) == 0
+
+
+class GitHub(Runner):
+    def play(self, workflow, job, values):
+        """The exit code of the job, and its summary."""
+        cwd, variables = self.machine()
+        summary, artefacts = cwd.parent / 'summary.md', self.bench.folder / 'artefacts'
+        summary.touch()
+        values = {**values, 'runner.temp': cwd.parent}
+
+        def filled(text):
+            return re.sub(r'\$\{\{ (.*?) \}\}', lambda match: str(values[match[1]]), str(text))
+
+        code = 0
+        for step in job['steps']:
+            action, options = step.get('uses', '').partition('@')[0], {key: filled(text) for key, text in step.get('with', {}).items()}
+            own = {key: filled(text) for part in (workflow, job, step) for key, text in part.get('env', {}).items()}
+            if code != 0 and step.get('if') != 'always()':
+                continue
+            if 'run' in step:
+                code = self.bench.shell(filled(step['run']), cwd, {**variables, **own, 'GITHUB_STEP_SUMMARY': str(summary)}) or code
+            elif action == 'actions/upload-artifact':
+                shutil.rmtree(artefacts / options['name'], ignore_errors=True)
+                copy_tree(cwd / options['path'], artefacts / options['name'])
+            elif action == 'actions/download-artifact':
+                for artefact in artefacts.iterdir():
+                    if fnmatch.fnmatch(artefact.name, options['pattern']):
+                        copy_tree(artefact, cwd / options['path'] / artefact.name)
+            else:
+                assert action == 'actions/checkout', action
+                self.check_out(cwd, variables, {**workflow, **job}['permissions']['contents'])
+        return code, summary.read_text()
+
+    def nights(self):
+        return subprocess.check_output(['git', 'ls-tree', '--name-only', 'nights'], cwd=self.bench.folder / 'user', text=True).split()
+
+
+class GitLab(Runner):
+    def play(self, pipeline, name, own=None):
+        job = {**pipeline[pipeline[name]['extends']], **pipeline[name]}
+        cwd, variables = self.machine()
+        self.check_out(cwd, variables, 'read')
+        for store in [*job.get('needs', []), *(['cache'] if 'cache' in job else [])]:
+            copy_tree(self.bench.folder / store, cwd)
+        code = self.bench.shell('\n'.join(job['before_script'] + job['script']), cwd, {**variables, **job['variables'], **(own or {})})
+        for store, rule in ((name, job['artifacts']), ('cache', job.get('cache', {}))):
+            for path in rule.get('paths', []) if code == 0 or rule.get('when') == 'always' else []:
+                copy_tree(cwd / path, self.bench.folder / store / path)
+        return code

@@ -1,0 +1,22 @@
+"""The ways in that can be tried without building everything again; `bare-root` tries the others."""
+from as_a_user import ROOT, AsAUser
+
+
+class Elsewhere(AsAUser):
+    def test_a_system_without_apt_is_told_what_to_install(self):
+        self.sh('mkdir bin; ln -s $(type -P bash dirname readlink) bin/')
+        launch = f'PATH=$PWD/bin {ROOT}/faultline run'
+        self.expect('OSTYPE=darwin24 ' + launch, 3, 'brew install .* cmake --preset portable')
+        for manager in ('pacman', 'dnf'):
+            self.expect(f'ln -s /bin/false bin/{manager}; {launch}', 3, f'sudo {manager} .*simdjson.* cmake --preset release')
+
+    def test_the_portable_program_simulates_without_anything_live(self):
+        self.sh(f'faultline-portable sim --seeds 1..2; faultline-portable replay {ROOT}/tests/scenarios/m01.json')
+        self.expect('faultline-portable run', 3, "built without the verb 'run'")
+        self.assertNotRegex(self.sh('ldd $(type -P faultline-portable)'), 'ssh|ssl|yaml')
+
+    def test_another_project_builds_only_the_libraries_that_it_links(self):
+        without = ' '.join(f'-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON' for name in ('Boost', 'OpenSSL', 'libssh', 'GTest', 'CLI11'))
+        self.sh(f'cmake -S {ROOT}/tests/install/consumer -B b -G Ninja -DFROM_GIT=x -DFETCHCONTENT_SOURCE_DIR_FAULTLINE={ROOT} {without}')
+        built = self.sh("ninja -C b -t commands all | grep -o 'libfaultline_[a-z_]*' | sort -u").split()
+        self.assertEqual(built, ['libfaultline_base', 'libfaultline_checker', 'libfaultline_history'])
