@@ -20,6 +20,7 @@
 #include "prepare.hpp"
 #include "register/register.hpp"
 #include "tested.hpp"
+#include "txn/judge.hpp"
 
 namespace faultline {
 
@@ -154,7 +155,9 @@ class Check {
   [[nodiscard]] std::uint64_t held_for_all() const {
     constexpr std::uint64_t least = 8;  // bytes that even the order of one operation takes
     const std::uint64_t orders =
-        options_.certify ? std::max(history_.operation_count() * sizeof(OperationIndex), least * keys_->keys()) : 0;
+        options_.certify
+            ? std::max<std::uint64_t>(history_.operation_count() * sizeof(OperationIndex), least * keys_->keys())
+            : 0;
     return keys_->bytes() + keys_->keys() * sizeof(KeyVerdict) + orders;
   }
   [[nodiscard]] bool may_hold_verdicts() const {
@@ -456,6 +459,10 @@ ColumnEngine column_engine(const M& model, const History& history, const CheckOp
 }  // namespace
 
 Result<Verdict> check(const History& history, std::string_view model, const CheckOptions& options) {
+  if (model == transactions_model) return txn::judge(history, options);
+  if (!options.consistency.empty())
+    return Error::bad_input(fmt::format("--consistency is for transactions, and the model is {}", model),
+                            "leave it out, or use --model txn");
   const auto made =
       make_model(model, {.initial = options.initial, .least_first = options.least_first, .capacity = options.capacity});
   if (!made) return made.error();

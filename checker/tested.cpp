@@ -74,7 +74,9 @@ class Trial {
     if (item->call.failed) return answer(o);
     switch (at_first_(item->call)) {
       case FirstStep::impossible: return true;
-      case FirstStep::changes: return role != Role::perhaps_both || !item->call.output.is_null() || change(o);
+      case FirstStep::changes:
+        if (role == Role::asks) return answer(o);  // the model has learnt how the object began
+        return role != Role::perhaps_both || !item->call.output.is_null() || change(o);
       case FirstStep::changes_nothing: break;
     }
     // Of a function that may only ask where it returns something, a change to what the object was already.

@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "txn/steps.hpp"
+
 namespace faultline {
 
 namespace {
@@ -161,6 +163,7 @@ EventIndex History::push(Row& row, std::uint32_t value_id, OperationIndex operat
   processes_.push_back(wide ? wide_process : static_cast<std::uint32_t>(row.process + 1));
   key_ids_.push_back(row.key_id);
   value_ids_.push_back(value_id);
+  if (!row.packed.empty()) packed_.add(i, row.packed);
   times_.push_back(static_cast<std::uint64_t>(row.time.time_since_epoch().count()) ^ before_all_times);
   lines_.push_back(row.line);
   extra_ids_.push_back(row.extra_id);
@@ -188,7 +191,7 @@ EventIndex History::end(Client& client, Row& row) {
 }
 
 [[gnu::flatten]] EventIndex History::append_row(Row& row) {
-  if (size() >= max_events) return none;
+  if (size() >= max_events || (!row.packed.empty() && !packed_.has_room())) return none;
   Client& who = client(row.process);
   if (row.type == EventType::invoke) return who.open == none && who.retired == none ? begin(who, row) : none;
   if (who.open == none || who.function != row.function || who.key_id != row.key_id) return none;
@@ -206,9 +209,12 @@ Result<EventIndex> History::refuse_completion(const Event& event) const {
                          place(static_cast<EventIndex>(i)));
       break;
     }
-    return Error::bad_input(fmt::format("expected an invocation of process {} first, found its completion {} {}; {}",
-                                        client_text(event), to_string(event.type), escape_controls(event.f), last),
-                            "each ok, fail or info needs an invoke of the same process before it");
+    return Error::bad_input(
+        fmt::format("expected an invocation of process {} first, found its completion {} {}; {}", client_text(event),
+                    to_string(event.type), escape_controls(event.f), last),
+        event.f == "txn"
+            ? "record each transaction twice: as invoke before it is sent, and as ok, fail or info when it ends"
+            : "each ok, fail or info needs an invoke of the same process before it");
   }
   const EventIndex invocation = invoked(open);
   const std::string f = escape_controls(functions_[function(invocation)]);
@@ -318,13 +324,15 @@ void History::info(OperationIndex operation, Value error, Instant time) {
 
 const Value& History::extra(EventIndex i) const { return extras_[extra_ids_[i]]; }
 
+Value History::copy_of_value(EventIndex i) const { return packed_.has(i) ? txn::unpacked(packed_.bytes(i)) : value(i); }
+
 Event History::event(EventIndex i) const {
   FL_ASSERT(i < size());
   return {.type = type(i),
           .process = process(i),
           .f = functions_[function(static_cast<EventIndex>(i))],
           .key = key(i),
-          .value = value(i),
+          .value = copy_of_value(i),
           .time = time(i),
           .line = lines_[i],
           .extra = extra(i)};
@@ -351,9 +359,10 @@ Operation History::operation(OperationIndex o) const {
                       .process = process(invocation),
                       .f = functions_[function(invocation)],
                       .key = key(invocation),
-                      .input = value(invocation),
+                      .input = copy_of_value(invocation),
                       .output = {}};
-  if (operation.outcome == Outcome::ok || operation.outcome == Outcome::fail) operation.output = value(completion);
+  if (operation.outcome == Outcome::ok || operation.outcome == Outcome::fail)
+    operation.output = copy_of_value(completion);
   return operation;
 }
 

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "faults.hpp"
+#include "isolation.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -80,6 +81,8 @@ std::vector<Fact> facts(const ReportInput& input) {
   add(list, "outcomes", input.history->operation_count() > 0 ? outcomes_text(*input.history) : "");
   if (anomaly != nullptr)
     add(list, "fault", fault_phase(*input.history, fault_bands(*input.history), anomaly->culprit));
+  if (anomaly != nullptr && isolation_of(input) != nullptr)
+    add(list, "still holds", levels_text(*isolation_of(input), "holds"));
   add(list, "search", search_text(input));
   add(list, "longest legal prefix", undecided_prefix(input));
   if (input.run) add(list, "seed", fmt::format("{}", input.run->seed));

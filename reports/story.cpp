@@ -8,6 +8,7 @@
 #include <iterator>
 
 #include "faults.hpp"
+#include "isolation.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -113,11 +114,19 @@ std::string interrupted_sentence(const ReportInput& input) {
   if (timed) text += " after " + to_text(history.time(static_cast<EventIndex>(history.size() - 1)).time_since_epoch());
   text += "; over the " + counted(history.operation_count(), "recorded operation") + ": ";
   if (!input.verdict) return text + "not checked.";
-  if (is_invalid(input)) return text + "not linearizable. " + invalid_sentence(input);
+  if (is_invalid(input) && isolation_of(input) == nullptr) return text + "not linearizable. " + invalid_sentence(input);
   if (is_wrong(input)) return text + "a violation. " + invalid_sentence(input);
   if (is_empty(input)) return text + "nothing to judge.";
   if (untested(*input.verdict)) return text + "undecided. " + spoken(input.verdict->reason);
   return text + (input.verdict->kind == VerdictKind::valid ? "no violation so far." : "undecided.");
+}
+
+// "Linearizable", "Not snapshot isolation"
+std::string promise(const ReportInput& input, bool is_kept) {
+  if (input.verdict->model == "bank-total") return is_kept ? "The accounts add up" : "The accounts are wrong";
+  std::string words = isolation_of(input) != nullptr ? isolation_of(input)->asked : "linearizable";
+  std::ranges::replace(words, '-', ' ');
+  return is_kept ? static_cast<char>(words.front() - 'a' + 'A') + words.substr(1) : "Not " + words;
 }
 
 bool broke(const ReportInput& input) { return input.ending == Ending::harness_failure && !is_wrong(input); }
@@ -159,7 +168,7 @@ std::string property(const ReportInput& input) {
     return input.observed.front().detector == "L" ? "convergence" : "invariant";
   const bool converges = is_invalid(input) && !input.verdict->anomalies.empty() &&
                          input.verdict->anomalies.front().name == "no-convergence";
-  return converges ? "convergence" : "linearizability";
+  return converges ? "convergence" : isolation_of(input) != nullptr ? "isolation" : "linearizability";
 }
 
 VerdictKind key_verdict(const ReportInput& input, const KeyVerdict& key) {
@@ -212,7 +221,7 @@ namespace {
 using Stretch = std::pair<EventIndex, EventIndex>;
 
 // Bands in order of their start, joined to disjoint intervals of events, so that one binary search decides each operation.
-void join(std::vector<Stretch>& joined, const FaultBand& band) {
+void join_band(std::vector<Stretch>& joined, const FaultBand& band) {
   if (!joined.empty() && band.from <= joined.back().second) {
     joined.back().second = std::max(joined.back().second, band.to);
   } else {
@@ -239,7 +248,7 @@ void count(Coverage& c, const History& history, OperationIndex o) {
 Coverage coverage(const History& history) {
   Coverage c;
   std::vector<Stretch> joined;
-  for (const FaultBand& band : fault_bands(history)) join(joined, band);
+  for (const FaultBand& band : fault_bands(history)) join_band(joined, band);
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     count(c, history, o);
     if (runs_under(history, joined, o)) ++c.under_fault;
@@ -265,7 +274,7 @@ std::vector<FaultCoverage> fault_coverage(const History& history) {
       joined.emplace_back();
     }
     ++kinds[at].count;
-    join(joined[at], band);
+    join_band(joined[at], band);
   }
   for (std::size_t k = 0; k < kinds.size(); ++k) {
     for (OperationIndex o = 0; o < history.operation_count(); ++o) {
@@ -355,12 +364,12 @@ std::string headline(const ReportInput& input) {
   if (broke(input)) return mark + "Harness error";
   if (unchecked(input)) return mark + (input.ending == Ending::not_checked_yet ? "Not checked yet" : "Not checked");
   switch (effective_verdict(input)) {
-    case VerdictKind::valid: return mark + "Linearizable";
+    case VerdictKind::valid: return mark + promise(input, true);
     case VerdictKind::unknown: return mark + (input.ending == Ending::interrupted ? "Interrupted" : "Unknown");
     case VerdictKind::invalid:
       return mark + (property(input) == "convergence" ? "Did not converge"
                      : property(input) == "invariant" ? "An invariant does not hold"
-                                                      : "Not linearizable");
+                                                      : promise(input, false));
   }
   FL_ASSERT(false && "unknown verdict");
 }

@@ -19,7 +19,7 @@ std::string_view glyph(Tone tone);
 // The verdict that counts once the ending and the faults' effects are taken into account.
 VerdictKind effective_verdict(const ReportInput& input);
 
-// "linearizability" or "convergence": what the verdict is about.
+// "linearizability", "isolation", "invariant" or "convergence": what the verdict is about.
 std::string property(const ReportInput& input);
 
 // What is said of a key: valid only in a history that shows something.

@@ -1,4 +1,5 @@
 #include "words.hpp"
+#include "isolation.hpp"
 
 #include <faultline/client_names.hpp>
 #include <faultline/text.hpp>
@@ -99,6 +100,9 @@ bool only_observes(std::string_view f) {
 
 std::string operation_text(const History& history, OperationIndex operation, bool with_key, std::size_t limit) {
   const Operation o = history.operation(operation);
+  if (o.f == "txn")
+    return cut(steps_text(o.is_ok() && !o.output.is_null() ? o.output : o.input), limit) +
+           (o.outcome == Outcome::fail ? " failed" : "");
   std::string text = outside(o.f, 40);
   if (with_key && !o.key.is_null()) text += " " + show_key(o.key, limit);
   const bool observes = only_observes(o.f);

@@ -12,6 +12,7 @@
 #include <set>
 
 #include "locks.hpp"
+#include "transactions.hpp"
 
 namespace faultline {
 
@@ -198,6 +199,15 @@ Result<Work> use_leases(const Rng& rng, const WorkloadOptions& options) {
   return Work{lease_work(rng.fork("operations"), {.keys = options.keys, .ttl_ms = ttl_ms_of(options)})};
 }
 
+template <TransactionShape Of>
+Result<Work> use_transactions(const Rng& rng, const WorkloadOptions& options) {
+  return Work{transactions_of(Of, rng.fork("operations"), options), final_transactions};
+}
+
+Result<Work> use_accounts(const Rng& rng, const WorkloadOptions& options) {
+  return Work{transfers(rng.fork("operations"), options), final_reads_of("read", 1)};
+}
+
 struct WorkloadRow {
   WorkloadInfo info;
   Result<Work> (*work)(const Rng& rng, const WorkloadOptions& options);
@@ -225,6 +235,17 @@ constexpr WorkloadRow workload_rows[] = {
     {{"lease", "lease", "keys with leases, kept alive for a while, and read until they are gone", Objects::leases,
       "read|grant|keep"},
      use_leases},
+    {{"append", "txn", "transactions that read lists and append to them", Objects::transactions, "txn"},
+     use_transactions<TransactionShape::append>},
+    {{"wr", "txn", "transactions on registers; each write follows a read of its key", Objects::transactions, "txn"},
+     use_transactions<TransactionShape::read_then_write>},
+    {{"long-fork", "txn", "writes to one key of a pair, and reads of both", Objects::transactions, "txn"},
+     use_transactions<TransactionShape::long_fork>},
+    {{"write-skew", "txn", "transactions that read both keys of a pair and write one", Objects::transactions, "txn"},
+     use_transactions<TransactionShape::write_skew>},
+    {{"bank", "bank-total", "transfers between accounts, whose total never changes; none is overdrawn",
+      Objects::accounts, "read|transfer"},
+     use_accounts},
 };
 
 Result<const WorkloadRow*> row_of(std::string_view name) {

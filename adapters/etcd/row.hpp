@@ -12,7 +12,7 @@ std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options);
 Result<std::unique_ptr<live::RunningTarget>> make_endpoints_target(live::EndpointsOptions options);
 
 // Of the workloads that can be said in etcd's JSON gateway.
-inline constexpr std::string_view gateway_models = "register|cas-register|kv|set|mutex|fencing|lease";
+inline constexpr std::string_view gateway_models = "register|cas-register|kv|set|mutex|fencing|lease|txn|bank-total";
 
 inline constexpr live::TargetRow row{.facts = {.name = "etcd",
                                                .program = "etcd",

@@ -46,7 +46,7 @@ void each_field(Options& options, Visit&& visit) {
   visit("", "beyond_model", options.beyond_model);
 }
 
-Value write(std::uint64_t n) {
+Value write(std::unsigned_integral auto n) {
   // JSON readers elsewhere may know nothing beyond 63 bits; larger numbers become text.
   if (n <= static_cast<std::uint64_t>(std::numeric_limits<std::int64_t>::max())) return static_cast<std::int64_t>(n);
   return fmt::format("{}", n);
@@ -56,7 +56,7 @@ Value write(bool b) { return b; }
 Value write(Duration duration) { return exact(duration); }
 Value write(const std::vector<NodeName>& names) { return Value::list({names.begin(), names.end()}); }
 
-bool read(const Value& value, std::uint64_t& n) {
+bool read(const Value& value, std::unsigned_integral auto& n) {
   if (value.is_integer() && value.as_integer() >= 0) return n = static_cast<std::uint64_t>(value.as_integer()), true;
   if (!value.is_string() || value.as_text().empty()) return false;
   std::uint64_t number = 0;

@@ -23,6 +23,10 @@ const Texts& exercises() {
       {"kv-append", R"([["put","1,"], ["append","2,"], ["get",null,"1,2,"]])"},
       {"set", R"([["add",1], ["read",null,[1]]])"},
       {"queue", R"([["enqueue",1], ["enqueue",2], ["dequeue",null,1], ["dequeue",null,2], ["dequeue",null,null]])"},
+      {"append", R"([["txn",[["append",0,1]]], ["txn",[["append",0,2],["r",0,null]],[["append",0,2],["r",0,[1,2]]]]])"},
+      {"wr", R"([["txn",[["w",0,1]]], ["txn",[["r",0,null],["w",0,2]],[["r",0,1],["w",0,2]]]])"},
+      {"bank", R"([["transfer",{"from":0,"to":1,"amount":6}], ["transfer",{"from":0,"to":1,"amount":6},"refused"],
+                   ["read",null,[4,16,10,10,10,10,10,10]]])"},
       {"lock", R"([["acquire",10000], ["release",null]])"},
       {"lease", R"([["grant",10000], ["keep",10000,true], ["read",null,true]])"}};
   return all;
@@ -86,7 +90,7 @@ class ClientExam {
       if (parts.back() == Value("refused")) {
         if (answer.type == EventType::fail) continue;
         return {answer.is_ok() || !answer.mistake.empty() ? wrong : degraded, name,
-                told + " although the value was another", "what was refused is `fail` (for HTTP: `refused` or `done`)"};
+                told + " although it had to be refused", "what was refused is `fail` (for HTTP: `refused` or `done`)"};
       }
       if (!answer.is_ok())
         return {answer.mistake.empty() ? degraded : wrong, name, told,

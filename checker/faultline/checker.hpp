@@ -48,10 +48,12 @@ struct CheckOptions {
   Returns returns = Returns::ignored;
   bool least_first = false;               // of a priority queue
   std::optional<std::uint64_t> capacity;  // of a queue: the elements it holds at most
+  std::string consistency;                // of transactions: the level that has to hold; empty: strict-serializable
 };
 
 // Every model by name: register, cas-register, kv, mutex, set, counter, fifo-queue, unordered-queue, stack,
-// priority-queue, unique-ids, append-list, fenced-mutex, fencing, lease, bank, multi-register.
+// priority-queue, unique-ids, append-list, fenced-mutex, fencing, lease, bank, multi-register. check() also takes
+// bank-total, and txn (isolation.hpp).
 std::span<const std::string_view> model_names();
 
 // Judges with a model of the catalogue. The error is bad_input: unknown model or engine, an f the model does not know, a cas that is

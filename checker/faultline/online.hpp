@@ -26,6 +26,8 @@
 // results to come are not known. A key whose frontier exceeds its bounds is given up, with the reason, and left to the
 // check after the run: never a wrong verdict. Possible and not given up proves nothing yet either.
 //
+// Transactions are held to strict serializability in a window of time: txn/window.hpp.
+//
 // Memory follows the keys, what is in flight, what waits for the fate of a hanging operation, the kinds of open
 // operations (equal ones are counted), the configurations kept and the object's own state; not the length.
 //

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include <faultline/history.hpp>
+#include <faultline/isolation.hpp>
 
 namespace faultline {
 
@@ -51,7 +52,12 @@ struct Candidate {
       why;  // the model's own sentence: "read by process 3 (line 40) returned 1, but the register holds 4 (line 17)"
 };
 
-// Why one key is not linearizable.
+struct ToldDependency {
+  Dependency edge;
+  std::string why;  // "T3 saw T1's write of 2 to x"
+};
+
+// Why one key is not linearizable, or why transactions break a level.
 struct Anomaly {
   Value key;
   std::string name;               // the class: "stale-read", "lost-update", …; "no-legal-order" when none is proved
@@ -66,6 +72,10 @@ struct Anomaly {
   std::string doubt;                  // why that is not known; empty if it is
   std::vector<PrefixStep> prefix;     // of core + context, linearized as far as it goes
   std::vector<Candidate> candidates;  // up to 8, none of which lets the core go on
+  // Of transactions, instead of context, prefix and candidates.
+  std::string level;                                // that it breaks, with all stronger ones
+  std::vector<std::vector<ToldDependency>> cycles;  // the first few of its Refutation
+  std::vector<Event> excerpt;  // the core as a history that breaks the level; empty: none was found
 };
 
 struct Verdict {
@@ -76,13 +86,14 @@ struct Verdict {
   std::string unfinished;  // not empty: what ended reading or preparation, before any key was looked at
   std::size_t operations = 0;
   std::size_t keys = 0;
-  std::size_t failed_operations = 0;  // dropped: certainly no effect
-  std::size_t open_operations = 0;    // info or never completed
-  std::vector<KeyVerdict> by_key;     // worst first, then in order of first appearance
-  std::vector<Anomaly> anomalies;     // one per invalid key that was explained, most telling first
-  std::vector<std::string> ignored;   // whatever was counted and left out, for stderr and verdict.json
-  SearchCost cost;                    // of all: visited summed, the most bytes of any, the time from first to last
-  Duration explaining{};              // the part of that time in which anomalies were shrunk and named
+  std::size_t failed_operations = 0;   // dropped: certainly no effect
+  std::size_t open_operations = 0;     // info or never completed
+  std::vector<KeyVerdict> by_key;      // worst first, then in order of first appearance
+  std::vector<Anomaly> anomalies;      // one per invalid key that was explained, most telling first
+  std::vector<std::string> ignored;    // whatever was counted and left out, for stderr and verdict.json
+  SearchCost cost;                     // of all: visited summed, the most bytes of any, the time from first to last
+  Duration explaining{};               // the part of that time in which anomalies were shrunk and named
+  std::optional<Isolation> isolation;  // of transactions
 };
 
 }  // namespace faultline

@@ -5,6 +5,7 @@
 #include <faultline/assert.hpp>
 #include <faultline/rng.hpp>
 
+#include <algorithm>
 #include <map>
 
 #include "plain.hpp"
@@ -165,8 +166,48 @@ struct Bank {
   }
 };
 
+// What snapshot isolation keeps, too: reads may be old, but all show the same total, and no debt.
+struct BankTotal {
+  using State = std::optional<std::uint64_t>;
+
+  Value initial;
+
+  static std::uint64_t total_of(const Value& read) {
+    std::uint64_t total = 0;
+    for (const auto& account : balances_of(read)) total += static_cast<std::uint64_t>(account.second);
+    return total;
+  }
+  static bool has_debt(const Value& read) {
+    return std::ranges::any_of(balances_of(read), [](const auto& account) { return account.second < 0; });
+  }
+
+  static std::span<const FunctionSpec> functions() { return bank_functions; }
+  [[nodiscard]] State init() const { return initial.is_null() ? State() : total_of(initial); }
+  [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const {
+    if (call.f == "transfer" || !call.result_known) return std::make_optional(state);
+    const State total = total_of(call.output);
+    return has_debt(call.output) || (state && state != total) ? std::nullopt : std::make_optional(total);
+  }
+  [[nodiscard]] bool equal(const State& a, const State& b) const { return a == b; }
+  [[nodiscard]] std::uint64_t hash(const State& state) const { return mix64(state.value_or(0)); }
+  [[nodiscard]] std::size_t weight(const State&) const { return 0; }
+  [[nodiscard]] bool observer(const Call& call) const {
+    return call.f == "transfer" || !call.result_known || !initial.is_null();
+  }
+  [[nodiscard]] bool commute(const Call&, const Call&) const { return true; }
+  [[nodiscard]] std::string describe(const State& state) const {
+    return state ? fmt::format("a total of {}", *state) : "any total";
+  }
+  [[nodiscard]] std::string explain(const State& state, const Call& call) const {
+    if (step(state, call)) return {};
+    if (has_debt(call.output)) return fmt::format("returned {}, in which an account is overdrawn", shown(call.output));
+    return fmt::format("returned {}, a total of {} instead of {}", shown(call.output), total_of(call.output), *state);
+  }
+};
+
 }  // namespace
 
+PlainModel make_bank_total(const Value& initial) { return plain("bank-total", BankTotal{initial}); }
 PlainModel make_bank(const Value& initial) { return plain("bank", Bank{initial}); }
 
 }  // namespace faultline

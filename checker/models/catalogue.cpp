@@ -233,8 +233,9 @@ Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) 
     if (initial.is_null()) return AnyModel(Counter{});
     return initial.is_integer() ? AnyModel(Counter{initial.as_integer()}) : wrong("an integer");
   }
-  if (name == bank) {
-    if (initial.is_null() || fits(Shape::balances, initial)) return AnyModel(make_bank(initial));
+  if (name == bank || name == "bank-total") {
+    if (initial.is_null() || fits(Shape::balances, initial))
+      return AnyModel(name == bank ? make_bank(initial) : make_bank_total(initial));
     return wrong(to_string(Shape::balances));
   }
   if (name == multi_register) {

@@ -94,6 +94,7 @@ PlainModel plain(std::string_view name, M model) {
 // The kinds that are judged as plain models only; each REQUIRES an initial value that make_model has found to fit.
 PlainModel make_store(const Value& initial);  // kv of any values, with everything a kv can do
 PlainModel make_bank(const Value& initial);
+PlainModel make_bank_total(const Value& initial);
 PlainModel make_multi_register(const Value& initial);
 // A queue or stack that holds so many elements at most. REQUIRES: one of those.
 PlainModel make_bounded(const AnyModel& queue, std::uint64_t capacity);

@@ -5,6 +5,7 @@
 
 #include "key_watch.hpp"
 #include "models/plain.hpp"
+#include "txn/window.hpp"
 
 namespace faultline {
 
@@ -33,9 +34,11 @@ Watcher watcher_for(const AnyModel& model) {
 
 }  // namespace
 
-class OnlineChecker::Impl {
+namespace {
+
+class KeyWatches {
  public:
-  Impl(const AnyModel& model, OnlineOptions options)
+  KeyWatches(const AnyModel& model, OnlineOptions options)
       : model_(fitted_to_any(model)),
         options_(std::move(options)),
         meaning_(model_,
@@ -128,10 +131,29 @@ class OnlineChecker::Impl {
   std::unordered_map<Process, InFlight> running_by_process_;  // only looked up
 };
 
+std::vector<OnlineViolation> one_or_none(std::optional<OnlineViolation> found) {
+  return found ? std::vector{std::move(*found)} : std::vector<OnlineViolation>();
+}
+
+}  // namespace
+
+// One of them.
+class OnlineChecker::Impl {
+ public:
+  std::optional<KeyWatches> keys;
+  std::optional<txn::Window> transactions;
+};
+
 Result<OnlineChecker> OnlineChecker::make(std::string_view model, OnlineOptions options) {
+  auto impl = std::make_unique<Impl>();
+  if (model == transactions_model) {
+    impl->transactions.emplace(std::move(options));
+    return OnlineChecker(std::move(impl));
+  }
   auto made = make_model(model, {.initial = options.initial});
   if (!made) return made.error();
-  return OnlineChecker(std::make_unique<Impl>(std::move(made).value(), std::move(options)));
+  impl->keys.emplace(std::move(made).value(), std::move(options));
+  return OnlineChecker(std::move(impl));
 }
 
 OnlineChecker::OnlineChecker(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
@@ -139,9 +161,17 @@ OnlineChecker::OnlineChecker(OnlineChecker&&) noexcept = default;
 OnlineChecker& OnlineChecker::operator=(OnlineChecker&&) noexcept = default;
 OnlineChecker::~OnlineChecker() = default;
 
-std::optional<OnlineViolation> OnlineChecker::feed(const Event& event) { return impl_->feed(event); }
-std::vector<OnlineViolation> OnlineChecker::look(Instant now) { return impl_->look(now); }
-std::vector<OnlineViolation> OnlineChecker::finish() { return impl_->finish(); }
-OnlineStatus OnlineChecker::status() const { return impl_->status(); }
+std::optional<OnlineViolation> OnlineChecker::feed(const Event& event) {
+  return impl_->keys ? impl_->keys->feed(event) : impl_->transactions->feed(event);
+}
+std::vector<OnlineViolation> OnlineChecker::look(Instant now) {
+  return impl_->keys ? impl_->keys->look(now) : one_or_none(impl_->transactions->look());
+}
+std::vector<OnlineViolation> OnlineChecker::finish() {
+  return impl_->keys ? impl_->keys->finish() : one_or_none(impl_->transactions->look());
+}
+OnlineStatus OnlineChecker::status() const {
+  return impl_->keys ? impl_->keys->status() : impl_->transactions->status();
+}
 
 }  // namespace faultline

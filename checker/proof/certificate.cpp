@@ -92,6 +92,11 @@ KeyProof proof_of(const Anomaly& anomaly) {
 }
 
 Certificate make_certificate(const History& history, const Verdict& verdict, const CheckOptions& options) {
+  if (verdict.isolation) {
+    Certificate certificate = make_certificate(history, verdict.model, options, verdict.kind, {});
+    certificate.isolation = verdict.isolation;
+    return certificate;
+  }
   std::vector<KeyProof> proofs;
   for (const KeyVerdict& key : verdict.by_key) {
     if (key.kind != VerdictKind::valid || key.order.empty()) continue;
@@ -170,6 +175,37 @@ std::string rare_options(const Certificate& certificate) {
   return text;
 }
 
+std::string edge_json(const Dependency& edge) {
+  const auto named = [](const char* field, OperationIndex txn) {
+    return txn == none ? "" : fmt::format(R"(,"{}":{})", field, txn);
+  };
+  return fmt::format(R"({{"kind":"{}"{}{}{},"key":{},"witnesses":[{}]}})", to_string(edge.kind),
+                     named("from", edge.from), named("to", edge.to), named("via", edge.via), value_json(edge.key),
+                     fmt::join(edge.witnesses, ","));
+}
+
+std::string level_json(const LevelProof& proof) {
+  if (!proof.refutation)
+    return fmt::format(R"({{"holds":{},"order":[{}],"snapshots":[{}]}})", json_text(proof.level),
+                       fmt::join(proof.order, ","), fmt::join(proof.snapshots, ","));
+  const Refutation& wrong = *proof.refutation;
+  std::vector<std::string> cycles;
+  for (const Cycle& cycle : wrong.cycles) {
+    std::vector<std::string> edges;
+    for (const Dependency& edge : cycle) edges.push_back(edge_json(edge));
+    cycles.push_back(fmt::format("\n[{}]", fmt::join(edges, ",")));
+  }
+  return fmt::format(R"({{"broken":{},"anomaly":{},"key":{},"transactions":[{}],"cycles":[{}]}})",
+                     json_text(proof.level), json_text(wrong.anomaly), value_json(wrong.key),
+                     fmt::join(wrong.transactions, ","), fmt::join(cycles, ","));
+}
+
+std::string isolation_json(const Isolation& isolation) {
+  std::vector<std::string> proofs;
+  for (const LevelProof& proof : isolation.proofs) proofs.push_back(level_json(proof));
+  return fmt::format(",\"consistency\":{},\"levels\":[\n{}]", json_text(isolation.asked), fmt::join(proofs, ",\n"));
+}
+
 }  // namespace
 
 std::string to_json(const Certificate& certificate) {
@@ -184,7 +220,7 @@ std::string to_json(const Certificate& certificate) {
     out += i == 0 ? "\n" : ",\n";
     append_key(out, certificate.keys[i]);
   }
-  return out + "]}\n";
+  return out + "]" + (certificate.isolation ? isolation_json(*certificate.isolation) : "") + "}\n";
 }
 
 // --- reading
@@ -336,6 +372,50 @@ KeyProof key_from(const Json& json, std::size_t index) {
   return proof;
 }
 
+std::span<const Json> listed(const Json& json, std::string_view what) {
+  if (!json.is_array()) throw Malformed{fmt::format("{}: expected a list, found {}", what, json.type_name())};
+  return json.get_ref<const Json::array_t&>();
+}
+
+Dependency edge_from(const Json& json) {
+  Fields fields(json, "an edge");
+  const auto named = [&](const char* field) {
+    return fields.has(field) ? static_cast<OperationIndex>(fields.take_number(field, none - 1)) : none;
+  };
+  Dependency edge;
+  edge.kind =
+      static_cast<Dependency::Kind>(fields.take_choice("kind", {"ww", "wr", "rw", "session", "real-time", "known"}));
+  edge.from = named("from");
+  edge.to = named("to");
+  edge.via = named("via");
+  edge.key = value_from(fields.take("key"), "key");
+  edge.witnesses = fields.take_operations("witnesses");
+  fields.finish();
+  return edge;
+}
+
+LevelProof level_from(const Json& json) {
+  Fields fields(json, "a level");
+  LevelProof proof;
+  if (fields.has("holds")) {
+    proof.level = fields.take_text("holds");
+    proof.order = fields.take_operations("order");
+    proof.snapshots = fields.take_operations("snapshots");
+  } else {
+    proof.level = fields.take_text("broken");
+    Refutation& wrong = proof.refutation.emplace();
+    wrong.anomaly = fields.take_text("anomaly");
+    wrong.key = value_from(fields.take("key"), "key");
+    wrong.transactions = fields.take_operations("transactions");
+    for (const Json& edges : listed(fields.take("cycles"), "cycles")) {
+      Cycle& cycle = wrong.cycles.emplace_back();
+      for (const Json& edge : listed(edges, "a cycle")) cycle.push_back(edge_from(edge));
+    }
+  }
+  fields.finish();
+  return proof;
+}
+
 Certificate certificate_from(const Json& json) {
   Fields fields(json, "certificate");
   if (fields.take_text("format") != format_name) throw Malformed{"certificate: this is no certificate of Faultline"};
@@ -365,6 +445,11 @@ Certificate certificate_from(const Json& json) {
   const Json& keys = fields.take("keys");
   if (!keys.is_array()) throw Malformed{"certificate: \"keys\": expected a list"};
   for (std::size_t i = 0; i < keys.size(); ++i) certificate.keys.push_back(key_from(keys[i], i));
+  if (fields.has("consistency")) {
+    certificate.isolation.emplace().asked = fields.take_text("consistency");
+    for (const Json& level : listed(fields.take("levels"), "levels"))
+      certificate.isolation->proofs.push_back(level_from(level));
+  }
   fields.finish();
   return certificate;
 }

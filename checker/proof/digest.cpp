@@ -72,7 +72,7 @@ std::string digest_of(const History& history) {
       digest.add_text(history.functions()[history.function(i)]);
       digest.add_value(history.key(i));
     }
-    if (type == EventType::invoke || type == EventType::ok) digest.add_value(history.value(i));
+    if (type == EventType::invoke || type == EventType::ok) digest.add_value(history.copy_of_value(i));
     if (type == EventType::fail)
       digest.add_number(static_cast<std::uint64_t>(says_precondition_failed(history.extra(i))));
   }

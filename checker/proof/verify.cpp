@@ -17,6 +17,7 @@
 #include "duties.hpp"
 #include "judged_model.hpp"
 #include "quick_replay.hpp"
+#include "txn/verifier/verify.hpp"
 
 namespace faultline {
 
@@ -391,6 +392,9 @@ Result<Verification> verify(const History& history, const Certificate& certifica
     result.reason = "the verdict is unknown: there is nothing to verify";
     return result;
   }
+  if (certificate.isolation && certificate.model == transactions_model)
+    return txn::verifier::verify(history, *certificate.isolation, certificate.kind, certificate.initial, /*all=*/true,
+                                 options);
   const auto model = judged_model(certificate, history);
   if (!model) return model.error();
   return Verifier(history, certificate, options, model.value()).run();
@@ -398,6 +402,9 @@ Result<Verification> verify(const History& history, const Certificate& certifica
 
 Result<Verification> verify(const History& history, const Verdict& verdict, const CheckOptions& reached_with,
                             const VerifyOptions& options) {
+  if (verdict.isolation && verdict.kind != VerdictKind::unknown)
+    return txn::verifier::verify(history, *verdict.isolation, verdict.kind, reached_with.initial, /*all=*/false,
+                                 options);
   std::vector<KeyProof> proofs;
   if (verdict.kind == VerdictKind::invalid) {
     for (const Anomaly& anomaly : verdict.anomalies) proofs.push_back(proof_of(anomaly));

@@ -23,6 +23,7 @@
 
 #include <faultline/columns.hpp>
 #include <faultline/event.hpp>
+#include <faultline/packed_values.hpp>
 #include <faultline/result.hpp>
 
 namespace faultline {
@@ -58,6 +59,8 @@ class History {
     std::uint32_t line = 0;
     Value value;
     Instant time = no_time;
+    std::string_view packed =
+        {};  // instead of a value: the steps of a transaction, as history/txn/steps.hpp packs them
   };
   // Ids for rows. A name keeps its id; functions are limited to 65,535, beyond that nullopt.
   std::optional<FunctionId> intern_function(std::string_view f);
@@ -89,8 +92,15 @@ class History {
   [[nodiscard]] std::uint32_t key_id(EventIndex i) const { return static_cast<std::uint32_t>(key_ids_[i]); }
   [[nodiscard]] const Value& value(EventIndex i) const {
     const std::uint64_t id = value_ids_[i];
-    return id == 0 ? keys_.front() : values_[id - 1];  // the null key serves as every null
+    if (id != 0) return values_[id - 1];
+    return packed_.has(i) ? packed_.value(i) : keys_.front();  // the null key serves as every null
   }
+  // Empty unless the value came as Row::packed.
+  [[nodiscard]] std::string_view packed(EventIndex i) const {
+    return packed_.has(i) ? packed_.bytes(i) : std::string_view();
+  }
+  // The same as value(); of a packed one nothing is kept.
+  [[nodiscard]] Value copy_of_value(EventIndex i) const;
   [[nodiscard]] Instant time(EventIndex i) const {
     return Instant(Duration(static_cast<Duration::rep>(times_[i] ^ before_all_times)));
   }
@@ -151,6 +161,7 @@ class History {
   detail::PackedColumn key_ids_;
   detail::PackedColumn value_ids_;  // 0: null; else one more than the index in values_
   detail::Chunks<Value> values_;
+  detail::PackedValues packed_;
   std::vector<std::uint32_t> recent_values_;  // value ids by a hash of the value; empty while there are few values
   detail::PackedColumn times_;                // since no_time
   detail::LineColumn lines_;

@@ -3,6 +3,7 @@
 #include <bit>
 
 #include "numbers.hpp"
+#include "txn/steps.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -114,6 +115,51 @@ const char* flat_list(const char* at, std::vector<Value>& items) {
   return at;
 }
 
+// Past "[1,2,3]", whose count, size and elements go to `out`. nullptr if it is something else, or they would go beyond `full`.
+const char* packed_list(const char* at, char*& out, const char* full) {
+  char* const elements = out + 2;  // count and size mostly take a byte each
+  char* end = elements;
+  std::uint64_t count = 0;
+  if (at[1] == ']') ++at;
+  for (; *at == (count == 0 ? '[' : ','); ++count) {
+    // Most have one digit or two, which costs less than the way for any number.
+    const unsigned first = static_cast<unsigned char>(at[1]) - '0', second = static_cast<unsigned char>(at[2]) - '0';
+    std::int64_t number = second < 10 ? first * 10 + second : first;
+    const char* past = at + (second < 10 ? 3 : 2);
+    at = first - 1 < 9 && !is_digit(*past) ? past : natural(past_blank(at + 1), number);
+    if (at == nullptr || end > full) return nullptr;
+    end = txn::put_number(end, 2 * static_cast<std::uint64_t>(number));
+  }
+  const auto size = static_cast<std::size_t>(end - elements);
+  std::array<char, 2 * txn::longest_number> head;
+  if (size >= 0x80)
+    std::memmove(out + (txn::put_number(txn::put_number(head.data(), count), size) - head.data()), elements, size);
+  out = txn::put_number(txn::put_number(out, count), size) + size;
+  return *at == ']' ? at + 1 : nullptr;
+}
+
+// The same for a step whose key and values are whole numbers from 0.
+const char* packed_step(const char* at, char*& out, const char* full) {
+  using txn::Step;
+  const int kind = eat(at, "[\"r\",")        ? Step::read
+                   : eat(at, "[\"append\",") ? Step::append
+                   : eat(at, "[\"w\",")      ? Step::write
+                                             : -1;
+  std::int64_t number = 0;
+  if (kind < 0 || out > full || (at = natural(past_blank(at), number)) == nullptr || *at != ',') return nullptr;
+  at = past_blank(at + 1);
+  const Step::Form form = kind != Step::read ? Step::one
+                          : eat(at, "null")  ? Step::nothing
+                          : *at == '['       ? Step::list
+                                             : Step::one;
+  *out++ = static_cast<char>(kind + 4 * form);
+  out = txn::put_number(out, 2 * static_cast<std::uint64_t>(number));
+  if (form == Step::list) at = packed_list(at, out, full);
+  if (form == Step::one && (at = natural(at, number)) != nullptr)
+    out = txn::put_number(out, 2 * static_cast<std::uint64_t>(number));
+  return at != nullptr && *at == ']' ? at + 1 : nullptr;
+}
+
 std::string_view between(const char* at, const char* past) { return {at, static_cast<std::size_t>(past - at)}; }
 
 }  // namespace
@@ -143,7 +189,7 @@ const char* FastJsonl::line(const char* at, const char* end, std::uint32_t numbe
   parsed.row.key_id = parsed.row.extra_id = 0;
   parsed.row.time = no_time;
   at = head(at, parsed);
-  if (at == nullptr || (at = value(at, parsed.row.value)) == nullptr) return nullptr;
+  if (at == nullptr || (at = own_value(at, parsed.row)) == nullptr) return nullptr;
   if (*at == ',') {
     at = extras(at, end, parsed);
   } else {
@@ -168,6 +214,7 @@ const char* FastJsonl::loose_line(const char* at, const char* end, Parsed& parse
   parsed.new_function = parsed.new_key = parsed.new_extras = {};
   parsed.row.key_id = parsed.row.extra_id = 0;
   parsed.row.value = Value();
+  parsed.row.packed = {};
   parsed.index = -1;
   std::int64_t time = 0;
   unsigned seen = 0;
@@ -186,7 +233,7 @@ const char* FastJsonl::loose_line(const char* at, const char* end, Parsed& parse
     } else if (is(has_f, "\"f\":")) {
       at = function(next, parsed);
     } else if (is(has_value, "\"value\":")) {
-      at = value(next, parsed.row.value);
+      at = own_value(next, parsed.row);
     } else if (is(has_key, "\"key\":")) {
       at = key(next, parsed);
     } else if (is(has_time, "\"time\":")) {
@@ -299,6 +346,23 @@ bool FastJsonl::intern(Parsed& parsed) {
   }
   const std::uint64_t mask = ~std::uint64_t{0} >> (8 * (8 - size));
   short_functions_.push_back({word_at(text.data() + 1) & mask, mask, size, id});
+}
+
+const char* FastJsonl::own_value(const char* at, History::Row& row) {
+  row.packed = {};
+  return at[0] == '[' && at[1] == '[' ? steps(at, row) : value(at, row.value);
+}
+
+[[gnu::noinline, gnu::flatten]] const char* FastJsonl::steps(const char* at, History::Row& row) {
+  if (steps_.empty()) steps_.resize(detail::PackedValues::most_bytes);
+  char* out = steps_.data();
+  const char* const full = out + steps_.size() - 4 * txn::longest_number;
+  do {
+    at = packed_step(past_blank(at + 1), out, full);
+  } while (at != nullptr && *at == ',');
+  row.value = Value();
+  row.packed = between(steps_.data(), out);
+  return at != nullptr && *at == ']' ? at + 1 : nullptr;
 }
 
 const char* FastJsonl::value(const char* at, Value& value) {

@@ -3,7 +3,7 @@
 //
 // It takes a line as the native writer spells it, and a little more slowly as JSON libraries do: fields in another order,
 // a blank behind commas and colons. It takes no escapes, and only
-// values that are null, booleans, integers below 10^18, plain text or flat lists of such integers, in extras too.
+// values that are null, booleans, integers below 10^18, plain text or flat lists of such integers, in extras too; and transactions on such integers.
 // Anything else, and anything the recorder objects to, it leaves to simdjson, so what it accepts is a subset and means
 // the same (tests compare both on mutated lines). Text that has been seen lately (keys, lists, strings, extras) is
 // looked up by its bytes instead of being built and hashed again; so equal values share one node.
@@ -122,12 +122,15 @@ class FastJsonl {
   const char* key(const char* at, Parsed& parsed) const;
   void remember_function(std::string_view text, FunctionId id);
   bool intern(Parsed& parsed);
+  const char* own_value(const char* at, History::Row& row);
+  const char* steps(const char* at, History::Row& row);
   const char* value(const char* at, Value& value);
   const char* remembered(const char* at, const char* past, Value& value);
   const char* extras(const char* at, const char* end, Parsed& parsed);
   const char* extra_name(const char* at, Value& name);
 
   Recorder& recorder_;
+  std::string steps_;  // of the line under way
   std::vector<ShortFunction> short_functions_;
   TextCache<FunctionId, 64, 32> functions_;
   std::vector<NumberedKey> numbered_keys_;  // the latest, by the last bits of the number

@@ -234,7 +234,7 @@ bool Recorder::add_row(History::Row& row, std::int64_t index, bool names_value) 
   const std::uint32_t line = row.line;
   const std::uint32_t extra = row.extra_id;
   const Process process = row.process;
-  const bool any_value = !row.value.is_null();
+  const bool any_value = !row.value.is_null() || !row.packed.empty();
   const bool pair = row.value.is_pair();
   const EventIndex i = history_.append_row(row);
   if (i == none) return false;

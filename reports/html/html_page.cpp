@@ -11,6 +11,7 @@
 #include "facts.hpp"
 #include "html_parts.hpp"
 #include "html_writer.hpp"
+#include "isolation.hpp"
 #include "page_data/page_data.hpp"
 #include "palette.hpp"
 #include "sha256.hpp"
@@ -92,6 +93,7 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   }
   write_story(html, input);
   write_reproduce(html, input);
+  if (const Isolation* isolation = isolation_of(input)) write_levels(html, *isolation);
   write_others(html, input);
   write_legal_order(html, input);
   // The shell fills it; without scripts it stays away.

@@ -34,4 +34,8 @@ void write_keys(HtmlWriter& html, const ReportInput& input);
 void write_configuration(HtmlWriter& html, const ReportInput& input);
 void write_remarks(HtmlWriter& html, const ReportInput& input);
 
+// Of transactions. `heading`: the tag.
+void write_transactions(HtmlWriter& html, const History& history, const Anomaly& anomaly, std::string_view heading);
+void write_levels(HtmlWriter& html, const Isolation& isolation);
+
 }  // namespace faultline::reports

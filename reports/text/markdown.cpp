@@ -55,6 +55,13 @@ std::string prefix_table(const History& history, const Anomaly& anomaly) {
   return text;
 }
 
+std::string edge_list(const Anomaly& anomaly) {
+  if (anomaly.cycles.empty()) return {};
+  std::string text = "\n### Why no order is possible\n\n";
+  for (const ToldDependency& told : anomaly.cycles.front()) text += "1. " + prose(spoken(told.why)) + "\n";
+  return text;
+}
+
 std::string other_findings(const std::vector<Finding>& found) {
   if (found.size() < 2) return {};
   std::string text = "\n### Other contradictions\n\n";
@@ -95,7 +102,9 @@ std::string render_markdown(const ReportInput& input) {
   const std::string reproduce = "\n### Reproduce\n\n" + block(commands_text);
   std::vector<std::string> parts;
   if (!found.empty() && found.front().first != nullptr) {
-    parts.push_back("\n### Longest legal prefix\n\n" + prefix_table(*input.history, *found.front().first));
+    const Anomaly& anomaly = *found.front().first;
+    parts.push_back(anomaly.level.empty() ? "\n### Longest legal prefix\n\n" + prefix_table(*input.history, anomaly)
+                                          : edge_list(anomaly));
   }
   parts.push_back(other_findings(found));
   parts.push_back(story_list(input));

@@ -5,6 +5,9 @@
 #include <string>
 #include <vector>
 
+#include <faultline/tested.hpp>
+
+#include "isolation.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -73,6 +76,16 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
     text += paint.bold(headline(input)) + about(found[i], input) + "\n" + found[i].sentence + "\n";
   }
   if (found.size() > max_blocks) text += fmt::format("and {} more\n", found.size() - max_blocks);
+  if (const Isolation* isolation = isolation_of(input); isolation != nullptr && !untested(*input.verdict)) {
+    for (const std::string state : {"holds", "broken", "undecided"}) {
+      const std::string names = levels_text(*isolation, state);
+      if (!names.empty())
+        text += paint.dim(state + ":") + " " + names +
+                (state == "holds"    ? ", and all weaker\n"
+                 : state == "broken" ? ", and all stronger\n"
+                                     : "\n");
+    }
+  }
   text += paint.dim("operations:") + " " + outcomes_text(*input.history) + "\n";
   const std::string page = report_file(input);
   text += paint.dim("report:") + " " +

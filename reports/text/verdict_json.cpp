@@ -30,6 +30,7 @@
 
 #include <faultline/tested.hpp>
 
+#include "isolation.hpp"
 #include "json_writer.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -259,6 +260,20 @@ void write_details(JsonWriter& json, const ReportInput& input) {
   json.close();
 }
 
+void write_isolation(JsonWriter& json, const Isolation& isolation) {
+  json.key("consistency").string(isolation.asked).key("levels").open_object();
+  for (const auto& [level, state, anomaly] : level_rows(isolation)) {
+    json.key(level->name)
+        .open_object(true)
+        .key("verdict")
+        .string(state == "holds"    ? "valid"
+                : state == "broken" ? "invalid"
+                                    : "unknown");
+    json.key("anomaly").text_or_null(anomaly).close();
+  }
+  json.close();
+}
+
 // No answer of it could have been a violation, or hardly any.
 bool shows_nothing(const ReportInput& input) {
   return (input.verdict && untested(*input.verdict)) || !input.hardly_answered.empty();
@@ -303,6 +318,7 @@ std::string render_verdict_json(const ReportInput& input) {
   }
   if (!input.failure.empty()) json.key("error").string(spoken(input.failure));
   write_totals(json, input);
+  if (const Isolation* isolation = isolation_of(input)) write_isolation(json, *isolation);
   if (!input.observed.empty()) {
     json.key("observed").open_list();
     for (const Observation& seen : input.observed)

@@ -36,3 +36,10 @@ target_include_directories(simulator_figures PRIVATE "${PROJECT_SOURCE_DIR}/test
 add_executable(packet_paths packet_paths.cpp)
 target_link_libraries(packet_paths PRIVATE faultline::live faultline_flags fmt::fmt Threads::Threads)
 target_include_directories(packet_paths PRIVATE "${PROJECT_SOURCE_DIR}")
+
+add_executable(txn_history txn_history.cpp "${PROJECT_SOURCE_DIR}/tests/checker/txn/database.cpp")
+target_link_libraries(txn_history PRIVATE faultline::history faultline_flags)
+target_include_directories(txn_history PRIVATE "${PROJECT_SOURCE_DIR}")
+
+add_executable(echo_client echo_client.cpp)
+target_link_libraries(echo_client PRIVATE faultline_flags)

@@ -13,6 +13,9 @@
 //                 refuses a token older than one it has seen. Two may believe that they hold the lock; that is no fault here.
 //   lease         a key is granted a lease that is kept alive for a while; all read it until it is gone. How long it must
 //                 live and may live: Lease in models.hpp.
+//   append, wr, long-fork, write-skew
+//                 txn [[r key nil] [append key n] [w key n] …], whose completion has what was read. Every key is read at the end.
+//   bank          transfer {from to amount}, refused if the money is not there, and read of all balances.
 //
 // Of register, cas-register, kv-append and set:
 // All workers work on all keys: every operation draws a random key among those live. That is what finds stale and lost
@@ -51,7 +54,9 @@ struct WorkloadOptions {
 };
 
 // What the keys of a workload stand for: a client performs `read` differently on each.
-enum class Objects : std::uint8_t { values, sets, locks, leases, queues };
+enum class Objects : std::uint8_t { values, sets, locks, leases, queues, transactions, accounts };
+// Of the workload `bank`: accounts 0 to 7, and what one holds that nobody has written.
+inline constexpr std::int64_t bank_accounts = 8, opening_balance = 10;
 // Whether clients have to keep what they hold alive.
 constexpr bool are_held(Objects objects) { return objects == Objects::locks || objects == Objects::leases; }
 

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "checker/txn/judge.hpp"
 #include "checking.hpp"
 #include "commands.hpp"
 #include "judge.hpp"
@@ -79,6 +80,15 @@ Result<Checked> check_one(const std::vector<std::string>& paths, const Settings&
   options.stop_at_first = settings.flag("stop-at-first");
   auto judged = unfinished.empty() ? judge(*input.history, model, std::move(options), limits, want_certificate, console)
                                    : Judgement{.verdict = unread(loaded.value())};
+  // Registers whose values repeat have no versions, and can still be searched for a legal order.
+  if (!judged && judged.error().remedy == txn::write_each_value_once && settings.text("model") == "auto") {
+    if (auto searched = judge(*input.history, "multi-register", check_options(settings, read.format), limits,
+                              want_certificate, console)) {
+      console.note(
+          fmt::format("{}: {}: judged as a multi-register, without isolation levels", path, judged.error().message));
+      judged = std::move(searched);
+    }
+  }
   if (!judged) return in_file(join(paths, " + "), judged.error());
   Judgement& judgement = judged.value();
   for (const Remark& remark : read.remarks) judgement.verdict.ignored.push_back(remark.text);

@@ -63,7 +63,7 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
   for (const Remark& remark : read.value().remarks) console.note(fmt::format("{}: {}", path, remark.text));
   std::string model = settings.text("model");
   if (model == "auto") {
-    auto chosen = choose_model(read.value().history);
+    auto chosen = settings.given("consistency") ? std::string(transactions_model) : choose_model(read.value().history);
     if (!chosen) return chosen.error();
     model = std::move(chosen).value();
     console.note(
@@ -87,6 +87,7 @@ CheckOptions check_options(const Settings& settings, Format format) {
   options.initial = settings.value("initial");
   options.failed_cas = settings.text("failed-cas") == "observe" ? FailedCas::observe : FailedCas::drop;
   options.nil_read = nil_is_unknown(settings, format) ? NilRead::unknown : NilRead::value;
+  options.consistency = settings.text("consistency");
   options.engine = settings.text("engine");
   options.returns = settings.text("returns") == "previous" ? Returns::previous : Returns::ignored;
   options.least_first = settings.flag("least-first");
@@ -96,7 +97,8 @@ CheckOptions check_options(const Settings& settings, Format format) {
 
 std::string meaning_of(const Settings& settings) {
   std::vector<std::string> flags;
-  for (const char* name : {"failed-cas", "nil-read", "initial", "returns", "capacity", "format", "fields", "order"}) {
+  for (const char* name :
+       {"consistency", "failed-cas", "nil-read", "initial", "returns", "capacity", "format", "fields", "order"}) {
     if (settings.given(name)) flags.push_back(fmt::format("--{} {}", name, shell_word(settings.text(name))));
   }
   for (const char* name : {"independent", "least-first"}) {
@@ -113,7 +115,7 @@ std::string meaning_of_native(const Settings& settings, Format format) {
   std::vector<std::string> flags;
   if (settings.text("failed-cas") == "observe") flags.emplace_back("--failed-cas observe");
   if (nil_is_unknown(settings, format)) flags.emplace_back("--nil-read unknown");
-  for (const char* name : {"initial", "returns", "capacity"}) {
+  for (const char* name : {"consistency", "initial", "returns", "capacity"}) {
     if (settings.given(name)) flags.push_back(fmt::format("--{} {}", name, shell_word(settings.text(name))));
   }
   if (settings.flag("least-first")) flags.emplace_back("--least-first");

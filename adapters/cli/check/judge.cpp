@@ -51,6 +51,7 @@ std::string progress_text(const CheckProgress& progress, const Limits& limits) {
 // Proofs of every key that was decided the way the whole verdict was.
 std::optional<Certificate> certify(const History& history, const std::string& model, const CheckOptions& options,
                                    const Verdict& verdict) {
+  if (verdict.isolation && verdict.kind != VerdictKind::unknown) return make_certificate(history, verdict, options);
   std::vector<KeyProof> proofs;
   if (verdict.kind == VerdictKind::valid) {
     for (const KeyVerdict& key : verdict.by_key) {
@@ -229,12 +230,23 @@ bool suits(std::string_view name, const Signs& signs) {
          });
 }
 
+// By the first operation. Jepsen calls those of some tests read, write and insert; steps named "read" and "write" are a multi-register's.
+bool has_transactions(const History& history) {
+  if (history.operation_count() == 0) return false;
+  const Operation first = history.operation(0);
+  if (first.f == "insert") return first.input.is_pair();
+  const Value step = first.input.is_list() && !first.input.as_list().empty() ? first.input.as_list().front() : Value();
+  const Value kind = step.is_list() && step.as_list().size() == 3 ? step.as_list().front() : Value();
+  const std::string_view word = kind.is_string() || kind.is_keyword() ? kind.as_text() : "";
+  return word == "r" || word == "w" || (first.f == "txn" && word != "read" && word != "write");
+}
+
 // The simplest first.
 std::vector<std::string_view> suitable_models(const Signs& signs) {
   std::vector<std::string_view> suitable;
-  for (const std::string_view name :
-       {"register", "cas-register", "kv", "mutex", "fenced-mutex", "set", "counter", "append-list", "fifo-queue",
-        "stack", "unique-ids", "bank", "multi-register", "unordered-queue", "priority-queue", "fencing", "lease"}) {
+  for (const std::string_view name : {"register", "cas-register", "kv", "mutex", "fenced-mutex", "set", "counter",
+                                      "append-list", "fifo-queue", "stack", "unique-ids", "bank", "bank-total",
+                                      "multi-register", "unordered-queue", "priority-queue", "fencing", "lease"}) {
     if (suits(name, signs)) suitable.push_back(name);
   }
   return suitable;
@@ -243,6 +255,7 @@ std::vector<std::string_view> suitable_models(const Signs& signs) {
 }  // namespace
 
 Result<std::string> choose_model(const History& history) {
+  if (has_transactions(history)) return std::string(transactions_model);
   const Signs signs = signs_of(history);
   const auto suitable = suitable_models(signs);
   if (!suitable.empty()) return std::string(suitable.front());
@@ -252,7 +265,8 @@ Result<std::string> choose_model(const History& history) {
 }
 
 std::string also_possible(const History& history, std::string_view chosen) {
-  if (chosen == "register" || chosen == "cas-register") return "";  // others only know more
+  if (chosen == "register" || chosen == "cas-register" || chosen == transactions_model)
+    return "";  // others only know more
   auto suitable = suitable_models(signs_of(history));
   std::erase(suitable, chosen);
   return suitable.empty() ? "" : fmt::format("; also possible: {}", fmt::join(suitable, ", "));

@@ -26,11 +26,11 @@ std::string gathered(const Rows& rows, Of of, std::string_view separator = "|") 
   return join(all, separator);
 }
 
-// The simulator has one version of its daemon, and no clients that keep leases alive.
+// The simulator has one version of its daemon, and no queues, nor clients that keep leases alive.
 Choices choices_of(bool is_live) {
   const auto target = [=](const live::TargetFacts& facts) { return is_live || facts.is_simulated ? facts.name : ""; };
   const auto workload = [=](const WorkloadInfo& info) {
-    return is_live || info.objects < Objects::locks ? info.name : "";
+    return is_live || (!are_held(info.objects) && info.objects != Objects::queues) ? info.name : "";
   };
   const auto package = [=](const Package& one) {
     return one.name != sequences_package && (is_live || one.kind != "upgrade") ? one.name : "";
@@ -56,7 +56,10 @@ std::string language_choices() {
   return gathered(systems::starter_languages, [](const systems::StarterLanguage& language) { return language.name; });
 }
 std::string model_choices() {
-  return gathered(model_names(), [](std::string_view name) { return name; });
+  return gathered(model_names(), [](std::string_view name) { return name; }) + "|bank-total|txn";
+}
+std::string level_choices() {
+  return gathered(levels(), [](const Level& level) { return level.name; });
 }
 
 std::string fsync_by_target() {

@@ -15,6 +15,7 @@ std::string reads_choices();
 std::string fsync_choices();
 std::string preset_choices();
 std::string model_choices();
+std::string level_choices();
 std::string language_choices();
 
 // For help: "raft always, off; redis always, everysec, no", of the targets that have a choice.

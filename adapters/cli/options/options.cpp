@@ -1,6 +1,7 @@
 #include "options.hpp"
 
 #include <faultline/context.hpp>
+#include <faultline/isolation.hpp>
 #include <faultline/text.hpp>
 #include <faultline/time.hpp>
 
@@ -24,10 +25,16 @@ using enum OptionKind;
 constexpr const char* formats = "auto|jsonl|jepsen-edn|jepsen-log|jepsen-tsv|kv-log";
 constexpr const char* orders = "auto|lines|time";
 
+OptionSpec consistency_option() {
+  return {"consistency",  text, "LEVEL", "", "of transactions: the level that has to hold; default: the first",
+          level_choices()};
+}
+
 // How a history is read and what it means: of every verb that judges one.
 std::vector<OptionSpec> meaning_options() {
   return {
       {"model", text, "MODEL", "auto", "what the object should behave as", model_choices()},
+      consistency_option(),
       {"format", choice, "FORMAT", "auto", "how the history is written", formats},
       {"independent", flag, "", "", "every client value is [key value]: judge each key alone", ""},
       {"fields", list, "FIELD=NAME,…", "",
@@ -144,6 +151,7 @@ std::vector<OptionSpec> run_options() {
       {"endpoints", list, "URL,…", "",
        "test a cluster that is already running (no process or network faults); without URLs: $ETCDCTL_ENDPOINTS", ""},
       {"workload", choice, "WORKLOAD", "register", "what the clients do", live.workloads},
+      consistency_option(),
       {"nemesis", list, "FAULTS", "partition,kill,pause", "which faults to inject", live.packages},
       {"schedule", text, "FILE", "", "perform these faults, at their times and events, instead of drawn ones", ""},
       {"binary", text, "PROGRAM", "", "the daemon to run: " + cluster_targets(", ") + "; default: the usual one", ""},
@@ -333,7 +341,9 @@ const OptionSpec* find_option(const VerbSpec& verb, std::string_view name) {
 
 std::optional<std::string> why_not(const OptionSpec& option, std::string_view text) {
   switch (option.kind) {
-    case OptionKind::text: return text.empty() ? std::optional<std::string>("needs a value") : std::nullopt;
+    case OptionKind::text:
+      if (option.name == "consistency" && find_level(text) == nullptr) return not_a_choice(option, text);
+      return text.empty() ? std::optional<std::string>("needs a value") : std::nullopt;
     case flag: return text == "true" || text == "false" ? std::nullopt : std::optional<std::string>("is true or false");
     case number: {
       const auto [least, most] = range_of(option.name);

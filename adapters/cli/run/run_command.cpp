@@ -145,6 +145,11 @@ Result<Setup> prepare(Settings& settings, const Schedule* schedule, Console& con
                                                             .ttl = settings.duration("ttl")});
   if (!workload) return workload.error();
   setup.workload = std::move(workload).value();
+  if (settings.given("consistency") && setup.workload.info.model != transactions_model)
+    return Error::bad_input("--consistency is for workloads of transactions", "leave it out, or use --workload append");
+  if (settings.given("consistency") && settings.flag("online") &&
+      find_level(settings.text("consistency")) != &levels().front())
+    return Error::bad_input("--online judges strict serializability alone", "leave it out, or --consistency");
   if (schedule != nullptr) setup.events = board_of(*schedule);
   if (auto possible = refuse_impossible(settings, schedule, setup.events.get(), console); !possible)
     return possible.error();
@@ -420,12 +425,14 @@ int judge_run(const RunDirectory& directory, ReportInput& input, const Settings&
     progress->phase("check");
     limits.on_progress = [progress](const CheckProgress& now) { progress->checked(now); };
   }
-  auto judged = judge(*input.history, model_of(settings.text("workload")), {}, limits, true, console);
+  auto judged = judge(*input.history, model_of(settings.text("workload")),
+                      {.consistency = settings.text("consistency")}, limits, true, console);
   if (!judged) {
     if (!broke) input.failure = in_one_sentence(judged.error());
     input.ending = Ending::harness_failure;
     return finish(directory, input, std::nullopt, settings, console, afterword);
   }
+  if (settings.given("consistency")) input.model_options = "--consistency " + settings.text("consistency");
   input.verdict = std::move(judged.value().verdict);
   input.certificate_verified = judged.value().certificate_verified;
   input.time_limit = limits.time;

@@ -41,6 +41,8 @@ Result<Source> source_of(const Settings& settings) {
   if (source.out.empty()) source.out = directory.value().file("minimal.jsonl").string();
   if (!settings.given("model"))
     source.settings.set("model", std::string(find_workload(run.value().text("workload")).value().model));
+  if (!settings.given("consistency") && run.value().given("consistency"))
+    source.settings.set("consistency", run.value().text("consistency"));
   if (!settings.given("format")) source.settings.set("format", "jsonl");
   return source;
 }

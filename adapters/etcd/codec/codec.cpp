@@ -11,6 +11,7 @@
 
 #include "reply.hpp"
 #include "text.hpp"
+#include "transaction.hpp"
 
 namespace faultline::etcd {
 namespace {
@@ -126,6 +127,8 @@ Result<Conversation> Conversation::start(const Event& invocation, const CodecOpt
   const std::string key = to_base64(options.key_prefix + key_text.value());
   const std::string& f = invocation.f;
   if (options.objects == Objects::sets) return start_on_set(invocation, options, key_text.value());
+  if (options.objects == Objects::transactions || options.objects == Objects::accounts)
+    return start_transaction(invocation, options);
   if (options.objects != Objects::values) {
     return Error::bad_input("locks and leases need a client that remembers what it holds", "this one cannot run them");
   }
@@ -252,6 +255,8 @@ Result<std::optional<Completion>> Conversation::understand(const Success& reply)
   switch (step_) {
     case Step::read:
     case Step::append_read: return understand_range(reply);
+    case Step::snapshot: return understand_snapshot(reply);
+    case Step::commit: return understand_commit(reply);
     case Step::read_set: return understand_set(reply);
     case Step::cas:
     case Step::append_write: return understand_txn(reply);
@@ -316,6 +321,63 @@ Result<std::optional<Completion>> Conversation::understand_set(const Success& re
     elements.push_back(from_stored(std::string_view(*its_key).substr(key_.size())));
   }
   return std::optional(Completion{.type = EventType::ok, .value = Value::list(std::move(elements))});
+}
+
+Result<Conversation> Conversation::start_transaction(const Event& invocation, const CodecOptions& options) {
+  const auto keys = keys_of(options.objects, invocation.value);
+  if (!keys) return keys.error();
+  Conversation talk(Step::snapshot, invocation.value);
+  talk.objects_ = options.objects;
+  std::vector<std::string> ranges;
+  for (const auto& entry : keys.value()) {
+    const auto text = to_stored(entry.first);
+    if (!text) return text.error();
+    talk.key_ = talk.keys_.emplace_back(entry.first, to_base64(options.key_prefix + text.value())).second;
+    ranges.push_back(
+        joined({R"({"request_range":)", range_body(talk.key_, options.reads == Reads::serializable), "}"}));
+  }
+  talk.request_ = {"/v3/kv/txn", fmt::format(R"({{"success":[{}]}})", fmt::join(ranges, ",")), false};
+  return talk;
+}
+
+Result<std::optional<Completion>> Conversation::understand_snapshot(const Success& reply) {
+  const auto responses = list_field(reply.object, "responses");
+  if (!responses || responses->size() != keys_.size()) return Error::environment("not one response for each key");
+  Values values;
+  std::vector<std::string> compares, puts;
+  for (const auto& [key, bytes] : keys_) {
+    const auto range = field((*responses)[compares.size()], "response_range");
+    const auto found =
+        range && range->is_object() ? parse_range(*range, bytes) : Error::environment("a response is no range");
+    if (!found) return found.error();
+    values[key] = found.value().value;
+    compares.push_back(fmt::format(R"({{"key":"{}","target":"MOD","result":"EQUAL","mod_revision":"{}"}})", bytes,
+                                   found.value().mod_revision));
+  }
+  const Evaluated done = evaluate(objects_, input_, std::move(values));
+  if (!done.refusal.empty()) return std::optional(definite(done.refusal));
+  if (done.writes.empty()) return std::optional(Completion{.type = EventType::ok, .value = done.result});
+  for (const auto& [key, bytes] : keys_) {
+    if (!done.writes.contains(key)) continue;
+    const auto stored = to_stored(done.writes.at(key));
+    if (!stored) return std::optional(definite(stored.error().message));
+    puts.push_back(put_operation(bytes, stored.value()));
+  }
+  step_ = Step::commit;
+  result_ = done.result;
+  request_ = {"/v3/kv/txn",
+              fmt::format(R"({{"compare":[{}],"success":[{}],"failure":[{{"request_range":{}}}]}})",
+                          fmt::join(compares, ","), fmt::join(puts, ","), range_body(key_, false)),
+              true};
+  return std::optional<Completion>();
+}
+
+Result<std::optional<Completion>> Conversation::understand_commit(const Success& reply) const {
+  const auto succeeded = bool_field(reply.object, "succeeded");
+  if (!succeeded) return Error::environment("succeeded is no boolean");
+  if (*succeeded) return std::optional(Completion{.type = EventType::ok, .value = result_});
+  if (const auto range = parse_txn_range(reply.object, key_); !range) return range.error();
+  return std::optional(definite("conflict: a key changed between the reads and the commit"));
 }
 
 Event to_event(const Event& invocation, std::string_view node, const Completion& completion) {

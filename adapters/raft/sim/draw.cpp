@@ -137,7 +137,9 @@ Result<void> check(const SimRun& run) {
   }
   if (*run.operation_timeout <= Duration::zero()) return refuse("operation_timeout: longer than 0");
   if (auto workload = make_workload(*run.workload, {.seed = run.seed}); !workload) return workload.error();
-  if (find_workload(*run.workload).value().objects >= Objects::locks) {
+  const Objects objects = find_workload(*run.workload).value().objects;
+  if (objects == Objects::queues) return refuse("workload: the Raft has no queues");
+  if (are_held(objects)) {
     return Error::bad_input(
         fmt::format("the workload '{}' needs clients that keep leases alive, which simulated ones do not",
                     *run.workload),

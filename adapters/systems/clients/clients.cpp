@@ -68,7 +68,7 @@ class Clients::Worker {
   Question question_of(const Event& invocation) {
     if (invocation.f == "grant") all_.lease_ttl_ = invocation.value;
     return {.f = invocation.f,
-            .key = all_.key(invocation.key.as_text()),
+            .key = all_.key(invocation.key.is_null() ? "t" : invocation.key.as_text()),
             .value = invocation.f == "keep" ? all_.lease_ttl_ : invocation.value,
             .objects = all_.options_.workload.objects,
             .process = invocation.process};
@@ -183,6 +183,7 @@ Question Clients::first_question() const {
                     .key = options_.key_prefix + "ready-" + live::fresh_run_id(),
                     .objects = options_.workload.objects};
   if (question.f == "acquire") question.value = 1000;
+  if (question.f == "txn") question.value = Value::list({Value::list({"r", 0, {}})});
   return question;
 }
 

@@ -97,6 +97,7 @@ std::optional<Value> result_in(std::string body, const Question& question, const
 
 std::string_view object_field(Objects objects) {
   if (objects == Objects::sets) return R"(,"object":"set")";
+  if (objects == Objects::accounts) return R"(,"object":"bank")";
   return objects == Objects::leases ? R"(,"object":"lease")" : "";
 }
 
@@ -115,7 +116,7 @@ Value lease_result(const Question& question, const Value& said, Duration asked, 
 
 bool has_result(const Question& question) {
   const std::string& f = question.f;
-  return f == "read" || f == "get" || f == "dequeue" || f == "acquire" || f == "keep";
+  return f == "read" || f == "get" || f == "dequeue" || f == "acquire" || f == "keep" || f == "txn";
 }
 
 std::string line_of(std::int64_t id, const Question& question, std::string_view node) {

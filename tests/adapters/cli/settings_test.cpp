@@ -1,4 +1,5 @@
 #include "adapters/cli/options/settings.hpp"
+#include "adapters/cli/options/units.hpp"
 
 #include <gtest/gtest.h>
 

@@ -12,7 +12,7 @@ class Described(AsAUser):
                              f'client.run = ["python3", "{HERE}/objects.py", "client", "{{client}}"]\n')
         self.assertNotIn('degraded', self.sh('faultline doctor --system s.toml --nodes 1 --check-client'))
         options = '--system s.toml --nodes 1 --concurrency 3 --nemesis none --ttl 1s --workload '
-        for workload in 'kv-append set queue lock fenced-lock lease'.split():
+        for workload in 'kv-append set queue lock fenced-lock lease append bank'.split():
             self.valid(options + workload, 2)
         self.sh(f'PLANT=stack faultline run --time-limit 5s {options} queue', 1)
 

@@ -21,6 +21,21 @@ def perform(f, key, value, object=None, **_):
         if is_alive and f != 'read':
             data[key] = now + value
         return {'value': is_alive}
+    if f == 'txn':
+        for step in value:
+            if step[0] == 'r':
+                step[2] = data.get((key, step[1]))
+            else:
+                data[key, step[1]] = step[2] if step[0] == 'w' else [*data.get((key, step[1]), []), step[2]]
+        return {'value': value}
+    if object == 'bank':
+        balances = data.setdefault(key, [10] * 8)
+        if value and balances[value['from']] < value['amount']:
+            return {'type': 'fail'}
+        if value:
+            balances[value['from']] -= value['amount']
+            balances[value['to']] += value['amount']
+        return {'value': balances}
     if f in ('read', 'get'):
         return {'value': data.get(key)}
     if f == 'dequeue':

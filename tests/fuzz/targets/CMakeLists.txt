@@ -23,7 +23,7 @@ add_subdirectory("${root}/history" history)
 
 # Of the larger rooms only what reads files.
 add_library(faultline_fuzz_readers STATIC ../exercise.cpp ../readers.cpp ../certificate.cpp ../schedule.cpp ../settings.cpp choices.cpp
-  ${root}/checker/proof/certificate.cpp ${root}/checker/proof/digest.cpp ${root}/checker/verdict.cpp
+  ${root}/checker/proof/certificate.cpp ${root}/checker/proof/digest.cpp ${root}/checker/verdict.cpp ${root}/checker/txn/levels.cpp
   ${root}/nemesis/schedule.cpp ${root}/nemesis/fault.cpp ${root}/nemesis/grudge.cpp ${root}/nemesis/resolve.cpp ${root}/nemesis/drawing/packages.cpp
   ${root}/nemesis/drawing/draw.cpp ${root}/nemesis/kinds.cpp ${root}/nemesis/parameters.cpp
   ${root}/adapters/cli/options/settings.cpp ${root}/adapters/cli/options/password.cpp ${root}/adapters/cli/files.cpp ${root}/adapters/cli/options/options.cpp ${root}/adapters/cli/options/units.cpp)

@@ -11,6 +11,7 @@ std::string reads_choices() { return "index|lease|linearizable|serializable"; }
 std::string fsync_choices() { return "always|off"; }
 std::string preset_choices() { return "default"; }
 std::string language_choices() { return "python|http"; }
+std::string level_choices() { return "serializable"; }
 std::string model_choices() { return "register"; }
 std::string fsync_by_target() { return ""; }
 std::string cluster_targets(std::string_view) { return ""; }

@@ -17,6 +17,8 @@
 // of sets (Objects::sets)
 //   add e         put of a key of the element's own
 //   read          range over them: the list of elements
+// of transactions and accounts
+//   any           a txn that reads all its keys; if it writes, a second one that does so if none has changed since. Else it is `fail`.
 // Locks and leases, which a client must remember: holding.hpp.
 //
 // Encoding. A key is `key_prefix` followed by the JSON text of the operation's key, a value is its JSON text: null,
@@ -100,10 +102,11 @@ class Conversation {
   [[nodiscard]] Completion broken(bool sent, std::string why) const;
 
  private:
-  enum class Step : std::uint8_t { read, put, remove, cas, append_read, append_write, read_set };
+  enum class Step : std::uint8_t { read, put, remove, cas, append_read, append_write, read_set, snapshot, commit };
 
   static Result<Conversation> start_on_set(const Event& invocation, const CodecOptions& options,
                                            const std::string& key);
+  static Result<Conversation> start_transaction(const Event& invocation, const CodecOptions& options);
   Conversation(Step step, Value input) : step_(step), input_(std::move(input)) {}
   [[nodiscard]] Completion indefinite(std::string error) const;  // info if the request may have written, else fail
   [[nodiscard]] Completion definite(std::string error) const;    // fail
@@ -114,12 +117,18 @@ class Conversation {
   Result<std::optional<Completion>> understand_range(const Success& reply);
   Result<std::optional<Completion>> understand_txn(const Success& reply) const;
   Result<std::optional<Completion>> understand_set(const Success& reply) const;
+  Result<std::optional<Completion>> understand_snapshot(const Success& reply);
+  Result<std::optional<Completion>> understand_commit(const Success& reply) const;
 
   Step step_;
   Value input_;      // of the invocation
   Value absent_;     // what a read of a missing key shows
   std::string key_;  // base64
   Request request_;
+  // Of a transaction.
+  Objects objects_ = Objects::values;
+  std::vector<std::pair<Value, std::string>> keys_;  // each with its base64
+  Value result_;                                     // if it commits
 };
 
 // What a member says of itself (maintenance/status): answered locally, so it is a belief, not a fact about the cluster.

@@ -101,7 +101,7 @@ struct Txn {
   std::vector<Operation> success;
   std::vector<Operation> failure;
 
-  friend bool operator==(const Txn&, const Txn&) = default;
+  friend bool operator==(const Txn&, const Txn&);
 };
 
 struct Operation {
@@ -109,6 +109,8 @@ struct Operation {
 
   friend bool operator==(const Operation&, const Operation&) = default;
 };
+
+inline bool operator==(const Txn&, const Txn&) = default;
 
 struct Compaction {
   Revision revision = 0;
@@ -210,7 +212,7 @@ struct TxnReply {
   bool succeeded = false;
   std::vector<OperationReply> responses;
 
-  friend bool operator==(const TxnReply&, const TxnReply&) = default;
+  friend bool operator==(const TxnReply&, const TxnReply&);
 };
 
 // `revision` is what a txn response's header shows; a nested transaction's is 0: etcd sends none.
@@ -220,6 +222,8 @@ struct OperationReply {
 
   friend bool operator==(const OperationReply&, const OperationReply&) = default;
 };
+
+inline bool operator==(const TxnReply&, const TxnReply&) = default;
 
 struct CompactionReply {
   friend bool operator==(const CompactionReply&, const CompactionReply&) = default;

@@ -1,0 +1,75 @@
+#include <faultline/isolation.hpp>
+
+#include <array>
+
+namespace faultline {
+
+std::span<const Level> levels() {
+  using enum Level::Rule;
+  using enum Level::Timing;
+  static constexpr Level all[] = {
+      {"strict-serializable", serial, strict, "as if one after the other, in an order that respects real time"},
+      {"session-serializable", serial, session, "as if one after the other, each client's in their order"},
+      {"serializable", serial, any, "as if one after the other; reads are of single keys, not of predicates"},
+      {"repeatable-read", serial, any, "Adya's PL-2.99, which without predicates is serializable"},
+      {"strict-snapshot-isolation", snapshot, strict,
+       "snapshot isolation, and a snapshot has all that was completed before"},
+      {"session-snapshot-isolation", snapshot, session,
+       "snapshot isolation, and a snapshot has all that its client did before"},
+      {"snapshot-isolation", snapshot, any, "each reads one snapshot, and no two write the same key at the same time"},
+      {"causal", causal, session, "each sees all that leads to it through reads and clients' orders"},
+      {"session-read-atomic", atomic, session, "read atomic, and each sees what its client wrote before"},
+      {"read-atomic", atomic, any, "who sees one write of a transaction sees all of them"},
+      {"read-your-writes", read_your_writes, any, "a client reads nothing older than its last write to that key"},
+      {"monotonic-reads", monotonic_reads, any, "a client reads nothing older than its last read of that key"},
+      {"strict-read-committed", committed, strict, "read committed, in an order that respects real time"},
+      {"session-read-committed", committed, session, "read committed, each client's in their order"},
+      {"monotonic-writes", monotonic_writes, any, "a client's writes to a key take effect in their order"},
+      {"writes-follow-reads", writes_follow_reads, any, "a client's write comes after what it last read of that key"},
+      {"read-committed", committed, any,
+       "Adya's PL-2: each reads its own writes, and else only what was committed before it"},
+      {"strict-read-uncommitted", uncommitted, strict, "read uncommitted, in an order that respects real time"},
+      {"session-read-uncommitted", uncommitted, session, "read uncommitted, each client's in their order"},
+      {"read-uncommitted", uncommitted, any,
+       "Adya's PL-1: all lists show one order of the writers, and no element twice"}};
+  return all;
+}
+
+const Level* find_level(std::string_view name) {
+  std::string own(name);
+  if (own.starts_with("strong-")) own = own.starts_with("strong-session-") ? own.substr(7) : "strict" + own.substr(6);
+  for (const Level& level : levels()) {
+    if (level.name == own) return &level;
+  }
+  return nullptr;
+}
+
+bool implies(const Level& stronger, const Level& weaker) {
+  if (stronger.timing < weaker.timing) return false;
+  if (stronger.rule == weaker.rule) return true;
+  const Level::Rule rule = stronger.rule > Level::serial ? Level::committed : stronger.rule;
+  if (weaker.rule <= Level::serial) return rule >= weaker.rule;
+  const Level::Rule needed = weaker.rule == Level::read_your_writes  ? Level::atomic
+                             : weaker.rule == Level::monotonic_reads ? Level::causal
+                                                                     : Level::committed;
+  return stronger.timing != Level::any && rule >= needed;
+}
+
+std::string_view to_string(Dependency::Kind kind) {
+  return std::array{"ww", "wr", "rw", "session", "real-time", "known"}[kind];
+}
+
+// Of refutations that of the weakest level, which says most.
+const LevelProof* Isolation::proof_of(const Level& level) const {
+  const LevelProof* found = nullptr;
+  for (const LevelProof& proof : proofs) {
+    const Level* its = find_level(proof.level);
+    if (its == nullptr || !(proof.refutation ? implies(level, *its) : implies(*its, level))) continue;
+    if (found == nullptr ||
+        (proof.refutation && !implies(*its, *find_level(found->level)) && implies(*find_level(found->level), *its)))
+      found = &proof;
+  }
+  return found;
+}
+
+}  // namespace faultline

@@ -1,0 +1,374 @@
+#include "telling.hpp"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
+#include <faultline/client_names.hpp>
+#include <faultline/text.hpp>
+
+#include "excerpt.hpp"
+#include "judge.hpp"
+
+namespace faultline::txn {
+namespace {
+
+class Teller {
+ public:
+  Teller(const Index& index, const LevelProof& proof)
+      : index_(index), reader_(*index.reader), history_(reader_.history()), proof_(proof), wrong_(*proof.refutation) {
+    cited_.insert(wrong_.transactions.begin(), wrong_.transactions.end());
+    if (wrong_.cycles.empty()) keys_.insert(token(wrong_.key));
+    for (const Cycle& cycle : wrong_.cycles) {
+      for (const Dependency& edge : cycle) {
+        cited_.insert({edge.from, edge.to, edge.via});
+        cited_.insert(edge.witnesses.begin(), edge.witnesses.end());
+        if (edge.kind != Dependency::session && edge.kind != Dependency::real_time) keys_.insert(token(edge.key));
+      }
+    }
+    cited_.erase(none);
+    find_writers();
+  }
+
+  Anomaly tell(const CheckOptions& options) {
+    anomaly_.name = wrong_.anomaly;
+    anomaly_.level = proof_.level;
+    anomaly_.key = wrong_.key;
+    anomaly_.sentence =
+        wrong_.cycles.empty() ? direct_sentence(token(wrong_.key)) : cycle_sentence(wrong_.cycles.front());
+    cited_.insert(introduced_.begin(), introduced_.end());
+    anomaly_.doubt = "it was not shrunk";
+    if (options.explain) shrink(options.initial);
+    anomaly_.core.assign(cited_.begin(), cited_.end());
+    if (!cited_.contains(anomaly_.culprit)) anomaly_.culprit = anomaly_.contradicted = none;
+    return std::move(anomaly_);
+  }
+
+ private:
+  using Written = std::pair<Token, Token>;  // key and value
+
+  Token token(const Value& key) const { return *reader_.find(key); }
+
+  void find_writers() {
+    std::vector<bool> is_cited;
+    for (const Index::Key& key : index_.keys) is_cited.push_back(keys_.contains(key.token));
+    for (const Index::Write& write : index_.writes) {
+      if (write.txn == none || !is_cited[write.key]) continue;
+      const Token key = index_.keys[write.key].token;
+      for (const Step& step : steps(write.txn, key, false)) {
+        if (reader_.outcome(write.txn) != Outcome::fail || !writers_.contains({key, step.value}))
+          writers_[{key, step.value}] = write.txn;
+      }
+    }
+  }
+
+  // --- words ---
+
+  std::vector<Step> steps(Id txn, Token key, bool reads) const {
+    std::vector<Step> all = steps_in(reader_.steps(txn));
+    std::erase_if(all, [&](const Step& step) { return step.key != key || (step.kind == Step::read) != reads; });
+    return all;
+  }
+  std::vector<Token> seen_by(const Step& read) const {
+    return read.form == Step::one && !reader_.saw_beginning(read) ? std::vector{read.value}
+                                                                  : elements_in(read.elements);
+  }
+  Id writer_of(Token key, Token value) const {
+    return writers_.contains({key, value}) ? writers_.at({key, value}) : none;
+  }
+  std::string shown(Token value) const { return clip(reader_.value_of(value).to_string(), 40); }
+
+  std::string key_text(Token key) const {
+    const Value value = reader_.value_of(key);
+    return value.is_string() || value.is_keyword() ? escape_controls(clip(value.as_text(), 40)) : "key " + shown(key);
+  }
+
+  // "x = [… 4 5]"
+  std::string text_of(const Step& read) const {
+    if (read.form != Step::list)
+      return key_text(read.key) + (read.form == Step::one ? " = " + shown(read.value) : " as empty");
+    const std::vector<Token> all = elements_in(read.elements);
+    std::vector<std::string> words(all.size() > 3 ? 1 : 0, "…");
+    for (std::size_t i = all.size() > 3 ? all.size() - 2 : 0; i < all.size(); ++i) words.push_back(shown(all[i]));
+    return fmt::format("{} = [{}]", key_text(read.key), fmt::join(words, " "));
+  }
+
+  // The read in which it saw the key as the writer had left it.
+  std::string read_text(Id txn, const Value& key, Id writer) const {
+    const std::vector<Step> reads = steps(txn, token(key), true);
+    for (const Step& read : reads) {
+      const std::vector<Token> seen = seen_by(read);
+      if ((seen.empty() ? none : writer_of(read.key, seen.back())) == writer) return text_of(read);
+    }
+    return text_of(reads.back());
+  }
+
+  // "append of 3 to x"
+  std::string write_text(Id txn, const Value& key) const {
+    const Step write = steps(txn, token(key), false).back();
+    return fmt::format("{} of {} to {}", write.kind == Step::append ? "append" : "write", shown(write.value),
+                       key_text(write.key));
+  }
+
+  std::string introduce(Id txn) {
+    if (introduced_.empty()) anomaly_.culprit = txn;
+    if (!introduced_.insert(txn).second) return fmt::format("T{}", txn);
+    return fmt::format("T{} (client {}, {})", txn, client_text(history_, history_.invoked(txn)), reader_.place(txn));
+  }
+
+  std::optional<Duration> gap_of(const Dependency& edge) const {
+    const Instant end = history_.time(history_.completed(edge.from)), begin = history_.time(history_.invoked(edge.to));
+    return end == no_time || begin == no_time || begin < end ? std::nullopt : std::optional(begin - end);
+  }
+  std::string time_text(const Dependency& edge) const {
+    return fmt::format("completed {}before T{} began", gap_of(edge) ? to_text(*gap_of(edge)) + " " : "", edge.to);
+  }
+
+  // --- anomalies without a cycle ---
+
+  // What is wrong with this value that was read, if it is what the anomaly is about.
+  std::string fault_of(Id txn, const Step& read, const std::vector<Token>& seen, std::size_t at, bool is_repeated) {
+    const std::string& name = wrong_.anomaly;
+    const Id writer = writer_of(read.key, seen[at]);
+    if (name == "duplicate-elements" && is_repeated) return cited_.insert(writer == none ? txn : writer), " twice";
+    if (writer == none)
+      return name == "unwritten-read"
+                 ? ", which no transaction wrote; if the key had a value before the test, name it with --initial"
+                 : "";
+    if (name == "G1a" && reader_.outcome(writer) == Outcome::fail)
+      return ", which " + introduce(writer) + " wrote, although that failed";
+    if (name == "future-read" && writer == txn) return " before it wrote that itself";
+    const bool ends_its_part = at + 1 == seen.size() || writer_of(read.key, seen[at + 1]) != writer;
+    const std::vector<Step> writes = steps(writer, read.key, false);
+    if (name == "G1b" && writer != txn && ends_its_part && writes.back().value != seen[at])
+      return fmt::format(", a state in the middle of {}, which went on to write {}", introduce(writer),
+                         shown(writes.back().value));
+    const auto nth = std::ranges::find(writes, seen[at], &Step::value);
+    const bool is_split = (nth != writes.begin() && (at == 0 || nth[-1].value != seen[at - 1])) ||
+                          (nth + 1 != writes.end() && at + 1 < seen.size() && nth[1].value != seen[at + 1]);
+    return name == "split-appends" && is_split
+               ? ", and not beside the other appends of " + introduce(writer) + " in their order"
+               : "";
+  }
+
+  std::string fork_sentence(const std::string& who, Token key) {
+    for (const Step& one : steps(wrong_.transactions[0], key, true)) {
+      for (const Step& other : steps(wrong_.transactions[1], key, true)) {
+        const std::vector<Token> a = seen_by(one), b = seen_by(other);
+        const auto differ = std::ranges::mismatch(a, b);
+        if (differ.in1 == a.end() || differ.in2 == b.end()) continue;
+        cited_.insert({writer_of(key, *differ.in1), writer_of(key, *differ.in2)});
+        cited_.erase(none);
+        return fmt::format("{} read {} as element {} of {}, and {} read {} there.", who, shown(*differ.in1),
+                           differ.in1 - a.begin() + 1, key_text(key), introduce(wrong_.transactions[1]),
+                           shown(*differ.in2));
+      }
+    }
+    FL_ASSERT(false && "two reads were incompatible");
+  }
+
+  std::string direct_sentence(Token key) {
+    const Id txn = wrong_.transactions.front();
+    const std::string who = introduce(txn), &name = wrong_.anomaly;
+    const std::vector<Step> reads = steps(txn, key, true);
+    if (name == "incompatible-order") return fork_sentence(who, key);
+    if (name == "lost-update")
+      return fmt::format("{} and {} both read {}, and both changed it.", who, introduce(wrong_.transactions[1]),
+                         text_of(reads.front()));
+    for (const Step& read : reads) {
+      const std::vector<Token> seen = seen_by(read);
+      std::set<Token> before;
+      for (std::size_t at = 0; at < seen.size(); ++at) {
+        const std::string fault = fault_of(txn, read, seen, at, !before.insert(seen[at]).second);
+        if (!fault.empty()) return fmt::format("{} read {} in {}{}.", who, shown(seen[at]), key_text(key), fault);
+      }
+    }
+    std::vector<std::string> deeds;
+    for (const Step& step : steps_in(reader_.steps(txn))) {
+      if (step.key == key)
+        deeds.push_back(step.kind == Step::read
+                            ? "read " + text_of(step)
+                            : (step.kind == Step::write ? "wrote " : "appended ") + shown(step.value));
+    }
+    return fmt::format("{} {}: it {}.", who, name == "internal" ? "did not see its own write" : "saw a key change",
+                       clip(fmt::format("{}", fmt::join(deeds, ", then ")), 400));
+  }
+
+  // --- cycles ---
+
+  // How one that reads from another, or follows it, knows of it.
+  std::string acquaintance(Id known, Id knower) {
+    for (const Index::Read& read : index_.reads_of(knower)) {
+      if (index_.writer(read.version) != known) continue;
+      const Token key = index_.keys[index_.writes[read.version].key].token;
+      if (keys_.insert(key).second) find_writers();
+      return fmt::format("T{} saw T{}'s {}", knower, known, write_text(known, reader_.value_of(key)));
+    }
+    return fmt::format("one client did T{} and then T{}", known, knower);
+  }
+
+  std::string known_text(const Dependency& edge) {
+    std::vector<std::string> hops;
+    Id known = edge.from;
+    for (const Id witness : edge.witnesses) hops.push_back(acquaintance(std::exchange(known, witness), witness));
+    hops.push_back(acquaintance(known, edge.via));
+    if (hops.size() > 4) hops = {hops.front(), "…", hops.back()};
+    if (edge.via == edge.to)
+      return fmt::format("{}, before the {}", fmt::join(hops, ", "), write_text(edge.to, edge.key));
+    return fmt::format("{}, and T{} read {} instead of T{}'s {}", fmt::join(hops, ", "), edge.via,
+                       read_text(edge.via, edge.key, edge.to), edge.from, write_text(edge.from, edge.key));
+  }
+
+  std::string reason_for(const Dependency& edge) {
+    switch (edge.kind) {
+      case Dependency::ww:
+        return fmt::format("T{}'s {} came before T{}'s {}", edge.from, write_text(edge.from, edge.key), edge.to,
+                           write_text(edge.to, edge.key));
+      case Dependency::wr: return fmt::format("T{} saw T{}'s {}", edge.to, edge.from, write_text(edge.from, edge.key));
+      case Dependency::rw:
+        return fmt::format("T{} read {} and so missed T{}'s {}", edge.from, read_text(edge.from, edge.key, edge.via),
+                           edge.to, write_text(edge.to, edge.key));
+      case Dependency::session: return fmt::format("one client did T{} and then T{}", edge.from, edge.to);
+      case Dependency::real_time: return fmt::format("T{} {}", edge.from, time_text(edge));
+      case Dependency::known: break;
+    }
+    return known_text(edge);
+  }
+
+  // A read, and what had completed before it: the write that it missed, or a read that saw that. Empty: the cycle is another.
+  std::string stale_sentence(const Cycle& cycle) {
+    const Dependency &missed = cycle.front(), &time = cycle.back();
+    const bool was_seen = cycle.size() == 3 && cycle[1].kind == Dependency::wr && cycle[1].key == missed.key;
+    if (missed.kind != Dependency::rw || (time.kind != Dependency::real_time && time.kind != Dependency::session) ||
+        (cycle.size() != 2 && !was_seen))
+      return {};
+    const std::string reader = introduce(missed.from), earlier = introduce(time.from),
+                      read = read_text(missed.from, missed.key, missed.via);
+    anomaly_.key = missed.key;
+    anomaly_.contradicted = time.from;
+    anomaly_.gap = gap_of(time);
+    if (!was_seen)
+      return fmt::format("Stale read: {} read {}, although the {} by {} had {}.", reader, read,
+                         write_text(missed.to, missed.key), earlier, time_text(time));
+    return fmt::format("{}: {} read {}, although {} had read {} and {}.", going_back(missed.to, missed.key), reader,
+                       read, earlier, read_text(time.from, missed.key, missed.to), time_text(time));
+  }
+
+  std::string_view going_back(Id writer, const Value& key) const {
+    return steps(writer, token(key), false).back().kind == Step::append ? "A list shrank" : "A value went back";
+  }
+
+  std::string cycle_sentence(Cycle cycle) {
+    constexpr std::size_t most_told = 6, most_cases = 4;
+    for (std::size_t n = 0; n < std::min(wrong_.cycles.size(), most_cases); ++n) {
+      auto& told = anomaly_.cycles.emplace_back();
+      for (const Dependency& edge : wrong_.cycles[n]) told.push_back({edge, reason_for(edge)});
+    }
+    std::ranges::rotate(cycle, std::ranges::find_if(cycle, [](const Dependency& edge) {
+                          return edge.kind == Dependency::rw || edge.kind == Dependency::known;
+                        }));
+    const std::string cases =
+        wrong_.cycles.size() == 1 ? "" : " Any other order of these writes leads to a cycle, too.";
+    if (const std::string stale = stale_sentence(cycle); !stale.empty()) return stale + cases;
+    const Dependency& first = cycle.front();
+    const bool reads_behind = first.kind == Dependency::known && first.via != first.to &&
+                              (cycle.size() == 1 || (cycle.size() == 2 && cycle[1].kind != Dependency::known));
+    const std::string one = introduce(reads_behind ? first.via : first.from),
+                      other = introduce(reads_behind ? first.from : first.to);
+    if (reads_behind) {
+      const std::string what = wrong_.anomaly == "non-monotonic-read"
+                                   ? fmt::format("{} for {} after {}", going_back(first.from, first.key), one, other)
+                                   : fmt::format("{} missed a write of {}", one, other);
+      return fmt::format("{}: {}.", what, reason_for(first));
+    }
+    std::vector<std::string> reasons;
+    for (std::size_t i = 0; i < std::min(cycle.size(), most_told); ++i) reasons.push_back(reason_for(cycle[i]));
+    if (cycle.size() > most_told) reasons.push_back(fmt::format("and so on, through {} transactions", cycle.size()));
+    const bool is_skew = wrong_.anomaly == "G2-item" && cycle.size() == 2 && cycle[1].kind == Dependency::rw;
+    const bool is_fork = wrong_.anomaly == "G-nonadjacent" && cycle.size() == 4 && cycle[1].kind == Dependency::wr &&
+                         cycle[3].kind == Dependency::wr;
+    return fmt::format("{}{} and {} must each come before the other: {}.{}",
+                       is_skew   ? "Write skew: "
+                       : is_fork ? "Long fork: "
+                                 : "",
+                       one, other, fmt::join(reasons, "; "), cases);
+  }
+
+  // --- shrinking ---
+
+  bool keep_if_wrong(const std::set<Id>& transactions, const Value& initial) {
+    std::set<Written> hidden;
+    for (const auto& [written, writer] : writers_) {
+      if (!transactions.contains(writer)) hidden.insert(hidden.end(), written);
+    }
+    std::vector<Event> events = excerpt(reader_, transactions, keys_, hidden);
+    if (!breaks(history_of(events), *find_level(proof_.level), initial)) return false;
+    anomaly_.excerpt = std::move(events);
+    cited_ = transactions;
+    return true;
+  }
+
+  // Adds whom the cited have read, and who has read those whose outcome is unknown.
+  void widen() {
+    for (const Id txn : std::set(cited_)) {
+      for (const Step& step : steps_in(reader_.steps(txn))) {
+        if (const auto seen = seen_by(step); step.kind == Step::read && !seen.empty())
+          cited_.insert(writer_of(step.key, seen.back()));
+      }
+      for (const Index::Read& read : index_.reads_of(txn)) {
+        if (keys_.contains(index_.keys[index_.writes[read.version].key].token))
+          cited_.insert(index_.writer(read.version));
+      }
+      index_.versions_of(txn, [&](Id version) {
+        const Index::Write& write = index_.writes[version];
+        const Index::Key& key = index_.keys[write.key];
+        if (reader_.is_ok(txn) || (write.first_read == none && write.before == none)) return;
+        cited_.insert(write.first_read != none ? index_.reads[write.first_read].txn : key.longest_reader);
+        if (keys_.insert(key.token).second) find_writers();
+      });
+    }
+    cited_.erase(none);
+  }
+
+  void shrink(const Value& initial) {
+    constexpr std::size_t most_to_try = 200;
+    anomaly_.doubt = "there are too many to try without each";
+    if (cited_.size() > 10 * most_to_try) return;
+    std::set<Id> needed = introduced_;
+    for (const auto& cycle : anomaly_.cycles) {
+      for (const ToldDependency& told : cycle)
+        needed.insert({told.edge.from, told.edge.to, told.edge.kind == Dependency::known ? told.edge.via : none});
+    }
+    for (std::size_t round = 0; !keep_if_wrong(cited_, initial); ++round) {
+      const std::size_t before = cited_.size() + keys_.size();
+      widen();
+      if (round == most_to_try || before == cited_.size() + keys_.size()) return;
+    }
+    if (cited_.size() > most_to_try) return;
+    for (const Id txn : std::set(cited_)) {
+      std::set<Id> fewer = cited_;
+      fewer.erase(txn);
+      if (!needed.contains(txn)) keep_if_wrong(fewer, initial);
+    }
+    anomaly_.doubt = "what the explanation names was kept";
+  }
+
+  const Index& index_;
+  const StepReader& reader_;
+  const History& history_;
+  const LevelProof& proof_;
+  const Refutation& wrong_;
+  std::set<Id> cited_, introduced_;
+  std::set<Token> keys_;
+  std::map<Written, Id> writers_;  // of these keys
+  Anomaly anomaly_;
+};
+
+}  // namespace
+
+Anomaly tell(const Index& index, const LevelProof& proof, const CheckOptions& options) {
+  return Teller(index, proof).tell(options);
+}
+
+}  // namespace faultline::txn

@@ -1,0 +1,129 @@
+// The steps of transactions, [["r", k, v], ["w", k, v], ["append", k, v]], as bytes. Pure; not installed.
+//
+//   step   = tag key [value | count size element…]      the tag is kind + 4 × form; size counts the bytes of the elements
+//   number = seven bits a byte, the lowest first
+//
+// Keys, values and elements are *tokens*: twice a whole number from 0, or an odd number that a StepReader has given to anything else.
+// Equal lists have equal bytes, and a prefix of a list is a prefix of its bytes.
+#pragma once
+
+#include <unordered_map>
+
+#include <faultline/history.hpp>
+
+namespace faultline::txn {
+
+using Token = std::uint64_t;
+
+struct Step {
+  enum Kind : std::uint8_t { read, write, append };
+  enum Form : std::uint8_t { nothing, one, list };
+  Kind kind = read;
+  Form form = nothing;
+  std::uint32_t count = 0;  // of a list
+  Token key = 0, value = 0;
+  std::string_view elements;
+};
+
+inline constexpr std::size_t longest_number = 10;
+
+inline char* put_number(char* out, std::uint64_t number) {
+  for (; number >= 0x80; number >>= 7) *out++ = static_cast<char>(number | 0x80);
+  *out++ = static_cast<char>(number);
+  return out;
+}
+
+inline void put_number(std::string& out, std::uint64_t number) {
+  for (; number >= 0x80; number >>= 7) out += static_cast<char>(number | 0x80);
+  out += static_cast<char>(number);
+}
+
+[[gnu::always_inline]] inline std::uint64_t take_number(std::string_view& bytes) {
+  std::uint64_t number = 0;
+  for (unsigned shift = 0;; shift += 7) {
+    const auto byte = static_cast<unsigned char>(bytes.front());
+    bytes.remove_prefix(1);
+    number |= std::uint64_t{byte & 0x7fU} << shift;
+    if (byte < 0x80) return number;
+  }
+}
+
+[[gnu::always_inline]] inline Step take_step(std::string_view& bytes) {
+  const auto tag = take_number(bytes);
+  Step step{
+      .kind = static_cast<Step::Kind>(tag % 4), .form = static_cast<Step::Form>(tag / 4), .key = take_number(bytes)};
+  if (step.form == Step::one) step.value = take_number(bytes);
+  if (step.form == Step::list) {
+    step.count = static_cast<std::uint32_t>(take_number(bytes));
+    const std::size_t size = take_number(bytes);
+    step.elements = {bytes.data(), size};
+    bytes.remove_prefix(size);
+  }
+  return step;
+}
+
+std::vector<Step> steps_in(std::string_view bytes);
+std::vector<Token> elements_in(std::string_view bytes);
+void put_step(std::string& out, const Step& step);
+// `others`: what odd tokens stand for.
+Value unpacked(std::string_view bytes, std::span<const Value> others = {});
+
+// Numbers tokens from 0, as they come.
+class TokenNumbers {
+ public:
+  std::uint32_t operator()(Token token) {
+    // A table serves those that are small beside their number.
+    if (token >= table_.size() && token < 64 + 16 * std::uint64_t{count_} && large_.empty())
+      table_.resize(2 * token + 16, none);
+    std::uint32_t& number = token < table_.size() ? table_[token] : large_.try_emplace(token, none).first->second;
+    return number != none ? number : number = count_++;
+  }
+
+ private:
+  std::vector<std::uint32_t> table_;
+  std::unordered_map<Token, std::uint32_t> large_;
+  std::uint32_t count_ = 0;
+};
+
+// The steps of every operation of a history, which outlives it and does not grow meanwhile.
+class StepReader {
+ public:
+  // Bad input, with its line: what is no transaction.
+  static Result<StepReader> of(const History& history, const Value& initial);
+
+  [[nodiscard]] const History& history() const { return *history_; }
+  // As completed if it is ok; else as invoked, and then its reads say nothing.
+  [[nodiscard]] std::string_view steps(OperationIndex o) const {
+    const std::string_view packed = history_->packed(events_[o]);
+    return !packed.empty() ? packed : std::string_view(own_).substr(own_ends_[o], own_ends_[o + 1] - own_ends_[o]);
+  }
+  [[nodiscard]] Outcome outcome(OperationIndex o) const { return outcomes_[o]; }
+  [[nodiscard]] bool is_ok(OperationIndex o) const { return outcomes_[o] == Outcome::ok; }
+  // Whether a register was read before anybody wrote it.
+  [[nodiscard]] bool saw_beginning(const Step& read) const {
+    return read.form == Step::nothing || read.value == initial_;
+  }
+  [[nodiscard]] Value value_of(Token token) const;
+  [[nodiscard]] Value value_of(std::string_view steps) const { return unpacked(steps, others_); }
+  [[nodiscard]] std::optional<Token> find(const Value& value) const;
+  // "line 12", or "event 11" where there are no lines.
+  [[nodiscard]] std::string place(OperationIndex o) const;
+
+ private:
+  Token token_of(const Value& value);
+  // What is wrong with it; empty: nothing.
+  std::string add(OperationIndex o);
+  std::string add_step(const Value& step, const Value& object);
+  void add_insert(const Value& key, const Value& ids);
+
+  const History* history_ = nullptr;
+  std::vector<EventIndex> events_;  // whose value counts
+  std::vector<Outcome> outcomes_;
+  std::string own_;  // of those that the history has not packed
+  std::vector<std::size_t> own_ends_;
+  std::vector<Value> others_;
+  std::unordered_map<Value, Token> tokens_;
+  Token initial_ = UINT64_MAX;
+};
+
+}  // namespace faultline::txn

@@ -1,0 +1,204 @@
+// The evidence against an isolation level: its transactions at their true times, the edges between them, and the table of all levels.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "html_parts.hpp"
+#include "isolation.hpp"
+#include "words.hpp"
+
+namespace faultline::reports {
+namespace {
+
+constexpr std::size_t most_transactions = 12;
+
+// One row for each transaction. Edges that lead down run left of the times, those that lead up right of them: a cycle looks like one.
+class CyclePicture {
+ public:
+  CyclePicture(HtmlWriter& html, const History& history, const Anomaly& anomaly, double width)
+      : html_(html), history_(history), anomaly_(anomaly), width_(width), gutter_(width < 500 ? 62 : 110) {
+    if (!anomaly.cycles.empty()) edges_ = anomaly.cycles.front();
+    const auto add = [&](OperationIndex txn) {
+      if (txn != none && rows_.size() < most_transactions && std::ranges::count(rows_, txn) == 0) rows_.push_back(txn);
+    };
+    for (const ToldDependency& told : edges_) add(told.edge.from);
+    std::ranges::for_each(anomaly.core, add);
+    std::ranges::sort(rows_);
+    std::vector<EventIndex> events;
+    for (const OperationIndex txn : rows_) events.insert(events.end(), {history.invoked(txn), end_of(txn)});
+    is_timed_ = std::ranges::none_of(events, [&](EventIndex event) { return history.time(event) == no_time; });
+    const auto span = std::ranges::minmax(events, {}, [&](EventIndex event) { return moment(event); });
+    first_ = span.min;
+    last_ = span.max;
+  }
+
+  void draw(std::string_view class_name) {
+    const double bottom = row_height * static_cast<double>(rows_.size()) + 4;
+    html_.open("svg", {{"class", "timeline " + std::string(class_name)},
+                       {"viewBox", fmt::format("0 0 {} {}", width_, bottom + 20)},
+                       {"role", "img"},
+                       {"aria-label", spoken(anomaly_.sentence)}});
+    for (const OperationIndex txn : rows_) draw_row(txn);
+    for (std::size_t i = 0; i < edges_.size(); ++i) draw_edge(edges_[i].edge, i + 1);
+    path("axis", fmt::format("M{} {}H{}", gutter_, bottom, width_ - gutter_));
+    const std::int64_t began = history_.time(first_).time_since_epoch().count(),
+                       ended = history_.time(last_).time_since_epoch().count();
+    text("tick", gutter_, bottom + 15, is_timed_ ? to_text(Duration(began)) : fmt::format("event {}", first_));
+    text("tick", width_ - gutter_, bottom + 15,
+         is_timed_ ? to_text(elapsed(began, ended)) + " later" : fmt::format("event {}", last_), "end");
+    html_.close("svg");
+  }
+
+ private:
+  static constexpr double row_height = 62, character = 7.3;
+
+  EventIndex end_of(OperationIndex txn) const {
+    return history_.completed(txn) == none ? history_.invoked(txn) : history_.completed(txn);
+  }
+  double moment(EventIndex event) const {
+    return is_timed_ ? static_cast<double>(history_.time(event).time_since_epoch().count()) : event;
+  }
+  double x_of(EventIndex event) const {
+    return gutter_ +
+           (width_ - 2 * gutter_) * (moment(event) - moment(first_)) / std::max(1.0, moment(last_) - moment(first_));
+  }
+  double y_of(OperationIndex txn) const {
+    return row_height * static_cast<double>(std::ranges::find(rows_, txn) - rows_.begin()) + 46;
+  }
+
+  void path(const char* class_name, std::string outline) {
+    html_.empty("path", {{"class", class_name}, {"fill", "none"}, {"d", std::move(outline)}});
+  }
+  void text(const char* class_name, double x, double y, std::string_view words, const char* anchor = "start") {
+    html_.element("text", {{"class", class_name}, {"x", coordinate(x)}, {"y", coordinate(y)}, {"text-anchor", anchor}},
+                  words);
+  }
+
+  void draw_row(OperationIndex txn) {
+    const Operation operation = history_.operation(txn);
+    const double y = y_of(txn), left = x_of(operation.invoked),
+                 right = operation.is_open() ? width_ - gutter_ : x_of(operation.completed);
+    const auto room = static_cast<std::size_t>((width_ - 2 * gutter_) / character);
+    const auto fitted = [&](const std::string& words) {
+      const std::string shorter = cut(words, room - 1);
+      return shorter == words ? words : shorter.substr(0, shorter.rfind(" ("));
+    };
+    const std::string node = node_text(history_, txn),
+                      steps = steps_text(operation.is_ok() ? operation.output : operation.input);
+    const char* fate = operation.is_ok() ? "" : operation.is_open() ? " · outcome unknown" : " · failed";
+    html_
+        .open("g", {{"class", txn == anomaly_.culprit ? "bad"
+                              : operation.is_ok()     ? "ok"
+                              : operation.is_open()   ? "open"
+                                                      : "fail"}})
+        .element("title", {}, spoken(steps));
+    text(
+        "tick", gutter_, y - 29,
+        fitted(fmt::format("T{} · {}{}{}", txn, process_text(history_, txn), node.empty() ? "" : " on " + node, fate)));
+    text("label", gutter_, y - 14, fitted(steps));
+    path("tail", fmt::format("M{} {}H{}", gutter_, y, width_ - gutter_));
+    html_
+        .empty("rect", {{"class", "shape"},
+                        {"x", coordinate(left)},
+                        {"y", coordinate(y - 6)},
+                        {"width", coordinate(std::max(3.0, right - left))},
+                        {"height", "12"},
+                        {"rx", "3"}})
+        .close("g");
+  }
+
+  void draw_edge(const Dependency& edge, std::size_t number) {
+    // What is known and was not read is drawn to the reader.
+    const OperationIndex target = edge.to == none ? edge.via : edge.to;
+    if (std::ranges::count(rows_, edge.from) == 0 || std::ranges::count(rows_, target) == 0) return;
+    const bool leads_down = y_of(edge.from) < y_of(target);
+    const double out = leads_down ? -1 : 1, from = y_of(edge.from) - 4 * out, to = y_of(target) + 4 * out;
+    const double x = (leads_down ? gutter_ : width_ - gutter_) + 5 * out,
+                 bend = x + out * gutter_ * std::min(0.8, 0.3 + std::abs(to - from) / row_height / 8);
+    path("gap", fmt::format("M{0:.0f} {1}C{2:.0f} {1} {2:.0f} {3} {0:.0f} {3}m{4} -4l{5} 4l{4} 4", x, from, bend, to,
+                            7 * out, -7 * out));
+    const std::string_view kind = edge.kind == Dependency::real_time ? "time"
+                                  : edge.kind == Dependency::session ? "then"
+                                                                     : to_string(edge.kind);
+    text("gap-label", x + out * std::max(26.0, 0.75 * std::abs(bend - x)), (from + to) / 2 + 4,
+         fmt::format("{} {}", number, kind), "middle");
+  }
+
+  HtmlWriter& html_;
+  const History& history_;
+  const Anomaly& anomaly_;
+  const double width_, gutter_;
+  std::span<const ToldDependency> edges_;
+  std::vector<OperationIndex> rows_;
+  EventIndex first_ = 0, last_ = 0;
+  bool is_timed_ = false;
+};
+
+void write_edges(HtmlWriter& html, std::span<const ToldDependency> cycle) {
+  html.open("div", {{"class", "table"}})
+      .open("table")
+      .open("thead")
+      .open("tr")
+      .element("th", {{"scope", "col"}, {"class", "n"}}, "#");
+  html.element("th", {{"scope", "col"}}, "order")
+      .element("th", {{"scope", "col"}}, "because")
+      .close("tr")
+      .close("thead")
+      .open("tbody");
+  for (std::size_t i = 0; i < std::min(cycle.size(), 4 * most_transactions); ++i) {
+    const Dependency& edge = cycle[i].edge;
+    html.open("tr")
+        .open("td", {{"class", "n"}})
+        .element("span", {{"class", "disc"}}, std::to_string(i + 1))
+        .close("td");
+    html.element("td", {{"class", "mono word"}},
+                 fmt::format("T{} → T{}", edge.from, edge.to == none ? edge.via : edge.to));
+    html.value_element("td", {}, spoken(cycle[i].why)).close("tr");
+  }
+  html.close("tbody").close("table").close("div");
+}
+
+}  // namespace
+
+void write_transactions(HtmlWriter& html, const History& history, const Anomaly& anomaly, std::string_view heading) {
+  html.open("div", {{"class", "evidence"}}).open("section");
+  html.element(
+      heading, {},
+      counted(anomaly.core.size(), "transaction is", "transactions are") + " enough to break " + anomaly.level);
+  html.open("figure", {{"class", "picture"}, {"tabindex", "0"}});
+  CyclePicture(html, history, anomaly, 752).draw("wide");
+  CyclePicture(html, history, anomaly, 368).draw("narrow");
+  html.close("figure").close("section").open("section");
+  for (const auto& cycle : anomaly.cycles) {
+    html.element(heading, {},
+                 &cycle == &anomaly.cycles.front() ? "Why no order is possible" : "With another order of the writes");
+    write_edges(html, cycle);
+  }
+  html.element("p", {{"class", "legend"}},
+               fmt::format("{}: {}.", anomaly.level, find_level(anomaly.level)->definition));
+  html.close("section").close("div").line_break();
+}
+
+void write_levels(HtmlWriter& html, const Isolation& isolation) {
+  html.open("section")
+      .element("h2", {}, "Isolation levels")
+      .open("div", {{"class", "table"}})
+      .open("table")
+      .open("thead")
+      .open("tr");
+  for (const char* column : {"level", "this history", "means"}) html.element("th", {{"scope", "col"}}, column);
+  html.close("tr").close("thead").open("tbody");
+  for (const auto& [level, state, anomaly] : level_rows(isolation)) {
+    html.open("tr").element("th", {{"scope", "row"}},
+                            std::string(level->name) + (level->name == isolation.asked ? " (asked for)" : ""));
+    html.open("td").element("span",
+                            {{"class", state == "holds"    ? "word valid"
+                                       : state == "broken" ? "word invalid"
+                                                           : "word undecided"}},
+                            state);
+    html.text(" " + anomaly).close("td").element("td", {}, level->definition).close("tr");
+  }
+  html.close("tbody").close("table").close("div").close("section").line_break();
+}
+
+}  // namespace faultline::reports

@@ -1,0 +1,92 @@
+#include "transactions.hpp"
+
+#include <set>
+
+namespace faultline {
+namespace {
+
+// Keys are numbers. One that has had its writes retires for a new one; of pairs it is the number of the pair.
+struct HotKeys {
+  struct Key {
+    std::int64_t number = 0, writes = 0;
+  };
+  std::vector<Key> keys;
+  std::int64_t used = 0;
+
+  Key& any(Rng& rng) { return keys[rng.below(keys.size())]; }
+  void retire_after(std::int64_t writes, Key& key) {
+    if (key.writes >= writes) key = {.number = used++};
+  }
+};
+
+constexpr std::int64_t writes_of_a_key = 32;
+
+Value read_step(Value key) { return Value::list({"r", std::move(key), {}}); }
+
+std::vector<Value> mixed_steps(bool appends, double reads, HotKeys& hot, Rng& rng) {
+  std::vector<Value> steps;
+  for (std::int64_t left = rng.between(1, 4); left > 0; --left) {
+    HotKeys::Key& key = hot.any(rng);
+    const bool writes = !rng.chance(reads);
+    if (!writes || !appends) steps.push_back(read_step(key.number));
+    if (writes) steps.push_back(Value::list({appends ? "append" : "w", key.number, ++key.writes}));
+    hot.retire_after(writes_of_a_key, key);
+  }
+  return steps;
+}
+
+// One key of a pair is written, after a read of that one alone or of both; or both are only read.
+std::vector<Value> steps_on_a_pair(bool reads_both, double reads, HotKeys& hot, Rng& rng) {
+  HotKeys::Key& pair = hot.any(rng);
+  const std::int64_t key = 2 * pair.number + rng.between(0, 1);
+  std::vector<Value> steps{read_step(key), read_step(key ^ 1)};
+  if (rng.chance(reads)) return steps;
+  if (!reads_both) steps.pop_back();
+  steps.push_back(Value::list({"w", key, ++pair.writes}));
+  hot.retire_after(writes_of_a_key, pair);
+  return steps;
+}
+
+}  // namespace
+
+Generator transactions_of(TransactionShape shape, Rng rng, const WorkloadOptions& options) {
+  using enum TransactionShape;
+  const bool has_pairs = shape == long_fork || shape == write_skew;
+  HotKeys first;
+  while (first.keys.size() < (has_pairs ? (options.keys + 1) / 2 : options.keys))
+    first.keys.push_back({.number = first.used++});
+  return unfold<HotKeys>(
+      std::move(rng), std::move(first), [=, reads = options.read_fraction](HotKeys& hot, const Context&, Rng& r) {
+        auto steps = has_pairs ? steps_on_a_pair(shape == write_skew, shape == write_skew ? 0 : reads, hot, r)
+                               : mixed_steps(shape == append, reads, hot, r);
+        return std::optional(Invocation{"txn", Value::list(std::move(steps)), {}});
+      });
+}
+
+Generator final_transactions(const History& history) {
+  constexpr std::size_t keys_at_once = 16;
+  std::set<Value> seen;
+  std::vector<std::vector<Value>> groups;
+  for (auto o = static_cast<OperationIndex>(history.operation_count()); o-- > 0;) {
+    for (const Value& step : history.value(history.invoked(o)).as_list()) {
+      if (!seen.insert(step.as_list()[1]).second) continue;
+      if (groups.empty() || groups.back().size() == keys_at_once) groups.emplace_back();
+      groups.back().push_back(read_step(step.as_list()[1]));
+    }
+  }
+  std::vector<Invocation> reads;
+  for (auto& steps : groups) reads.push_back({"txn", Value::list(std::move(steps)), {}});
+  return reads.empty() ? operations({}) : sequence({each_worker(operations({reads.front()})), operations(reads)});
+}
+
+Generator transfers(Rng rng, const WorkloadOptions& options) {
+  return unfold<bool>(std::move(rng), true, [reads = options.read_fraction](bool&, const Context&, Rng& r) {
+    if (r.chance(reads)) return std::optional(Invocation{"read", {}, {}});
+    const std::int64_t from = r.between(0, bank_accounts - 1),
+                       to = (from + r.between(1, bank_accounts - 1)) % bank_accounts;
+    return std::optional(Invocation{
+        "transfer", Value::map({{"from", from}, {"to", to}, {"amount", r.between(1, opening_balance / 2)}}), {}});
+  });
+}
+
+}  // namespace faultline
