@@ -147,6 +147,7 @@ find_dependency(Threads)
 find_dependency(fmt)
 find_dependency(simdjson)
 find_dependency(ZLIB)
+find_package(tomlplusplus QUIET)  # for faultline::sim alone
 find_library(faultline_ZSTD zstd)
 if(NOT faultline_ZSTD)
   set(faultline_FOUND FALSE)

@@ -1,5 +1,6 @@
 #include <faultline/assert.hpp>
 #include <faultline/checker.hpp>
+#include <faultline/consistency.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -21,6 +22,7 @@
 #include "register/register.hpp"
 #include "tested.hpp"
 #include "txn/judge.hpp"
+#include "weak/weak.hpp"
 
 namespace faultline {
 
@@ -460,9 +462,10 @@ ColumnEngine column_engine(const M& model, const History& history, const CheckOp
 
 Result<Verdict> check(const History& history, std::string_view model, const CheckOptions& options) {
   if (model == transactions_model) return txn::judge(history, options);
-  if (!options.consistency.empty())
-    return Error::bad_input(fmt::format("--consistency is for transactions, and the model is {}", model),
-                            "leave it out, or use --model txn");
+  if (!options.consistency.empty() && options.consistency != consistency_levels[0]) {
+    if (auto known = refuse_level(model, options.consistency); !known) return known.error();
+    return weak::judge(history, model, options);
+  }
   const auto made =
       make_model(model, {.initial = options.initial, .least_first = options.least_first, .capacity = options.capacity});
   if (!made) return made.error();

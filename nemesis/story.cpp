@@ -240,10 +240,12 @@ struct Line {
   std::string text;
   int rank = 0;   // 0: never left out; else the larger, the sooner
   int order = 0;  // of what happens at the same time: what the system does, what is done to it, what is wrong with it
+  NodeName node;
 };
 
 int rank_of(const Moment& moment) {
-  if (moment.kind == "violation" || moment.kind == "crash" || moment.kind == "refused") return 0;
+  if (moment.kind == "violation" || moment.kind == "step" || moment.kind == "crash" || moment.kind == "refused")
+    return 0;
   if (moment.kind == "role") return moment.text.find("leader") == std::string::npos ? 3 : 1;
   return moment.kind == "boot" || moment.kind == "snapshot" || moment.kind == "log" ? 2 : 1;
 }
@@ -335,7 +337,8 @@ std::string sentence_when(const Decision& decision) {
   return std::holds_alternative<CallTrigger>(trigger.what) ? text : "at " + text;
 }
 
-std::vector<std::string> story(const Schedule& schedule, std::span<const Moment> moments, const StoryOptions& options) {
+std::vector<Moment> story_steps(const Schedule& schedule, std::span<const Moment> moments,
+                                const StoryOptions& options) {
   std::vector<std::string> conditions;
   std::vector<Line> lines;
   for (const Decision& decision : schedule.decisions) {
@@ -345,16 +348,17 @@ std::vector<std::string> story(const Schedule& schedule, std::span<const Moment>
       conditions.push_back(fmt::format("{}, {}{}.", sentence_when(decision), sentence(decision.fault), lasts));
       continue;
     }
-    lines.push_back({Instant(*at), sentence(decision.fault) + lasts, 0, 1});
+    const NodeName node = decision.fault.nodes.size() == 1 ? decision.fault.nodes[0] : "";
+    lines.push_back({Instant(*at), sentence(decision.fault) + lasts, 0, 1, node});
     if (decision.lasts && *decision.lasts < Duration::max() - *at)
       if (std::string text = healed(decision.fault); !text.empty())
-        lines.push_back({Instant(*at) + *decision.lasts, std::move(text), 2, 1});
+        lines.push_back({Instant(*at) + *decision.lasts, std::move(text), 2, 1, node});
   }
-  constexpr std::array<std::string_view, 10> kinds{"role",  "elected", "commit",   "log",    "boot",
+  constexpr std::array<std::string_view, 11> kinds{"step",  "role",    "elected",  "commit", "log",      "boot",
                                                    "crash", "refused", "snapshot", "config", "violation"};
   for (const Moment& moment : moments) {
     if (std::find(kinds.begin(), kinds.end(), moment.kind) != kinds.end() && !is_told_by(schedule, moment))
-      lines.push_back({moment.time, moment.text, rank_of(moment), moment.kind == "violation" ? 2 : 0});
+      lines.push_back({moment.time, moment.text, rank_of(moment), moment.kind == "violation" ? 2 : 0, moment.node});
   }
   std::stable_sort(lines.begin(), lines.end(),
                    [](const Line& a, const Line& b) { return std::tie(a.time, a.order) < std::tie(b.time, b.order); });
@@ -365,10 +369,10 @@ std::vector<std::string> story(const Schedule& schedule, std::span<const Moment>
   lines.erase(std::unique(lines.begin(), lines.end(), same), lines.end());
   for (int rank = 3; rank > 0 && lines.size() + conditions.size() > options.sentences; --rank)
     std::erase_if(lines, [&](const Line& line) { return line.rank == rank; });
-  std::vector<std::string> sentences;
-  const auto add = [&](const std::string& text) {
+  std::vector<Moment> sentences;
+  const auto add = [&](const std::string& text, const Line& line = {no_time}) {
     std::string numbered = fmt::format("{}. {}", sentences.size() + 1, text);
-    sentences.push_back(std::move(numbered));
+    sentences.push_back({line.time, line.node, line.order == 2 ? "violation" : "step", std::move(numbered)});
   };
   for (const std::string& condition : conditions) add(condition);
   const std::size_t room = std::max<std::size_t>(options.sentences, sentences.size() + 2) - sentences.size();
@@ -378,8 +382,14 @@ std::vector<std::string> story(const Schedule& schedule, std::span<const Moment>
       add(fmt::format("({} further events are left out here)", skipped));
       i += skipped;
     }
-    add(told(lines[i].time, lines[i].text));
+    add(told(lines[i].time, lines[i].text), lines[i]);
   }
+  return sentences;
+}
+
+std::vector<std::string> story(const Schedule& schedule, std::span<const Moment> moments, const StoryOptions& options) {
+  std::vector<std::string> sentences;
+  for (Moment& step : story_steps(schedule, moments, options)) sentences.push_back(std::move(step.text));
   return sentences;
 }
 

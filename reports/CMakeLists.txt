@@ -1,13 +1,12 @@
 find_package(fmt REQUIRED)
 find_package(ZLIB REQUIRED)
-faultline_room(reports EXPORTED LIGHT SOURCES_FROM . text html pictures page_data campaign DEPENDS checker PRIVATE fmt::fmt ZLIB::ZLIB)
+faultline_room(reports EXPORTED LIGHT SOURCES_FROM . run text html pictures page_data campaign DEPENDS checker PRIVATE fmt::fmt ZLIB::ZLIB)
 
 # The built shell is part of the tree, so that no build needs node; see web/README.md for how it is made.
 set(shell_source "${CMAKE_CURRENT_BINARY_DIR}/shell.cpp")
 set(dist "${CMAKE_CURRENT_SOURCE_DIR}/web/dist")
 add_custom_command(OUTPUT "${shell_source}"
-  COMMAND "${CMAKE_COMMAND}" "-DSCRIPT=${dist}/shell.js" "-DRULES=${dist}/shell.css" "-DRUNS_SCRIPT=${dist}/runs.js"
-          "-DRUNS_RULES=${dist}/runs.css" "-DOUT=${shell_source}" -P "${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake"
-  DEPENDS "${dist}/shell.js" "${dist}/shell.css" "${dist}/runs.js" "${dist}/runs.css"
+  COMMAND "${CMAKE_COMMAND}" "-DDIST=${dist}" "-DOUT=${shell_source}" -P "${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake"
+  DEPENDS "${dist}/shell.js" "${dist}/shell.css" "${dist}/campaign.js" "${dist}/runs.js" "${dist}/runs.css"
           "${CMAKE_CURRENT_SOURCE_DIR}/embed.cmake" VERBATIM)
 target_sources(faultline_reports PRIVATE "${shell_source}")

@@ -6,8 +6,9 @@
 
 #include <algorithm>
 
-#include "faults.hpp"
 #include "isolation.hpp"
+#include "run/experience.hpp"
+#include "run/faults.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -74,16 +75,24 @@ std::vector<Fact> facts(const ReportInput& input) {
       effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
   const Anomaly* anomaly = found.empty() ? nullptr : found.front().first;
   if (!found.empty()) {
-    add(list, "class", outside(found.front().name));
+    add(list, "class", went_unnoticed(input) ? "" : class_text(found.front().name));
     add(list, "key", found.front().key.is_null() ? "" : show_key(found.front().key, 40));
   }
   add(list, "operations", operations_text(input, anomaly));
   add(list, "outcomes", input.history->operation_count() > 0 ? outcomes_text(*input.history) : "");
-  if (anomaly != nullptr)
-    add(list, "fault", fault_phase(*input.history, fault_bands(*input.history), anomaly->culprit));
+  if (anomaly != nullptr && anomaly->culprit < input.history->operation_count()) {
+    std::vector<FaultBand> bands = fault_bands(*input.history);
+    if (anomaly->name == "lost-write" && std::ranges::any_of(bands, &FaultBand::may_lose_data))
+      std::erase_if(bands, [](const FaultBand& band) { return !band.may_lose_data(); });
+    add(list, "when", moment_text(input, input.history->time(input.history->invoked(anomaly->culprit))));
+    add(list, "fault", fault_phase(*input.history, bands, anomaly->culprit));
+  } else if (went_unnoticed(input) && !input.space_time.steps.empty()) {
+    add(list, "when", moment_text(input, input.space_time.steps.back().time));
+  }
+  add(list, "consistency", still_holding(input));
   if (anomaly != nullptr && isolation_of(input) != nullptr)
     add(list, "still holds", levels_text(*isolation_of(input), "holds"));
-  add(list, "search", search_text(input));
+  went_unnoticed(input) ? add(list, "history", "clients noticed nothing") : add(list, "search", search_text(input));
   add(list, "longest legal prefix", undecided_prefix(input));
   if (input.run) add(list, "seed", fmt::format("{}", input.run->seed));
   add(list, "started", outside(input.utc));
@@ -136,6 +145,7 @@ std::string scope(const ReportInput& input) {
   }
   if (input.run) {
     parts.push_back(target_text(*input.run));
+    if (!input.run->reads.empty()) parts.push_back(outside(input.run->reads, 40) + " reads");
     if (input.run->nodes > 0) parts.push_back(counted(input.run->nodes, "node"));
     std::vector<std::string> nemesis;
     for (const std::string& name : input.run->nemesis) nemesis.push_back(outside(name, 40));
@@ -150,7 +160,7 @@ std::string minimality(const Anomaly& anomaly) {
   const std::string what = counted(anomaly.core.size(), "operation");
   if (!anomaly.one_minimal) return what + " without a legal order; perhaps fewer would do";
   return anomaly.core.size() == 1 ? what + " that no order allows"
-                                  : what + " without a legal order; relax any one, and there is one";
+                                  : what + "; without any one of these, the rest is consistent";
 }
 
 }  // namespace faultline::reports

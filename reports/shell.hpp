@@ -7,6 +7,7 @@ namespace faultline::reports {
 
 std::string_view shell_script();
 std::string_view shell_rules();
+std::string_view campaign_script();
 std::string_view runs_script();
 std::string_view runs_rules();
 

@@ -1,5 +1,6 @@
 #include "story.hpp"
 
+#include <faultline/consistency.hpp>
 #include <faultline/tested.hpp>
 
 #include <fmt/format.h>
@@ -7,8 +8,9 @@
 #include <algorithm>
 #include <iterator>
 
-#include "faults.hpp"
 #include "isolation.hpp"
+#include "run/experience.hpp"
+#include "run/faults.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -21,9 +23,18 @@ constexpr std::size_t max_fault_kinds = 50;
 
 bool is_invalid(const ReportInput& input) { return input.verdict && input.verdict->kind == VerdictKind::invalid; }
 bool is_wrong(const ReportInput& input) { return is_invalid(input) || (input.verdict && !input.observed.empty()); }
+// Of a simulated system that is judged by its invariants alone.
+bool has_no_clients(const ReportInput& input) { return input.verdict && input.verdict->model == "none"; }
+
 bool is_empty(const ReportInput& input) {
+  if (has_no_clients(input)) return false;
   if (input.verdict && !input.verdict->unfinished.empty()) return false;
   return input.history->operation_count() == 0;
+}
+
+std::string capitalised(std::string text) {
+  if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - 'a' + 'A');
+  return text;
 }
 
 std::string without_full_stop(std::string text) {
@@ -47,13 +58,14 @@ std::string stop_text(const ReportInput& input) {
 }
 
 std::string valid_sentence(const ReportInput& input) {
+  if (has_no_clients(input)) return "No invariant was violated.";
   const Coverage c = coverage(*input.history);
-  const std::size_t keys = input.verdict->keys;
-  const std::string where = keys > 1 ? fmt::format(" on {} keys", keys) : std::string();
-  return fmt::format("{}{}{} a legal order; {} ran under a fault, {} ended info.",
-                     c.operations == 1 ? "The only operation" : fmt::format("All {} operations", c.operations), where,
-                     c.operations == 1 ? " fits" : " fit", percent(c.under_fault, c.operations),
-                     percent(c.open, c.operations));
+  std::string text = "No violation in " + counted(c.operations, "operation");
+  if (input.verdict->keys > 1) text += " on " + counted(input.verdict->keys, "key");
+  if (c.open > 0) text += "; " + counted(c.open, "has", "have") + " an unknown outcome";
+  if (c.under_fault > 0) text += "; " + percent(c.under_fault, c.operations) + " ran under a fault";
+  const std::vector<Outage> silent = input.run || c.under_fault > 0 ? outages(*input.history) : std::vector<Outage>();
+  return text + "." + (silent.empty() ? "" : " " + silent.front().sentence());
 }
 
 std::string unknown_sentence(const ReportInput& input) {
@@ -114,7 +126,8 @@ std::string interrupted_sentence(const ReportInput& input) {
   if (timed) text += " after " + to_text(history.time(static_cast<EventIndex>(history.size() - 1)).time_since_epoch());
   text += "; over the " + counted(history.operation_count(), "recorded operation") + ": ";
   if (!input.verdict) return text + "not checked.";
-  if (is_invalid(input) && isolation_of(input) == nullptr) return text + "not linearizable. " + invalid_sentence(input);
+  if (is_invalid(input) && property(input) == "linearizability")
+    return text + "not linearizable. " + invalid_sentence(input);
   if (is_wrong(input)) return text + "a violation. " + invalid_sentence(input);
   if (is_empty(input)) return text + "nothing to judge.";
   if (untested(*input.verdict)) return text + "undecided. " + spoken(input.verdict->reason);
@@ -123,10 +136,16 @@ std::string interrupted_sentence(const ReportInput& input) {
 
 // "Linearizable", "Not snapshot isolation"
 std::string promise(const ReportInput& input, bool is_kept) {
+  if (has_no_clients(input)) return "The invariants hold";
+  if (input.verdict->model == "consensus") return is_kept ? "All agree" : "No agreement";
+  if (input.verdict->model == "atomic-commit") return is_kept ? "All or nothing" : "Not atomic";
   if (input.verdict->model == "bank-total") return is_kept ? "The accounts add up" : "The accounts are wrong";
-  std::string words = isolation_of(input) != nullptr ? isolation_of(input)->asked : "linearizable";
+  std::string words = isolation_of(input) != nullptr
+                          ? isolation_of(input)->asked
+                          : std::string(consistency_words(input.verdict->consistency ? input.verdict->consistency->asked
+                                                                                     : "linearizable"));
   std::ranges::replace(words, '-', ' ');
-  return is_kept ? static_cast<char>(words.front() - 'a' + 'A') + words.substr(1) : "Not " + words;
+  return is_kept ? capitalised(words) : "Not " + words;
 }
 
 bool broke(const ReportInput& input) { return input.ending == Ending::harness_failure && !is_wrong(input); }
@@ -153,6 +172,34 @@ Tone tone(const ReportInput& input) {
   FL_ASSERT(false && "unknown verdict");
 }
 
+std::string_view tone_class(Tone tone) {
+  switch (tone) {
+    case Tone::good: return "good";
+    case Tone::bad: return "bad";
+    case Tone::unknown: return "unknown";
+    case Tone::broken: return "broken";
+  }
+  FL_ASSERT(false && "unknown tone");
+}
+
+bool went_unnoticed(const ReportInput& input) { return input.run && is_wrong(input) && !is_invalid(input); }
+
+std::string caveat(const ReportInput& input) {
+  if (!is_wrong(input)) return {};
+  if (!input.expected.empty()) return "Expected by theory: " + spoken(input.expected) + ".";
+  if (!input.run || (input.run->reads != "serializable" && input.run->reads != "local")) return {};
+  return "Reads were " + input.run->reads +
+         ", so they may return old data: a stale read is documented behaviour here, not a bug.";
+}
+
+std::string still_holding(const ReportInput& input) {
+  if (!is_invalid(input) || !input.verdict->still_holds) return {};
+  std::string text;
+  for (const std::string& level : *input.verdict->still_holds)
+    text += (text.empty() ? "" : " and ") + std::string(consistency_words(level));
+  return "not linearizable; " + (text.empty() ? "no weaker level is known to hold" : text);
+}
+
 std::string_view glyph(Tone tone) {
   switch (tone) {
     case Tone::good: return "✓";
@@ -168,7 +215,10 @@ std::string property(const ReportInput& input) {
     return input.observed.front().detector == "L" ? "convergence" : "invariant";
   const bool converges = is_invalid(input) && !input.verdict->anomalies.empty() &&
                          input.verdict->anomalies.front().name == "no-convergence";
-  return converges ? "convergence" : isolation_of(input) != nullptr ? "isolation" : "linearizability";
+  return converges                                     ? "convergence"
+         : isolation_of(input) != nullptr              ? "isolation"
+         : input.verdict && input.verdict->consistency ? "consistency"
+                                                       : "linearizability";
 }
 
 VerdictKind key_verdict(const ReportInput& input, const KeyVerdict& key) {
@@ -218,25 +268,6 @@ std::vector<Finding> findings(const ReportInput& input) {
 
 namespace {
 
-using Stretch = std::pair<EventIndex, EventIndex>;
-
-// Bands in order of their start, joined to disjoint intervals of events, so that one binary search decides each operation.
-void join_band(std::vector<Stretch>& joined, const FaultBand& band) {
-  if (!joined.empty() && band.from <= joined.back().second) {
-    joined.back().second = std::max(joined.back().second, band.to);
-  } else {
-    joined.emplace_back(band.from, band.to);
-  }
-}
-
-bool runs_under(const History& history, const std::vector<Stretch>& joined, OperationIndex o) {
-  const EventIndex began = history.invoked(o);
-  const EventIndex ended = history.completed(o) == none ? began : history.completed(o);
-  const auto after =
-      std::upper_bound(joined.begin(), joined.end(), ended, [](EventIndex e, const Stretch& s) { return e < s.first; });
-  return after != joined.begin() && std::prev(after)->second >= began;
-}
-
 void count(Coverage& c, const History& history, OperationIndex o) {
   const Outcome outcome = history.outcome(o);
   (outcome == Outcome::ok ? c.ok : outcome == Outcome::fail ? c.fail : c.open) += 1;
@@ -247,11 +278,11 @@ void count(Coverage& c, const History& history, OperationIndex o) {
 
 Coverage coverage(const History& history) {
   Coverage c;
-  std::vector<Stretch> joined;
-  for (const FaultBand& band : fault_bands(history)) join_band(joined, band);
+  FaultyTimes joined;
+  for (const FaultBand& band : fault_bands(history)) joined.add(band);
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     count(c, history, o);
-    if (runs_under(history, joined, o)) ++c.under_fault;
+    if (joined.cover(history, o)) ++c.under_fault;
   }
   return c;
 }
@@ -264,7 +295,7 @@ std::string outcomes_text(const History& history) {
 
 std::vector<FaultCoverage> fault_coverage(const History& history) {
   std::vector<FaultCoverage> kinds;
-  std::vector<std::vector<Stretch>> joined;
+  std::vector<FaultyTimes> joined;
   for (const FaultBand& band : fault_bands(history)) {
     const auto same = [&](const FaultCoverage& f) { return f.kind == band.kind; };
     const auto at = static_cast<std::size_t>(std::find_if(kinds.begin(), kinds.end(), same) - kinds.begin());
@@ -274,11 +305,11 @@ std::vector<FaultCoverage> fault_coverage(const History& history) {
       joined.emplace_back();
     }
     ++kinds[at].count;
-    join_band(joined[at], band);
+    joined[at].add(band);
   }
   for (std::size_t k = 0; k < kinds.size(); ++k) {
     for (OperationIndex o = 0; o < history.operation_count(); ++o) {
-      if (runs_under(history, joined[k], o)) count(kinds[k].under, history, o);
+      if (joined[k].cover(history, o)) count(kinds[k].under, history, o);
     }
   }
   return kinds;
@@ -311,6 +342,8 @@ std::string from_anywhere(const ReportInput& input, std::string_view file) {
 
 }  // namespace
 
+std::string run_folder(const ReportInput& input) { return input.run ? from_anywhere(input, input.run->directory) : ""; }
+
 std::vector<Command> commands(const ReportInput& input) {
   std::vector<Command> list;
   const auto on = [&input](std::string_view verb, const std::string& file) {
@@ -330,14 +363,14 @@ std::vector<Command> commands(const ReportInput& input) {
   const bool shrunk = is_invalid(input) && !input.verdict->anomalies.empty() && !minimal_file(input).empty();
   if (shrunk) {
     list.push_back({on("check", minimal_file(input)) + model + options, "exit 1"});
-  } else if (!input.run || !unjudged) {
+  } else if (!went_unnoticed(input) && (!input.run || !unjudged)) {
     list.push_back({on("check", history_file(input)) + model + options,
                     unjudged ? ""
                              : fmt::format("exit {}", is_invalid(input)                           ? 1
                                                       : input.verdict->kind == VerdictKind::valid ? 0
                                                                                                   : 2)});
   }
-  const bool decided = !unjudged && input.verdict->kind != VerdictKind::unknown;
+  const bool decided = !unjudged && !went_unnoticed(input) && input.verdict->kind != VerdictKind::unknown;
   if (decided && !certificate_file(input).empty()) {
     list.push_back(
         {on("verify", history_file(input)) + " " + shell_quoted(from_anywhere(input, certificate_file(input))),
@@ -368,7 +401,7 @@ std::string headline(const ReportInput& input) {
     case VerdictKind::unknown: return mark + (input.ending == Ending::interrupted ? "Interrupted" : "Unknown");
     case VerdictKind::invalid:
       return mark + (property(input) == "convergence" ? "Did not converge"
-                     : property(input) == "invariant" ? "An invariant does not hold"
+                     : property(input) == "invariant" ? capitalised(class_text(input.observed.front().detector))
                                                       : promise(input, false));
   }
   FL_ASSERT(false && "unknown verdict");

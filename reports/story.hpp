@@ -15,11 +15,19 @@ namespace faultline::reports {
 enum class Tone : std::uint8_t { good, bad, unknown, broken };
 Tone tone(const ReportInput& input);
 std::string_view glyph(Tone tone);
+std::string_view tone_class(Tone tone);  // also its colour in the palette
+
+// Something went wrong inside the system, and the history does not show it.
+bool went_unnoticed(const ReportInput& input);
+// Why a violation may be no bug; else empty.
+std::string caveat(const ReportInput& input);
+// "not linearizable; sequentially consistent"; empty if nobody has asked.
+std::string still_holding(const ReportInput& input);
 
 // The verdict that counts once the ending and the faults' effects are taken into account.
 VerdictKind effective_verdict(const ReportInput& input);
 
-// "linearizability", "isolation", "invariant" or "convergence": what the verdict is about.
+// "linearizability", "consistency", "isolation", "invariant" or "convergence": what the verdict is about.
 std::string property(const ReportInput& input);
 
 // What is said of a key: valid only in a history that shows something.
@@ -62,6 +70,7 @@ std::string report_file(const ReportInput& input);
 std::string minimal_file(const ReportInput& input);
 std::string certificate_file(const ReportInput& input);
 std::string history_file(const ReportInput& input);
+std::string run_folder(const ReportInput& input);  // as commands name it
 
 struct Command {
   std::string line;  // ready for a POSIX shell

@@ -98,6 +98,22 @@ bool only_observes(std::string_view f) {
   return std::find(observers.begin(), observers.end(), f) != observers.end();
 }
 
+namespace {
+
+// " (lease 30 s) → token 2". Only in histories of runs, which name nodes, is the argument of `acquire` known to be milliseconds.
+std::string lock_text(const Operation& o, bool is_of_a_run) {
+  constexpr std::int64_t longest_lease = 1'000'000'000;
+  const bool has_lease = (o.f == "grant" || o.f == "keep" || (o.f == "acquire" && is_of_a_run)) &&
+                         o.input.is_integer() && o.input.as_integer() >= 100 && o.input.as_integer() < longest_lease;
+  if (!has_lease && (o.f != "acquire" || !o.input.is_null())) return {};
+  std::string text = has_lease ? " (lease " + to_text(std::chrono::milliseconds(o.input.as_integer())) + ")" : "";
+  if (o.is_ok() && !o.output.is_null() && o.output != o.input)
+    text += (o.f == "acquire" && o.output.is_integer() ? " → token " : " → ") + show(o.output);
+  return o.outcome == Outcome::fail ? text + " failed" : text;
+}
+
+}  // namespace
+
 std::string operation_text(const History& history, OperationIndex operation, bool with_key, std::size_t limit) {
   const Operation o = history.operation(operation);
   if (o.f == "txn")
@@ -105,6 +121,8 @@ std::string operation_text(const History& history, OperationIndex operation, boo
            (o.outcome == Outcome::fail ? " failed" : "");
   std::string text = outside(o.f, 40);
   if (with_key && !o.key.is_null()) text += " " + show_key(o.key, limit);
+  if (const std::string meant = lock_text(o, !node_text(history, operation).empty()); !meant.empty())
+    return text + meant;
   const bool observes = only_observes(o.f);
   const bool takes_input = !o.input.is_null() && o.f != "read";
   if (takes_input && o.f == "cas" && o.input.is_pair()) {
@@ -124,7 +142,7 @@ std::string operation_text(const History& history, OperationIndex operation, boo
 
 std::string process_text(const History& history, OperationIndex operation) {
   const EventIndex invoked = history.invoked(operation);
-  return (client_name(history, invoked).is_null() ? "p" : "") + client_text(history, invoked);
+  return (client_name(history, invoked).is_null() ? "client " : "") + client_text(history, invoked);
 }
 
 std::string node_text(const History& history, OperationIndex operation) {
@@ -145,14 +163,14 @@ std::string_view outcome_glyph(Outcome outcome) {
 
 std::string counted(std::uint64_t n, std::string_view singular, std::string_view plural) {
   if (n == 1) return fmt::format("1 {}", singular);
-  return plural.empty() ? fmt::format("{} {}s", n, singular) : fmt::format("{} {}", n, plural);
+  return plural.empty() ? fmt::format("{} {}s", grouped(n), singular) : fmt::format("{} {}", grouped(n), plural);
 }
 
 std::string grouped(std::uint64_t n) {
   std::string digits = fmt::format("{}", n);
   for (std::size_t place = digits.size(); place > 3;) {
     place -= 3;
-    digits.insert(place, "\u202f");
+    digits.insert(place, ",");
   }
   return digits;
 }
@@ -187,7 +205,7 @@ std::string to_ascii(std::string_view text) {
                                                                                      {"›", ">"},
                                                                                      {"“", "\""},
                                                                                      {"”", "\""},
-                                                                                     {"\u202f", " "}}};
+                                                                                     {"±", "+-"}}};
   std::string out;
   while (!text.empty()) {
     const std::string_view character = text.substr(0, character_length(text));
@@ -234,6 +252,36 @@ std::string shell_quoted(std::string_view argument) {
   std::string out = "'";
   for (const char c : argument) out += c == '\'' ? std::string("'\\''") : std::string(1, c);
   return out + "'";
+}
+
+std::string fitted(std::string_view text, std::size_t room) {
+  std::string whole = outside(text, 1000);
+  std::vector<std::size_t> starts;
+  for (std::size_t at = 0; at < whole.size(); at += character_length(std::string_view(whole).substr(at)))
+    starts.push_back(at);
+  if (starts.size() <= room) return whole;
+  return whole.substr(0, starts[room - room / 3 - 1]) + "…" + whole.substr(starts[starts.size() - room / 3]);
+}
+
+std::string class_text(std::string_view name) {
+  constexpr std::pair<std::string_view, const char*> detectors[] = {{"I:ES", "two leaders in one term"},
+                                                                    {"I:LA", "a leader rewrote its log"},
+                                                                    {"I:LM", "logs do not match"},
+                                                                    {"I:LC", "a leader lacks a committed entry"},
+                                                                    {"I:SMS", "nodes committed different entries"},
+                                                                    {"I:MON", "a node went back on its word"},
+                                                                    {"I:D", "replicas are in different states"},
+                                                                    {"I:RD", "a node answered from old data"},
+                                                                    {"I:AP", "an answer contradicts the log"},
+                                                                    {"I:CFG", "members were changed unsafely"},
+                                                                    {"I:CQ", "committed without a majority"},
+                                                                    {"L", "did not converge"},
+                                                                    {"H", "no legal order"}};
+  for (const auto& [detector, words] : detectors) {
+    if (detector == name) return words;
+  }
+  return name.starts_with("I:") ? outside(name.substr(2)) + " is violated"
+                                : outside(name.substr(name.starts_with("H:") ? 2 : 0));
 }
 
 }  // namespace faultline::reports

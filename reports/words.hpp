@@ -33,7 +33,7 @@ bool only_observes(std::string_view f);
 // "write 5", "read → 3", "cas 1→2", "read → ?".
 std::string operation_text(const History& history, OperationIndex operation, bool with_key = false,
                            std::size_t limit = value_limit);
-// Who asked for it: "p4", or the client's name.
+// Who asked for it: "client 4", or the client's name.
 std::string process_text(const History& history, OperationIndex operation);
 // The node that answered, or was asked; empty if unknown.
 std::string node_text(const History& history, OperationIndex operation);
@@ -42,7 +42,7 @@ std::string_view outcome_glyph(Outcome outcome);
 
 // "1 operation", "2 operations".
 std::string counted(std::uint64_t n, std::string_view singular, std::string_view plural = {});
-// "18 204", with narrow no-break spaces.
+// "18,204".
 std::string grouped(std::uint64_t n);
 // "1.8 GiB".
 std::string bytes_text(std::uint64_t bytes);
@@ -56,5 +56,10 @@ std::size_t columns(std::string_view text);
 Duration elapsed(std::int64_t from, std::int64_t to);
 // One argument of a POSIX shell, quoted only when it must be.
 std::string shell_quoted(std::string_view argument);
+
+// For pictures: so many characters at most, without the middle. REQUIRES: room >= 3.
+std::string fitted(std::string_view text, std::size_t room);
+// The class of an anomaly as it is; a detector of the simulator, like "I:RD", in words.
+std::string class_text(std::string_view name);
 
 }  // namespace faultline::reports

@@ -4,9 +4,9 @@ if(FAULTLINE_TESTS)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
   foreach(folder
       history
-      checker checker/proof checker/register checker/monitors checker/online checker/txn
+      checker checker/proof checker/register checker/monitors checker/online checker/txn checker/weak
       workloads nemesis reports
-      adapters/live adapters/live/clock adapters/live/disk adapters/live/remote adapters/sim adapters/etcd adapters/etcd/conformance
+      adapters/live adapters/live/clock adapters/live/disk adapters/live/remote adapters/sim adapters/protocols adapters/etcd adapters/etcd/conformance
       adapters/raft/core adapters/raft/storage adapters/raft/kv adapters/raft/gateway adapters/raft/host adapters/raft/daemon adapters/raft/sim
       adapters/raft/control adapters/raft/disks adapters/redis
       adapters/systems adapters/serve adapters/cli
@@ -15,6 +15,10 @@ if(FAULTLINE_TESTS)
       add_subdirectory(${folder})
     endif()
   endforeach()
+endif()
+if(FAULTLINE_BENCH AND NOT FAULTLINE_TESTS)
+  find_package(Python3 REQUIRED COMPONENTS Interpreter)
+  add_subdirectory(adapters/protocols)
 endif()
 if(FAULTLINE_BENCH AND EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/bench/CMakeLists.txt")
   add_subdirectory(bench)

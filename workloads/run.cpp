@@ -94,7 +94,15 @@ class Loop {
     return stop_ >= ends_at;
   }
 
+  void take_notes() {
+    for (Event& note : options_.notes()) {
+      note.time = world_.now();
+      record(note);
+    }
+  }
+
   void take_ready() {
+    if (options_.notes) take_notes();
     while (!failure_) {
       std::optional<Event> completion = world_.next_completion(world_.now());
       if (!completion) return;

@@ -299,4 +299,11 @@ Result<double> parse_rate(std::string_view text) {
                           "write operations per second, more than 0: \"200/s\"");
 }
 
+std::function<Generator(const History&)> final_reads_for(const Workload& workload, std::string_view consistency) {
+  if (consistency != "eventual" || !workload.final_reads) return workload.final_reads;
+  return [reads = workload.final_reads](const History& history) {
+    return sequence({sleep(std::chrono::seconds(2)), reads(history)});
+  };
+}
+
 }  // namespace faultline

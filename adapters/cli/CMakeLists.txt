@@ -11,21 +11,25 @@ endif()
 configure_file(version.hpp.in generated/version.hpp @ONLY)
 
 # What judging a file needs. Of the targets it knows the facts alone.
-faultline_room(cli_check LIGHT SOURCES_FROM . options check DEPENDS history checker workloads nemesis reports
-               PRIVATE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11 tomlplusplus::tomlplusplus Boost::headers)
+faultline_room(cli_check EXPORTED LIGHT SOURCES_FROM . options check DEPENDS history checker workloads nemesis reports
+               PRIVATE fmt::fmt tomlplusplus::tomlplusplus
+                       $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> $<BUILD_INTERFACE:CLI11::CLI11> $<BUILD_INTERFACE:Boost::headers>)
 target_include_directories(faultline_cli_check PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated ../live)
 
-faultline_room(cli_sim WAITS SOURCES_FROM sim shrink DEPENDS cli_check raft_sim PRIVATE fmt::fmt nlohmann_json::nlohmann_json)
-if(FAULTLINE_PARTS STREQUAL "portable")
-  faultline_program(faultline main/portable.cpp DEPENDS cli_sim FIRST ${FAULTLINE_FAST_ROOMS})
+# The simulator with its verbs, for any target.
+faultline_room(sim EXPORTED WAITS SOURCES_FROM sim shrink DEPENDS cli_check simulator PRIVATE fmt::fmt $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
+if(FAULTLINE_PARTS STREQUAL "libraries")
+  return()
+elseif(FAULTLINE_PARTS STREQUAL "portable")
+  faultline_program(faultline main/portable.cpp DEPENDS sim raft_sim protocols FIRST ${FAULTLINE_FAST_ROOMS})
   return()
 elseif(FAULTLINE_TESTS)
-  faultline_program(faultline-portable main/portable.cpp UNINSTALLED DEPENDS cli_sim)
+  faultline_program(faultline-portable main/portable.cpp UNINSTALLED DEPENDS sim raft_sim protocols)
 endif()
 
 get_property(targets GLOBAL PROPERTY FAULTLINE_TARGETS)
 faultline_room(cli WAITS SOURCES_FROM run run_folder targets campaign campaign/ledger
-               DEPENDS cli_sim live remote containers systems serve ${targets}
+               DEPENDS sim raft_sim protocols live remote containers systems serve ${targets}
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP}

@@ -28,7 +28,8 @@ int run_schedule(Settings settings, const Schedule& schedule, Console& console, 
 int sim_command(const Settings& settings, Console& console);
 int replay_command(const Settings& settings, Console& console);
 int check_command(const Settings& settings, Console& console);
-int shrink_command(const Settings& settings, Console& console);
+// `of_live_faults` does --faults of a live run.
+int shrink_command(const Settings& settings, Console& console, const std::function<int()>& of_live_faults);
 int shrink_simulation(const std::filesystem::path& scenario, const Settings& settings, Console& console);
 // The schedule of a live run, by running it again with fewer faults.
 int shrink_live(const Settings& settings, Console& console);

@@ -61,6 +61,21 @@ json seconds_of(const fs::path& root, const std::vector<std::string>& run) {
   return static_cast<double>(field(line, "time").get<std::int64_t>()) / per_second;
 }
 
+// Their classes, and their sentences as one text to search in.
+json findings_of(const json& verdict) {
+  constexpr std::size_t most_text = 4000;
+  json classes = json::array();
+  std::string sentences;
+  for (const auto& [list, name] : {std::pair("anomalies", "class"), std::pair("observed", "detector")}) {
+    for (const json& one : field(verdict, list)) {
+      const json kind = field(one, name), sentence = field(one, "sentence");
+      if (kind.is_string() && std::find(classes.begin(), classes.end(), kind) == classes.end()) classes.push_back(kind);
+      if (sentence.is_string() && sentences.size() < most_text) sentences += sentence.get<std::string>() + " ";
+    }
+  }
+  return {{"classes", classes}, {"sentences", sentences}};
+}
+
 json kinds_of(const json& faults) {
   json kinds = json::array();
   if (!faults.is_array()) return kinds;
@@ -109,6 +124,7 @@ json Runs::summary_of(const Parts& run) const {
                            "operations", "model", "property"})
     summary[name] = nullptr;
   summary["faults"] = json::array();
+  json findings = findings_of(json::object());
   if (const auto text = read_below(directory_, with(run, "verdict.json"), verdict_limit)) {
     const json verdict = json::parse(*text, nullptr, false);
     if (verdict.is_object()) {
@@ -116,10 +132,12 @@ json Runs::summary_of(const Parts& run) const {
         if (name != "path" && name != "faults") value = field(verdict, name.c_str());
       }
       summary["faults"] = kinds_of(field(verdict, "faults"));
+      findings = findings_of(verdict);
       // Numbers of 64 bits are not JavaScript's.
       if (summary["seed"].is_number_integer()) summary["seed"] = summary["seed"].dump();
     }
   }
+  summary.update(findings);
   summary["seconds"] = seconds_of(directory_, run);
   json files = json::array();
   for (const char* name : {"report.html", "summary.md", "verdict.json", "report.json", "history.jsonl", "minimal.jsonl",

@@ -302,7 +302,8 @@ struct Engine {
   std::vector<std::string> unexpected;
   std::uint64_t hash_every = 0;
   std::vector<std::uint64_t> hashes;
-  bool records_all = false;
+  bool records_all = false, records_flights = false;
+  std::vector<Flight> flights;
   std::size_t trace_limit = 100'000;
   std::deque<Happening> trace;
 };

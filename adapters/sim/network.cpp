@@ -48,6 +48,7 @@ void Engine::transmit(std::uint32_t index, Item&& item) {
   Ticks arrival =
       now + (link.is_client ? draw_delay(link.rng, network.client_delay.count(), network.client_jitter.count())
                             : draw_delay(link.rng, network.delay.count(), network.jitter.count()));
+  if (item.flight != 0) flights[item.flight - 1].arrived = Instant(Duration(arrival));
   bool out_of_order = !link.is_client && !network.streams;
   if (!link.faults.empty() && !cross_faults(link, item, arrival, out_of_order)) return;
   if (!out_of_order) {

@@ -215,6 +215,10 @@ void Engine::run_at_node(Item&& item) {
   switch (item.kind) {
     case Item::Kind::frame:
       ++counters.frames;
+      if (item.flight != 0) {
+        flights[item.flight - 1].arrived = Instant(Duration(now));
+        flights[item.flight - 1].is_lost = false;
+      }
       if (records_all)
         happen(Happening::Kind::delivered, item.peer, fmt::format("{} bytes", item.bytes.size()), item.node);
       return run_node(item.node, [&] { node.daemon->receive(item.peer, std::move(item.bytes)); });
@@ -278,7 +282,9 @@ void Surroundings::after(Duration cost, Work work) {
   engine_.queue.push(engine_.now + time, std::move(item));
 }
 
-void Surroundings::send(NodeIndex to, std::string_view kind, std::string bytes) {
+bool Surroundings::is_traced() const { return engine_.records_flights; }
+
+void Surroundings::send(NodeIndex to, std::string_view kind, std::string bytes, std::string_view fields) {
   Engine& engine = engine_;
   if (engine.nodes[node_].is_doomed || to == node_ || to >= engine.nodes.size()) return;
   if (engine.records_all)
@@ -289,6 +295,10 @@ void Surroundings::send(NodeIndex to, std::string_view kind, std::string bytes) 
   item.peer = node_;
   item.number = engine.nodes[to].boot;
   item.bytes = std::move(bytes);
+  if (constexpr std::size_t most = 1'000'000; engine.records_flights && engine.flights.size() < most) {
+    engine.flights.push_back({node_, to, Instant(Duration(engine.now)), {}, fmt::format("{} {}", kind, fields)});
+    item.flight = static_cast<std::uint32_t>(engine.flights.size());
+  }
   engine.transmit(static_cast<std::uint32_t>(node_ * engine.nodes.size() + to), std::move(item));
   if (!engine.frame_triggers.empty()) engine.watch_frame(node_, to, kind);
 }

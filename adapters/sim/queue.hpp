@@ -52,6 +52,7 @@ struct Item {
   std::uint32_t peer = 0;
   std::uint32_t number = 0;
   std::uint32_t link = 0;
+  std::uint32_t flight = 0;  // of a frame that is recorded: its number, from 1
   std::uint64_t id = 0;
   std::string bytes;
   Work work;

@@ -147,4 +147,7 @@ void SimWorld::record_all(std::size_t limit) {
 
 std::vector<Happening> SimWorld::trace() const { return {engine_->trace.begin(), engine_->trace.end()}; }
 
+void SimWorld::record_flights() { engine_->records_flights = true; }
+const std::vector<Flight>& SimWorld::flights() const { return engine_->flights; }
+
 }  // namespace faultline::sim

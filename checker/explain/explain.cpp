@@ -139,6 +139,7 @@ class Explainer {
       anomaly_.culprit = naming->culprit;
       anomaly_.contradicted = naming->contradicted;
       anomaly_.gap = naming->gap;
+      anomaly_.overlap = naming->overlap;
       return;
     }
     anomaly_.name = "no-legal-order";

@@ -66,7 +66,7 @@ struct Certificate {
   Returns returns = Returns::ignored;
   bool least_first = false;
   std::optional<std::uint64_t> capacity = {};
-  std::optional<Isolation> isolation = {};  // of transactions, instead of keys
+  std::optional<Isolation> isolation = {};  // of transactions and weaker levels, instead of keys
 
   friend bool operator==(const Certificate&, const Certificate&) = default;
 };

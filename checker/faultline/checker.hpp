@@ -48,7 +48,7 @@ struct CheckOptions {
   Returns returns = Returns::ignored;
   bool least_first = false;               // of a priority queue
   std::optional<std::uint64_t> capacity;  // of a queue: the elements it holds at most
-  std::string consistency;                // of transactions: the level that has to hold; empty: strict-serializable
+  std::string consistency;  // the level that has to hold (isolation.hpp, consistency.hpp); empty: the strictest
 };
 
 // Every model by name: register, cas-register, kv, mutex, set, counter, fifo-queue, unordered-queue, stack,

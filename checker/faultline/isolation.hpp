@@ -84,6 +84,8 @@ struct LevelProof {
   std::vector<OperationIndex> order;     // of commits
   std::vector<std::uint32_t>
       snapshots;  // of snapshot isolation: for each of these, how many had committed when it began
+  std::vector<std::pair<OperationIndex, OperationIndex>> sources =
+      {};  // of registers: reads, and the writes that they are taken to see
 
   friend bool operator==(const LevelProof&, const LevelProof&) = default;
 };

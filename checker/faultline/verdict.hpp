@@ -76,6 +76,8 @@ struct Anomaly {
   std::string level;                                // that it breaks, with all stronger ones
   std::vector<std::vector<ToldDependency>> cycles;  // the first few of its Refutation
   std::vector<Event> excerpt;  // the core as a history that breaks the level; empty: none was found
+  std::optional<std::pair<EventIndex, EventIndex>> overlap =
+      {};  // of two holders: from when to when both held the lock
 };
 
 struct Verdict {
@@ -94,6 +96,8 @@ struct Verdict {
   SearchCost cost;                     // of all: visited summed, the most bytes of any, the time from first to last
   Duration explaining{};               // the part of that time in which anomalies were shrunk and named
   std::optional<Isolation> isolation;  // of transactions
+  std::optional<Isolation> consistency = {};                 // of a level below linearizability: see consistency.hpp
+  std::optional<std::vector<std::string>> still_holds = {};  // what weaker_levels() said, if somebody has asked
 };
 
 }  // namespace faultline

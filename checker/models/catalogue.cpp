@@ -233,6 +233,11 @@ Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) 
     if (initial.is_null()) return AnyModel(Counter{});
     return initial.is_integer() ? AnyModel(Counter{initial.as_integer()}) : wrong("an integer");
   }
+  if (name == "consensus") return initial.is_null() ? AnyModel(make_consensus()) : wrong("nil");
+  if (name == "atomic-commit")
+    return fits(Shape::optional_integer, initial)
+               ? AnyModel(make_atomic_commit(initial.is_null() ? 1 : initial.as_integer()))
+               : wrong("the number of participants");
   if (name == bank || name == "bank-total") {
     if (initial.is_null() || fits(Shape::balances, initial))
       return AnyModel(name == bank ? make_bank(initial) : make_bank_total(initial));

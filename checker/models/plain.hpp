@@ -95,6 +95,8 @@ PlainModel plain(std::string_view name, M model) {
 PlainModel make_store(const Value& initial);  // kv of any values, with everything a kv can do
 PlainModel make_bank(const Value& initial);
 PlainModel make_bank_total(const Value& initial);
+PlainModel make_consensus();
+PlainModel make_atomic_commit(std::int64_t participants);
 PlainModel make_multi_register(const Value& initial);
 // A queue or stack that holds so many elements at most. REQUIRES: one of those.
 PlainModel make_bounded(const AnyModel& queue, std::uint64_t capacity);

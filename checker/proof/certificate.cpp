@@ -92,9 +92,9 @@ KeyProof proof_of(const Anomaly& anomaly) {
 }
 
 Certificate make_certificate(const History& history, const Verdict& verdict, const CheckOptions& options) {
-  if (verdict.isolation) {
+  if (verdict.isolation || verdict.consistency) {
     Certificate certificate = make_certificate(history, verdict.model, options, verdict.kind, {});
-    certificate.isolation = verdict.isolation;
+    certificate.isolation = verdict.isolation ? verdict.isolation : verdict.consistency;
     return certificate;
   }
   std::vector<KeyProof> proofs;
@@ -200,9 +200,19 @@ std::string level_json(const LevelProof& proof) {
                      fmt::join(wrong.transactions, ","), fmt::join(cycles, ","));
 }
 
+// A read that sees the beginning is written as its own source.
+std::string sources_json(const LevelProof& proof) {
+  std::vector<OperationIndex> pairs;
+  for (const auto& [read, source] : proof.sources) pairs.insert(pairs.end(), {read, source == none ? read : source});
+  return pairs.empty() ? "" : fmt::format(R"(,"sources":[{}])", fmt::join(pairs, ","));
+}
+
 std::string isolation_json(const Isolation& isolation) {
   std::vector<std::string> proofs;
-  for (const LevelProof& proof : isolation.proofs) proofs.push_back(level_json(proof));
+  for (const LevelProof& proof : isolation.proofs) {
+    std::string text = level_json(proof);
+    proofs.push_back(text.insert(text.size() - 1, sources_json(proof)));
+  }
   return fmt::format(",\"consistency\":{},\"levels\":[\n{}]", json_text(isolation.asked), fmt::join(proofs, ",\n"));
 }
 
@@ -397,6 +407,9 @@ Dependency edge_from(const Json& json) {
 LevelProof level_from(const Json& json) {
   Fields fields(json, "a level");
   LevelProof proof;
+  const auto pairs = fields.has("sources") ? fields.take_operations("sources") : std::vector<OperationIndex>();
+  for (std::size_t i = 0; i + 1 < pairs.size(); i += 2)
+    proof.sources.emplace_back(pairs[i], pairs[i + 1] == pairs[i] ? none : pairs[i + 1]);
   if (fields.has("holds")) {
     proof.level = fields.take_text("holds");
     proof.order = fields.take_operations("order");

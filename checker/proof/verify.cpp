@@ -2,6 +2,7 @@
 // reading of the history and of relaxation. A valid certificate costs one pass over the history, an invalid one a
 // bounded search per invalid key.
 #include <faultline/certificate.hpp>
+#include <faultline/consistency.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -18,6 +19,7 @@
 #include "judged_model.hpp"
 #include "quick_replay.hpp"
 #include "txn/verifier/verify.hpp"
+#include "weak/weak.hpp"
 
 namespace faultline {
 
@@ -96,9 +98,9 @@ class Verifier {
   bool stop() { return stopped_ = stopped_ || (options_.stop && options_.stop()); }
 
   Objection misplaced_keys() const {
-    std::unordered_set<Value> listed;  // never iterated
+    std::unordered_set<Value> keys_seen;  // never iterated
     for (const KeyProof& proof : certificate_.keys) {
-      if (!listed.insert(proof.key).second) return fmt::format("key {} is listed twice", shown(proof.key));
+      if (!keys_seen.insert(proof.key).second) return fmt::format("key {} is listed twice", shown(proof.key));
       if (certificate_.kind == VerdictKind::valid && proof.kind != VerdictKind::valid) {
         return fmt::format("the verdict is valid, but key {} is {}", shown(proof.key), to_string(proof.kind));
       }
@@ -392,6 +394,13 @@ Result<Verification> verify(const History& history, const Certificate& certifica
     result.reason = "the verdict is unknown: there is nothing to verify";
     return result;
   }
+  if (certificate.isolation && has_weaker_levels(certificate.model)) {
+    const CheckOptions meaning{.initial = certificate.initial,
+                               .failed_cas = certificate.failed_cas,
+                               .nil_read = certificate.nil_read,
+                               .returns = certificate.returns};
+    return weak::verify(history, certificate.model, meaning, *certificate.isolation, certificate.kind, options);
+  }
   if (certificate.isolation && certificate.model == transactions_model)
     return txn::verifier::verify(history, *certificate.isolation, certificate.kind, certificate.initial, /*all=*/true,
                                  options);
@@ -402,6 +411,8 @@ Result<Verification> verify(const History& history, const Certificate& certifica
 
 Result<Verification> verify(const History& history, const Verdict& verdict, const CheckOptions& reached_with,
                             const VerifyOptions& options) {
+  if (verdict.consistency && verdict.kind != VerdictKind::unknown)
+    return weak::verify(history, verdict.model, reached_with, *verdict.consistency, verdict.kind, options);
   if (verdict.isolation && verdict.kind != VerdictKind::unknown)
     return txn::verifier::verify(history, *verdict.isolation, verdict.kind, reached_with.initial, /*all=*/false,
                                  options);

@@ -13,7 +13,7 @@
 
 namespace faultline {
 
-// A line of a recorded trace. Kinds a story tells: role, elected, commit, log, boot, crash, refused, snapshot, config, violation; others
+// A line of a recorded trace. Kinds a story tells: step, role, elected, commit, log, boot, crash, refused, snapshot, config, violation; others
 // are left out.
 struct Moment {
   Instant time{};
@@ -35,5 +35,9 @@ std::string sentence_when(const Decision& decision);
 // Decisions at times and moments, merged in order of time; decisions at events stand before everything else, as conditions.
 std::vector<std::string> story(const Schedule& schedule, std::span<const Moment> moments,
                                const StoryOptions& options = {});
+
+// The same, each sentence with its time (no_time: none), node and kind.
+std::vector<Moment> story_steps(const Schedule& schedule, std::span<const Moment> moments,
+                                const StoryOptions& options = {});
 
 }  // namespace faultline

@@ -1,15 +1,15 @@
-// index.html, the morning page: one file, no request, no script. First what broke and whether the campaign tested anything at all, then how to
-// repeat it, then the whole matrix, the trend and the coverage. Its content security policy allows its one style sheet and nothing else.
+// index.html, the morning page: one file, no request. First what broke and whether the campaign tested anything at all, then how to
+// repeat it, then the whole matrix, the trend and the coverage. Its content security policy allows one style sheet, and the script of the copy buttons.
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <sstream>
 #include <string>
 
 #include "campaign_words.hpp"
-#include "html/html_writer.hpp"
-#include "html/palette.hpp"
+#include "html/html_parts.hpp"
 #include "html/style_sheet.hpp"
-#include "sha256.hpp"
+#include "shell.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -38,6 +38,7 @@ constexpr const char* campaign_rules = R"css(
 svg.trend{width:100%;max-width:760px;height:auto;display:block}
 .trend .clean{fill:var(--good)}.trend .violated{fill:var(--bad)}.trend .broken{fill:var(--broken)}.trend .unknown,.trend .interrupted{fill:var(--unknown)}
 .trend text{font:11px system-ui,sans-serif;fill:var(--soft)}
+.trend .to-come{fill:var(--panel)}
 .trend line{stroke:var(--line)}
 @media (forced-colors:active){.trend rect{forced-color-adjust:none}}
 )css";
@@ -51,7 +52,7 @@ void heads(HtmlWriter& html, std::initializer_list<std::string_view> names) {
 void open_section(HtmlWriter& html, std::string_view title) { html.open("section").element("h2", {}, title); }
 
 void open_table(HtmlWriter& html, std::string_view kind = {}) {
-  html.open("div", {{"class", "table"}});
+  html.open("div", {{"class", "table"}, {"tabindex", "0"}});
   kind.empty() ? html.open("table") : html.open("table", {{"class", std::string(kind)}});
 }
 
@@ -72,6 +73,7 @@ void write_facts(HtmlWriter& html, const CampaignReport& report) {
   fact(html, "took", time_text(report.seconds));
   fact(html, "operations", grouped(report.coverage.operations));
   fact(html, "began", outside(report.utc));
+  for (const auto& [target, version] : report.versions) fact(html, outside(target, 40), outside(version));
   for (const auto& [name, text] : report.tool) {
     if (name != "compiler") fact(html, "faultline " + name, outside(text));
   }
@@ -80,8 +82,8 @@ void write_facts(HtmlWriter& html, const CampaignReport& report) {
 
 void write_finding(HtmlWriter& html, const CampaignFinding& f) {
   html.open("div", {{"class", "finding"}}).open("h3");
-  html.element("span", {{"class", "state " + std::string(state_word(f.state))}}, state_word(f.state)).text(" · ");
-  html.value(outside(f.anomaly))
+  html.element("span", {{"class", "state " + std::string(state_word(f.state))}}, state_text(f)).text(" · ");
+  html.value(class_text(f.anomaly))
       .text(" · ")
       .value(outside(f.target))
       .text(" × ")
@@ -99,7 +101,8 @@ void write_finding(HtmlWriter& html, const CampaignFinding& f) {
       .text(" · signature ")
       .value(f.id)
       .close("p");
-  if (!f.since.empty()) html.open("p", {{"class", "soft"}}).text("First seen ").value(outside(f.since)).close("p");
+  if (!f.since.empty() && f.state != FindingState::again)
+    html.open("p", {{"class", "soft"}}).text("First seen ").value(outside(f.since)).close("p");
   if (!f.why.empty()) {
     html.open("p", {{"class", "soft"}})
         .text(f.state == FindingState::overdue ? "Was accepted until " : "Accepted until ");
@@ -116,14 +119,12 @@ void write_finding(HtmlWriter& html, const CampaignFinding& f) {
     html.element("a", {{"href", f.page}}, "its report");
   html.close("li").close("ol");
   if (!f.story.empty()) {
-    html.open("details").element("summary", {}, "What happened").open("pre");
-    std::string_view rest = f.story;
-    while (!rest.empty()) {
-      const std::size_t end = std::min(rest.find('\n'), rest.size());
-      html.value(spoken(rest.substr(0, end))).text("\n");
-      rest.remove_prefix(std::min(end + 1, rest.size()));
-    }
-    html.close("pre").close("details");
+    std::vector<std::string> sentences;
+    std::istringstream lines(f.story);
+    for (std::string line; std::getline(lines, line);) sentences.push_back(line);
+    html.open("details").element("summary", {}, "What happened");
+    write_sentences(html, sentences, 1);
+    html.close("details");
   }
   if (f.run_ids.size() > 1) {
     html.open("details").element("summary", {}, fmt::format("{} of its runs", f.run_ids.size())).open("p");
@@ -158,7 +159,7 @@ void write_canaries(HtmlWriter& html, const CampaignReport& report) {
         .open("th", {{"scope", "row"}})
         .value(outside(c.name))
         .close("th")
-        .value_element("td", {}, outside(c.expected));
+        .value_element("td", {}, classes_text(c.expected));
     html.open("td").element("span",
                             {{"class", c.found > 0 ? "word valid"
                                        : judged    ? "word invalid"
@@ -170,10 +171,11 @@ void write_canaries(HtmlWriter& html, const CampaignReport& report) {
                                         canary_word(c)));
     html.close("td")
         .element("td", {}, fmt::format("{} of {}", c.found, counted(c.runs, "run")))
-        .value_element("td", {}, outside(c.otherwise))
+        .value_element("td", {}, classes_text(c.otherwise))
         .close("tr");
   }
   close_table(html);
+  if (campaign_counts(report).canaries_missed > 0) html.element("p", {{"class", "caveat"}}, advice_on_planted_bugs);
   html.close("section").line_break();
 }
 
@@ -225,12 +227,12 @@ void write_matrix(HtmlWriter& html, const CampaignReport& report) {
 
 void write_gone(HtmlWriter& html, const CampaignReport& report) {
   if (report.gone.empty() && report.known_unseen.empty()) return;
-  open_section(html, "Not seen any more");
+  open_section(html, "Fixed, or at least not seen any more");
   html.open("ul", {{"class", "others"}});
   for (const CampaignGone& g : report.gone) {
     html.open("li")
         .open("span", {{"class", "what"}})
-        .value(outside(g.anomaly))
+        .value(class_text(g.anomaly) + " ")
         .close("span")
         .value(outside(g.target))
         .text(" × ")
@@ -238,7 +240,11 @@ void write_gone(HtmlWriter& html, const CampaignReport& report) {
     html.text(" · last seen ").value(outside(g.last_seen)).close("li");
   }
   for (const CampaignKnownUnseen& k : report.known_unseen) {
-    html.open("li").open("span", {{"class", "what"}}).value(outside(k.anomaly)).close("span").value(outside(k.target));
+    html.open("li")
+        .open("span", {{"class", "what"}})
+        .value(classes_text(k.anomaly) + " ")
+        .close("span")
+        .value(outside(k.target));
     if (!k.workload.empty()) html.text(" × ").value(outside(k.workload));
     html.text(" · listed as known until ").value(k.until).text(": ").value(spoken(k.why)).close("li");
   }
@@ -246,13 +252,15 @@ void write_gone(HtmlWriter& html, const CampaignReport& report) {
 }
 
 void write_trend_picture(HtmlWriter& html, const std::vector<CampaignNight>& campaigns) {
-  constexpr double width = 760, height = 90, base = 76;
+  constexpr double width = 760, height = 104, base = 76;
   const std::size_t first = campaigns.size() > most_drawn_campaigns ? campaigns.size() - most_drawn_campaigns : 0;
   std::size_t most = 1;
   for (std::size_t n = first; n < campaigns.size(); ++n) most = std::max(most, campaigns[n].runs);
-  const double step = std::min(40.0, width / static_cast<double>(campaigns.size() - first));
+  const std::size_t places = std::max<std::size_t>(campaigns.size() - first, 30);
+  const double step = width / static_cast<double>(places);
   html.open("svg", {{"class", "trend"},
                     {"viewBox", fmt::format("0 0 {:.0f} {:.0f}", width, height)},
+                    {"width", coordinate(width)},
                     {"role", "img"},
                     {"aria-label", "runs per campaign, by verdict; the table below has the numbers"}});
   html.empty("line", {{"x1", "0"}, {"y1", coordinate(base)}, {"x2", coordinate(width)}, {"y2", coordinate(base)}});
@@ -266,7 +274,7 @@ void write_trend_picture(HtmlWriter& html, const std::vector<CampaignNight>& cam
                        {"width", coordinate(step - 2)},
                        {"height", coordinate(tall)}});
     html.open("title")
-        .value(outside(
+        .text(outside(
             fmt::format("{}: {}, {} runs, {} new", campaign.utc, campaign.verdict, campaign.runs, campaign.fresh)))
         .close("title")
         .close("rect");
@@ -279,6 +287,21 @@ void write_trend_picture(HtmlWriter& html, const std::vector<CampaignNight>& cam
                        {"text-anchor", "middle"}})
         .text(glyph)
         .close("text");
+  }
+  html.element("text", {{"y", "10"}},
+               "One column a campaign, as high as its runs are many (at most " + grouped(most) + ")");
+  for (std::size_t place = 0; place < places; ++place) {
+    const std::string x = coordinate(static_cast<double>(place) * step + 1);
+    if (first + place >= campaigns.size()) {
+      html.empty("rect", {{"class", "to-come"},
+                          {"x", x},
+                          {"y", coordinate(base - 60)},
+                          {"width", coordinate(step - 2)},
+                          {"height", "60"}});
+    } else if (place % 7 == 0 && place + 5 < places) {
+      html.element("text", {{"x", x}, {"y", coordinate(base + 26)}},
+                   outside(campaigns[first + place].utc.substr(0, 10)));
+    }
   }
   html.close("svg");
 }
@@ -382,46 +405,20 @@ void write_notes(HtmlWriter& html, std::string_view title, const std::vector<Cam
   html.close("section").line_break();
 }
 
-std::string icon(std::string_view tone) {
-  std::uint32_t colour = 0;
-  for (const Colour& c : palette()) {
-    if (c.role == tone) colour = c.light;
-  }
-  return fmt::format(
-      "data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' "
-      "r='7' fill='%23{:06x}'/%3E%3C/svg%3E",
-      colour);
-}
-
-void write_head(HtmlWriter& html, const CampaignReport& report) {
-  const std::string css = style_sheet() + (campaign_rules + 1);
-  html.open("head").empty("meta", {{"charset", "utf-8"}}).line_break();
-  html.empty(
-      "meta",
-      {{"http-equiv", "Content-Security-Policy"},
-       {"content",
-        fmt::format("default-src 'none'; style-src 'sha256-{}'; img-src data:; base-uri 'none'; form-action 'none'",
-                    base64(sha256(css)))}});
-  html.line_break()
-      .element("title", {}, campaign_headline(report) + " · " + outside(report.name, 40) + " · Faultline")
-      .line_break();
-  html.empty("meta", {{"name", "viewport"}, {"content", "width=device-width, initial-scale=1"}});
-  html.empty("meta", {{"name", "color-scheme"}, {"content", "light dark"}});
-  html.empty("meta", {{"name", "referrer"}, {"content", "no-referrer"}}).line_break();
-  html.empty("link", {{"rel", "icon"}, {"href", icon(verdict_tone(report))}}).line_break();
-  html.style(css).close("head").line_break();
-}
-
 }  // namespace
 
 std::string render_campaign_html(const CampaignReport& report) {
   HtmlWriter html;
   html.doctype().open("html", {{"lang", "en"}}).line_break();
-  write_head(html, report);
+  write_head(html, {campaign_headline(report) + " · " + outside(report.name, 40) + " · Faultline", verdict_tone(report),
+                    style_sheet() + (campaign_rules + 1), campaign_script()});
   html.open("body").open("div", {{"class", "page"}}).line_break();
   html.open("header", {{"class", "verdict " + std::string(verdict_tone(report))}})
       .element("h1", {}, campaign_headline(report));
-  html.value_element("p", {}, outside(report.name)).close("header").line_break().open("main");
+  html.value_element("p", {}, outside(report.name))
+      .close("header")
+      .line_break()
+      .open("main", {{"data-folder", outside(report.folder, 1000)}});
   html.open("p", {{"class", "sentence"}}).text(campaign_sentence(report)).close("p").line_break();
   write_facts(html, report);
   write_findings(html, report, false);
@@ -439,7 +436,7 @@ std::string render_campaign_html(const CampaignReport& report) {
   html.element("footer", {},
                "Faultline: fault tests for distributed systems, with verdicts that can be checked. This page loads "
                "nothing and sends nothing.");
-  html.close("div").close("body").close("html").line_break();
+  html.close("div").script(campaign_script()).close("body").close("html").line_break();
   return html.take();
 }
 

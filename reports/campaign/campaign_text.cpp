@@ -27,7 +27,9 @@ std::string annotation(std::string_view level, std::string_view title, std::stri
   return fmt::format("::{} title={}::{}\n", level, command_text(title, true), command_text(message, false));
 }
 
-std::string title_of(const CampaignFinding& f) { return fmt::format("{} {} × {}", f.anomaly, f.target, f.workload); }
+std::string title_of(const CampaignFinding& f) {
+  return fmt::format("{} on {} × {}", class_text(f.anomaly), f.target, f.workload);
+}
 
 const CampaignFinding* finding_of(const CampaignReport& report, const CampaignCell& cell) {
   for (const CampaignFinding& f : report.findings) {
@@ -70,10 +72,10 @@ std::string findings_text(const CampaignReport& report) {
       "\n### Failures\n\n| | class | target × workload | seen | what | repeat |\n|---|---|---|---|---|---|\n";
   for (std::size_t i = 0; i < std::min(report.findings.size(), most_summarised); ++i) {
     const CampaignFinding& f = report.findings[i];
-    std::string state(state_word(f.state));
+    std::string state = state_text(f);
     if (f.state == FindingState::overdue || f.state == FindingState::known) state += " until " + f.until;
     text +=
-        fmt::format("| {} | {} | {} | {} | {}{} | {} |\n", as_prose(state), as_code(f.anomaly),
+        fmt::format("| {} | {} | {} | {} | {}{} | {} |\n", as_prose(state), as_code(class_text(f.anomaly)),
                     as_prose(f.target + " × " + f.workload), rate_text(f), as_prose(cut(f.sentence, 200)),
                     f.first_failing.empty() ? "" : as_prose(" First failing: " + f.first_failing), as_code(f.repro));
   }
@@ -98,7 +100,7 @@ std::string render_campaign_markdown(const CampaignReport& report) {
   if (!report.gone.empty()) {
     std::string gone = "\n### Not seen any more\n\n";
     for (const CampaignGone& g : report.gone)
-      gone += fmt::format("- {} {}\n", as_code(g.anomaly), as_prose(g.target + " × " + g.workload));
+      gone += fmt::format("- {} {}\n", as_code(class_text(g.anomaly)), as_prose(g.target + " × " + g.workload));
     parts.push_back(gone);
   }
   std::string cells = "\n### Matrix\n\n| target | workload | faults | runs |\n|---|---|---|---|\n";
@@ -151,7 +153,7 @@ std::string render_campaign_annotations(const CampaignReport& report) {
   for (const CampaignFinding& f : report.findings) {
     if (f.state == FindingState::known) continue;
     lines.push_back(
-        annotation("error", fmt::format("{} {}", state_word(f.state), title_of(f)), f.sentence + " — " + f.repro));
+        annotation("error", fmt::format("{}: {}", state_text(f), title_of(f)), f.sentence + " — " + f.repro));
   }
   if (report.shard.empty()) {
     for (const CampaignCanary& c : report.canaries) {
@@ -178,7 +180,7 @@ std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
   std::size_t blocks = 0;
   for (const CampaignFinding& f : report.findings) {
     if (f.state == FindingState::known || ++blocks > most_blocks) continue;
-    text += fmt::format("{}  {}  {}  {}\n  {}\n  {}\n", state_word(f.state), f.id, outside(title_of(f)), rate_text(f),
+    text += fmt::format("{}  {}  {}  {}\n  {}\n  {}\n", state_text(f), f.id, outside(title_of(f)), rate_text(f),
                         spoken(f.sentence), spoken(f.repro));
     if (!f.first_failing.empty()) text += fmt::format("  first failing version: {}\n", outside(f.first_failing));
   }
@@ -188,6 +190,7 @@ std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
       text += fmt::format("planted bug {} {}: expected {}{}\n", outside(c.name), canary_word(c), outside(c.expected),
                           c.otherwise.empty() ? "" : "; instead: " + outside(c.otherwise));
   }
+  if (campaign_counts(report).canaries_missed > 0) text += std::string(advice_on_planted_bugs) + "\n";
   for (std::size_t i = 0; i < std::min(report.broken.size(), most_blocks); ++i)
     text += fmt::format("broken  {}  {}\n", outside(report.broken[i].run), spoken(report.broken[i].text));
   return utf8 ? text : to_ascii(text);

@@ -22,6 +22,18 @@ std::string_view state_word(FindingState state) {
   FL_ASSERT(false && "unknown state");
 }
 
+std::string state_text(const CampaignFinding& finding) {
+  return finding.state == FindingState::again ? "still failing since " + outside(finding.since.substr(0, 10))
+                                              : std::string(state_word(finding.state));
+}
+
+std::string classes_text(std::string_view names) {
+  std::string text;
+  for (std::size_t end = 0; (end = names.find(", ")) != std::string_view::npos; names.remove_prefix(end + 2))
+    text += class_text(names.substr(0, end)) + ", ";
+  return cut(text + class_text(names), 500);
+}
+
 std::string rate_text(const CampaignFinding& finding) {
   std::string text =
       fmt::format("{}{} of {}", finding.flaky ? "flaky: " : "", finding.failed, counted(finding.runs, "run"));
@@ -123,7 +135,7 @@ std::string campaign_headline(const CampaignReport& report) {
                                         : counts.fresh == failures ? (failures == 1 ? ", new" : ", all new")
                                                                    : fmt::format(", {} new", counts.fresh));
   const std::string verdict = campaign_verdict(report);
-  if (report.going_on) return failures > 0 ? "✗ Going on; " + found + " so far" : "… Going on; no failure so far";
+  if (report.going_on) return failures > 0 ? "✗ Still running; so far " + found : "… Still running; no failure so far";
   if (verdict == "violated") return "✗ " + found;
   if (verdict == "interrupted") return failures > 0 ? "✗ Interrupted; " + found : "? Interrupted";
   if (verdict == "broken") {
@@ -150,7 +162,7 @@ std::string campaign_sentence(const CampaignReport& report) {
   const auto add = [&](std::size_t n, std::string_view what) {
     if (n > 0) text += fmt::format(", {} {}", grouped(n), what);
   };
-  add(counts.violated, "violated");
+  add(counts.violated, "with a violation");
   add(counts.known, "with a known failure");
   add(counts.unknown, "undecided");
   add(counts.idle, "whose faults did nothing");
@@ -159,16 +171,18 @@ std::string campaign_sentence(const CampaignReport& report) {
   for (const CampaignCell& cell : report.cells) planted += cell.canary ? cell.runs - cell.not_run : 0;
   for (const CampaignCanary& canary : report.canaries) found += canary.found > 0 ? 1 : 0;
   for (const auto& [kind, fault] : c.faults) asked += fault.runs, bit += fault.bit;
-  add(planted, "of planted bugs");
-  text +=
-      fmt::format(". {} operations, of which {} succeeded; faults asked for {} had an effect in {} of them",
-                  grouped(c.operations), grouped(c.ok), asked == 1 ? "once" : fmt::format("{} times", grouped(asked)),
-                  percent(bit, std::max<std::size_t>(asked, 1)));
+  add(planted, "with a planted bug");
+  text += fmt::format(". {} of {} succeeded", grouped(c.ok), counted(c.operations, "operation"));
+  if (asked > 0)
+    text += fmt::format("; {} {} took effect", bit == asked && asked > 1 ? "all" : grouped(bit) + " of",
+                        counted(asked, "requested fault"));
   if (!report.canaries.empty()) {
     text += report.shard.empty() ? fmt::format("; {} of {} planted {} found", found, report.canaries.size(),
                                                report.canaries.size() == 1 ? "bug was" : "bugs were")
                                  : "; whether the planted bugs were found, the merged result says";
   }
+  if (!report.gone.empty())
+    text += ". " + counted(report.gone.size(), "earlier failure is", "earlier failures are") + " gone";
   return text + "." + (report.stopped.empty() ? "" : " " + spoken(report.stopped));
 }
 

@@ -20,4 +20,13 @@ std::string cell_text(const CampaignCell& cell);
 std::string_view cell_tone(const CampaignCell& cell);
 std::string_view verdict_tone(const CampaignReport& report);  // good, bad, unknown, broken
 
+// "new", "still failing since 2026-11-01"
+std::string state_text(const CampaignFinding& finding);
+// class_text() of each in "I:RD, H:stale-read".
+std::string classes_text(std::string_view names);
+
+inline constexpr std::string_view advice_on_planted_bugs =
+    "A campaign that misses a planted bug would miss a real one. Check that its faults had an effect and that the bug "
+    "is still planted; then give it more seeds or time. If it failed in another way, add that class to `expect`.";
+
 }  // namespace faultline::reports

@@ -101,6 +101,8 @@ struct CampaignReport {
   std::map<std::string, std::string> tool;  // "version", "commit", "compiler"
   std::vector<std::string> unwritten;       // pages that could not be written, with the reason
   bool going_on = false;                    // more runs will be added; planted bugs may still be found
+  std::map<std::string, std::string> versions = {};  // of the systems tested, by target
+  std::string folder = {};                           // the whole path of the page's folder, as commands name it
 };
 
 struct CampaignCounts {
@@ -115,6 +117,7 @@ std::string campaign_headline(const CampaignReport& report);  // "✗ 2 violatio
 std::string campaign_sentence(const CampaignReport& report);  // what was done, and whether it tested anything
 
 std::string render_campaign_html(const CampaignReport& report);
+std::string render_campaign_badge(const CampaignReport& report);  // SVG
 std::string render_campaign_markdown(const CampaignReport& report);
 // One testcase per cell, and one per canary.
 std::string render_campaign_junit(const CampaignReport& report);

@@ -83,6 +83,8 @@ struct RunInfo {          // absent for `check`
   std::string repeat;         // the command that repeats the run; empty: "faultline replay DIRECTORY"
   bool exact_repeat = false;  // the simulator repeats every step; a live run only its schedule
   std::vector<NodeLog> logs;  // what the nodes wrote, drawn on the time axis of the history
+  std::int64_t began = 0;     // when the run's clock stood at 0, in nanoseconds since 1970; 0: not known
+  std::string reads = {};     // the read path: "serializable"
 };
 
 // What the check during a run saw, before the check after it.
@@ -105,6 +107,29 @@ struct OnlineInfo {
 struct Observation {
   std::string detector;  // "I:SMS", "L"
   std::string sentence;
+};
+
+// Nodes, and what went on between them around some steps of a story.
+struct SpaceTime {
+  struct Step {
+    std::size_t number = 0;  // in the story, from 1
+    Instant time{};
+    std::string node;  // empty: none in particular
+    bool is_violation = false;
+  };
+  struct Span {
+    std::string node, state;  // "down", "paused", or a role
+    Instant from{}, to = Instant::max();
+  };
+  struct Message {
+    std::string from, to, text;  // the text's first word is the kind
+    Instant sent{}, arrived{};
+    bool is_lost = false;
+  };
+  std::vector<std::string> nodes;
+  std::vector<Step> steps;
+  std::vector<Span> spans;
+  std::vector<Message> messages;
 };
 
 struct ReportInput {
@@ -142,7 +167,13 @@ struct ReportInput {
   // the same in another one; empty: they stay relative.
   std::string program = "faultline";
   std::string folder;
+  SpaceTime space_time = {};  // the end of the story as a picture
+  std::string expected = {};  // not empty: why theory predicts this violation
 };
+
+// Calls lost what is lost: a write that is missed after a crash, and that nobody has seen since. Such anomalies become `lost-write`, name
+// the fault in their sentence, and come first. Once for a verdict.
+void name_lost_data(const History& history, Verdict& verdict);
 
 // 0 valid, 1 violation, 2 unknown, 3 harness failure, 130 interrupted.
 int exit_code(const ReportInput& input);
@@ -162,6 +193,7 @@ std::string render_html(const ReportInput& input);
 using ReportSink = std::function<void(std::string_view)>;
 void write_html(const ReportInput& input, const ReportSink& sink);
 std::string render_markdown(const ReportInput& input);
+std::string render_badge(const ReportInput& input);  // SVG
 std::string render_junit(const ReportInput& input);
 // Workflow commands of GitHub Actions: at most 10 `::error` lines, worst first, the tenth "and N more". Empty if the verdict is valid.
 std::string render_annotations(const ReportInput& input);

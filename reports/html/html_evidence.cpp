@@ -153,9 +153,9 @@ void write_legend(HtmlWriter& html, const History& history, const Anomaly& anoma
     html.open("li").element("b", {}, sign).text(" ").text(meaning).close("li");
   };
   html.open("ul", {{"class", "legend"}});
-  entry("①", "order of taking effect, as in the table");
+  if (!anomaly.prefix.empty()) entry("①", "order of taking effect, as in the table");
   entry("✓", "ok");
-  if (open) entry("?", "info: may take effect later, or never");
+  if (open) entry("?", "outcome unknown: may take effect later, or never");
   if (failed) entry("–", "failed: no effect");
   entry("✗", "fits nowhere");
   if (!anomaly.context.empty())
@@ -220,6 +220,8 @@ void write_evidence(HtmlWriter& html, const History& history, const Anomaly& ano
   draw_timeline(html, history, anomaly, {.width = 368, .id = narrow, .class_name = "narrow"});
   html.close("figure");
   write_legend(html, history, anomaly);
+  // Levels below linearizability have no prefix.
+  if (anomaly.prefix.empty() && anomaly.candidates.empty()) return void(html.close("section").close("div"));
   if (with_primer) write_primer(html);
   html.close("section").open("section", {{"aria-labelledby", name + "-prefix"}});
   const std::set<OperationIndex> core(anomaly.core.begin(), anomaly.core.end());

@@ -26,53 +26,15 @@ using namespace reports;
 
 namespace {
 
-std::string_view tone_class(Tone tone) {
-  switch (tone) {
-    case Tone::good: return "good";
-    case Tone::bad: return "bad";
-    case Tone::unknown: return "unknown";
-    case Tone::broken: return "broken";
-  }
-  FL_ASSERT(false && "unknown tone");
-}
-
 std::string page_title(const ReportInput& input) {
   std::string title = headline(input);
   if (effective_verdict(input) == VerdictKind::invalid) {
     const Finding finding = findings(input).front();
     if (!finding.key.is_null()) title += " · " + show_key(finding.key, 40);
-    title += " · " + outside(finding.name, 40);
+    if (!went_unnoticed(input)) title += " · " + outside(finding.name, 40);
   }
   if (input.run) title += " · " + outside(input.run->workload, 40) + " on " + outside(input.run->target, 40);
   return title + " · Faultline";
-}
-
-// The tab shows the verdict's colour; the picture is made of our own text alone.
-std::string icon(Tone tone) {
-  std::uint32_t colour = 0;
-  for (const Colour& c : palette()) {
-    if (c.role == tone_class(tone)) colour = c.light;
-  }
-  return fmt::format(
-      "data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' "
-      "r='7' "
-      "fill='%23{:06x}'/%3E%3C/svg%3E",
-      colour);
-}
-
-void write_head(HtmlWriter& html, const ReportInput& input, const std::string& css) {
-  const std::string policy = fmt::format(
-      "default-src 'none'; script-src 'sha256-{}'; style-src 'sha256-{}'; img-src data:; base-uri 'none'; "
-      "form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
-      base64(sha256(shell_script())), base64(sha256(css)));
-  html.open("head").empty("meta", {{"charset", "utf-8"}}).line_break();
-  html.empty("meta", {{"http-equiv", "Content-Security-Policy"}, {"content", policy}}).line_break();
-  html.element("title", {}, page_title(input)).line_break();
-  html.empty("meta", {{"name", "viewport"}, {"content", "width=device-width, initial-scale=1"}});
-  html.empty("meta", {{"name", "color-scheme"}, {"content", "light dark"}});
-  html.empty("meta", {{"name", "referrer"}, {"content", "no-referrer"}}).line_break();
-  html.empty("link", {{"rel", "icon"}, {"href", icon(tone(input))}}).line_break();
-  html.style(css).close("head").line_break();
 }
 
 void write_body(HtmlWriter& html, const ReportInput& input) {
@@ -81,27 +43,29 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   html.open("body").open("div", {{"class", "page"}}).line_break();
   html.open("header", {{"class", "verdict " + std::string(tone_class(t))}}).element("h1", {}, headline(input));
   html.value_element("p", {}, scope(input)).close("header").line_break();
-  html.open("main");
+  html.open("main", {{"data-folder", outside(run_folder(input), 1000)}});
   write_sentence(html, input);
+  if (!caveat(input).empty()) html.element("p", {{"class", "caveat"}}, caveat(input));
   write_facts(html, input);
   if (invalid) {
     write_evidence(html, *input.history, input.verdict->anomalies.front(), "main", true);
-  } else {
+  } else if (!went_unnoticed(input)) {
     html.open("div", {{"class", "first"}});
     write_coverage(html, input);
     html.close("div");
   }
-  write_story(html, input);
   write_reproduce(html, input);
+  write_story(html, input);
   if (const Isolation* isolation = isolation_of(input)) write_levels(html, *isolation);
   write_others(html, input);
+  write_experience(html, input);
   write_legal_order(html, input);
   // The shell fills it; without scripts it stays away.
   html.open("section", {{"id", "history"}, {"hidden", "hidden"}, {"aria-labelledby", "history-title"}});
   html.element("h2", {{"id", "history-title"}}, "Whole history").close("section").line_break();
   write_faults(html, input);
-  if (invalid) write_coverage(html, input);
-  write_keys(html, input);
+  if (invalid || went_unnoticed(input)) write_coverage(html, input);
+  if (!went_unnoticed(input)) write_keys(html, input);
   write_configuration(html, input);
   write_remarks(html, input);
   html.close("main");
@@ -113,10 +77,29 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
 
 }  // namespace
 
+void reports::write_head(HtmlWriter& html, const Head& head) {
+  const std::string policy = fmt::format(
+      "default-src 'none'; script-src 'sha256-{}'; style-src 'sha256-{}'; img-src data:; base-uri 'none'; "
+      "form-action 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
+      base64(sha256(head.script)), base64(sha256(head.css)));
+  const std::string icon =
+      "data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' "
+      "r='7' fill='%23" +
+      light_colour(head.tone) + "'/%3E%3C/svg%3E";
+  html.open("head").empty("meta", {{"charset", "utf-8"}}).line_break();
+  html.empty("meta", {{"http-equiv", "Content-Security-Policy"}, {"content", policy}}).line_break();
+  html.element("title", {}, head.title).line_break();
+  html.empty("meta", {{"name", "viewport"}, {"content", "width=device-width, initial-scale=1"}});
+  html.empty("meta", {{"name", "color-scheme"}, {"content", "light dark"}});
+  html.empty("meta", {{"name", "referrer"}, {"content", "no-referrer"}}).line_break();
+  html.empty("link", {{"rel", "icon"}, {"href", icon}}).line_break();
+  html.style(head.css).close("head").line_break();
+}
+
 void write_html(const ReportInput& input, const ReportSink& sink) {
   HtmlWriter html;
   html.doctype().open("html", {{"lang", "en"}}).line_break();
-  write_head(html, input, style_sheet());
+  write_head(html, {page_title(input), tone_class(tone(input)), style_sheet(), shell_script()});
   write_body(html, input);
   html.open("script", {{"type", "application/octet-stream;base64"}, {"id", "faultline-data"}});
   sink(html.take_piece());

@@ -10,6 +10,12 @@
 
 namespace faultline::reports {
 
+// The policy of a page allows this style and this script, and nothing else. The tab shows the tone's colour.
+struct Head {
+  std::string_view title, tone, css, script;
+};
+void write_head(HtmlWriter& html, const Head& head);
+
 // The contradiction with the values it is about set as code; the words stay as they are.
 void write_sentence(HtmlWriter& html, const ReportInput& input);
 void write_facts(HtmlWriter& html, const ReportInput& input);
@@ -24,11 +30,14 @@ void write_legal_order(HtmlWriter& html, const ReportInput& input);
 void write_coverage(HtmlWriter& html, const ReportInput& input);
 // What happened, sentence by sentence; nothing if nobody told.
 void write_story(HtmlWriter& html, const ReportInput& input);
+// As a list, which numbers them itself.
+void write_sentences(HtmlWriter& html, std::span<const std::string> sentences, std::size_t first);
 void write_reproduce(HtmlWriter& html, const ReportInput& input);
 void write_minimal(HtmlWriter& html, const ReportInput& input);
 void write_primer(HtmlWriter& html);
 void write_others(HtmlWriter& html, const ReportInput& input);
 
+void write_experience(HtmlWriter& html, const ReportInput& input);
 void write_faults(HtmlWriter& html, const ReportInput& input);
 void write_keys(HtmlWriter& html, const ReportInput& input);
 void write_configuration(HtmlWriter& html, const ReportInput& input);

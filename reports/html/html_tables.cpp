@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "facts.hpp"
-#include "faults.hpp"
 #include "html_parts.hpp"
 #include "pictures/timeline_svg.hpp"
+#include "run/faults.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -44,7 +44,7 @@ void write_outcomes(HtmlWriter& html, const History& history) {
     (outcome == Outcome::ok ? c.ok : outcome == Outcome::fail ? c.fail : c.open) += 1;
   }
   html.open("div", {{"class", "table"}}).open("table");
-  column_heads(html, {"operation", "✓ ok", "– failed", "? info"});
+  column_heads(html, {"operation", "✓ ok", "– failed", "? unknown"});
   html.open("tbody");
   for (std::size_t f = 0; f < counts.size(); ++f) {
     const OutcomeCounts& c = counts[f];
@@ -112,7 +112,8 @@ void write_coverage(HtmlWriter& html, const ReportInput& input) {
     draw_overview(html, input, {.width = 752, .id = "overview-wide", .class_name = "wide"});
     draw_overview(html, input, {.width = 368, .id = "overview-narrow", .class_name = "narrow"});
     html.element("figcaption", {{"class", "legend"}},
-                 "Columns count operations by the moment they began; from bottom to top: ok, failed, info.");
+                 "Columns count operations by the moment they began; from bottom to top: succeeded, failed, outcome "
+                 "unknown. Brackets mark outages.");
     html.close("figure").close("section").open("section", {{"aria-labelledby", "outcomes"}});
     html.element("h2", {{"id", "outcomes"}}, "Outcomes");
   }
@@ -122,15 +123,36 @@ void write_coverage(HtmlWriter& html, const ReportInput& input) {
 
 void write_story(HtmlWriter& html, const ReportInput& input) {
   if (input.story.empty()) return;
-  html.open("section", {{"aria-labelledby", "story"}}).element("h2", {{"id", "story"}}, "What happened").open("ol");
-  for (const std::string& sentence : input.story) {
-    // The list numbers them itself.
-    const std::size_t number = sentence.find_first_not_of("0123456789");
-    const bool numbered =
-        number != 0 && std::string_view(sentence).substr(std::min(number, sentence.size())).starts_with(". ");
-    html.value_element("li", {}, spoken(numbered ? sentence.substr(number + 2) : sentence)).line_break();
+  const auto& steps = input.space_time.steps;
+  html.open("div", {{"class", steps.empty() ? "" : "evidence"}});
+  if (!steps.empty()) {
+    html.open("section").element("h2", {}, "Nodes and messages").open("figure");
+    draw_space_time(html, input, {.width = 752, .class_name = "wide"});
+    draw_space_time(html, input, {.width = 368, .class_name = "narrow"});
+    html.element("figcaption", {{"class", "legend"}},
+                 "Time runs down, not to scale. Only messages that lead to a step are drawn. × is a lost message, and "
+                 "a shaded node is cut off.");
+    html.close("figure").close("section");
   }
-  html.close("ol").close("section").line_break();
+  html.open("section", {{"aria-labelledby", "story"}}).element("h2", {{"id", "story"}}, "What happened");
+  const std::size_t earlier = steps.empty() ? 0 : std::min(steps.front().number - 1, input.story.size());
+  if (earlier > 0) {
+    html.open("details").element("summary", {}, counted(earlier, "earlier step"));
+    write_sentences(html, std::span(input.story).first(earlier), 1);
+    html.close("details");
+  }
+  write_sentences(html, std::span(input.story).subspan(earlier), earlier + 1);
+  html.close("section").close("div").line_break();
+}
+
+void write_sentences(HtmlWriter& html, std::span<const std::string> sentences, std::size_t first) {
+  html.open("ol", {{"class", "story"}, {"start", std::to_string(first)}});
+  for (const std::string& sentence : sentences) {
+    const std::string number = fmt::format("{}. ", first++);
+    html.value_element("li", {}, spoken(sentence.substr(sentence.starts_with(number) ? number.size() : 0)))
+        .line_break();
+  }
+  html.close("ol");
 }
 
 void write_reproduce(HtmlWriter& html, const ReportInput& input) {
@@ -139,7 +161,7 @@ void write_reproduce(HtmlWriter& html, const ReportInput& input) {
       .open("ol", {{"class", "commands"}});
   for (const Command& command : commands(input)) {
     html.open("li").value_element("code", {{"class", "cmd"}}, command.line);
-    if (!command.note.empty()) html.element("span", {{"class", "note"}}, "# " + command.note);
+    if (!command.note.empty()) html.element("span", {{"class", "note"}}, " # " + command.note);
     html.close("li");
   }
   html.close("ol");
@@ -189,7 +211,7 @@ void write_others(HtmlWriter& html, const ReportInput& input) {
   for (std::size_t i = 1; i < std::min(all.size(), max_others + 1); ++i) {
     html.open("li").open("span", {{"class", "what"}}).text("✗ ");
     if (!all[i].key.is_null()) html.text("key ").value(show_key(all[i].key)).text(" · ");
-    html.value(outside(all[i].name)).close("span").text(spoken(all[i].sentence));
+    html.value(outside(all[i].name)).close("span").text(" " + spoken(all[i].sentence));
     if (i <= max_others_drawn) {
       html.open("details").element("summary", {}, "Timeline and prefix");
       write_evidence(html, *input.history, all[i], fmt::format("other-{}", i), false);
@@ -239,7 +261,7 @@ void write_faults(HtmlWriter& html, const ReportInput& input) {
         .close("span");
   }
   html.close("h2").open("div", {{"class", "table"}}).open("table", {{"class", "bites"}});
-  column_heads(html, {"fault", "applied", "did it bite?", "effect", "operations under it", "failed", "info"});
+  column_heads(html, {"fault", "applied", "had an effect", "effect", "operations under it", "failed", "unknown"});
   html.open("tbody");
   for (const FaultRow& row : rows) {
     html.open("tr").open("th", {{"scope", "row"}}).value(row.kind).close("th");
@@ -322,7 +344,7 @@ void write_remarks(HtmlWriter& html, const ReportInput& input) {
   remarks.insert(remarks.end(), input.history->warnings().begin(), input.history->warnings().end());
   if (remarks.empty()) return;
   html.open("section", {{"aria-labelledby", "remarks"}})
-      .element("h2", {{"id", "remarks"}}, "Left out and remarked")
+      .element("h2", {{"id", "remarks"}}, "Remarks")
       .open("ul", {{"class", "remarks"}});
   for (std::size_t i = 0; i < std::min(remarks.size(), max_remarks); ++i)
     html.value_element("li", {}, outside(remarks[i], 500));

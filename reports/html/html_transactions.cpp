@@ -36,6 +36,7 @@ class CyclePicture {
     const double bottom = row_height * static_cast<double>(rows_.size()) + 4;
     html_.open("svg", {{"class", "timeline " + std::string(class_name)},
                        {"viewBox", fmt::format("0 0 {} {}", width_, bottom + 20)},
+                       {"width", coordinate(width_)},
                        {"role", "img"},
                        {"aria-label", spoken(anomaly_.sentence)}});
     for (const OperationIndex txn : rows_) draw_row(txn);
@@ -79,10 +80,6 @@ class CyclePicture {
     const double y = y_of(txn), left = x_of(operation.invoked),
                  right = operation.is_open() ? width_ - gutter_ : x_of(operation.completed);
     const auto room = static_cast<std::size_t>((width_ - 2 * gutter_) / character);
-    const auto fitted = [&](const std::string& words) {
-      const std::string shorter = cut(words, room - 1);
-      return shorter == words ? words : shorter.substr(0, shorter.rfind(" ("));
-    };
     const std::string node = node_text(history_, txn),
                       steps = steps_text(operation.is_ok() ? operation.output : operation.input);
     const char* fate = operation.is_ok() ? "" : operation.is_open() ? " · outcome unknown" : " · failed";
@@ -92,10 +89,10 @@ class CyclePicture {
                               : operation.is_open()   ? "open"
                                                       : "fail"}})
         .element("title", {}, spoken(steps));
-    text(
-        "tick", gutter_, y - 29,
-        fitted(fmt::format("T{} · {}{}{}", txn, process_text(history_, txn), node.empty() ? "" : " on " + node, fate)));
-    text("label", gutter_, y - 14, fitted(steps));
+    text("tick", gutter_, y - 29,
+         fitted(fmt::format("T{} · {}{}{}", txn, process_text(history_, txn), node.empty() ? "" : " on " + node, fate),
+                room));
+    text("label", gutter_, y - 14, fitted(steps, room));
     path("tail", fmt::format("M{} {}H{}", gutter_, y, width_ - gutter_));
     html_
         .empty("rect", {{"class", "shape"},

@@ -33,10 +33,32 @@ std::string coordinate(double value) {
   return text == "-0" ? "0" : text;
 }
 
+namespace {
+
+// Jenkins and others serve pages under a policy that switches the style sheet off. These attributes keep pictures and tables readable then;
+// any rule of the style sheet overrides them.
+std::string_view unstyled_look(std::string_view tag, std::string_view kind) {
+  if (tag == "table") return R"( cellpadding="4")";
+  if (tag == "svg" && kind.find("narrow") != std::string_view::npos) return R"( display="none")";
+  if (tag == "svg" && !kind.empty()) return R"( font-size="12" font-family="monospace" fill="currentColor")";
+  if (tag == "text") return kind == "number" ? R"( fill="#fff")" : "";
+  if (kind.empty() || (tag != "rect" && tag != "line" && tag != "path")) return "";
+  if (kind == "shape" || kind == "zigzag") return R"( fill="none" stroke="#38c")";
+  if (kind == "gap" || kind == "drop") return R"( stroke="#d43")";
+  if (kind == "mark" || kind == "count-ok" || kind == "clean") return R"( fill="#26a")";
+  if (kind == "count-open" || kind == "violated") return R"( fill="#d43")";
+  if (kind == "count-fail") return R"( fill="#888")";
+  return tag == "rect" || kind == "fill" ? R"( fill="#8883")" : R"( stroke="#888")";
+}
+
+}  // namespace
+
 void HtmlWriter::tag(std::string_view name, Attributes attributes, std::string_view end) {
   out_ += '<';
   out_ += name;
+  std::string_view kind;
   for (const Attribute& attribute : attributes) {
+    if (attribute.name == "class") kind = attribute.value;
     FL_ASSERT(attribute.name != "style" && !attribute.name.starts_with("on"));
     if (attribute.value.empty() && attribute.name == "class") continue;
     out_ += ' ';
@@ -45,6 +67,7 @@ void HtmlWriter::tag(std::string_view name, Attributes attributes, std::string_v
     out_ += html_escaped(attribute.value);
     out_ += '"';
   }
+  out_ += unstyled_look(name, kind);
   out_ += end;
 }
 

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace faultline::reports {
 
 namespace {
@@ -61,6 +63,10 @@ std::string palette_css() {
          "MarkText;"
          "--fault:CanvasText;--fault-fill:Canvas;--fault-tint:Canvas;--change:Canvas;--focus:Highlight;--code:Canvas}}"
          "\n";
+}
+
+std::string light_colour(std::string_view role) {
+  return fmt::format("{:06x}", std::ranges::find(colours, role, &Colour::role)->light);
 }
 
 }  // namespace faultline::reports

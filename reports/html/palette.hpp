@@ -24,4 +24,7 @@ std::span<const Colour> palette();
 // The rules that define the variables for both schemes, for print and for forced colours.
 std::string palette_css();
 
+// "b3261e"
+std::string light_colour(std::string_view role);
+
 }  // namespace faultline::reports

@@ -79,6 +79,11 @@ details pre{background:var(--panel);border:1px solid var(--line);border-radius:6
 .config dd{overflow-wrap:anywhere;min-width:0}
 .word{white-space:nowrap}.word.valid{color:var(--good)}.word.invalid{color:var(--bad);font-weight:650}.word.undecided{color:var(--unknown)}
 .remarks{color:var(--soft);padding-left:1.2em;margin:0}
+.caveat{border-left:3px solid var(--unknown);padding-left:10px;margin-bottom:10px}
+.story{padding-left:2em}.story li{margin:3px 0}
+.verdict>*,h2,h3,li{overflow-wrap:anywhere}
+.experience{display:grid;grid-template-columns:repeat(auto-fit,minmax(min(100%,480px),1fr));gap:0 34px}
+.figures td+td{overflow-wrap:normal}
 .on-paper{display:none}
 footer{margin-top:24px;color:var(--soft);font-size:12px}
 )css";
@@ -151,6 +156,7 @@ th,td{padding-top:2px;padding-bottom:2px}
 section{margin-top:12px;break-inside:avoid}
 details,.on-screen,.long tr:nth-child(n+9){display:none}
 .on-paper{display:block}
+.experience{grid-template-columns:1fr 1fr}
 .cmd{user-select:auto}
 }
 )css";

@@ -7,9 +7,9 @@
 #include <optional>
 #include <unordered_map>
 
-#include "faults.hpp"
 #include "json_writer.hpp"
-#include "node_state.hpp"
+#include "run/faults.hpp"
+#include "run/node_state.hpp"
 #include "story.hpp"
 #include "words.hpp"
 

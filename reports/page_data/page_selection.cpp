@@ -6,7 +6,7 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include "faults.hpp"
+#include "run/faults.hpp"
 
 namespace faultline::reports {
 

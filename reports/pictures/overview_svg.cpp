@@ -7,7 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "faults.hpp"
+#include "run/experience.hpp"
+#include "run/faults.hpp"
 #include "story.hpp"
 #include "time_axis.hpp"
 #include "timeline_svg.hpp"
@@ -69,6 +70,7 @@ class Overview {
     draw_faults(html, base);
     draw_columns(html, base);
     draw_axis(html, base);
+    if (timed_) draw_outages(html, top);
     draw_contradiction(html, top, base);
     html.close("svg").line_break();
   }
@@ -100,7 +102,7 @@ class Overview {
 
   void collect_faults() {
     std::map<std::string, std::vector<FaultBand>> by_kind;
-    for (FaultBand& band : fault_bands(history_)) by_kind[band.kind].push_back(std::move(band));
+    for (FaultBand& band : fault_bands(history_)) by_kind[band.name()].push_back(band);
     double label = 40;
     for (const auto& [kind, bands] : by_kind) {
       if (rows_.size() == max_rows) break;
@@ -151,7 +153,7 @@ class Overview {
         if (n == 0) return;
         const double height =
             std::max(1.0, static_cast<double>(n) / static_cast<double>(std::max<std::size_t>(highest_, 1)) *
-                              (chart_height - 14));
+                              (chart_height - 30));
         y -= height;
         html.empty("rect", {{"class", std::string(name)},
                             {"x", coordinate(left_ + static_cast<double>(i) * step + 0.5)},
@@ -183,7 +185,7 @@ class Overview {
     const double per_bin =
         (static_cast<double>(last_) - static_cast<double>(first_)) / 1e9 / static_cast<double>(bins_);
     const double rate = static_cast<double>(highest_) / per_bin;
-    words(left_ - 6, base - chart_height + 22, "end",
+    words(left_ - 6, base - chart_height + 38, "end",
           rate < 10 ? fmt::format("{:.1f}/s", rate) : fmt::format("{:.0f}/s", rate));
     words(left_ - 6, base, "end", "0");
     const TimeAxis axis({{first_, last_}}, left_, right(), 0, false);
@@ -196,6 +198,26 @@ class Overview {
       if (tick.x < right() - 12) words(tick.x, base + 17, "middle", tick.label);
     }
     words(right(), base + 33, "end", axis.unit(90) + " since the run began");
+  }
+
+  // The longest, as far as their labels have room.
+  void draw_outages(HtmlWriter& html, double top) const {
+    constexpr double room = 130;
+    std::vector<double> middles;
+    for (const Outage& outage : outages(history_)) {
+      const double from = x(outage.from.time_since_epoch().count()),
+                   to = x((outage.from + outage.lasted).time_since_epoch().count());
+      const double middle = std::min((from + to) / 2, right() - room / 2);
+      if (std::ranges::any_of(middles, [&](double other) { return std::abs(other - middle) < room; })) continue;
+      middles.push_back(middle);
+      html.empty(
+          "path",
+          {{"class", "axis"}, {"fill", "none"}, {"d", fmt::format("M{:.1f} {}v-5H{:.1f}v5", from, top + 30, to)}});
+      html.element(
+          "text",
+          {{"class", "label"}, {"x", coordinate(middle)}, {"y", coordinate(top + 20)}, {"text-anchor", "middle"}},
+          fmt::format("no {}, {}", outage.of_reads ? "reads" : "writes", to_text(outage.lasted)));
+    }
   }
 
   void draw_contradiction(HtmlWriter& html, double top, double base) const {

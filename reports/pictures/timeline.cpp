@@ -6,7 +6,7 @@
 #include <map>
 #include <set>
 
-#include "faults.hpp"
+#include "run/faults.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -113,6 +113,8 @@ class Layout {
     return history_.outcome(o) == Outcome::ok || history_.outcome(o) == Outcome::fail;
   }
 
+  [[nodiscard]] bool shows_overlap() const { return t_.timed && anomaly_.overlap; }
+
   void make_lanes() {
     if (!t_.timed) {
       for (const OperationIndex o : operations_) {
@@ -139,7 +141,8 @@ class Layout {
       t_.boxes.push_back({.operation = o, .lane = lane_of.at(history_.process(history_.invoked(o)))});
     double label = 0;
     for (std::size_t i = 0; i < t_.lanes.size(); ++i) {
-      if (nodes_[i].size() == 1) t_.lanes[i].label += " · " + outside(*nodes_[i].begin(), 10);
+      if (nodes_[i].size() == 1) t_.lanes[i].label += " · " + fitted(*nodes_[i].begin(), 20);
+      t_.lanes[i].label = fitted(t_.lanes[i].label, static_cast<std::size_t>(t_.width * 0.33 / timeline_character));
       label = std::max(label, text_width(t_.lanes[i].label));
     }
     t_.left = std::min(label + 14, t_.width * 0.35);
@@ -163,6 +166,7 @@ class Layout {
       first = std::min(first, begin(o));
       last = std::max(last, ends(o) ? end(o) : begin(o));
     }
+    if (shows_overlap()) last = std::max(last, at(anomaly_.overlap->second));
     for (const FaultBand& band : fault_bands(history_)) {
       if (t_.timed && (history_.time(band.from) == no_time || (band.to != none && history_.time(band.to) == no_time)))
         continue;
@@ -184,6 +188,7 @@ class Layout {
       busy.push_back({begin(o), ends(o) ? end(o) : begin(o)});
       tail = tail || !ends(o) || context_.contains(o);
     }
+    if (shows_overlap()) busy.push_back({at(anomaly_.overlap->first), at(anomaly_.overlap->second)});
     return {std::move(busy), t_.left + 8, t_.right, tail ? 56.0 : 14.0, t_.timed};
   }
 
@@ -269,6 +274,7 @@ class Layout {
       stripe.width = std::max(1.5, (stripe.goes_on ? t_.right : axis.x(rank(at(band.to)))) - stripe.x);
       if (stripe.began_before && t_.timed)
         stripe.label += ", began " + to_text(elapsed(at(band.from), first_)) + " before";
+      stripe.label = fitted(stripe.label, static_cast<std::size_t>((t_.right - 12) / timeline_character));
       const double width = text_width(stripe.label) + 12;
       stripe.label_ends = stripe.x + width > t_.right;
       stripe.label_x = stripe.label_ends ? t_.right - 6 : stripe.x + 6;
@@ -312,7 +318,12 @@ class Layout {
     };
     const auto culprit = box(anomaly_.culprit);
     const auto other = box(anomaly_.contradicted);
-    if (t_.timed && anomaly_.gap && culprit != t_.boxes.end() && other != t_.boxes.end() && culprit != other) {
+    if (shows_overlap() && culprit != t_.boxes.end()) {
+      const std::int64_t from = at(anomaly_.overlap->first), to = at(anomaly_.overlap->second);
+      t_.bracket = Bracket{axis.x(from), axis.x(to), culprit->lane, culprit->lane,
+                           "both held it for " + to_text(elapsed(from, to))};
+      t_.axis_y += 30;
+    } else if (t_.timed && anomaly_.gap && culprit != t_.boxes.end() && other != t_.boxes.end() && culprit != other) {
       const bool other_first = begin(other->operation) <= begin(culprit->operation);
       const TimelineBox& first = other_first ? *other : *culprit;
       const TimelineBox& second = other_first ? *culprit : *other;

@@ -94,8 +94,8 @@ std::string faults_table(const RunInfo& run) {
 
 std::string render_markdown(const ReportInput& input) {
   const std::vector<Finding> found = findings(input);
-  std::string text =
-      "## " + prose(headline(input)) + "\n\n" + prose(contradiction(input)) + "\n\n" + facts_table(input);
+  std::string text = "## " + prose(headline(input)) + "\n\n" + prose(contradiction(input)) + "\n\n" +
+                     (caveat(input).empty() ? "" : prose(caveat(input)) + "\n\n") + facts_table(input);
   std::string commands_text;
   for (const Command& command : commands(input))
     commands_text += command.line + (command.note.empty() ? "" : "  # " + command.note) + "\n";
@@ -103,8 +103,9 @@ std::string render_markdown(const ReportInput& input) {
   std::vector<std::string> parts;
   if (!found.empty() && found.front().first != nullptr) {
     const Anomaly& anomaly = *found.front().first;
-    parts.push_back(anomaly.level.empty() ? "\n### Longest legal prefix\n\n" + prefix_table(*input.history, anomaly)
-                                          : edge_list(anomaly));
+    parts.push_back(anomaly.level.empty() && !input.verdict->consistency
+                        ? "\n### Longest legal prefix\n\n" + prefix_table(*input.history, anomaly)
+                        : edge_list(anomaly));
   }
   parts.push_back(other_findings(found));
   parts.push_back(story_list(input));

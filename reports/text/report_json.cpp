@@ -7,9 +7,10 @@
 #include <vector>
 
 #include "facts.hpp"
-#include "faults.hpp"
 #include "json_writer.hpp"
-#include "node_state.hpp"
+#include "run/experience.hpp"
+#include "run/faults.hpp"
+#include "run/node_state.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -149,6 +150,16 @@ std::string render_report_json(const ReportInput& input) {
   json.number(c.under_fault).key("ok").number(c.ok).key("fail").number(c.fail).key("info").number(c.open).close();
   write_operations(json, *input.history);
   write_bands(json, *input.history);
+  json.key("outages").open_list();
+  for (const Outage& outage : outages(*input.history)) {
+    json.open_object(true)
+        .key("of")
+        .string(outage.of_reads ? "reads" : "writes")
+        .key("from")
+        .integer(outage.from.time_since_epoch().count());
+    json.key("lasted").integer(outage.lasted.count()).key("sentence").string(outage.sentence()).close();
+  }
+  json.close();
   write_nodes(json, input);
   json.key("artefacts").open_list();
   if (input.run) {

@@ -86,6 +86,8 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
                                      : "\n");
     }
   }
+  if (!caveat(input).empty()) text += caveat(input) + "\n";
+  if (!still_holding(input).empty()) text += paint.dim("consistency:") + " " + still_holding(input) + "\n";
   text += paint.dim("operations:") + " " + outcomes_text(*input.history) + "\n";
   const std::string page = report_file(input);
   text += paint.dim("report:") + " " +

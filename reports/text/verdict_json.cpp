@@ -274,6 +274,15 @@ void write_isolation(JsonWriter& json, const Isolation& isolation) {
   json.close();
 }
 
+void write_consistency(JsonWriter& json, const ReportInput& input) {
+  if (!caveat(input).empty()) json.key("caveat").string(caveat(input));
+  if (input.verdict && input.verdict->consistency) json.key("consistency").string(input.verdict->consistency->asked);
+  if (!input.verdict || !input.verdict->still_holds) return;
+  json.key("still_holds").open_list(true);
+  for (const std::string& level : *input.verdict->still_holds) json.string(level);
+  json.close();
+}
+
 // No answer of it could have been a violation, or hardly any.
 bool shows_nothing(const ReportInput& input) {
   return (input.verdict && untested(*input.verdict)) || !input.hardly_answered.empty();
@@ -319,6 +328,7 @@ std::string render_verdict_json(const ReportInput& input) {
   if (!input.failure.empty()) json.key("error").string(spoken(input.failure));
   write_totals(json, input);
   if (const Isolation* isolation = isolation_of(input)) write_isolation(json, *isolation);
+  write_consistency(json, input);
   if (!input.observed.empty()) {
     json.key("observed").open_list();
     for (const Observation& seen : input.observed)

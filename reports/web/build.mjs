@@ -49,12 +49,13 @@ function refuse(name, text, patterns) {
 const files = {
   'shell.js': await bundle('src/main.ts'),
   'shell.css': await bundle('src/shell.css'),
+  'campaign.js': await bundle('src/campaign.ts'),
   'runs.js': await bundle('src/runs.ts'),
   'runs.css': await bundle('src/runs.css'),
   'NOTICES.txt': notices(),
 };
 // oxlint-disable-next-line no-control-regex
-for (const name of ['shell.js', 'runs.js']) refuse(name, files[name], [/<\/script/i, /<!--/, /\beval\(/, /new Function/, /[\x00-\x08\x0b-\x1f]/, /\)FAULTLINE"/]);
+for (const name of ['shell.js', 'campaign.js', 'runs.js']) refuse(name, files[name], [/<\/script/i, /<!--/, /\beval\(/, /new Function/, /[\x00-\x08\x0b-\x1f]/, /\)FAULTLINE"/]);
 for (const name of ['shell.css', 'runs.css']) refuse(name, files[name], [/<\//, /url\(/i, /@import/, /\)FAULTLINE"/]);
 const bytes = Buffer.byteLength(files['shell.js']) + Buffer.byteLength(files['shell.css']);
 if (bytes > 120 * 1024) throw new Error(`the shell takes ${bytes} bytes, more than its 120 KiB`);

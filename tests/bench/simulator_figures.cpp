@@ -57,7 +57,7 @@ Cost cost_of_long_run(std::size_t operations, std::vector<std::string> nemesis, 
   constexpr double rate = 100;
   return cost_of({.seed = 2,
                   .nodes = 5,
-                  .snapshot_entries = snapshot_entries,
+                  .own = {{"snapshot_entries", snapshot_entries}},
                   .workload = "register",
                   .rate = rate,
                   .keys = 8,

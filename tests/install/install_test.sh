@@ -18,3 +18,8 @@ cmake -S "$consumer" -B "$scratch/build" -G Ninja -DCMAKE_PREFIX_PATH="$scratch/
   { cat "$scratch/log"; exit 1; }
 cmake --build "$scratch/build" >"$scratch/log" 2>&1 || { cat "$scratch/log"; exit 1; }
 "$scratch/build/consumer"
+
+# The example of adapters/sim/README.md holds, and finds its bug.
+cmake -S "$consumer/../../../adapters/sim/example" -B "$scratch/core" -G Ninja -DCMAKE_PREFIX_PATH="$scratch/prefix/usr" -DCMAKE_CXX_FLAGS="$flags -O0"
+cmake --build "$scratch/core"
+ctest --test-dir "$scratch/core" --output-on-failure --no-tests=error

@@ -6,7 +6,7 @@
 
 #include <cmath>
 
-#include "reports/node_state.hpp"
+#include "reports/run/node_state.hpp"
 
 namespace faultline {
 namespace {

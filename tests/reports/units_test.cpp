@@ -1,8 +1,8 @@
 // The small parts: hashes, colours, words, the time axis, fault bands, endings.
-#include "reports/faults.hpp"
 #include "reports/html/palette.hpp"
 #include "reports/pictures/time_axis.hpp"
 #include "reports/pictures/timeline.hpp"
+#include "reports/run/faults.hpp"
 #include "reports/sha256.hpp"
 #include "reports/story.hpp"
 #include "reports/words.hpp"

@@ -19,7 +19,8 @@ ROOMS = {
     'workloads': (('history', 'checker'), True),
     'nemesis': (('history', 'workloads'), True),
     'reports': (('history', 'checker'), True),
-    'adapters/sim': (('history', 'workloads', 'nemesis'), True),
+    'adapters/sim': (('history', 'checker', 'workloads', 'nemesis'), True),
+    'adapters/protocols': (('history', 'workloads', 'adapters/sim'), True),
     'adapters/live/clock': (('history/base',), False),
     'adapters/live/disk': (('history/base', 'nemesis/faultline/action.hpp'), False),
     'adapters/live': (('history', 'workloads', 'nemesis', 'adapters/live/clock', 'adapters/live/disk'), False),
@@ -46,14 +47,14 @@ ROOMS = {
                            'adapters/etcd/faultline/etcd/codec.hpp'), True),
     'adapters/serve': (('history', 'checker', 'reports'), False),
     # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
-    'adapters/cli/campaign/ledger': (('history', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
+    'adapters/cli/campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
                                       'adapters/cli/options/catalogue.hpp', 'adapters/cli/spelling.hpp'), True),
     'adapters/cli': (None, False),
     'tests': (None, False),
 }
 # Of every folder below adapters/ that has a row.hpp.
 TARGET_ROOM = (('history', 'workloads', 'nemesis', 'adapters/live'), False)
-EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports')
+EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/sim', 'adapters/cli')
 THREADS_ALLOWED = ('checker/parallel.cpp',)
 LONGEST_FILE = 700
 FULLEST_FOLDER = 20

@@ -52,6 +52,8 @@ struct RunOptions {
   std::function<void(Phase)> on_phase;
   // Polled before every question, and at least ten times a second of the world's time. Never goes back.
   std::function<Stop()> stop;
+  // Polled as often: notes of process -1 from outside, which are recorded at that time.
+  std::function<std::vector<Event>()> notes = {};
 };
 
 struct RunResult {

@@ -77,6 +77,9 @@ struct Workload {
   std::function<Generator(const History&)> final_reads;
 };
 
+// Those of the workload; for eventual consistency after 2 s in which replicas settle.
+std::function<Generator(const History&)> final_reads_for(const Workload& workload, std::string_view consistency);
+
 std::span<const WorkloadInfo> workloads();
 // Bad input: an unknown name, with its nearest match.
 Result<WorkloadInfo> find_workload(std::string_view name);

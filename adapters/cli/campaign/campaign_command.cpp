@@ -50,7 +50,7 @@ Result<void> possible(const Matrix& matrix, const RunSpec& run, Console& console
     auto simulated = sim_run_of(settings.value());
     if (!simulated) return simulated.error();
     simulated.value().seed = run.seed;
-    const auto drawn = raft::sim::drawn(simulated.value());
+    const auto drawn = cli::drawn(simulated.value());
     return drawn ? Result<void>() : drawn.error();
   }
   if (auto settled = settle_target(settings.value()); !settled) return settled;

@@ -61,6 +61,7 @@ Result<void> write_pages(const fs::path& out, const campaign::Matrix& matrix, co
       {"junit.xml", render_campaign_junit(report)},
       {"summary.md", render_campaign_markdown(report)},
       {"annotations.txt", render_campaign_annotations(report)},
+      {"badge.svg", render_campaign_badge(report)},
       {"index.html", render_campaign_html(report)}};
   Result<void> first_problem;
   for (const auto& [name, bytes] : files) {
@@ -164,6 +165,7 @@ Result<CampaignReport> write_campaign_pages(const campaign::Matrix& matrix, cons
   while (proved != pages.proved.end()) add(*proved++);
   CampaignReport report = triage.report();
   report.utc = began;
+  report.folder = (fs::absolute(pages.out) / "").lexically_normal().parent_path().string();
   report.shard = pages.shard.text();
   report.going_on = pages.going_on;
   report.interrupted = pages.interrupted;

@@ -63,7 +63,7 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
   for (const Remark& remark : read.value().remarks) console.note(fmt::format("{}: {}", path, remark.text));
   std::string model = settings.text("model");
   if (model == "auto") {
-    auto chosen = settings.given("consistency") ? std::string(transactions_model) : choose_model(read.value().history);
+    auto chosen = choose_model(read.value().history);
     if (!chosen) return chosen.error();
     model = std::move(chosen).value();
     console.note(

@@ -1,5 +1,6 @@
 #include "judge.hpp"
 
+#include <faultline/consistency.hpp>
 #include <faultline/models.hpp>
 
 #include <fmt/format.h>
@@ -51,7 +52,8 @@ std::string progress_text(const CheckProgress& progress, const Limits& limits) {
 // Proofs of every key that was decided the way the whole verdict was.
 std::optional<Certificate> certify(const History& history, const std::string& model, const CheckOptions& options,
                                    const Verdict& verdict) {
-  if (verdict.isolation && verdict.kind != VerdictKind::unknown) return make_certificate(history, verdict, options);
+  if ((verdict.isolation || verdict.consistency) && verdict.kind != VerdictKind::unknown)
+    return make_certificate(history, verdict, options);
   std::vector<KeyProof> proofs;
   if (verdict.kind == VerdictKind::valid) {
     for (const KeyVerdict& key : verdict.by_key) {
@@ -155,6 +157,9 @@ Result<Judgement> judge_unguarded(const History& history, const std::string& mod
     if (remark.find(answers_not_judged) != std::string::npos) console.note(remark);
   }
   if (auto verified = verify_before_telling(history, options, judgement, console); !verified) return verified.error();
+  name_lost_data(history, judgement.verdict);
+  if (judgement.verdict.kind == VerdictKind::invalid && has_weaker_levels(model))
+    judgement.verdict.still_holds = weaker_levels(history, model, options);
   if (want_certificate) {
     judgement.certificate = certify(history, model, options, judgement.verdict);
   } else {
@@ -244,9 +249,10 @@ bool has_transactions(const History& history) {
 // The simplest first.
 std::vector<std::string_view> suitable_models(const Signs& signs) {
   std::vector<std::string_view> suitable;
-  for (const std::string_view name : {"register", "cas-register", "kv", "mutex", "fenced-mutex", "set", "counter",
-                                      "append-list", "fifo-queue", "stack", "unique-ids", "bank", "bank-total",
-                                      "multi-register", "unordered-queue", "priority-queue", "fencing", "lease"}) {
+  for (const std::string_view name :
+       {"register",        "cas-register",   "kv",      "mutex",      "fenced-mutex", "set",          "counter",
+        "append-list",     "fifo-queue",     "stack",   "unique-ids", "bank",         "bank-total",   "multi-register",
+        "unordered-queue", "priority-queue", "fencing", "lease",      "consensus",    "atomic-commit"}) {
     if (suits(name, signs)) suitable.push_back(name);
   }
   return suitable;
@@ -310,6 +316,7 @@ Result<void> write_run_files(const std::filesystem::path& directory, ReportInput
   keep(write_file(directory / "report.json", render_report_json(input)));
   keep(write_file(directory / "summary.md", render_markdown(input)));
   keep(write_file(directory / "junit.xml", render_junit(input)));
+  keep(write_file(directory / "badge.svg", render_badge(input)));
   keep(write_page(directory / "report.html", input));
   return first_problem;
 }

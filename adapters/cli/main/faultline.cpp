@@ -1,14 +1,20 @@
 // faultline, with every verb.
 #include "commands.hpp"
+#include "sim/targets.hpp"
+#include "simulated_targets.hpp"
 
 int main(int argc, char** argv) {
   using namespace faultline::cli;
+  offer_simulated(simulated_targets());
+  const auto shrink = [](const Settings& settings, Console& console) {
+    return shrink_command(settings, console, [&] { return shrink_live(settings, console); });
+  };
   return run_program(argc, argv,
                      {{"run", run_command},
                       {"sim", sim_command},
                       {"replay", replay_command},
                       {"check", check_command},
-                      {"shrink", shrink_command},
+                      {"shrink", shrink},
                       {"verify", verify_command},
                       {"report", report_command},
                       {"serve", serve_command},

@@ -1,6 +1,7 @@
 #include "choices.hpp"
 
 #include <faultline/checker.hpp>
+#include <faultline/consistency.hpp>
 #include <faultline/swarm.hpp>
 #include <faultline/workload.hpp>
 
@@ -28,17 +29,23 @@ std::string gathered(const Rows& rows, Of of, std::string_view separator = "|") 
 
 // The simulator has one version of its daemon, and no queues, nor clients that keep leases alive.
 Choices choices_of(bool is_live) {
-  const auto target = [=](const live::TargetFacts& facts) { return is_live || facts.is_simulated ? facts.name : ""; };
+  const auto target = [](const live::TargetFacts& facts) { return facts.name; };
   const auto workload = [=](const WorkloadInfo& info) {
     return is_live || (!are_held(info.objects) && info.objects != Objects::queues) ? info.name : "";
   };
   const auto package = [=](const Package& one) {
     return one.name != sequences_package && (is_live || one.kind != "upgrade") ? one.name : "";
   };
-  return {gathered(target_facts, target), gathered(workloads(), workload), gathered(packages(), package) + "|none"};
+  return {is_live ? gathered(target_facts, target) : join(simulated_names(), "|"), gathered(workloads(), workload),
+          gathered(packages(), package) + "|none"};
 }
 
 }  // namespace
+
+std::vector<std::string>& simulated_names() {
+  static std::vector<std::string> names{std::string(target_facts.front().name)};
+  return names;
+}
 
 Choices live_choices() { return choices_of(true); }
 Choices simulated_choices() { return choices_of(false); }
@@ -56,10 +63,13 @@ std::string language_choices() {
   return gathered(systems::starter_languages, [](const systems::StarterLanguage& language) { return language.name; });
 }
 std::string model_choices() {
-  return gathered(model_names(), [](std::string_view name) { return name; }) + "|bank-total|txn";
+  return gathered(model_names(), [](std::string_view name) { return name; }) +
+         "|bank-total|txn|consensus|atomic-commit";
 }
 std::string level_choices() {
-  return gathered(levels(), [](const Level& level) { return level.name; });
+  std::vector<std::string_view> names(consistency_levels.begin(), consistency_levels.end());
+  for (const Level& level : levels()) names.push_back(level.name);
+  return gathered(names, std::identity());
 }
 
 std::string fsync_by_target() {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 namespace faultline::cli {
 
@@ -22,5 +23,8 @@ std::string language_choices();
 std::string fsync_by_target();
 // "raft, etcd": those that take --binary and --inventory.
 std::string cluster_targets(std::string_view separator);
+
+// Of the targets that this program simulates; the first is the default.
+std::vector<std::string>& simulated_names();
 
 }  // namespace faultline::cli

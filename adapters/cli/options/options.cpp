@@ -26,8 +26,7 @@ constexpr const char* formats = "auto|jsonl|jepsen-edn|jepsen-log|jepsen-tsv|kv-
 constexpr const char* orders = "auto|lines|time";
 
 OptionSpec consistency_option() {
-  return {"consistency",  text, "LEVEL", "", "of transactions: the level that has to hold; default: the first",
-          level_choices()};
+  return {"consistency", text, "LEVEL", "", "the level that has to hold; default: the strictest", level_choices()};
 }
 
 // How a history is read and what it means: of every verb that judges one.
@@ -154,6 +153,8 @@ std::vector<OptionSpec> run_options() {
       consistency_option(),
       {"nemesis", list, "FAULTS", "partition,kill,pause", "which faults to inject", live.packages},
       {"schedule", text, "FILE", "", "perform these faults, at their times and events, instead of drawn ones", ""},
+      {"mark", text, "FILE", "",
+       "faults of your own: lines appended to this file go on the timeline; the line `end` ends one", ""},
       {"binary", text, "PROGRAM", "", "the daemon to run: " + cluster_targets(", ") + "; default: the usual one", ""},
       {"upgrade-to", list, "PROGRAM,…", "", "further versions of it, for --nemesis upgrade", ""},
       {"inventory", text, "FILE.toml", "", "remote nodes, reached by ssh, instead of this machine", ""},
@@ -185,7 +186,8 @@ std::vector<OptionSpec> sim_options() {
   const Choices simulated = simulated_choices();
   return {
       {"seeds", text, "A..B", "1..100", "which seeds to run", ""},
-      {"target", choice, "TARGET", target_facts.front().name, "the system under test", simulated.targets},
+      {"target", choice, "TARGET", simulated_names().front(), "the system under test", simulated.targets},
+      consistency_option(),
       {"workload", choice, "WORKLOAD", "", "what the clients do; default: drawn", simulated.workloads},
       {"nemesis", list, "FAULTS", "", "packages of faults, all of them", simulated.packages},
       {"preset", choice, "PRESET", "", "packages of faults by their common name; default: default", preset_choices()},

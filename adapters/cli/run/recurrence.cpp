@@ -31,8 +31,9 @@ std::vector<std::string> classes_in(std::string_view text) {
 }
 
 bool share_a_class(const std::vector<std::string>& a, const std::vector<std::string>& b) {
-  return std::any_of(a.begin(), a.end(),
-                     [&](const std::string& c) { return std::find(b.begin(), b.end(), c) != b.end(); });
+  // Whether a missed write is known to be lost depends on who happens to read afterwards.
+  const auto kind = [](std::string_view name) { return name == "lost-write" ? "stale-read" : name; };
+  return std::ranges::find_first_of(a, b, {}, kind, kind) != a.end();
 }
 
 Tally read_tally(const std::filesystem::path& run) {

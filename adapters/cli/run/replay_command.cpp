@@ -24,7 +24,7 @@ namespace faultline::cli {
 
 namespace {
 
-using raft::sim::SimRun;
+using sim::SimRun;
 
 Result<Schedule> schedule_in(const RunDirectory& directory) {
   return read_schedule(directory.file("schedule.json"), {});
@@ -45,12 +45,12 @@ Result<SimRun> simulated(const Settings& live, Schedule schedule) {
   run.rate = live.rate("rate");
   run.duration = live.duration("time-limit");
   run.operation_timeout = live.duration("operation-timeout");
-  run.election_timeout = std::chrono::milliseconds(1000);  // as live clusters have them
-  run.heartbeat = std::chrono::milliseconds(100);
-  run.fsync = true;
+  run.own["election_timeout"] = std::chrono::milliseconds(1000);  // as live clusters have them
+  run.own["heartbeat"] = std::chrono::milliseconds(100);
+  run.own["fsync"] = true;
   const std::string reads = live.text("reads");
-  run.serializable = reads == "serializable";
-  run.reads = reads.empty() || *run.serializable ? "index" : reads;
+  run.own["serializable"] = reads == "serializable";
+  run.own["reads"] = reads.empty() || run.own.at("serializable").flag() ? "index" : reads;
   const bool grows = std::any_of(schedule.decisions.begin(), schedule.decisions.end(),
                                  [](const Decision& decision) { return decision.fault.kind == "membership"; });
   run.spares = grows ? 2 : 0;
@@ -79,6 +79,8 @@ Result<void> all_exist(const Schedule& schedule, std::string_view world,
 // --- live ------------------------------------------------------------------------------------------------------------------------------
 
 Result<Settings> live_settings(const SimRun& run) {
+  if (&target_of(run) != simulated_target("").value())
+    return Error::bad_input(run.target + " only runs in the simulator", "leave --in out");
   std::vector<std::string> words;
   const auto add = [&](std::string name, std::string value) {
     words.push_back("--" + std::move(name));
@@ -91,7 +93,7 @@ Result<Settings> live_settings(const SimRun& run) {
   add("rate", fmt::format("{}/s", *run.rate));
   add("time-limit", fmt::format("{}ms", run.duration->count() / 1'000'000));
   add("operation-timeout", fmt::format("{}ms", run.operation_timeout->count() / 1'000'000));
-  add("reads", *run.serializable ? "serializable" : *run.reads);
+  add("reads", run.own.at("serializable").flag() ? "serializable" : run.own.at("reads").word());
   add("seed", std::to_string(run.seed));
   return Settings::parse(*find_verb("run"), words);
 }
@@ -150,7 +152,7 @@ int replay_command(const Settings& settings, Console& console) {
   if (recorded.scenario && world == "sim")
     return simulate(recorded.scenario->run, *recorded.scenario, source, "", console);
   if (recorded.scenario) {
-    auto drawn = raft::sim::drawn(recorded.scenario->run);
+    auto drawn = cli::drawn(recorded.scenario->run);
     if (!drawn) return fail(drawn.error(), console);
     auto schedule = recorded.directory ? schedule_in(*recorded.directory) : Result<Schedule>(*drawn.value().schedule);
     if (!schedule) return fail(schedule.error(), console);
@@ -167,8 +169,9 @@ int replay_command(const Settings& settings, Console& console) {
     return replay_live(std::move(*recorded.live), schedule.value(), settings, recorded.directory, console);
   auto run = simulated(*recorded.live, schedule.value());
   if (!run) return fail(run.error(), console);
-  const auto exist = all_exist(schedule.value(), "in the simulator",
-                               [&](const Fault& fault) { return raft::sim::supports(run.value(), fault); });
+  const auto exist = all_exist(schedule.value(), "in the simulator", [&](const Fault& fault) {
+    return sim::supports(target_of(run.value()), run.value(), fault);
+  });
   if (!exist) return fail(exist.error(), console);
   return simulate(std::move(run).value(), {}, source, " --in sim", console);
 }

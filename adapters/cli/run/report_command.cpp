@@ -8,6 +8,7 @@
 #include "files.hpp"
 #include "run_folder/node_logs.hpp"
 #include "run_folder/run_info.hpp"
+#include "sim/repeat.hpp"
 #include "sim/simulated.hpp"
 
 namespace faultline::cli {
@@ -77,26 +78,6 @@ Remembered remembered(const RunDirectory& directory) {
     }
   }
   return found;
-}
-
-// A simulated run is run again, for its story.
-int report_simulation(const RunDirectory& directory, Console& console) {
-  const auto scenario = read_scenario(directory.file("simulation.json"));
-  if (!scenario) return fail(scenario.error(), console);
-  raft::sim::SimRun run = scenario.value().run;
-  run.trace = run.explain = true;
-  const raft::sim::SimResult result = raft::sim::run_simulation(run);
-  ReportInput input = report_input_of(result, directory);
-  if (scenario.value().hash && *scenario.value().hash != result.hash) {
-    return fail(Error::environment(fmt::format("{}: this build does not repeat the run: hash {:016x}, recorded {:016x}",
-                                               directory.path().string(), result.hash, *scenario.value().hash),
-                                   "use the build that recorded it; its pages stay as they are"),
-                console);
-  }
-  write_simulation(directory, result, input, console);
-  print_result(input, console);
-  const int code = exit_code_of(result);
-  return code == 0 ? exit_code(input) : code;
 }
 
 }  // namespace

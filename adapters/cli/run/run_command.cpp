@@ -2,6 +2,7 @@
 //
 // Order of safety: the run directory and seed are printed before anything starts; the history is on disk as it happens; a report that
 // says "not checked yet" is written before the checker starts. Whatever goes wrong afterwards, those stay.
+#include <faultline/consistency.hpp>
 #include <faultline/effects.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/journal.hpp>
@@ -12,6 +13,7 @@
 #include <faultline/run.hpp>
 #include <faultline/schedule.hpp>
 #include <faultline/short_run.hpp>
+#include <faultline/story.hpp>
 #include <faultline/tested.hpp>
 #include <faultline/text.hpp>
 #include <faultline/workload.hpp>
@@ -24,6 +26,7 @@
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "files.hpp"
+#include "marks.hpp"
 #include "online_watch.hpp"
 #include "options/units.hpp"
 #include "run_directory.hpp"
@@ -145,11 +148,11 @@ Result<Setup> prepare(Settings& settings, const Schedule* schedule, Console& con
                                                             .ttl = settings.duration("ttl")});
   if (!workload) return workload.error();
   setup.workload = std::move(workload).value();
-  if (settings.given("consistency") && setup.workload.info.model != transactions_model)
-    return Error::bad_input("--consistency is for workloads of transactions", "leave it out, or use --workload append");
-  if (settings.given("consistency") && settings.flag("online") &&
-      find_level(settings.text("consistency")) != &levels().front())
-    return Error::bad_input("--online judges strict serializability alone", "leave it out, or --consistency");
+  if (const std::string level = settings.text("consistency"); !level.empty()) {
+    if (auto known = refuse_level(setup.workload.info.model, level); !known) return known.error();
+    if (settings.flag("online") && level != consistency_levels[0] && find_level(level) != &levels().front())
+      return Error::bad_input("--online judges the strictest level alone", "leave it out, or --consistency");
+  }
   if (schedule != nullptr) setup.events = board_of(*schedule);
   if (auto possible = refuse_impossible(settings, schedule, setup.events.get(), console); !possible)
     return possible.error();
@@ -230,7 +233,7 @@ class LiveRun {
     Plan plan{.main = setup_.nemesis.empty() ? on_clients(setup_.workload.clients)
                                              : by_role(setup_.workload.clients, setup_.faults.faults)};
     if (!setup_.nemesis.empty()) plan.heal = setup_.faults.heal;
-    plan.final = setup_.workload.final_reads;
+    plan.final = final_reads_for(setup_.workload, settings_.text("consistency"));
     return plan;
   }
 
@@ -248,13 +251,15 @@ class LiveRun {
     };
     options.on_event = [this, &world, &journal](const Event& event) {
       completed_ += event.process >= 0 && event.type != EventType::invoke;
-      if (event.process < 0) console_.log(fmt::format("{} {}", event.f, to_json(event.value)));
-      console_.progress(fmt::format("{} / {}  {} operations", to_text(world.now().time_since_epoch()),
-                                    settings_.text("time-limit"), completed_));
+      if (event.process < 0) follow_fault(event);
+      console_.progress(fmt::format("{} / {}  {} operations{}", to_text(world.now().time_since_epoch()),
+                                    settings_.text("time-limit"), completed_, faults_text_));
       progress_.record(event);
       if (watch_) watch_->record(event, world.now());
       return journal.append(event, world.now());
     };
+    if (settings_.given("mark"))
+      options.notes = [&world, marks = Marks(settings_.text("mark"))]() mutable { return marks.take(world.now()); };
     // Also the place that is polled while nothing completes: what was recorded reaches the disk within a second even then.
     options.stop = [this, &world, &journal, interrupted = std::optional<Instant>()]() mutable {
       if (!journal.flush_if_due(world.now())) return Stop::finish;  // go() names the failure, by flushing once more
@@ -271,6 +276,21 @@ class LiveRun {
       return ask_watch(world.now());
     };
     return options;
+  }
+
+  void follow_fault(const Event& note) {
+    console_.log(fmt::format("{} {}", note.f, to_json(note.value)));
+    if (note.type == EventType::invoke) return;
+    std::vector<Value::Entry> fields;
+    for (const char* name : {"kind", "nodes", "grudge", "parameters"}) fields.emplace_back(name, note.value.get(name));
+    const auto read = fault_from_value(Value::map(std::move(fields)));
+    const Fault fault = read ? read.value() : Fault();
+    if (note.f.starts_with("start-") && read && note.error().is_null()) faults_on_.push_back(fault);
+    std::erase_if(faults_on_, [&](const Fault& on) {
+      return note.f == "heal-all" || (note.f.starts_with("stop-") && on == fault);
+    });
+    faults_text_.clear();
+    for (const Fault& on : faults_on_) faults_text_ += (faults_text_.empty() ? "  " : "; ") + sentence(on);
   }
 
   Stop ask_watch(Instant now) {
@@ -296,6 +316,8 @@ class LiveRun {
   Console& console_;
   ProgressFile& progress_;
   std::uint64_t completed_ = 0;
+  std::vector<Fault> faults_on_;
+  std::string faults_text_;
   std::unique_ptr<OnlineWatch> watch_;
   std::size_t told_ = 0;       // violations of the watch
   std::optional<Error> lost_;  // a machine

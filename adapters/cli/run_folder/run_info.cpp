@@ -22,6 +22,8 @@ RunInfo run_info(const std::filesystem::path& directory, const Settings& setting
                .leader_changes = leader_changes(history),
                .versions = versions,
                .repeat = command_on("run", directory / "run.toml")};
+  info.began = read_run_clock(directory).value_or(RunClock()).began;
+  if (!settings.given("system")) info.reads = settings.text("reads");
   info.logs = node_logs(directory, history);
   std::erase(info.nemesis, "none");
   for (const KindEffect& effect : fault_effects(history)) {

@@ -114,10 +114,10 @@ std::optional<std::filesystem::path> simulated_source(const std::filesystem::pat
 
 }  // namespace
 
-int shrink_command(const Settings& given, Console& console) {
+int shrink_command(const Settings& given, Console& console, const std::function<int()>& of_live_faults) {
   if (const auto scenario = simulated_source(given.arguments()[0])) return shrink_simulation(*scenario, given, console);
   if (given.given("save")) return fail(Error::bad_input("--save is for simulated runs", "leave it out"), console);
-  if (given.flag("faults")) return shrink_live(given, console);
+  if (given.flag("faults")) return of_live_faults();
   if (given.given("candidates")) {
     return fail(
         Error::bad_input("--candidates is for the faults of a run", "leave it out, or add --faults for a live run"),

@@ -19,8 +19,8 @@ namespace faultline::cli {
 
 namespace {
 
-using raft::sim::SimResult;
-using raft::sim::SimRun;
+using sim::SimResult;
+using sim::SimRun;
 
 SimRun run_of(const SimRun& original, const Scenario& candidate) {
   SimRun run = original;
@@ -66,12 +66,12 @@ class Shrinking {
   int go(const std::filesystem::path& source) {
     auto read = read_scenario(source);
     if (!read) return fail(read.error(), console_);
-    auto drawn = raft::sim::drawn(read.value().run);
+    auto drawn = cli::drawn(read.value().run);
     if (!drawn) return fail(drawn.error(), console_);
     SimRun run = std::move(drawn).value();
     run.trace = false;
     run.explain = true;
-    const SimResult first = raft::sim::run_simulation(run);
+    const SimResult first = run_simulation(run);
     if (first.failure) return fail(*first.failure, console_);
     signature_ = first.signature();
     if (signature_.empty()) {
@@ -97,7 +97,7 @@ class Shrinking {
   bool fails(const Scenario& candidate) {
     ++runs_;
     console_.progress(fmt::format("{} runs  {} decisions left", runs_, candidate.schedule.decisions.size()));
-    return raft::sim::run_simulation(run_of(original_, candidate)).signature() == signature_;
+    return run_simulation(run_of(original_, candidate)).signature() == signature_;
   }
 
   // Each in a thread of its own.
@@ -106,9 +106,8 @@ class Shrinking {
     {
       std::vector<std::jthread> threads;
       for (std::size_t i = 0; i < wave.size(); ++i) {
-        threads.emplace_back([&, i] {
-          fails[i] = raft::sim::run_simulation(run_of(original_, wave[i])).signature() == signature_ ? 1 : 0;
-        });
+        threads.emplace_back(
+            [&, i] { fails[i] = run_simulation(run_of(original_, wave[i])).signature() == signature_ ? 1 : 0; });
       }
     }
     runs_ += wave.size();
@@ -128,7 +127,7 @@ class Shrinking {
   int finish(const SimRun& original, const ShrinkOutcome& outcome, const std::filesystem::path& source) {
     SimRun run = run_of(original, outcome.scenario);
     run.trace = run.explain = true;
-    const SimResult result = raft::sim::run_simulation(run);
+    const SimResult result = run_simulation(run);
     if (result.signature() != signature_) {
       return fail(Error::environment(fmt::format("the smallest run fails as '{}', not as '{}', when it is repeated",
                                                  result.signature(), signature_),

@@ -9,8 +9,8 @@
 namespace faultline::cli {
 namespace {
 
-using raft::sim::SimResult;
-using raft::sim::SimRun;
+using sim::SimResult;
+using sim::SimRun;
 
 // The last lines of the run's own report; its pages are written only where they lie already.
 int tell(const SimResult& result, const ScenarioFile& expected, const std::string& source, std::string_view how,
@@ -89,7 +89,26 @@ int simulate(SimRun run, const ScenarioFile& expected, const std::string& source
   console.note(fmt::format("seed {}  {}", run.seed, source));
   console.phase("sim");
   run.trace = run.explain = true;
-  return tell(raft::sim::run_simulation(run), expected, source, how, console);
+  return tell(run_simulation(run), expected, source, how, console);
+}
+
+int report_simulation(const RunDirectory& directory, Console& console) {
+  const auto scenario = read_scenario(directory.file("simulation.json"));
+  if (!scenario) return fail(scenario.error(), console);
+  sim::SimRun run = scenario.value().run;
+  run.trace = run.explain = true;
+  const sim::SimResult result = run_simulation(run);
+  ReportInput input = report_input_of(result, directory);
+  if (scenario.value().hash && *scenario.value().hash != result.hash) {
+    return fail(Error::environment(fmt::format("{}: this build does not repeat the run: hash {:016x}, recorded {:016x}",
+                                               directory.path().string(), result.hash, *scenario.value().hash),
+                                   "use the build that recorded it; its pages stay as they are"),
+                console);
+  }
+  write_simulation(directory, result, input, console);
+  print_result(input, console);
+  const int code = exit_code_of(result);
+  return code == 0 ? exit_code(input) : code;
 }
 
 }  // namespace faultline::cli

@@ -16,8 +16,8 @@ namespace faultline::cli {
 
 namespace {
 
-using raft::sim::SimResult;
-using raft::sim::SimRun;
+using sim::SimResult;
+using sim::SimRun;
 
 std::string json_text(std::string_view text) { return faultline::to_json(Value(text)); }
 
@@ -112,7 +112,10 @@ Result<ScenarioFile> scenario_from_value(const Value& value) {
     }
   }
   if (auto expected = read_expectations(value.get("expect"), scenario); !expected) return expected.error();
-  auto run = raft::sim::sim_run_from_value(value.get("run"));
+  const auto named = text_field(value.get("run"), "target");
+  const auto target = named ? simulated_target(named.value()) : named.error();
+  if (!target) return target.error();
+  auto run = sim::sim_run_from_value(*target.value(), value.get("run"));
   if (!run) return run.error();
   scenario.run = std::move(run).value();
   return scenario;
@@ -120,14 +123,14 @@ Result<ScenarioFile> scenario_from_value(const Value& value) {
 
 // A line of the trace as a sentence. Told are leaders, not those who follow or stand for it; starts but the first; what daemons say of their
 // members and snapshots; crashes, refusals, violations.
-std::optional<Moment> moment_of(const raft::sim::TraceLine& line) {
+std::optional<Moment> moment_of(const sim::TraceLine& line) {
   Moment moment{.time = line.time, .node = line.node, .kind = line.kind, .text = {}};
   const std::string because = line.text.empty() ? std::string() : ": " + line.text;
   if (line.kind == "note") {
     const std::size_t colon = line.text.find(": ");
     moment.kind = line.text.substr(0, colon);
     const std::string told = colon == std::string::npos ? std::string() : line.text.substr(colon + 2);
-    if (moment.kind == "elected" || moment.kind == "commit" || moment.kind == "log") {
+    if (moment.kind == "step" || moment.kind == "elected" || moment.kind == "commit" || moment.kind == "log") {
       moment.text = told;
     } else if (moment.kind == "config") {
       moment.text = fmt::format("{} acts under the members {}", line.node, told);
@@ -145,10 +148,25 @@ std::optional<Moment> moment_of(const raft::sim::TraceLine& line) {
     moment.text = line.node + " refuses to start" + because;
   } else if (line.kind == "violation") {
     moment.text = line.text;
+    moment.node = line.text.substr(0, line.text.find_first_of(" ,"));  // sentences begin with their node
   } else {
     return std::nullopt;
   }
   return moment;
+}
+
+// What the clients saw of it.
+void add_anomaly(std::vector<Moment>& moments, const History& history, const Anomaly& anomaly) {
+  for (const OperationIndex o : {anomaly.contradicted, anomaly.culprit}) {
+    if (o == none || history.completed(o) == none) continue;
+    const Event end = history.event(history.completed(o));
+    const NodeName node(end.node().is_string() ? end.node().as_text() : "");
+    const std::string answer = fmt::format("{} answers the {} of client {}: {} {}", node, end.f, end.process,
+                                           to_string(end.type), clip(end.value.to_string(), 40));
+    moments.push_back(
+        {end.time, node, o == anomaly.culprit ? "violation" : "step",
+         o == anomaly.culprit ? anomaly.sentence.substr(0, anomaly.sentence.find_last_not_of('.') + 1) : answer});
+  }
 }
 
 // A snapshot matters to a reader once a node starts from it, or another gets it.
@@ -181,7 +199,7 @@ std::string to_json(const ScenarioFile& scenario) {
                         faultline::to_json(Value::list(std::move(words))));
   }
   if (!bugs.empty()) out += fmt::format("{}\"bugs\":{{{}}}", scenario.signature || scenario.hash ? "," : "", bugs);
-  return out + fmt::format("}},\n \"run\":{}}}\n", lines_of(raft::sim::to_value(scenario.run), " "));
+  return out + fmt::format("}},\n \"run\":{}}}\n", lines_of(sim::to_value(scenario.run), " "));
 }
 
 Result<ScenarioFile> read_scenario(const std::filesystem::path& path) {
@@ -218,13 +236,13 @@ std::string sentence_of(const SimResult& result) {
   if (result.verdict.kind == VerdictKind::invalid) {
     return result.verdict.anomalies.empty() ? result.verdict.reason : result.verdict.anomalies.front().sentence;
   }
-  return result.liveness.kind == raft::sim::Liveness::Kind::failed ? result.liveness.text : std::string();
+  return result.liveness.kind == sim::Liveness::Kind::failed ? result.liveness.text : std::string();
 }
 
-std::vector<std::string> story_of(const SimResult& result) {
+std::vector<Moment> steps_of(const SimResult& result) {
   std::vector<Moment> moments;
   std::string members;
-  for (const raft::sim::TraceLine& line : result.trace) {
+  for (const sim::TraceLine& line : result.trace) {
     auto moment = moment_of(line);
     if (!moment) continue;
     // The members are told when they change, not of every node and start.
@@ -236,7 +254,15 @@ std::vector<std::string> story_of(const SimResult& result) {
     moments.push_back(std::move(*moment));
   }
   drop_idle_snapshots(moments);
-  return story(result.done, moments);
+  if (result.violations.empty() && !result.verdict.anomalies.empty())
+    add_anomaly(moments, result.history, result.verdict.anomalies.front());
+  return story_steps(result.done, moments);
+}
+
+std::vector<std::string> story_of(const SimResult& result) {
+  std::vector<std::string> sentences;
+  for (Moment& step : steps_of(result)) sentences.push_back(std::move(step.text));
+  return sentences;
 }
 
 }  // namespace faultline::cli

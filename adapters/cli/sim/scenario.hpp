@@ -14,13 +14,15 @@
 //    "expect":{"signature":"","bugs":{"M04-old-term-commit":["I:LC"]}}
 #pragma once
 
-#include <faultline/raft/sim/simulation.hpp>
+#include "sim/targets.hpp"
 
 #include <filesystem>
 #include <map>
 #include <optional>
 #include <string>
 #include <vector>
+
+#include <faultline/story.hpp>
 
 namespace faultline::cli {
 
@@ -30,7 +32,7 @@ struct ScenarioFile {
   std::optional<std::string> signature;
   std::optional<std::uint64_t> hash;
   std::map<std::string, std::vector<std::string>> bugs;  // planted ones that this run finds, and the detectors that do
-  raft::sim::SimRun run;
+  sim::SimRun run;
 };
 
 // One line for each option and decision.
@@ -39,11 +41,13 @@ std::string to_json(const ScenarioFile& scenario);
 Result<ScenarioFile> read_scenario(const std::filesystem::path& path);
 
 // The scenario that this result is: its run with nothing left open, its signature, hash and story.
-ScenarioFile scenario_of(const raft::sim::SimResult& result, std::string name);
+ScenarioFile scenario_of(const sim::SimResult& result, std::string name);
 
 // What failed, worst first: "n2 applied 17/4 …". Empty: nothing did.
-std::string sentence_of(const raft::sim::SimResult& result);
+std::string sentence_of(const sim::SimResult& result);
 // What was done and what happened, from a result with its trace.
-std::vector<std::string> story_of(const raft::sim::SimResult& result);
+std::vector<std::string> story_of(const sim::SimResult& result);
+
+std::vector<Moment> steps_of(const sim::SimResult& result);
 
 }  // namespace faultline::cli

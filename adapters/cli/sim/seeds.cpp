@@ -16,8 +16,8 @@ namespace faultline::cli {
 
 namespace {
 
-using raft::sim::SimResult;
-using raft::sim::SimRun;
+using sim::SimResult;
+using sim::SimRun;
 
 SeedResult summary(const SimResult& result) {
   SeedResult seed{.seed = result.run.seed, .done = true, .signature = result.signature()};
@@ -31,7 +31,7 @@ SeedResult summary(const SimResult& result) {
   seed.undecided = !result.failure && result.verdict.kind == VerdictKind::unknown && seed.untested.empty();
   seed.vacuous = !result.vacuous.empty();
   seed.quiet = result.run.schedule && result.run.schedule->decisions.empty();
-  seed.excused = result.liveness.kind == raft::sim::Liveness::Kind::excused;
+  seed.excused = result.liveness.kind == sim::Liveness::Kind::excused;
   seed.hash = result.hash;
   seed.steps = result.steps;
   seed.operations = result.history.operation_count();
@@ -54,7 +54,7 @@ std::string difference(const SimRun& run, const SimResult& first, const SimResul
     return {};
   SimRun traced = run;
   traced.hash_every = 1;
-  const SimResult a = raft::sim::run_simulation(traced), b = raft::sim::run_simulation(traced);
+  const SimResult a = run_simulation(traced), b = run_simulation(traced);
   const auto [x, y] = std::mismatch(a.hashes.begin(), a.hashes.end(), b.hashes.begin(), b.hashes.end());
   if (x != a.hashes.end() || y != b.hashes.end())
     return fmt::format("two runs of one seed differ from step {} on", x - a.hashes.begin() + 1);
@@ -76,11 +76,11 @@ void Seeds::work() {
     if (offset > stop_at_.load() || interrupted_.load()) return;
     SimRun run = options_.run;
     run.seed = options_.first + offset;
-    const SimResult result = raft::sim::run_simulation(run);
+    const SimResult result = run_simulation(run);
     SeedResult seed = summary(result);
     if (runs_twice(run.seed) && !result.failure) {
       seed.repeated = true;
-      seed.mismatch = difference(run, result, raft::sim::run_simulation(run));
+      seed.mismatch = difference(run, result, run_simulation(run));
     }
     take(std::move(seed), result.probes);
   }

@@ -4,7 +4,7 @@
 // counts: what is told does not depend on who was faster. One seed of twenty runs twice, and everything it did must be the same.
 #pragma once
 
-#include <faultline/raft/sim/simulation.hpp>
+#include "sim/targets.hpp"
 
 #include <atomic>
 #include <cstdint>
@@ -49,7 +49,7 @@ class Seeds {
  public:
   struct Options {
     std::uint64_t first = 0, last = 0;
-    raft::sim::SimRun run;  // `seed` is filled in
+    sim::SimRun run;  // `seed` is filled in
     bool keep_going = false;
     unsigned threads = 1;
     std::function<bool()> interrupted;                                    // polled
@@ -75,7 +75,6 @@ class Seeds {
 // One seed of twenty.
 [[nodiscard]] bool runs_twice(std::uint64_t seed);
 // Why two runs of the same options differ: the first step, or the stream that drew more. Empty: they do not.
-std::string difference(const raft::sim::SimRun& run, const raft::sim::SimResult& first,
-                       const raft::sim::SimResult& second);
+std::string difference(const sim::SimRun& run, const sim::SimResult& first, const sim::SimResult& second);
 
 }  // namespace faultline::cli

@@ -20,8 +20,8 @@ namespace faultline::cli {
 
 namespace {
 
-using raft::sim::SimResult;
-using raft::sim::SimRun;
+using sim::SimResult;
+using sim::SimRun;
 
 constexpr std::size_t most_directories = 10, most_shown = 50;
 
@@ -101,7 +101,7 @@ class SimVerb {
     if (!run) return fail(run.error(), console_);
     run_ = std::move(run).value();
     run_.seed = range.value().first;
-    if (const auto drawn = raft::sim::drawn(run_); !drawn) return fail(drawn.error(), console_);
+    if (const auto drawn = cli::drawn(run_); !drawn) return fail(drawn.error(), console_);
     console_.note(fmt::format("seeds {}..{}", range.value().first, range.value().last));
     console_.phase("sim");
     const Stopwatch watch;
@@ -155,7 +155,7 @@ class SimVerb {
     SimRun run = run_;
     run.seed = seed.seed;
     run.trace = run.explain = true;
-    const SimResult result = raft::sim::run_simulation(run);
+    const SimResult result = run_simulation(run);
     auto directory = RunDirectory::create(
         settings_.text("out"), fmt::format("sim-{}-{}", result.run.workload.value_or("run"), seed.seed), utc_compact());
     if (!directory) return console_.error(directory.error().to_string());
@@ -256,6 +256,7 @@ class SimVerb {
                                  {"signature", failure.seed->signature},
                                  {"detectors", failure.seed->detectors},
                                  {"reason", what(*failure.seed)}};
+      if (!failure.seed->sentence.empty()) one["sentence"] = failure.seed->sentence;
       if (!failure.directory.empty()) one["run"] = failure.directory;
       object["failures"].push_back(std::move(one));
     }

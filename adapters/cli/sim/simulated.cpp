@@ -16,24 +16,24 @@ namespace faultline::cli {
 
 namespace {
 
-using raft::sim::SimResult;
-using raft::sim::SimRun;
+using sim::SimResult;
+using sim::SimRun;
 
 // Options of the verb that are options of a run under another name, or under the same.
 constexpr std::pair<std::string_view, std::string_view> run_options[] = {
     {"workload", "workload"},   {"nemesis", "nemesis"},         {"preset", "preset"},
     {"nodes", "nodes"},         {"concurrency", "concurrency"}, {"keys", "keys"},
     {"reads", "reads"},         {"time-limit", "duration"},     {"operation-timeout", "operation_timeout"},
-    {"detectors", "detectors"},
+    {"detectors", "detectors"}, {"consistency", "consistency"},
 };
 
 std::map<std::string, std::string> options_text(const SimRun& run) {
   std::map<std::string, std::string> words;
-  const Value options = raft::sim::to_value(run);
+  const Value options = sim::to_value(run);
   for (const auto& [name, value] : options.as_map()) {
     const std::string_view key = name.as_text();
     constexpr std::string_view left_out[] = {"schedule",     "mix",        "world",  "trace",
-                                             "trace_frames", "hash_every", "explain"};
+                                             "trace_frames", "hash_every", "target", "explain"};
     if (std::find(std::begin(left_out), std::end(left_out), key) != std::end(left_out)) continue;
     words[std::string(key)] = value.is_string() ? std::string(value.as_text()) : to_json(value);
   }
@@ -50,7 +50,7 @@ std::vector<std::string> kinds_of(const Schedule& schedule) {
 
 RunInfo info_of(const SimResult& result) {
   RunInfo info{.directory = {},
-               .target = "raft, simulated",
+               .target = result.run.target + ", simulated",
                .workload = result.run.workload.value_or(""),
                .nemesis = kinds_of(*result.run.schedule),
                .seed = result.run.seed,
@@ -67,17 +67,17 @@ RunInfo info_of(const SimResult& result) {
 }  // namespace
 
 Result<SimRun> sim_run_of(const Settings& settings) {
-  SimRun run;
+  SimRun run{.target = settings.text("target")};
   for (const auto& [option, name] : run_options) {
     if (!settings.given(option)) continue;
-    if (auto set = raft::sim::set_option(run, name, settings.text(option)); !set) return set.error();
+    if (auto set = sim::set_option(target_of(run), run, name, settings.text(option)); !set) return set.error();
   }
   if (settings.given("rate")) run.rate = settings.rate("rate");
   for (const std::string& pair : settings.list("options")) {
     const std::size_t equals = pair.find('=');
-    if (equals == std::string::npos)
+    if (equals == std::string::npos || pair.starts_with("target="))
       return Error::bad_input(fmt::format("--options {}: KEY=VALUE is expected", pair), "e.g. --options fsync=off");
-    if (auto set = raft::sim::set_option(run, pair.substr(0, equals), pair.substr(equals + 1)); !set)
+    if (auto set = sim::set_option(target_of(run), run, pair.substr(0, equals), pair.substr(equals + 1)); !set)
       return set.error();
   }
   return run;
@@ -85,8 +85,9 @@ Result<SimRun> sim_run_of(const Settings& settings) {
 
 std::string sim_command_line(const Settings& settings, std::uint64_t seed) {
   std::string line = fmt::format("{} sim --seeds {}..{}", called_as(), seed, seed);
-  for (const std::string_view option : {"workload", "nemesis", "preset", "nodes", "concurrency", "keys", "rate",
-                                        "reads", "time-limit", "operation-timeout", "detectors", "options"}) {
+  for (const std::string_view option :
+       {"target", "consistency", "workload", "nemesis", "preset", "nodes", "concurrency", "keys", "rate", "reads",
+        "time-limit", "operation-timeout", "detectors", "options"}) {
     if (settings.given(option)) line += fmt::format(" --{} {}", option, shell_word(settings.text(option)));
   }
   return line;
@@ -109,13 +110,16 @@ ReportInput simulated_input(const SimResult& result) {
   input.run = info_of(result);
   for (const auto& violation : result.violations)
     input.observed.push_back({"I:" + violation.detector, violation.sentence});
-  if (result.liveness.kind == raft::sim::Liveness::Kind::failed) input.observed.push_back({"L", result.liveness.text});
+  if (result.liveness.kind == sim::Liveness::Kind::failed) input.observed.push_back({"L", result.liveness.text});
   if (!result.failed()) input.vacuous = result.vacuous;
   if (result.failure) {
     input.ending = Ending::harness_failure;
     input.failure = result.failure->to_string();
   }
   input.story = story_of(result);
+  input.space_time = space_time_of(result, steps_of(result));
+  input.expected = result.expected;
+  if (result.run.consistency) input.model_options = "--consistency " + *result.run.consistency;
   return input;
 }
 
@@ -132,9 +136,10 @@ void write_simulation(const RunDirectory& directory, const SimResult& result, Re
   keep_or_tell(write_file(directory.file("schedule.json"), to_json(to_value(done)) + "\n"), input, console);
   keep_or_tell(write_file(directory.file("simulation.json"), to_json(scenario)), input, console);
   std::optional<Certificate> certificate;
-  if (!result.failure) {
+  if (!result.failure && result.history.operation_count() > 0) {
     const Limits limits{.time = std::chrono::seconds(60), .memory = default_memory_limit(), .threads = 1, .since = {}};
-    auto judged = judge(result.history, result.verdict.model, {}, limits, true, console);
+    auto judged = judge(result.history, result.verdict.model, {.consistency = result.run.consistency.value_or("")},
+                        limits, true, console);
     if (!judged) {
       input.ending = Ending::harness_failure;
       input.failure = judged.error().to_string();

@@ -20,7 +20,7 @@
 namespace faultline::cli {
 namespace {
 
-std::string target_of(const Settings& settings) {
+std::string target_words(const Settings& settings) {
   return settings.given("endpoints") ? "behind --endpoints" : name_of_target(settings);
 }
 
@@ -40,7 +40,7 @@ Result<void> settle_inventory(Settings& settings) {
   }
   if (target_row(settings).facts.is_one_server) {
     return Error::bad_input(fmt::format("--target {} cannot be used with --inventory: it is one server on this machine",
-                                        target_of(settings)),
+                                        target_words(settings)),
                             "use " + cluster_targets(" or "));
   }
   const auto inventory = live::remote::read_inventory(settings.text("inventory"));
@@ -90,8 +90,9 @@ Result<void> check_word(const Settings& settings, std::string_view option, std::
                         const std::vector<std::string>& known) {
   const std::string word = settings.text(option);
   if (std::find(known.begin(), known.end(), word) != known.end()) return {};
-  return Error::bad_input(fmt::format("--{} {}: the target {} has no such {}", option, word, target_of(settings), what),
-                          "it has: " + join(known, ", "));
+  return Error::bad_input(
+      fmt::format("--{} {}: the target {} has no such {}", option, word, target_words(settings), what),
+      "it has: " + join(known, ", "));
 }
 
 Result<void> check_workload(const Settings& settings, const live::TargetFacts& facts) {
@@ -120,7 +121,7 @@ Result<void> settle_one_server(Settings& settings) {
   if (!settings.given("nemesis")) settings.set("nemesis", "kill,pause");
   if (settings.number("nodes") == 1) return {};
   return Error::bad_input(
-      fmt::format("--nodes {}: the target {} is one server", settings.number("nodes"), target_of(settings)),
+      fmt::format("--nodes {}: the target {} is one server", settings.number("nodes"), target_words(settings)),
       "leave --nodes out");
 }
 

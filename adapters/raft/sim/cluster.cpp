@@ -41,7 +41,7 @@ Cluster::Cluster(ClusterOptions options) : options_(std::move(options)) {
 
 Result<std::unique_ptr<faultline::sim::Daemon>> Cluster::boot(faultline::sim::Surroundings& surroundings) {
   const NodeIndex node = surroundings.node();
-  auto booted = RaftDaemon::boot(surroundings, setting_, options_.is_rotten && options_.is_rotten(node));
+  auto booted = RaftDaemon::boot(surroundings, setting_, world_ != nullptr && world_->is_rotten(node));
   if (!booted) return booted.error();
   daemons_[node] = booted.value().get();
   return std::unique_ptr<faultline::sim::Daemon>(std::move(booted).value());

@@ -1,7 +1,7 @@
 // Cluster: the in-tree Raft as a system under test in the simulator: N nodes, their clients, their administrator, and who watches them.
 #pragma once
 
-#include <faultline/sim/system.hpp>
+#include <faultline/sim/target.hpp>
 
 #include <functional>
 #include <memory>
@@ -19,14 +19,12 @@ struct ClusterOptions {
   HostOptions host;  // what all nodes have in common
   storage::WalOptions wal;
   ClientOptions client;
-  std::uint64_t keep_revisions = 0;  // as SimRun
+  std::uint64_t keep_revisions = 0;  // 0: all
   bool watched = true;               // by the invariants
   bool traced = false;               // a chronicle is kept
-  // Whether a node's disk was damaged; asked at each boot.
-  std::function<bool(faultline::sim::NodeIndex)> is_rotten;
 };
 
-class Cluster final : public faultline::sim::System {
+class Cluster : public faultline::sim::WatchedSystem {
  public:
   explicit Cluster(ClusterOptions options);
 
@@ -48,6 +46,11 @@ class Cluster final : public faultline::sim::System {
   [[nodiscard]] const RaftDaemon* daemon(faultline::sim::NodeIndex node) const { return daemons_[node]; }
   [[nodiscard]] const Invariants* invariants() const { return invariants_ ? &*invariants_ : nullptr; }
   [[nodiscard]] const Probes& probes() const { return probes_; }
+
+  void attach(faultline::sim::SimWorld& world) override { world_ = &world; }
+
+ protected:
+  const faultline::sim::SimWorld* world_ = nullptr;  // null during the first boots
 
  private:
   // A change of members somewhere under way.

@@ -41,10 +41,11 @@ class LivenessPhase {
 
   Liveness go() {
     Liveness liveness;
-    if (!*run_.pre_vote || *run_.reads == "local") {
+    if (!run_.own.at("pre_vote").flag() || run_.own.at("reads").word() == "local") {
       return excused(liveness, "without pre-vote and CheckQuorum a node outside may depose leaders for ever");
     }
-    if (!*run_.fsync) return excused(liveness, "without fsync a restart may have lost what others count on");
+    if (!run_.own.at("fsync").flag())
+      return excused(liveness, "without fsync a restart may have lost what others count on");
     if (!draw_core()) return excused(liveness, "no quorum is left of members whose disks are clean");
     for (const NodeIndex node : core_) liveness.core.push_back(world_.name(node));
     const Instant begun = world_.now();
@@ -55,7 +56,8 @@ class LivenessPhase {
     for (bool once_more = true; world_.now() < end;) {
       // The bound counts from when the healed faults have no after-effect in the core.
       if (still_left_over() && world_.now() < begun + leftovers_limit) end = world_.now() + liveness_bound(run_);
-      if (!world_.run_until(std::min(end, world_.now() + *run_.heartbeat))) return liveness;  // a violation
+      if (!world_.run_until(std::min(end, world_.now() + run_.own.at("heartbeat").duration())))
+        return liveness;  // a violation
       if (const std::string why = excuse(); !why.empty()) return excused(liveness, why);
       look_for_haste();
       if (!outside_excuse().empty()) held_up_ = world_.now();
@@ -184,7 +186,7 @@ class LivenessPhase {
   }
 
   [[nodiscard]] std::string outside_excuse() const {
-    if (hasty_ && world_.now() < hasty_->at + 2 * *run_.election_timeout) {
+    if (hasty_ && world_.now() < hasty_->at + 2 * run_.own.at("election_timeout").duration()) {
       return fmt::format(
           "{}, outside the core, whose clock runs too fast, stands for election again and again with the consent of a "
           "quorum",
@@ -267,7 +269,7 @@ class LivenessPhase {
       term_ = newest;
       term_since_ = world_.now();
     }
-    return world_.now() - term_since_ >= stable_for * *run_.election_timeout;
+    return world_.now() - term_since_ >= stable_for * run_.own.at("election_timeout").duration();
   }
 
   // Of the one with the highest term; null: nobody leads.
@@ -285,7 +287,7 @@ class LivenessPhase {
   void ask() {
     const Instant now = world_.now();
     if (now < ask_again_) return;
-    ask_again_ = now + 2 * *run_.election_timeout;
+    ask_again_ = now + 2 * run_.own.at("election_timeout").duration();
     for (const NodeIndex node : core_) cluster_.ask_write(node);
   }
 
@@ -338,7 +340,9 @@ class LivenessPhase {
 
 }  // namespace
 
-Duration liveness_bound(const SimRun& run) { return 40 * *run.election_timeout + std::chrono::seconds(10); }
+Duration liveness_bound(const SimRun& run) {
+  return 40 * run.own.at("election_timeout").duration() + std::chrono::seconds(10);
+}
 
 Liveness check_liveness(SimWorld& world, Cluster& cluster, const SimRun& run, Rng rng) {
   return LivenessPhase(world, cluster, run, std::move(rng)).go();

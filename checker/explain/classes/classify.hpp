@@ -21,6 +21,7 @@ struct Naming {
   OperationIndex culprit = none;
   OperationIndex contradicted = none;
   std::optional<Duration> gap;
+  std::optional<std::pair<EventIndex, EventIndex>> overlap;
 };
 
 // None if no premise holds, or if the history has functions that the premises do not know.

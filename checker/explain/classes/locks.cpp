@@ -16,7 +16,7 @@ bool acquires(const Fact& fact) { return fact.call.f == "acquire" && !fact.call.
 
 std::string lock_name(const Facts& facts) {
   const std::string name = facts.key_name("");
-  return name.empty() ? "the lock" : "lock " + name;
+  return name.empty() ? "the lock" : name.starts_with("lock") ? name : "lock " + name;
 }
 
 // Both have returned and neither has been asked to let go: from the later return to the first release by one of the two.
@@ -28,17 +28,20 @@ Naming two_holders(const Facts& facts, const FactList& releases, const Fact& fir
   }
   const auto last = static_cast<EventIndex>(facts.history().size() - 1);
   const auto overlap = end == nullptr ? std::nullopt : facts.duration(both, end->invoked);
-  const std::string how_long = overlap                          ? ", for " + to_text(*overlap)
-                               : end == nullptr && both != last ? ", to the end of the history"
-                                                                : "";
+  const std::string how_long = overlap                          ? " for " + to_text(*overlap)
+                               : end == nullptr && both != last ? " until the history ends"
+                                                                : " at once";
   if (first.process == second.process) {
     return name(facts, "reentry", second, &first,
                 fmt::format("{} acquired {} ({}) while it already held it ({}).", capital(facts.who(second)),
                             lock_name(facts), facts.where(second), facts.where(first)));
   }
-  return name(facts, "two-holders", second, &first,
-              fmt::format("{} acquired {} ({}) while {} held it ({}){}.", capital(facts.who(second)), lock_name(facts),
-                          facts.where(second), facts.who(first), facts.where(first), how_long));
+  Naming naming =
+      name(facts, "two-holders", second, &first,
+           fmt::format("Two clients held {}{}: {} acquired it ({}) while {} held it ({}).", lock_name(facts), how_long,
+                       facts.who(second), facts.where(second), facts.who(first), facts.where(first)));
+  if (overlap) naming.overlap = {both, end->invoked};
+  return naming;
 }
 
 // When an acquisition had returned, there were two more that had returned than releases that had been asked for: so another

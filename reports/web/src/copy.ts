@@ -8,8 +8,20 @@ function selectText(element: Element): void {
   selection?.addRange(range);
 }
 
+// Commands name the folder in which the page was written. If that has been moved, they follow it.
+function relocated(command: string): string {
+  const written = document.querySelector('main')?.dataset['folder'];
+  const folder = /^(.*)\/(report|index)\.html$/.exec(location.pathname)?.[1];
+  if (location.protocol !== 'file:' || !written || !folder) return command;
+  const inQuotes = (path: string): string => path.replaceAll("'", "'\\''");
+  const here = inQuotes(decodeURIComponent(folder));
+  const word = /^[\w./:=,+@%-]+$/.test(here) ? here : `'${here}'`;
+  return command.replaceAll(` '${inQuotes(written)}`, () => ` '${here}`).replaceAll(` ${written}`, () => ` ${word}`);
+}
+
 export function addCopyButtons(): void {
   for (const command of document.querySelectorAll('.commands .cmd')) {
+    if (command.firstChild) command.firstChild.textContent = relocated(command.textContent ?? '');
     const button = document.createElement('button');
     button.type = 'button';
     button.className = 'copy';

@@ -176,7 +176,7 @@ function orderLanes(d: Data, lanes: number): void {
   const order = Array.from(first.keys()).sort((a, b) => first[a]! - first[b]! || a - b);
   const rank = new Uint32Array(lanes);
   order.forEach((lane, place) => { rank[lane] = place; });
-  d.laneNames = order.map(lane => `p${first[lane]}${many[lane] ? ' …' : ''}`);
+  d.laneNames = order.map(lane => `${first[lane]}${many[lane] ? ' …' : ''}`);
   for (let o = 0; o < d.count; ++o) d.lane[o] = rank[d.lane[o]!]!;
   d.byLane = indexLanes(d, null);
 }

@@ -49,7 +49,7 @@ function build(section: HTMLElement, d: Data): Place {
   const canvas = element('canvas', 'detail', focus), tip = element('div', 'tip', focus);
   tip.hidden = true;
   const legend = element('ul', 'legend', charts);
-  for (const [sign, meaning] of [['✓', 'ok'], ['–', 'failed: hatched'], ['?', 'info: dashed'], ['▼', 'part of a contradiction']]) {
+  for (const [sign, meaning] of [['✓', 'ok'], ['–', 'failed: hatched'], ['?', 'outcome unknown: dashed'], ['▼', 'part of a contradiction']]) {
     const item = element('li', `sign-${meaning!.slice(0, 2)}`, legend);
     element('b', '', item).textContent = sign!;
     item.append(` ${meaning}`);
@@ -68,7 +68,7 @@ function build(section: HTMLElement, d: Data): Place {
   };
   const terms = strip('Leader and term, as the nodes answered and logged', d.header.terms.length > 0);
   const offsets = strip('Clock offsets', d.header.offsets.length > 0);
-  const latency = d.header.timed ? titled('Latency of what ended ok', charts) : null;
+  const latency = d.header.timed ? titled('Latency of successful operations', charts) : null;
   const throughput = d.header.timed ? titled('Operations begun', charts) : null;
   const logs = d.header.logs.some(log => log.lines.length > 0) ? titled('Logs of the nodes', charts) : null;
   const help = element('dialog', 'help', section);

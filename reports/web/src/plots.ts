@@ -71,7 +71,7 @@ export class Plots {
       ({label, stroke: () => this.theme()[role], width: 1.5, spanGaps: true, points: {show: u => u.data[0].length < 60, size: 4}, value, ...(dash ? {dash} : {})});
     this.latency = this.make(latencyBox, 130, [line('median', 'ok', took), line('99 %', 'open', took, [6, 3]), line('slowest', 'fail', took, [2, 3])],
       {distr: 3, log: 10}, (_, ticks) => ticks.map(v => v === null || !/^1(0*|e.*)$/.test(String(v)) ? '' : duration(v)));
-    this.throughput = this.make(throughputBox, 110, [line('ok', 'ok', perSecond), line('failed', 'fail', perSecond, [2, 3]), line('info', 'open', perSecond, [6, 3])],
+    this.throughput = this.make(throughputBox, 110, [line('ok', 'ok', perSecond), line('failed', 'fail', perSecond, [2, 3]), line('unknown', 'open', perSecond, [6, 3])],
       {range: (_, __, max) => [0, Math.max(1e-9, max || 1) * 1.1]}, (_, ticks) => ticks.map(short));
   }
 

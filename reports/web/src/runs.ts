@@ -14,7 +14,7 @@ interface Progress {
 interface Run {
   path: string; utc: string | null; verdict: string | null; ending: string | null; headline: string | null; reason: string | null;
   target: string | null; workload: string | null; model: string | null; nemesis: string[] | null; faults: Fault[]; seed: string | null;
-  operations: number | null; seconds: number | null; files: string[]; progress: Progress | null;
+  operations: number | null; seconds: number | null; files: string[]; progress: Progress | null; classes: string[]; sentences: string;
 }
 interface List { schema: number; dir: string; left_out: number; runs: Run[] }
 type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
@@ -25,7 +25,7 @@ const most_trend = 120;
 
 type Tone = 'good' | 'bad' | 'unknown' | 'broken' | 'going';
 const glyphs: Record<Tone, string> = {good: '✓', bad: '✗', unknown: '?', broken: '!', going: '…'};
-const toneNames: Record<Tone, string> = {good: 'valid', bad: 'violation', unknown: 'unknown', broken: 'harness failure', going: 'going on'};
+const toneNames: Record<Tone, string> = {good: 'valid', bad: 'violation', unknown: 'unknown', broken: 'harness failure', going: 'running'};
 
 function tone(run: Run): Tone {
   if (run.progress !== null && !run.progress.silent) return 'going';
@@ -40,6 +40,8 @@ function words(run: Run): string {
   return run.progress !== null ? '? ended without a verdict' : '? not judged';
 }
 
+function isJudged(run: Run): boolean { return run.verdict !== null && run.ending !== 'not-checked-yet'; }
+
 function faultsOf(run: Run): string[] { return run.nemesis ?? run.faults.map(f => f.kind); }
 
 // Where a file of a run is; every part of the path is one that the site gave us.
@@ -49,6 +51,7 @@ function place(run: string, file: string): string {
 
 const columns: { name: string; title: string; of: (run: Run) => string | number; numeric?: boolean }[] = [
   {name: 'verdict', title: 'verdict', of: run => ['bad', 'broken', 'going', 'unknown', 'good'].indexOf(tone(run))},
+  {name: 'class', title: 'class', of: run => run.classes.join(', ')},
   {name: 'run', title: 'run', of: run => run.path},
   {name: 'target', title: 'target', of: run => run.target ?? ''},
   {name: 'workload', title: 'workload', of: run => run.workload ?? ''},
@@ -63,7 +66,7 @@ class State {
   list: List | null = null;
   problem = '';
   live: Progress[] = [];
-  query = ''; tone = ''; workload = ''; target = ''; fault = '';
+  query = ''; tone = ''; workload = ''; target = ''; fault = ''; anomaly = '';
   sort = 'started'; down = true;
   chosen: string[] = [];
   compared: [Whole, Whole] | null = null;
@@ -75,6 +78,7 @@ class State {
     this.workload = hash.get('workload') ?? '';
     this.target = hash.get('target') ?? '';
     this.fault = hash.get('fault') ?? '';
+    this.anomaly = hash.get('class') ?? '';
     this.sort = hash.get('sort') ?? 'started';
     this.down = hash.get('up') === null;
     this.chosen = hash.getAll('compare').slice(0, 2);
@@ -88,6 +92,7 @@ class State {
     set('workload', this.workload);
     set('target', this.target);
     set('fault', this.fault);
+    set('class', this.anomaly);
     set('sort', this.sort, 'started');
     if (!this.down) hash.set('up', '1');
     for (const path of this.chosen) hash.append('compare', path);
@@ -102,7 +107,8 @@ class State {
       if (this.workload && run.workload !== this.workload) return false;
       if (this.target && run.target !== this.target) return false;
       if (this.fault && !faultsOf(run).includes(this.fault)) return false;
-      const text = [run.path, words(run), run.reason, run.target, run.workload, run.seed, run.utc, ...faultsOf(run)].join(' ').toLowerCase();
+      if (this.anomaly && !run.classes.includes(this.anomaly)) return false;
+      const text = [run.path, words(run), run.reason, run.sentences, ...run.classes, run.target, run.workload, run.seed, run.utc, ...faultsOf(run)].join(' ').toLowerCase();
       return wanted.every(word => text.includes(word));
     });
     const column = columns.find(c => c.name === this.sort) ?? columns[columns.length - 1]!;
@@ -138,6 +144,7 @@ function controls(): VNode {
     <label class="query"><span>search</span><input id="query" type="search" value=${state.query}
       onInput=${(e: Event) => { state.query = (e.target as HTMLInputElement).value; changed(); }} /></label>
     ${choice('verdict', state.tone, tones, value => { state.tone = value; })}
+    ${choice('class', state.anomaly, plain(options(run => run.classes)), value => { state.anomaly = value; })}
     ${choice('target', state.target, plain(options(run => [run.target ?? ''])), value => { state.target = value; })}
     ${choice('workload', state.workload, plain(options(run => [run.workload ?? ''])), value => { state.workload = value; })}
     ${choice('fault', state.fault, plain(options(faultsOf)), value => { state.fault = value; })}
@@ -146,7 +153,7 @@ function controls(): VNode {
 
 // One mark per run, the oldest at the left: when it began to fail.
 function trend(runs: Run[]): VNode | null {
-  const byTime = [...runs].sort((a, b) => String(columns[8]!.of(a)).localeCompare(String(columns[8]!.of(b)))).slice(-most_trend);
+  const byTime = [...runs].sort((a, b) => String(columns[columns.length - 1]!.of(a)).localeCompare(String(columns[columns.length - 1]!.of(b)))).slice(-most_trend);
   if (byTime.length < 2) return null;
   const counts = new Map<Tone, number>();
   for (const run of byTime) counts.set(tone(run), (counts.get(tone(run)) ?? 0) + 1);
@@ -160,11 +167,11 @@ function trend(runs: Run[]): VNode | null {
 function going(): VNode | null {
   const live = state.live.filter(p => !p.silent);
   if (live.length === 0) return null;
-  return html`<section aria-labelledby="going"><h2 id="going">Going on</h2>${live.map(p => html`<div class="going" key=${p.path}>
+  return html`<section aria-labelledby="going"><h2 id="going">Running</h2>${live.map(p => html`<div class="going" key=${p.path}>
     <p><b><bdi>${p.path}</bdi></b> · ${p.phase} · seed ${p.seed}</p>
     <progress max=${Math.max(1, p.limit)} value=${Math.min(p.time, p.limit)} aria-label=${`${p.path}: time`}></progress>
     <p class="soft">${duration(p.time)} of ${duration(p.limit)} · ${grouped(p.operations)} operations · ${grouped(p.rate)}/s
-      · ${grouped(p.ok)} ok, ${grouped(p.fail)} failed, ${grouped(p.info)} info
+      · ${grouped(p.ok)} ok, ${grouped(p.fail)} failed, ${grouped(p.info)} unknown
       · ${p.faults.length > 0 ? html`under <b><bdi>${p.faults.join(', ')}</bdi></b>` : 'no fault is on'}
       ${p.online === null ? '' : p.online === 0 ? ' · online check: nothing wrong so far' : html` · <b class="word invalid">✗ online check: ${grouped(p.online)} keys are wrong</b>`}
       ${p.check ? ` · checked ${grouped(p.check.decided)} of ${grouped(p.check.keys)} keys, ${grouped(p.check.invalid)} invalid, ${grouped(p.check.states)} states` : ''}</p>
@@ -189,7 +196,7 @@ function row(run: Run): VNode {
   return html`<tr key=${run.path}>
     <td><input type="checkbox" aria-label=${`compare ${run.path}`} checked=${state.chosen.includes(run.path)}
       onChange=${(e: Event) => choose(run.path, (e.target as HTMLInputElement).checked)} /></td>
-    <td class=${'word tone ' + t}>${words(run)}</td>
+    <td class=${'word tone ' + t}>${words(run)}</td><td><bdi class="faults">${run.classes.join(', ')}</bdi></td>
     <th scope="row">${page ? html`<a href=${place(run.path, 'report.html')}>${name}</a>` : name}
       ${t !== 'good' && run.reason ? html`<p class="soft"><bdi>${run.reason}</bdi></p>` : ''}</th>
     <td><bdi>${run.target ?? ''}</bdi></td><td><bdi>${run.workload ?? ''}</bdi></td>
@@ -211,7 +218,14 @@ function table(runs: Run[]): VNode {
       <th scope="col">files</th></tr></thead>
       <tbody>${runs.slice(0, most_rows).map(row)}</tbody></table></div>
     ${left > 0 ? html`<p class="soft">and ${grouped(left)} more: search or filter to see them</p>` : ''}
-    ${runs.length === 0 ? html`<p>No run ${state.list?.runs.length === 0 ? 'is here yet: faultline run writes one' : 'is like that'}.</p>` : ''}</section>`;
+    ${runs.length === 0 ? html`<p>No run ${state.list?.runs.length === 0 ? 'is here yet: faultline run writes one' : 'matches'}.</p>` : ''}</section>`;
+}
+
+function unjudged(runs: Run[]): VNode | null {
+  if (runs.length === 0) return null;
+  return html`<section aria-labelledby="unjudged"><h2 id="unjudged">Not judged <span class="more">· <code>faultline report RUN</code> judges what a run has recorded</span></h2>
+    <ul class="others">${runs.slice(0, most_rows).map(run => html`<li key=${run.path}><bdi>${run.path}</bdi> · ${words(run)}
+      ${run.files.map(name => html` · <a key=${name} href=${place(run.path, name)}>${name}</a>`)}</li>`)}</ul></section>`;
 }
 
 // --- two runs beside each other
@@ -276,7 +290,7 @@ function draw(): void {
   const dir = document.getElementById('dir');
   if (dir) dir.textContent = state.list ? state.list.dir : '';
   render(html`${state.problem ? html`<p class="problem" role="alert">${state.problem}</p>` : ''}
-    ${going()}${controls()}${trend(runs)}${comparison()}${table(runs)}
+    ${going()}${controls()}${trend(runs.filter(isJudged))}${comparison()}${table(runs.filter(isJudged))}${unjudged(runs.filter(run => !isJudged(run)))}
     ${state.list && state.list.left_out > 0 ? html`<p class="soft">${grouped(state.list.left_out)} older runs are left out.</p>` : ''}`, root);
   document.documentElement.dataset['drawn'] = String(runs.length);
 }
@@ -288,7 +302,7 @@ async function load(): Promise<void> {
     state.live = state.list.runs.filter(run => run.progress !== null).map(run => ({...run.progress!, path: run.path}));
     state.problem = '';
   } catch {
-    state.problem = 'The site does not answer: is faultline serve still going on?';
+    state.problem = 'The site does not answer: is faultline serve still running?';
   }
   draw();
 }

@@ -12,12 +12,12 @@ export function duration(ns: number): string {
   return `${Number(amount.toFixed(decimals))} ${units[unit]![1]}`;
 }
 
-export function grouped(n: number): string { return String(n).replace(/\B(?=(\d{3})+(?!\d))/g, '\u202f'); }
+export function grouped(n: number): string { return String(n).replace(/\B(?=(\d{3})+(?!\d))/g, ','); }
 
 export function counted(n: number, noun: string): string { return `${grouped(n)} ${noun}${n === 1 ? '' : 's'}`; }
 
 export const glyphs = ['✓', '–', '?', '?'];
-export const outcomes = ['ok', 'failed', 'info', 'never ended'];
+export const outcomes = ['ok', 'failed', 'unknown', 'never ended'];
 
 // A duration, or a number of events where the source has no times.
 export function span(d: Data, ticks: number): string {
@@ -65,7 +65,7 @@ export function details(d: Data, o: number): Detail[] {
   const list: Detail[] = [{name: 'operation', value: operationText(d, o)}];
   const add = (name: string, value: string | undefined) => { if (value) list.push({name, value}); };
   add('key', keyName(d, o));
-  add('process', `p${d.process[o]}`);
+  add('client', `${d.process[o]}`);
   add('node', d.node[o] ? d.header.nodes[d.node[o]! - 1] : '');
   add('outcome', `${glyphs[d.outcome[o]!]} ${outcomes[d.outcome[o]!]}`);
   add('error', d.error[o] ? d.header.errors[d.error[o]! - 1] : '');

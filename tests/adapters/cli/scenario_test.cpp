@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "adapters/cli/sim/simulated.hpp"
+#include "tests/support/offer_the_raft.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -115,8 +116,8 @@ TEST_F(ScenarioFiles, OptionsOfTheCommandLineBecomeARun) {
   EXPECT_EQ(run.value().duration, std::chrono::seconds(3));
   EXPECT_EQ(run.value().nemesis, (std::vector<std::string>{"kill", "power"}));
   EXPECT_EQ(run.value().rate, 200);
-  EXPECT_EQ(run.value().fsync, false);
-  EXPECT_EQ(run.value().snapshot_entries, 16U);
+  EXPECT_EQ(run.value().own.at("fsync").flag(), false);
+  EXPECT_EQ(run.value().own.at("snapshot_entries").number(), 16U);
   EXPECT_FALSE(run.value().workload);
   EXPECT_EQ(sim_command_line(settings.value(), 9),
             "faultline sim --seeds 9..9 --nemesis kill,power --nodes 5 --rate 200/s --time-limit 3s --options "

@@ -1,4 +1,5 @@
 #include "adapters/cli/sim/seeds.hpp"
+#include "tests/support/offer_the_raft.hpp"
 
 #include <gtest/gtest.h>
 
@@ -19,7 +20,7 @@ SimRun short_run() {
 // Stale by configuration: some seeds fail, some do not.
 SimRun stale_run() {
   SimRun run = short_run();
-  run.reads = "local";
+  run.own["reads"] = "local";
   run.nemesis = {"partition"};
   run.duration = std::chrono::seconds(8);
   return run;

@@ -1,1 +1,1 @@
-faultline_tests(sim COMPUTES DEPENDS sim PRIVATE fmt::fmt)
+faultline_tests(sim COMPUTES DEPENDS simulator PRIVATE fmt::fmt)

@@ -1,5 +1,6 @@
 #include "record.hpp"
 
+#include <faultline/nemesis.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -8,6 +9,7 @@
 #include <algorithm>
 #include <set>
 
+#include "options/catalogue.hpp"
 #include "options/units.hpp"
 
 namespace faultline::cli::campaign {
@@ -74,6 +76,17 @@ Measured measured_from(const Json& object) {
           .ended_ms = number_in(object, "ended_ms")};
 }
 
+// It takes the place of the packages that were asked for and draw its kind. One that drew nothing stays, as asked for in vain.
+void add_seen(Record& record, FaultSeen seen) {
+  const Kind* kind = find_kind(seen.kind);
+  std::erase_if(record.faults, [&](const FaultSeen& asked) {
+    const auto package = find_package(asked.kind);
+    return asked.count == 0 && (asked.kind == seen.kind || (package && package.value()->kind == seen.kind) ||
+                                (kind != nullptr && kind->package == asked.kind));
+  });
+  record.faults.push_back(std::move(seen));
+}
+
 void read_simulated(Record& record, const Json& object) {
   record.operations = number_in(object, "operations");
   record.ok = number_in(object, "operations_ok");
@@ -83,9 +96,8 @@ void read_simulated(Record& record, const Json& object) {
   for (const auto& [name, hits] : probes.items()) {
     if (hits.is_number_unsigned() && hits.get<std::uint64_t>() > 0) record.probes[name] = hits.get<std::uint64_t>();
   }
-  record.faults.clear();
   for (const Json& fault : list_in(object, "faults"))
-    record.faults.push_back({text_in(fault, "kind"), number_in(fault, "count"), number_in(fault, "bit") > 0});
+    add_seen(record, {text_in(fault, "kind"), number_in(fault, "count"), number_in(fault, "bit") > 0});
   record.leader_changes = number_in(object, "leader_changes");
   if (record.outcome == Outcome::unknown)
     record.sentence = record.vacuous ? "no fault had an effect" : "the check was not finished within its limits";
@@ -94,7 +106,7 @@ void read_simulated(Record& record, const Json& object) {
     record.sentence = clip(text_in(object, "why_untested"), longest_sentence);
   }
   for (const Json& failure : list_in(object, "failures")) {
-    record.sentence = clip(text_in(failure, "reason"), longest_sentence);
+    record.sentence = clip(text_in(failure, failure.contains("sentence") ? "sentence" : "reason"), longest_sentence);
     for (const Json& detector : list_in(failure, "detectors")) {
       if (detector.is_string()) record.classes.push_back(detector.get<std::string>());
     }
@@ -106,14 +118,20 @@ void read_live(Record& record, const Json& object) {
   record.operations = number_in(coverage, "operations");
   record.ok = number_in(coverage, "ok");
   record.info = number_in(coverage, "info");
+  for (const auto& [name, version] : object_in(object, "versions").items()) {
+    const auto is_named = [&name = name](const live::TargetFacts& facts) {
+      return name == facts.name || name == facts.program;
+    };
+    if (version.is_string() && std::ranges::any_of(target_facts, is_named))
+      record.version = name + " " + clip(version.get<std::string>(), 80);
+  }
   record.under_fault = number_in(coverage, "under_fault");
   record.leader_changes = number_in(object, "leader_changes");
   record.vacuous = flag_in(object, "vacuous") && !flag_in(object, "untested") && number_in(object, "keys_unknown") == 0;
   record.measured.seconds_check = real_in(object, "seconds_check");
   record.measured.peak_rss_bytes = number_in(object, "peak_rss_bytes");
-  record.faults.clear();
   for (const Json& fault : list_in(object, "faults"))
-    record.faults.push_back({text_in(fault, "kind"), number_in(fault, "count"), flag_in(fault, "bit")});
+    add_seen(record, {text_in(fault, "kind"), number_in(fault, "count"), flag_in(fault, "bit")});
   if (record.outcome != Outcome::valid) record.sentence = clip(text_in(object, "reason"), longest_sentence);
   std::set<std::string> seen;
   for (const Json& anomaly : list_in(object, "anomalies")) {
@@ -167,6 +185,7 @@ std::string to_line(const Record& record, bool with_measured) {
   if (!record.shrunk.empty()) object["shrunk"] = record.shrunk;
   if (!record.story.empty()) object["story"] = record.story;
   if (!record.first_failing.empty()) object["first_failing"] = record.first_failing;
+  if (!record.version.empty()) object["version"] = record.version;
   if (with_measured) object["measured"] = measured_json(record.measured);
   return object.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
 }
@@ -198,6 +217,7 @@ Result<Record> record_from(std::string_view line) {
     if (hits.is_number_unsigned()) record.probes[name] = hits.get<std::uint64_t>();
   }
   record.hash = text_in(object, "hash");
+  record.version = text_in(object, "version");
   record.shape = text_in(object, "shape");
   record.shrunk = text_in(object, "shrunk");
   record.story = text_in(object, "story");

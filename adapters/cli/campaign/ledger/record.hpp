@@ -53,6 +53,7 @@ struct Record {
   std::string shape, shrunk, story;             // of a failure
   std::string first_failing;                    // version
   Measured measured;
+  std::string version;  // of a live system, as it says itself
 
   [[nodiscard]] std::string anomaly() const { return classes.empty() ? "" : classes.front(); }
 };

@@ -115,6 +115,7 @@ void Triage::add(const Record& record) {
   ++done_[run.cell];
   add_coverage(record, matrix_.simulated(run));
   add_slow(record);
+  if (!record.version.empty()) report_.versions[cell.target] = record.version;
   if (record.measured.attempts > 1) add_note(report_.retried, record, record.measured.earlier);
   switch (record.outcome) {
     case Outcome::valid: ++cell.valid; break;

@@ -211,8 +211,8 @@ void Invariants::answered(NodeId id, const kv::Command& command, const kv::Reply
 void Invariants::answered_read(NodeId id, LogIndex committed_when_asked, LogIndex applied) {
   if (ghost_.commit() > committed_when_asked) probes_.hit(Probe::read_overtaken_by_commits);
   if (applied >= committed_when_asked) return;
-  found("RD", fmt::format("{} answers a read from index {}; {} was committed when it was asked", name(id),
-                          applied.value, committed_when_asked.value));
+  found("RD", fmt::format("{0} answered from old data: entry {1} was committed, {0} had applied {2}", name(id),
+                          committed_when_asked.value, applied.value));
 }
 
 }  // namespace faultline::raft::sim

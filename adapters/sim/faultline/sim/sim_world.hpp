@@ -71,6 +71,14 @@ struct Happening {
 };
 std::string_view to_string(Happening::Kind kind);
 
+// A frame on its way.
+struct Flight {
+  NodeIndex from = no_node, to = no_node;
+  Instant sent{}, arrived{};  // of one that is lost: when it would have
+  std::string text;           // its kind, and perhaps its fields
+  bool is_lost = true;
+};
+
 struct Counters {
   std::uint64_t events = 0;  // executed
   std::uint64_t frames = 0, requests = 0, wakes = 0, works = 0;
@@ -149,6 +157,9 @@ class SimWorld final : public World, public FaultPort {
   // Frames and disk calls, too, go into the trace. Keeps the last `limit` happenings.
   void record_all(std::size_t limit);
   [[nodiscard]] std::vector<Happening> trace() const;
+  // The first million frames from now on.
+  void record_flights();
+  [[nodiscard]] const std::vector<Flight>& flights() const;
 
  private:
   std::unique_ptr<Engine> engine_;

@@ -62,14 +62,16 @@ class Surroundings {
   // Background work of this boot (a disk or file thread), done after that much true time; slower under pressure.
   void after(Duration cost, Work work);
   // A frame to another node; to itself or to an unknown node: nothing. `kind` names it for triggers and traces ("AppendEntries").
-  void send(NodeIndex to, std::string_view kind, std::string bytes);
+  void send(NodeIndex to, std::string_view kind, std::string bytes, std::string_view fields = {});
+  // Whether anybody will read `fields` and notes.
+  [[nodiscard]] bool is_traced() const;
   void reply(Connection to, std::string bytes);
   [[nodiscard]] Disk& disk();
   // A stream of this boot: the same for the same seed, node, boot and name.
   [[nodiscard]] Rng fork(std::string_view name) const;
   // For role triggers, traces and the story of a failure: "leader", "candidate", "follower".
   void took_role(std::string_view role);
-  // A line for the trace: "snapshot 120 installed".
+  // A line for the trace: "snapshot 120 installed". One that begins with "step: " is told in the story.
   void note(std::string_view text);
   // The daemon ends by itself: the boot is destroyed when the call under way returns. It stays down until a heal starts it again.
   void exit(std::string why);

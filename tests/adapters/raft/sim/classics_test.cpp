@@ -42,11 +42,11 @@ SimRun small(std::size_t count, Schedule schedule) {
   return {.seed = 1,
           .nodes = count,
           .spares = 0,
-          .reads = "index",
-          .election_timeout = 500ms,
-          .heartbeat = 50ms,
-          .snapshot_entries = 0,
-          .batch_bytes = 1,
+          .own = {{"reads", "index"},
+                  {"election_timeout", 500ms},
+                  {"heartbeat", 50ms},
+                  {"snapshot_entries", 0},
+                  {"batch_bytes", 1}},
           .workload = "register",
           .concurrency = 2 * count,
           .rate = 60,
@@ -60,8 +60,7 @@ SimResult hold(SimRun run) {
   SimResult result = run_simulation(run);
   EXPECT_FALSE(result.failure) << result.failure->to_string();
   EXPECT_EQ(result.signature(), "");
-  for (const Violation& violation : result.violations)
-    ADD_FAILURE() << violation.detector << ": " << violation.sentence;
+  for (const auto& violation : result.violations) ADD_FAILURE() << violation.detector << ": " << violation.sentence;
   EXPECT_EQ(result.liveness.kind, Liveness::Kind::converged) << result.liveness.text;
   EXPECT_EQ(result.vacuous, "");
   return result;
@@ -127,9 +126,9 @@ TEST(Classics, AWipedNodeDoesNotVoteUnderItsOldName) {
 
 TEST(Classics, ALateFollowerIsBroughtUpByASnapshotInChunks) {
   SimRun run = small(3, scripted({decision(1, {{"at", "3s"}}, "8s", fault("kill", {{"nodes", nodes({"n3"})}}))}));
-  run.snapshot_entries = 20;
-  run.compaction_tail = 0;
-  run.chunk_bytes = 2048;
+  run.own["snapshot_entries"] = 20;
+  run.own["compaction_tail"] = 0;
+  run.own["chunk_bytes"] = 2048;
   const SimResult result = hold(run);
   EXPECT_GT(probe(result, "snapshot installed"), 0U);
   EXPECT_GT(probe(result, "snapshot sent in several chunks"), 0U);

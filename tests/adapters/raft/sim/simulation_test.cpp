@@ -21,7 +21,7 @@ std::uint64_t seeds(std::uint64_t usual) {
 
 std::string told(const SimResult& result) {
   std::string text = fmt::format("seed {}: {}", result.run.seed, result.signature());
-  for (const Violation& violation : result.violations) text += "\n  " + violation.detector + ": " + violation.sentence;
+  for (const auto& violation : result.violations) text += "\n  " + violation.detector + ": " + violation.sentence;
   for (const Anomaly& anomaly : result.verdict.anomalies) text += "\n  H: " + anomaly.sentence;
   if (result.liveness.kind == Liveness::Kind::failed) text += "\n  L: " + result.liveness.text;
   if (result.failure) text += "\n  failure: " + result.failure->to_string();
@@ -76,12 +76,12 @@ TEST(Simulation, ASlowDiskDoesNotDrownASnapshotInCopiesOfItsChunks) {
     auto run = drawn({.seed = seed,
                       .nodes = 5,
                       .spares = 0,
-                      .reads = "index",
-                      .election_timeout = 500ms,
-                      .heartbeat = 30ms,
-                      .snapshot_entries = 16,
-                      .compaction_tail = 0,
-                      .chunk_bytes = 2048,
+                      .own = {{"reads", "index"},
+                              {"election_timeout", 500ms},
+                              {"heartbeat", 30ms},
+                              {"snapshot_entries", 16},
+                              {"compaction_tail", 0},
+                              {"chunk_bytes", 2048}},
                       .workload = "kv-append",
                       .rate = 60,
                       .duration = 15s,
@@ -135,10 +135,10 @@ TEST(Simulation, OtherSeedsAreOtherRuns) {
 
 TEST(Simulation, NamingOneOptionLeavesTheOthersAlone) {
   const auto all = drawn({.seed = 9});
-  const auto one = drawn({.seed = 9, .snapshot_entries = 77});
+  const auto one = drawn({.seed = 9, .own = {{"snapshot_entries", 77}}});
   ASSERT_TRUE(all.ok() && one.ok());
   SimRun expected = all.value();
-  expected.snapshot_entries = 77;
+  expected.own["snapshot_entries"] = 77;
   EXPECT_EQ(one.value(), expected);
 }
 
@@ -164,7 +164,7 @@ TEST(Simulation, WatchingChangesNothing) {
 
 TEST(Simulation, OptionsThatMakeNoSenseAreRefusedByName) {
   EXPECT_NE(run_simulation({.nodes = 0}).failure, std::nullopt);
-  EXPECT_NE(run_simulation({.reads = "stale"}).failure, std::nullopt);
+  EXPECT_NE(run_simulation({.own = {{"reads", "stale"}}}).failure, std::nullopt);
   EXPECT_NE(run_simulation({.nemesis = {{"kil"}}}).failure, std::nullopt);
   EXPECT_NE(run_simulation({.workload = "registre"}).failure, std::nullopt);
   SimRun run;
@@ -172,7 +172,7 @@ TEST(Simulation, OptionsThatMakeNoSenseAreRefusedByName) {
   EXPECT_TRUE(set_option(run, "election_timeout", "750ms").ok());
   EXPECT_TRUE(set_option(run, "nemesis", "kill,partition").ok());
   EXPECT_EQ(run.nodes, 5U);
-  EXPECT_EQ(run.election_timeout, 750ms);
+  EXPECT_EQ(run.own.at("election_timeout").duration(), 750ms);
   EXPECT_EQ(run.nemesis, (std::vector<std::string>{"kill", "partition"}));
   EXPECT_FALSE(set_option(run, "nodes", "five").ok());
   const auto unknown = set_option(run, "node", "5");
@@ -185,7 +185,7 @@ TEST(Simulation, OptionsThatMakeNoSenseAreRefusedByName) {
 TEST(Simulation, EveryOptionGoesThroughItsText) {
   SimRun run;
   run.seed = UINT64_MAX;
-  run.reads = "lease";
+  run.own["reads"] = "lease";
   run.beyond_model = true;
   run.detectors = Detectors::history;
   run.trace_frames = 3;
@@ -208,13 +208,14 @@ TEST(Simulation, AFaultThatTheWorldCannotDoIsRefusedBeforeAnythingRuns) {
 // --- modes bite -------------------------------------------------------------------------------------------------------------------
 
 TEST(Modes, LocalReadsAreStaleUnderPartitionAndBothSee) {
-  EXPECT_EQ(found({.reads = "local", .nemesis = {{"partition"}}}, "I:RD", 60), 1U);
-  EXPECT_EQ(found({.reads = "local", .nemesis = {{"partition"}}, .detectors = Detectors::history}, "H", 60), 1U);
+  EXPECT_EQ(found({.own = {{"reads", "local"}}, .nemesis = {{"partition"}}}, "I:RD", 60), 1U);
+  EXPECT_EQ(found({.own = {{"reads", "local"}}, .nemesis = {{"partition"}}, .detectors = Detectors::history}, "H", 60),
+            1U);
 }
 
 TEST(Modes, WithoutFsyncAPowerLossLosesWrites) {
-  EXPECT_EQ(found({.fsync = false, .nemesis = {{"power"}}}, "I:", 80), 1U);
-  EXPECT_EQ(found({.fsync = false, .nemesis = {{"power"}}, .detectors = Detectors::history}, "H", 120), 1U);
+  EXPECT_EQ(found({.own = {{"fsync", false}}, .nemesis = {{"power"}}}, "I:", 80), 1U);
+  EXPECT_EQ(found({.own = {{"fsync", false}}, .nemesis = {{"power"}}, .detectors = Detectors::history}, "H", 120), 1U);
 }
 
 // n1 leads, its monotonic clock runs at a third of the speed; cut off with its clients it believes in its lease for three times as long.
@@ -245,10 +246,7 @@ Schedule slow_clock_of_the_leader() {
 SimRun lease_run(double promised) {
   return {.nodes = 3,
           .spares = 0,
-          .reads = "lease",
-          .max_clock_drift = promised,
-          .election_timeout = 500ms,
-          .heartbeat = 50ms,
+          .own = {{"reads", "lease"}, {"max_clock_drift", promised}, {"election_timeout", 500ms}, {"heartbeat", 50ms}},
           .workload = "register",
           .concurrency = 6,
           .rate = 100,
@@ -276,12 +274,12 @@ TEST(Modes, LeaseReadsHoldWhereTheClockKeepsThePromise) {
 }
 
 TEST(Modes, SerializableReadsMayBeStaleAndAreNotHeldAgainstTheRaft) {
-  EXPECT_EQ(found({.serializable = true, .nemesis = {{"partition"}}}, "I:", 10), 0U);
+  EXPECT_EQ(found({.own = {{"serializable", true}}, .nemesis = {{"partition"}}}, "I:", 10), 0U);
 }
 
 TEST(Modes, ClientsThatRepeatUnderOneNumberActOnce) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    const SimResult result = run_simulation({.seed = seed, .workload = "kv-append", .retries = true});
+    const SimResult result = run_simulation({.seed = seed, .own = {{"retries", true}}, .workload = "kv-append"});
     EXPECT_FALSE(result.failed()) << told(result);
   }
 }

@@ -2,7 +2,7 @@
 //
 // A note of process -1 whose f is `start-KIND` opens a band, `stop-KIND` closes it, `heal-all` closes all; each may be
 // followed by its completion, which carries what was really done. Notes may come from any harness, so everything is
-// optional and nothing is trusted.
+// optional and nothing is trusted. A note `mark` is a fault of the user's own: of one moment, or until the mark "end".
 #pragma once
 
 #include <map>
@@ -20,8 +20,29 @@ struct FaultBand {
   std::string target;              // "n1 | n2 n3", "n1", "bridge"; may be empty
   std::set<std::string> affected;  // nodes whose lanes are tinted, as recorded
   EventIndex from = 0;
-  EventIndex to = none;  // none: still on at the end
-  std::string label() const { return target.empty() ? kind : kind + " " + target; }
+  EventIndex to = none;    // none: still on at the end
+  EventIndex applied = 0;  // by then it had taken effect
+  bool hits_leader = false, cuts_power = false;
+  std::string amount;  // "2 pages lost", "+60 s"
+
+  [[nodiscard]] std::string name() const { return cuts_power ? "power loss" : kind; }
+  [[nodiscard]] std::string label() const;     // "power loss n1, 2 pages lost"
+  [[nodiscard]] std::string in_words() const;  // "the leader n1 lost power"
+  [[nodiscard]] bool may_lose_data() const {
+    return kind == "kill" || kind == "crash_point" || kind == "wipe" || kind == "truncate";
+  }
+};
+
+// When any of some faults was on.
+class FaultyTimes {
+ public:
+  // REQUIRES: in order of their start.
+  void add(const FaultBand& band);
+  [[nodiscard]] bool cover(const History& history, OperationIndex o) const;
+
+ private:
+  using Stretch = std::pair<EventIndex, EventIndex>;
+  std::vector<Stretch> joined_;  // disjoint, so that one binary search decides an operation
 };
 
 // In order of their start.

@@ -104,6 +104,22 @@ std::string groups_text(const Drops& drops) {
   return text;
 }
 
+// What it really did, as far as this note tells.
+void measure(FaultBand& band, const Value& fault) {
+  const Value &parameters = fault.get("parameters"), &pages = fault.get("done").get("rolled_back_pages");
+  if (pages.is_integer() && pages.as_integer() > 0)
+    band.amount = counted(static_cast<std::uint64_t>(pages.as_integer()), "page") + " lost";
+  if (band.kind != "clock") return;
+  if (const Value& by = parameters.get("by"); by.is_string()) {
+    const bool is_back = by.as_text().starts_with('-');
+    const auto far = parse_duration(by.as_text().substr(is_back ? 1 : 0));
+    if (far)
+      band.amount = (parameters.get("change") == Value("strobe") ? "±" : is_back ? "-" : "+") + to_text(far.value());
+  } else if (!parameters.get("rate").is_null()) {
+    band.amount = "×" + show(parameters.get("rate"), 8);
+  }
+}
+
 void describe(FaultBand& band, const Value& value) {
   const Value& fault = description(value);
   const Drops drops = named_drops(fault);
@@ -120,6 +136,10 @@ void describe(FaultBand& band, const Value& value) {
   const Value& shape = fault.get("parameters").get("shape");
   if (band.target.empty() && shape.is_string()) band.target = "(" + outside(shape.as_text(), 40) + ")";
   band.target = cut(band.target, 80);
+  const Value& disk = fault.get("parameters").get("disk");
+  band.cuts_power |= disk.is_string() && disk != Value("keep");
+  band.hits_leader |= shape == Value("primaries") || fault.get("parameters").get("target") == Value("primaries");
+  measure(band, fault);
 }
 
 // Start and stop of the same fault carry the same description; a stop without one ends every fault of its kind.
@@ -139,6 +159,8 @@ class BandReader {
         start(note, f == "start" ? "fault" : f.substr(6));
       } else if (f.starts_with("stop-") || f == "stop") {
         stop(note, f == "stop" ? "fault" : f.substr(5));
+      } else if (f == "mark") {
+        mark(note);
       } else if (f == "heal-all") {
         for (auto& [kind, open] : open_) close(open, note, std::nullopt);
         unanswered_.clear();
@@ -149,6 +171,16 @@ class BandReader {
   }
 
  private:
+  void mark(EventIndex note) {
+    if (history_.value(note) != Value("end")) {
+      marks_.push_back(bands_.size());
+      bands_.push_back({.kind = "mark", .target = show_key(history_.value(note), 80), .from = note, .to = note});
+    } else if (!marks_.empty()) {
+      bands_[marks_.back()].to = note;
+      marks_.pop_back();
+    }
+  }
+
   void start(EventIndex note, std::string_view kind_name) {
     const std::string kind(kind_name);
     const Value& fault = description(history_.value(note));
@@ -159,11 +191,12 @@ class BandReader {
         (fault.get("kind").is_null() || fault == open.back().fault || !names_target(open.back().fault));
     if (completes) {
       describe(bands_[open.back().band], fault);
+      bands_[open.back().band].applied = note;
       if (names_target(fault)) open.back().fault = fault;
       unanswered_.erase(kind);
       return;
     }
-    FaultBand band{.kind = outside(kind, 40), .from = note};
+    FaultBand band{.kind = outside(kind, 40), .from = note, .applied = note};
     describe(band, fault);
     open.push_back({bands_.size(), fault});
     bands_.push_back(std::move(band));
@@ -179,6 +212,7 @@ class BandReader {
     const bool known = std::any_of(open.begin(), open.end(), [&](const OpenBand& o) { return o.fault == fault; });
     // The completion of a stop must not end a second fault of the same kind.
     const bool completes = !known && history_.type(note) != EventType::invoke && unanswered_stops_.erase(kind) > 0;
+    if (completes && kind == "crash_point" && last_closed_ < bands_.size()) measure(bands_[last_closed_], fault);
     if (completes) return;
     close(open, note, known ? std::optional<Value>(fault) : std::nullopt);
     unanswered_stops_.insert(kind);
@@ -188,7 +222,8 @@ class BandReader {
   void close(std::vector<OpenBand>& open, EventIndex note, const std::optional<Value>& fault) {
     std::erase_if(open, [&](const OpenBand& o) {
       if (fault && o.fault != *fault) return false;
-      bands_[o.band].to = note;
+      bands_[last_closed_ = o.band].to = note;
+      if (bands_[o.band].kind == "crash_point") bands_[o.band].applied = note;
       return true;
     });
   }
@@ -199,6 +234,8 @@ class BandReader {
 
   const History& history_;
   std::vector<FaultBand> bands_;
+  std::size_t last_closed_ = SIZE_MAX;
+  std::vector<std::size_t> marks_;  // that have not ended
   std::map<std::string, std::vector<OpenBand>> open_;
   std::set<std::string> unanswered_;        // kinds whose last start may still be completed
   std::set<std::string> unanswered_stops_;  // likewise for stops
@@ -213,7 +250,17 @@ std::string ending_word(std::string_view kind) {
 
 }  // namespace
 
-std::vector<FaultBand> fault_bands(const History& history) { return BandReader(history).read(); }
+std::vector<FaultBand> fault_bands(const History& history) {
+  std::vector<FaultBand> bands = BandReader(history).read();
+  // One server leads nobody.
+  std::set<std::string> nodes;
+  for (OperationIndex o = 0;
+       !bands.empty() && nodes.size() < 2 && o < std::min<std::size_t>(history.operation_count(), 1000); ++o) {
+    if (std::string node = node_text(history, o); !node.empty()) nodes.insert(std::move(node));
+  }
+  for (FaultBand& band : bands) band.hits_leader &= nodes.size() > 1;
+  return bands;
+}
 
 bool overlaps(const History& history, const FaultBand& band, OperationIndex operation) {
   const EventIndex began = history.invoked(operation);
@@ -246,12 +293,55 @@ std::string fault_phase(const History& history, const std::vector<FaultBand>& ba
     const auto distance = since(on ? band.from : band.to);
     if (on) {
       best = (distance ? to_text(*distance) + " into " : "during ") + band.label();
+    } else if (band.kind == "mark" || band.cuts_power) {
+      best = (since(band.from) ? to_text(*since(band.from)) + " after " : "after ") + band.in_words();
     } else {
       best = (distance ? to_text(*distance) + " after " : "after ") + ending_word(band.kind) +
              (band.target.empty() ? "" : " of " + band.target);
     }
   }
   return best;
+}
+
+void FaultyTimes::add(const FaultBand& band) {
+  if (!joined_.empty() && band.from <= joined_.back().second) {
+    joined_.back().second = std::max(joined_.back().second, band.to);
+  } else {
+    joined_.emplace_back(band.from, band.to);
+  }
+}
+
+bool FaultyTimes::cover(const History& history, OperationIndex o) const {
+  const EventIndex began = history.invoked(o);
+  const EventIndex ended = history.completed(o) == none ? began : history.completed(o);
+  const auto after = std::upper_bound(joined_.begin(), joined_.end(), ended,
+                                      [](EventIndex e, const Stretch& s) { return e < s.first; });
+  return after != joined_.begin() && std::prev(after)->second >= began;
+}
+
+std::string FaultBand::label() const {
+  if (kind == "mark") return target;
+  if (kind == "clock" && !amount.empty()) return "clock " + amount + " on " + target;
+  return name() + (target.empty() ? "" : " " + target) + (amount.empty() ? "" : ", " + amount);
+}
+
+std::string FaultBand::in_words() const {
+  if (kind == "mark") return "“" + target + "”";
+  if (kind == "partition" && (affected.empty() || target.find('|') == std::string::npos)) return "some links were cut";
+  std::string who = hits_leader && affected.size() == 1 ? "the leader " : "";
+  for (const std::string& node : affected)
+    who += (node == *affected.begin() ? "" : node == *affected.rbegin() ? " and " : ", ") + outside(node, 80);
+  who = affected.empty() ? "a node" : cut(who);
+  if (cuts_power) return who + " lost power";
+  if (kind == "crash_point") return who + " crashed";
+  if (kind == "clock") return "the clock of " + who + " was changed" + (amount.empty() ? "" : " (" + amount + ")");
+  constexpr std::pair<std::string_view, const char*> done_to[] = {
+      {"partition", "cut off"}, {"kill", "killed"}, {"pause", "paused"},        {"restart", "restarted"},
+      {"upgrade", "upgraded"},  {"wipe", "wiped"},  {"pressure", "slowed down"}};
+  for (const auto& [its, done] : done_to) {
+    if (its == kind) return who + (affected.size() > 1 ? " were " : " was ") + done;
+  }
+  return (kind == "fault" ? "a fault" : "the fault “" + kind + "”") + " began" + (affected.empty() ? "" : " on " + who);
 }
 
 }  // namespace faultline::reports

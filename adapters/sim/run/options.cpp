@@ -4,12 +4,12 @@
 #include <algorithm>
 #include <charconv>
 
-#include <faultline/raft/sim/simulation.hpp>
+#include <faultline/sim/target.hpp>
 #include <faultline/text.hpp>
 
 #include "options.hpp"
 
-namespace faultline::raft::sim {
+namespace faultline::sim {
 namespace {
 
 // The one list of all options.
@@ -18,26 +18,13 @@ void each_option(Run& run, Visit&& visit) {
   visit("seed", run.seed);
   visit("nodes", run.nodes);
   visit("spares", run.spares);
-  visit("reads", run.reads);
-  visit("max_clock_drift", run.max_clock_drift);
-  visit("pre_vote", run.pre_vote);
-  visit("fsync", run.fsync);
-  visit("election_timeout", run.election_timeout);
-  visit("heartbeat", run.heartbeat);
-  visit("snapshot_entries", run.snapshot_entries);
-  visit("segment_bytes", run.segment_bytes);
-  visit("compaction_tail", run.compaction_tail);
-  visit("chunk_bytes", run.chunk_bytes);
-  visit("batch_bytes", run.batch_bytes);
-  visit("window_messages", run.window_messages);
-  visit("keep_revisions", run.keep_revisions);
+  visit("target", run.target);
   visit("workload", run.workload);
   visit("concurrency", run.concurrency);
   visit("rate", run.rate);
   visit("keys", run.keys);
   visit("duration", run.duration);
-  visit("serializable", run.serializable);
-  visit("retries", run.retries);
+  visit("consistency", run.consistency);
   visit("operation_timeout", run.operation_timeout);
   visit("schedule", run.schedule);
   visit("mix", run.mix);
@@ -80,7 +67,7 @@ Value written(const std::string& text) { return {text}; }
 Value written(const std::vector<std::string>& words) { return Value::list({words.begin(), words.end()}); }
 Value written(const Schedule& schedule) { return to_value(schedule); }
 Value written(const Mix& mix) { return to_value(mix); }
-Value written(const faultline::sim::SimOptions& options) { return to_value(options); }
+Value written(const SimOptions& options) { return to_value(options); }
 Value written(Detectors detectors) { return {detectors == Detectors::all ? "all" : "history"}; }
 
 // --- from values ----------------------------------------------------------------------------------------------------------------
@@ -138,9 +125,7 @@ Result<void> take(Result<T> parsed, T& into) {
 }
 Result<void> read(const Value& value, Schedule& schedule) { return take(schedule_from_value(value, {}), schedule); }
 Result<void> read(const Value& value, Mix& mix) { return take(mix_from_value(value), mix); }
-Result<void> read(const Value& value, faultline::sim::SimOptions& options) {
-  return take(faultline::sim::options_from_value(value), options);
-}
+Result<void> read(const Value& value, SimOptions& options) { return take(options_from_value(value), options); }
 Result<void> read(const Value& value, Detectors& detectors) {
   const std::string_view text = value.is_string() ? value.as_text() : std::string_view();
   if (text != "all" && text != "history") return no_value("all or history", value.to_string());
@@ -176,7 +161,7 @@ Result<void> parse(std::string_view text, Duration& duration) { return read(Valu
 Result<void> parse(std::string_view text, Detectors& detectors) { return read(Value(text), detectors); }
 Result<void> parse(std::string_view, Schedule&) { return Error::bad_input("a schedule is no text"); }
 Result<void> parse(std::string_view, Mix&) { return Error::bad_input("a mix is no text"); }
-Result<void> parse(std::string_view, faultline::sim::SimOptions&) { return Error::bad_input("a world is no text"); }
+Result<void> parse(std::string_view, SimOptions&) { return Error::bad_input("a world is no text"); }
 
 // --- options, which may be absent -------------------------------------------------------------------------------------------------
 
@@ -195,13 +180,29 @@ Error in_option(std::string_view name, const Error& error) {
   return Error::bad_input(fmt::format("{}: {}", name, error.message), error.remedy);
 }
 
-Error unknown_option(std::string_view name) {
+Error unknown_option(const Target& target, std::string_view name) {
   std::vector<std::string_view> names;
+  for (const Option& option : target.options) names.push_back(option.name);
   SimRun run;
   each_option(run, [&](std::string_view known, const auto&) { names.push_back(known); });
   const std::string_view near = nearest(name, names);
   return Error::bad_input(fmt::format("a simulated run has no option '{}'", escape_controls(clip(name, 80))),
                           near.empty() ? std::string() : fmt::format("did you mean '{}'?", near));
+}
+
+// Lets `fill` read the option of that name, whatever its type.
+template <class Fill>
+Result<void> fill_option(const Target& target, SimRun& run, std::string_view name, const Fill& fill) {
+  std::optional<Result<void>> outcome;
+  each_option(run, [&](std::string_view known, auto& option) {
+    if (known == name) outcome = fill(option);
+  });
+  for (const Option& option : target.options) {
+    const std::array<OwnValue, 5> of_kind{"", 0, 0.0, false, Duration()};
+    if (option.name == name) outcome = std::visit(fill, (run.own[option.name] = of_kind[option.kind]).value);
+  }
+  if (!outcome) return unknown_option(target, name);
+  return outcome->ok() ? Result<void>() : in_option(name, outcome->error());
 }
 
 }  // namespace
@@ -215,50 +216,32 @@ Value to_value(const SimRun& run) {
       fields.emplace_back(Value(name), written(option));
     }
   });
+  for (const auto& [name, own] : run.own)
+    fields.emplace_back(name, std::visit([](const auto& its) { return written(its); }, own.value));
   return Value::map(std::move(fields));
 }
 
-Result<SimRun> sim_run_from_value(const Value& value) {
+Result<SimRun> sim_run_from_value(const Target& target, const Value& value) {
   if (!value.is_map()) return no_value("an object of options", value.to_string());
   SimRun run;
-  std::size_t taken = 0;
-  Result<void> outcome;
-  each_option(run, [&](std::string_view name, auto& option) {
-    const auto fields = value.as_map();
-    const auto field = std::find_if(fields.begin(), fields.end(), [&](const Value::Entry& entry) {
-      return entry.first.is_string() && entry.first.as_text() == name;
-    });
-    if (field == fields.end()) return;
-    ++taken;
-    if (auto got = read(field->second, option); !got && outcome) outcome = in_option(name, got.error());
-  });
-  if (!outcome) return outcome.error();
-  if (taken == value.as_map().size()) return run;
-  for (const auto& [key, field] : value.as_map()) {
-    const std::string name = key.is_string() ? std::string(key.as_text()) : key.to_string();
-    bool known = false;
-    each_option(run, [&](std::string_view each, const auto&) { known = known || each == name; });
-    if (!known) return unknown_option(name);
+  for (const Value::Entry& field : value.as_map()) {
+    const std::string name = field.first.is_string() ? std::string(field.first.as_text()) : field.first.to_string();
+    if (auto got = fill_option(target, run, name, [&](auto& option) { return read(field.second, option); }); !got)
+      return got.error();
   }
   return run;
 }
 
-Result<void> set_option(SimRun& run, std::string_view name, std::string_view text) {
-  Result<void> outcome = unknown_option(name);
-  each_option(run, [&](std::string_view known, auto& option) {
-    if (known != name) return;
-    outcome = parse(text, option);
-    if (!outcome) outcome = in_option(name, outcome.error());
-  });
-  return outcome;
+Result<void> set_option(const Target& target, SimRun& run, std::string_view name, std::string_view text) {
+  return fill_option(target, run, name, [&](auto& option) { return parse(text, option); });
 }
 
 bool is_given(const SimRun& run, std::string_view name) {
-  bool given = false;
+  bool given = run.own.contains(name);
   each_option(run, [&](std::string_view known, const auto& option) {
     if constexpr (requires { option.has_value(); }) given = given || (known == name && option.has_value());
   });
   return given;
 }
 
-}  // namespace faultline::raft::sim
+}  // namespace faultline::sim

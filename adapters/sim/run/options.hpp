@@ -3,9 +3,9 @@
 
 #include <string_view>
 
-#include <faultline/raft/sim/simulation.hpp>
+#include <faultline/sim/target.hpp>
 
-namespace faultline::raft::sim {
+namespace faultline::sim {
 
 // Whether the option of that name is set; false for those that always are.
 bool is_given(const SimRun& run, std::string_view name);
@@ -13,4 +13,6 @@ bool is_given(const SimRun& run, std::string_view name);
 // The nodes' names: n1 …; founders, then spares.
 std::vector<NodeName> node_names(std::size_t first, std::size_t count);
 
-}  // namespace faultline::raft::sim
+Result<Workload> workload_of(const Target& target, const SimRun& run);
+
+}  // namespace faultline::sim

@@ -1,0 +1,1 @@
+faultline_room(protocols LIGHT DEPENDS simulator)

@@ -1,0 +1,54 @@
+// A history of registers as reads and writes of versions: the reading that the checker and the verifier of the weaker levels share.
+//
+// A *version* is a key with a value. The *source* of a read is the write that it saw, or `none` for the beginning. A cas reads and writes. So does
+// an append that somebody has seen: it read what stands before it there.
+#pragma once
+
+#include <map>
+
+#include <faultline/checker.hpp>
+
+namespace faultline::weak {
+
+// By read. One that has a single candidate need not be named.
+using Sources = std::map<OperationIndex, OperationIndex>;
+
+struct Accesses {
+  struct Access {
+    std::uint32_t client = 0, key = 0;          // a client that goes on after an unknown outcome counts as a new one
+    std::uint32_t reads = none, writes = none;  // versions; of what failed, neither
+    bool is_ok = false;
+  };
+
+  const History* history = nullptr;
+  std::vector<Access> all;                           // by operation
+  std::vector<std::vector<OperationIndex>> writers;  // by version, ascending; `none` last
+  bool is_ambiguous = false;                         // a text can be divided into appends in several ways
+
+  // Bad input: functions or options that these levels do not know.
+  static Result<Accesses> of(const History& history, std::string_view model, const CheckOptions& options);
+
+  [[nodiscard]] const std::vector<OperationIndex>& candidates(OperationIndex read) const {
+    return writers[all[read].reads];
+  }
+  [[nodiscard]] std::optional<OperationIndex> source(OperationIndex read, const Sources& chosen) const;
+  // When it ended; `none`, the latest of all, if its outcome is unknown.
+  [[nodiscard]] EventIndex end(OperationIndex o) const { return all[o].is_ok ? history->completed(o) : none; }
+  // The last event of a write or a fault.
+  [[nodiscard]] EventIndex quiet_since() const;
+  // Of each key that was written, the last read of each node (else of each client) that began after that.
+  [[nodiscard]] std::map<std::uint32_t, std::vector<OperationIndex>> last_reads() const;
+  // Whether replicas had a second to settle before this read; true without times.
+  [[nodiscard]] bool had_time(OperationIndex read, EventIndex quiet) const;
+};
+
+// One transaction for each operation, in which every write has a value of its own. What has an unknown outcome and is nobody's source fails.
+struct Translation {
+  History history;
+  const Level* level = nullptr;           // of transactions, that says the same
+  std::vector<OperationIndex> undecided;  // reads whose source is not chosen, which are left out
+};
+// REQUIRES: sequential, causal or session.
+Translation translate(const Accesses& accesses, std::string_view level, const Sources& chosen);
+
+}  // namespace faultline::weak

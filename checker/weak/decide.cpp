@@ -1,0 +1,151 @@
+// With the sources of all reads known, a level is one of transactions. Where values repeat, sources are tried.
+#include <algorithm>
+
+#include "txn/judge.hpp"
+#include "weak.hpp"
+
+namespace faultline::weak {
+namespace {
+
+using Proofs = std::vector<LevelProof>;
+
+Proofs refuted(std::string_view level, const char* anomaly, std::vector<OperationIndex> operations) {
+  return {{std::string(level), Refutation{.anomaly = anomaly, .transactions = std::move(operations)}}};
+}
+
+// For each read, of the writes of its value that began before it ended, the one that ended last, or else began last; or `none`.
+Sources freshest_sources(const Accesses& accesses, bool by_end) {
+  Sources sources;
+  std::vector<OperationIndex> freshest(accesses.writers.size(), none);
+  for (EventIndex event = 0; event < accesses.history->size(); ++event) {
+    const OperationIndex o = accesses.history->operation_of(event);
+    if (o == none) continue;
+    const Accesses::Access& access = accesses.all[o];
+    if (access.reads != none) sources[o] = freshest[access.reads];
+    if (access.writes == none || event != accesses.history->invoked(o)) continue;
+    OperationIndex& best = freshest[access.writes];
+    if (best == none || !by_end || accesses.end(o) > accesses.end(best)) best = o;
+  }
+  return sources;
+}
+
+class SourceSearch {
+ public:
+  SourceSearch(const Accesses& accesses, std::string_view level, std::uint64_t effort,
+               const std::function<bool()>& stop)
+      : accesses_(accesses), level_(level), effort_(effort), stop_(stop), guesses_(freshest_sources(accesses, false)) {
+    std::erase_if(guesses_, [&](const auto& guess) { return accesses.candidates(guess.first).size() < 2; });
+    for (auto& [read, source] : guesses_) source = std::min(source, accesses.candidates(read).back());
+  }
+
+  Proofs run() { return refutes({}) || (!proofs_.empty() && !proofs_[0].refutation) ? std::move(proofs_) : Proofs(); }
+
+ private:
+  using Path = std::vector<std::pair<OperationIndex, OperationIndex>>;
+
+  std::optional<LevelProof> attempt(const Translation& made) {
+    effort_ -= std::min<std::uint64_t>(effort_, accesses_.all.size() + 20);
+    const auto reader = txn::StepReader::of(made.history, {});
+    return txn::decide(txn::make_index(reader.value()).value(), *made.level, stop_);
+  }
+
+  bool refutes(Path path) {
+    constexpr std::size_t deepest = 200;
+    if (effort_ == 0 || path.size() > deepest || stop_()) return false;
+    const Sources chosen(path.begin(), path.end());
+    Translation made = translate(accesses_, level_, chosen);
+    const std::vector<OperationIndex> undecided = made.undecided;
+    std::optional<LevelProof> proof = attempt(std::exchange(made, {}));
+    if (proof && proof->refutation) return proofs_.emplace_back(std::move(*proof)).sources = std::move(path), true;
+    Sources all = chosen;
+    all.insert(guesses_.begin(), guesses_.end());
+    if (proof && !undecided.empty()) proof = attempt(translate(accesses_, level_, all));
+    if (!proof) return false;
+    if (!proof->refutation) return proof->sources.assign(all.begin(), all.end()), proofs_ = {std::move(*proof)}, false;
+    const OperationIndex read = to_blame(*proof->refutation, undecided);
+    std::vector<OperationIndex> sources = accesses_.candidates(read);
+    std::ranges::stable_sort(sources, {}, [&](OperationIndex source) {
+      return source == none ? read : std::max(source, read) - std::min(source, read);
+    });
+    path.emplace_back(read, none);
+    return std::ranges::all_of(sources,
+                               [&](OperationIndex source) { return path.back().second = source, refutes(path); });
+  }
+
+  static OperationIndex to_blame(const Refutation& wrong, const std::vector<OperationIndex>& undecided) {
+    std::vector<OperationIndex> cited = wrong.transactions;
+    for (const Cycle& cycle : wrong.cycles) {
+      for (const Dependency& edge : cycle) cited.insert(cited.end(), {edge.from, edge.via});
+    }
+    const auto found =
+        std::ranges::find_if(cited, [&](OperationIndex o) { return std::ranges::binary_search(undecided, o); });
+    return found == cited.end() ? undecided.front() : *found;
+  }
+
+  const Accesses& accesses_;
+  std::string_view level_;
+  std::uint64_t effort_;
+  const std::function<bool()>& stop_;
+  Sources guesses_;
+  Proofs proofs_;
+};
+
+Proofs decide_regular(const Accesses& accesses) {
+  const History& history = *accesses.history;
+  const Sources sources = freshest_sources(accesses, true);
+  std::map<std::uint32_t, OperationIndex> newest;  // by key: of the writes that are over, the one that began last
+  LevelProof proof{"regular"};
+  for (EventIndex event = 0; event < history.size(); ++event) {
+    const OperationIndex o = history.operation_of(event);
+    if (o == none || !accesses.all[o].is_ok) continue;
+    const Accesses::Access& access = accesses.all[o];
+    if (event == history.completed(o) && access.writes != none) newest[access.key] = std::max(newest[access.key], o);
+    if (event == history.completed(o) || access.reads == none) continue;
+    const OperationIndex source = sources.at(o);
+    if (!std::ranges::binary_search(accesses.candidates(o), source))
+      return refuted("regular", accesses.candidates(o).empty() ? "unwritten-read" : "future-read", {o});
+    if (newest.contains(access.key) && (source == none || accesses.end(source) < history.invoked(newest[access.key])))
+      return refuted("regular", "stale-read", {o, newest[access.key]});
+    proof.sources.emplace_back(o, source);
+  }
+  return {proof};
+}
+
+Proofs decide_eventual(const Accesses& accesses) {
+  for (OperationIndex o = 0; o < accesses.all.size(); ++o) {
+    if (accesses.all[o].is_ok && accesses.all[o].reads != none && accesses.candidates(o).empty())
+      return refuted("eventual", "unwritten-read", {o});
+  }
+  const EventIndex quiet = accesses.quiet_since();
+  bool is_compared = false, is_in_doubt = false;
+  for (auto [key, reads] : accesses.last_reads()) {
+    std::ranges::sort(reads);
+    is_compared |= reads.size() > 1;
+    for (const OperationIndex read : reads) {
+      is_in_doubt |= accesses.all[read].reads != accesses.all[reads[0]].reads || accesses.candidates(read)[0] == none;
+    }
+    // A write with an unknown outcome may take effect between two reads.
+    std::erase_if(reads, [&](OperationIndex read) {
+      return !accesses.had_time(read, quiet) || std::ranges::any_of(accesses.candidates(read), [&](OperationIndex w) {
+        return w != none && !accesses.all[w].is_ok;
+      });
+    });
+    for (const OperationIndex read : reads) {
+      if (accesses.all[read].reads != accesses.all[reads[0]].reads)
+        return refuted("eventual", "divergence", {read, reads[0]});
+      if (accesses.candidates(read)[0] == none) return refuted("eventual", "lost-write", {read});
+    }
+  }
+  return is_compared && !is_in_doubt ? Proofs{{"eventual"}} : Proofs();
+}
+
+}  // namespace
+
+Proofs decide(const Accesses& accesses, std::string_view level, std::uint64_t effort,
+              const std::function<bool()>& stop) {
+  if (accesses.is_ambiguous) return {};
+  if (level == "regular") return decide_regular(accesses);
+  return level == "eventual" ? decide_eventual(accesses) : SourceSearch(accesses, level, effort, stop).run();
+}
+
+}  // namespace faultline::weak

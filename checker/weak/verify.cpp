@@ -1,0 +1,141 @@
+// The verifier of the weaker levels. With their checker it shares accesses.hpp, and nothing else.
+#include <algorithm>
+#include <set>
+
+#include <faultline/consistency.hpp>
+
+#include "txn/verifier/verify.hpp"
+#include "weak.hpp"
+
+namespace faultline::weak {
+namespace {
+
+using txn::verifier::Objection;
+
+bool is_a_read(const Accesses& accesses, OperationIndex o) {
+  return o < accesses.all.size() && accesses.all[o].reads != none;
+}
+
+bool leave_no_choice_out(const Accesses& accesses, std::span<const LevelProof> cases, std::size_t depth = 0) {
+  if (cases[0].sources.size() == depth) return true;
+  const OperationIndex read = cases[0].sources[depth].first;
+  std::set<OperationIndex> tried;
+  while (!cases.empty() && cases[0].sources.size() > depth && cases[0].sources[depth].first == read && depth < 1000) {
+    std::size_t same = 1;
+    while (same < cases.size() && cases[same].sources.size() > depth &&
+           cases[same].sources[depth] == cases[0].sources[depth])
+      ++same;
+    if (leave_no_choice_out(accesses, cases.first(same), depth + 1)) tried.insert(cases[0].sources[depth].second);
+    cases = cases.subspan(same);
+  }
+  return tried.size() == accesses.candidates(read).size();
+}
+
+Objection check_order(const Accesses& accesses, const Isolation& claim, const VerifyOptions& options) {
+  for (const LevelProof& proof : claim.proofs) {
+    const Translation made = translate(accesses, claim.asked, {proof.sources.begin(), proof.sources.end()});
+    const txn::StepReader reader = txn::StepReader::of(made.history, {}).value();
+    if (!proof.refutation)
+      return made.undecided.empty() ? txn::verifier::replay(reader, *made.level, proof, options)
+                                    : "a read has no source";
+    const Level* broken = find_level(proof.level);
+    if (broken == nullptr || !implies(*made.level, *broken)) return "a case is about another level";
+    if (Objection wrong = txn::verifier::look_up(reader, *broken, *proof.refutation, options); !wrong.empty())
+      return wrong;
+  }
+  return leave_no_choice_out(accesses, claim.proofs) ? "" : "the cases leave a choice of sources out";
+}
+
+bool shows_regular(const Accesses& accesses, const LevelProof& proof) {
+  const History& history = *accesses.history;
+  // By key and moment: when the first of the writes that began then or later was over.
+  std::map<std::uint32_t, std::map<EventIndex, EventIndex>> replaced;
+  for (auto o = static_cast<OperationIndex>(accesses.all.size()); o-- > 0;) {
+    auto& its = replaced[accesses.all[o].key];
+    if (accesses.all[o].writes != none)
+      its.emplace(history.invoked(o), std::min(accesses.end(o), its.empty() ? none : its.begin()->second));
+  }
+  const auto may_see = [&](OperationIndex read, OperationIndex write) {
+    const auto& its = replaced[accesses.all[read].key];
+    const auto later = its.lower_bound(write == none ? 0 : accesses.end(write));
+    return (write == none || history.invoked(write) < accesses.end(read)) &&
+           (later == its.end() || later->second > history.invoked(read));
+  };
+  if (proof.refutation) {
+    const OperationIndex read = proof.refutation->transactions[0];
+    return std::ranges::none_of(accesses.candidates(read), [&](OperationIndex write) { return may_see(read, write); });
+  }
+  const Sources sources(proof.sources.begin(), proof.sources.end());
+  for (OperationIndex o = 0; o < accesses.all.size(); ++o) {
+    if (accesses.all[o].is_ok && is_a_read(accesses, o) && !(sources.contains(o) && may_see(o, sources.at(o))))
+      return false;
+  }
+  return true;
+}
+
+bool shows_eventual(const Accesses& accesses, const LevelProof& proof) {
+  auto last = accesses.last_reads();
+  const auto differ = [&](OperationIndex a, OperationIndex b) {
+    return accesses.all[a].reads != accesses.all[b].reads || accesses.candidates(a)[0] == none;
+  };
+  if (proof.refutation) {
+    const auto& cited = proof.refutation->transactions;
+    const auto is_final = [&](OperationIndex read) {
+      return std::ranges::count(last[accesses.all[cited[0]].key], read) > 0 &&
+             accesses.had_time(read, accesses.quiet_since()) &&
+             std::ranges::all_of(accesses.candidates(read),
+                                 [&](OperationIndex w) { return w == none || accesses.all[w].is_ok; });
+    };
+    return accesses.candidates(cited[0]).empty() ||
+           (is_final(cited[0]) && is_final(cited.back()) && differ(cited[0], cited.back()));
+  }
+  if (std::ranges::any_of(accesses.all, [&](const auto& one) {
+        return one.is_ok && one.reads != none && accesses.writers[one.reads].empty();
+      }))
+    return false;
+  std::size_t most = 0;
+  for (const auto& [key, reads] : last) {
+    if (differ(reads[0], reads[0]) || std::ranges::adjacent_find(reads, differ) != reads.end()) return false;
+    most = std::max(most, reads.size());
+  }
+  return most > 1;
+}
+
+Objection objection_to(const Accesses& accesses, const Isolation& claim, VerdictKind kind,
+                       const VerifyOptions& options) {
+  if (claim.proofs.empty() || accesses.is_ambiguous) return "it proves nothing";
+  for (const LevelProof& proof : claim.proofs) {
+    if (proof.refutation.has_value() != (kind == VerdictKind::invalid)) return "a proof gives another verdict";
+    for (const auto& [read, source] : proof.sources) {
+      if (!is_a_read(accesses, read) || !std::ranges::binary_search(accesses.candidates(read), source))
+        return "a source did not write what was read";
+    }
+  }
+  if (claim.asked == "sequential" || claim.asked == "causal" || claim.asked == "session")
+    return check_order(accesses, claim, options);
+  const LevelProof& proof = claim.proofs[0];
+  if (proof.refutation) {
+    const auto& cited = proof.refutation->transactions;
+    if (cited.empty() || !is_a_read(accesses, cited[0]) || !accesses.all[cited[0]].is_ok) return "it cites no read";
+  }
+  return (claim.asked == "regular" && shows_regular(accesses, proof)) ||
+                 (claim.asked == "eventual" && shows_eventual(accesses, proof))
+             ? ""
+             : "the history does not show it";
+}
+
+}  // namespace
+
+Result<Verification> verify(const History& history, std::string_view model, const CheckOptions& meaning,
+                            const Isolation& proofs, VerdictKind kind, const VerifyOptions& options) {
+  using enum Verification::Outcome;
+  const auto accesses = Accesses::of(history, model, meaning);
+  if (!accesses) return accesses.error();
+  const Objection wrong = objection_to(accesses.value(), proofs, kind, options);
+  if (!wrong.empty()) return Verification{wrong == txn::verifier::out_of_time ? not_confirmed : rejected, kind, wrong};
+  return Verification{confirmed, kind,
+                      (kind == VerdictKind::valid ? "the history is " : "the history is not ") +
+                          std::string(consistency_words(proofs.asked))};
+}
+
+}  // namespace faultline::weak

@@ -1,0 +1,62 @@
+// What the run was like: what happened when, latencies by fault, errors by kind.
+#include <algorithm>
+
+#include "html_parts.hpp"
+#include "run/experience.hpp"
+#include "run/faults.hpp"
+#include "words.hpp"
+
+namespace faultline::reports {
+namespace {
+
+using TextRow = std::vector<std::string>;
+
+void write_rows(HtmlWriter& html, const TextRow& heads, std::span<const TextRow> rows) {
+  html.open("table", {{"class", "figures"}}).open("thead").open("tr");
+  for (const std::string& head : heads) html.element("th", {{"scope", "col"}}, head);
+  html.close("tr").close("thead").open("tbody");
+  for (const TextRow& row : rows) {
+    html.open("tr");
+    for (const std::string& cell : row) html.value_element("td", {}, cell);
+    html.close("tr").line_break();
+  }
+  html.close("tbody").close("table");
+}
+
+void write_table(HtmlWriter& html, std::string_view title, const TextRow& heads, std::span<const TextRow> rows) {
+  constexpr std::size_t most_open = 6, most_folded = 200;
+  if (rows.empty()) return;
+  html.open("section").element("h2", {}, title);
+  write_rows(html, heads, rows.first(std::min(rows.size(), most_open)));
+  if (rows.size() > most_open) {
+    const std::size_t more = rows.size() - most_open;
+    html.open("details").element("summary", {},
+                                 (more > most_folded ? grouped(most_folded) + " of " : "") + grouped(more) + " more");
+    write_rows(html, heads, rows.subspan(most_open, std::min(more, most_folded)));
+    html.close("details");
+  }
+  html.close("section").line_break();
+}
+
+}  // namespace
+
+void write_experience(HtmlWriter& html, const ReportInput& input) {
+  const History& history = *input.history;
+  std::vector<TextRow> silent, faults, slow, errors;
+  for (const Outage& outage : outages(history)) silent.push_back({outage.sentence(), moment_text(input, outage.from)});
+  for (const FaultBand& band : fault_bands(history))
+    faults.push_back({band.in_words(), moment_text(input, history.time(band.from))});
+  for (const Latency& one : latencies(history))
+    slow.push_back({one.fault.empty() ? "no fault" : one.fault, grouped(one.operations), to_text(one.median),
+                    to_text(one.p99), to_text(one.worst)});
+  for (const ErrorCount& one : error_counts(history))
+    errors.push_back({one.text, grouped(one.failed), grouped(one.unknown)});
+  html.open("div", {{"class", "experience"}});
+  write_table(html, "Outages, the longest first", {"what", "from"}, silent);
+  write_table(html, "Faults as they came", {"what", "when"}, faults);
+  write_table(html, "Latency of successful operations", {"under", "operations", "p50", "p99", "worst"}, slow);
+  write_table(html, "Errors", {"error", "failed", "outcome unknown"}, errors);
+  html.close("div");
+}
+
+}  // namespace faultline::reports

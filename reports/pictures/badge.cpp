@@ -1,0 +1,45 @@
+// badge.svg: a verdict for a README or a dashboard.
+#include <faultline/campaign_report.hpp>
+
+#include "campaign/campaign_words.hpp"
+#include "html/html_writer.hpp"
+#include "html/palette.hpp"
+#include "story.hpp"
+#include "words.hpp"
+
+namespace faultline {
+
+using namespace reports;
+
+namespace {
+
+std::string badge(const std::string& verdict, std::string_view tone) {
+  const auto width_of = [](std::string_view text) { return 6.7 * static_cast<double>(columns(text)) + 12; };
+  HtmlWriter svg;
+  svg.open("svg", {{"xmlns", "http://www.w3.org/2000/svg"},
+                   {"width", coordinate(width_of("faultline") + width_of(verdict))},
+                   {"height", "20"},
+                   {"role", "img"},
+                   {"font-family", "monospace"},
+                   {"font-size", "11"}});
+  svg.element("title", {}, "faultline: " + verdict);
+  const auto part = [&](double x, std::string_view text, std::string_view colour) {
+    svg.empty("rect", {{"x", coordinate(x)},
+                       {"width", coordinate(width_of(text))},
+                       {"height", "20"},
+                       {"fill", "#" + light_colour(colour)}});
+    svg.element("text", {{"x", coordinate(x + 6)}, {"y", "14"}, {"fill", "#fff"}}, text);
+  };
+  part(0, "faultline", "soft");
+  part(width_of("faultline"), verdict, tone);
+  return svg.close("svg").line_break().take();
+}
+
+}  // namespace
+
+std::string render_badge(const ReportInput& input) { return badge(headline(input), tone_class(tone(input))); }
+std::string render_campaign_badge(const CampaignReport& report) {
+  return badge(campaign_headline(report), verdict_tone(report));
+}
+
+}  // namespace faultline

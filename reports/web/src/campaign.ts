@@ -1,0 +1,4 @@
+// The script of a campaign's page.
+import {addCopyButtons} from './copy';
+
+addCopyButtons();

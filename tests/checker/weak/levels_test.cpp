@@ -1,0 +1,183 @@
+// Tiny random histories against a twin that tries every order. FL_TINY=100000 sets their number.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+
+#include <faultline/certificate.hpp>
+#include <faultline/consistency.hpp>
+#include <faultline/rng.hpp>
+
+namespace faultline::test {
+namespace {
+
+struct Deed {
+  Process client = 0;
+  std::int64_t key = 0;
+  std::optional<std::int64_t> reads, writes;  // 0 is nil
+  bool is_ok = true;
+  std::size_t begin = 0, end = 0;
+};
+using Deeds = std::vector<Deed>;
+
+Deed draw_deed(const Deeds& earlier, Process client, std::int64_t keys, std::int64_t fresh, Rng& rng) {
+  Deed deed{client, rng.between(1, keys)};
+  std::vector<std::int64_t> there{0};
+  for (const Deed& other : earlier) {
+    if (other.key == deed.key && other.writes) there.insert(there.end(), 2, *other.writes);
+  }
+  if (rng.chance(0.1 + 0.15 * static_cast<double>(earlier.size())))
+    deed.reads = rng.chance(0.05) ? fresh : rng.pick(there);
+  if (!deed.reads || (deed.reads != fresh && rng.chance(0.1))) deed.writes = fresh;
+  deed.is_ok = !deed.writes || rng.chance(0.85);
+  return deed;
+}
+
+History tiny_history(std::uint64_t seed, Deeds& deeds) {
+  Rng rng(mix64(seed));
+  const std::int64_t keys = rng.between(1, 2), clients = rng.between(2, 3), count = rng.between(3, 7),
+                     values = rng.chance(0.5) ? 2 : 1000;
+  const auto value = [](std::int64_t number) { return number == 0 ? Value() : Value(number); };
+  History history;
+  std::map<std::int64_t, Process> crashes;
+  std::map<std::int64_t, std::size_t> busy;
+  while (std::ssize(deeds) < count || !busy.empty()) {
+    const std::int64_t worker = rng.between(1, clients);
+    const bool begins = !busy.contains(worker);
+    if (begins && (std::ssize(deeds) == count || rng.chance(0.6))) continue;
+    if (begins) {
+      busy[worker] = deeds.size();
+      deeds.push_back(
+          draw_deed(deeds, static_cast<Process>(worker) + 10 * crashes[worker], keys, rng.between(1, values), rng));
+    }
+    Deed& deed = deeds[busy[worker]];
+    (begins ? deed.begin : deed.end) = history.size();
+    Event event{.process = deed.client, .f = !deed.writes ? "read" : deed.reads ? "cas" : "write", .key = deed.key};
+    event.type = begins ? EventType::invoke : deed.is_ok ? EventType::ok : EventType::info;
+    event.value = event.f == "cas" ? Value::list({value(*deed.reads), *deed.writes})
+                                   : value(deed.writes.value_or(begins ? 0 : deed.reads.value_or(0)));
+    EXPECT_TRUE(history.append(event).ok());
+    if (!begins) busy.erase(worker), crashes[worker] += deed.is_ok ? 0 : 1;
+  }
+  return history;
+}
+
+// Places the deeds one after the other. Each *sees* some before it, and reads the last write among those.
+class EveryOrder {
+ public:
+  EveryOrder(const Deeds& deeds, std::string_view level) : deeds_(deeds), level_(level), seen_(deeds.size()) {}
+
+  bool has_one(unsigned placed = 0) {
+    bool is_whole = true;
+    for (std::size_t next = 0; next < deeds_.size(); ++next) {
+      if ((placed >> next & 1) != 0) continue;
+      is_whole &= !deeds_[next].is_ok;
+      unsigned before = 0, known = level_ == "sequential" || level_ == "regular" ? placed : 0;
+      for (std::size_t other = 0; other < next; ++other) {
+        if (precedes(deeds_[other], deeds_[next])) before |= 1U << other, known |= seen_[other];
+      }
+      if ((before & ~placed) != 0) continue;
+      if (goes_on(placed, next, known)) return true;
+      for (const std::size_t source : std::vector(order_)) {
+        if (deeds_[next].reads && deeds_[source].writes == deeds_[next].reads && (known >> source & 1) == 0 &&
+            goes_on(placed, next, known | seen_[source]))
+          return true;
+      }
+    }
+    return is_whole;
+  }
+
+ private:
+  [[nodiscard]] bool precedes(const Deed& a, const Deed& b) const {
+    return level_ == "regular" ? a.is_ok && a.end < b.begin
+                               : a.client == b.client && (level_ != "session" || a.key == b.key);
+  }
+
+  bool goes_on(unsigned placed, std::size_t next, unsigned seen) {
+    std::int64_t value = 0;
+    for (const std::size_t other : order_) {
+      if ((seen >> other & 1) != 0 && deeds_[other].key == deeds_[next].key)
+        value = deeds_[other].writes.value_or(value);
+    }
+    if (deeds_[next].reads.value_or(value) != value) return false;
+    seen_[next] = seen | 1U << next;
+    order_.push_back(next);
+    const bool found = has_one(placed | 1U << next);
+    order_.pop_back();
+    return found;
+  }
+
+  const Deeds& deeds_;
+  std::string_view level_;
+  std::vector<unsigned> seen_;
+  std::vector<std::size_t> order_;
+};
+
+// Each read by itself is linearizable with the writes.
+bool is_regular(const Deeds& deeds) {
+  return std::ranges::all_of(deeds, [&](const Deed& read) {
+    Deeds alone = deeds;
+    for (Deed& deed : alone) deed.reads = deed.begin == read.begin && read.is_ok ? deed.reads : std::nullopt;
+    return EveryOrder(alone, "regular").has_one();
+  });
+}
+
+// Some write of each key may be the last of all.
+bool is_eventual(const Deeds& deeds) {
+  const auto some = [&](const auto& is_so) { return std::ranges::any_of(deeds, is_so); };
+  const auto is_last = [&](const Deed& read) {
+    return some([&](const Deed& d) { return d.key == read.key && d.writes && d.is_ok; }) && !some([&](const Deed& d) {
+             return d.writes ? d.end > read.begin
+                             : d.client == read.client && d.key == read.key && d.begin > read.begin;
+           });
+  };
+  return !some([&](const Deed& read) {
+    if (!read.is_ok || !read.reads || (read.reads == 0 && !is_last(read))) return false;
+    return !some([&](const Deed& d) { return d.key == read.key && d.writes == read.reads; }) ||
+           (is_last(read) &&
+            some([&](const Deed& d) { return d.key == read.key && is_last(d) && d.reads != read.reads; }));
+  });
+}
+
+bool is_confirmed(const History& history, const Certificate& certificate) {
+  const auto verified = verify(history, certificate);
+  return verified && verified.value().outcome == Verification::Outcome::confirmed;
+}
+
+using WeakerLevel = testing::TestWithParam<std::string_view>;
+
+TEST_P(WeakerLevel, AgreesWithEveryOrderAndNoProofOfAnotherHistoryShowsTheOpposite) {
+  const char* wanted = std::getenv("FL_TINY");
+  const std::uint64_t count = wanted != nullptr ? std::stoull(wanted) : 2000;
+  const CheckOptions options{.consistency = std::string(GetParam())};
+  std::map<std::pair<std::size_t, bool>, Verdict> last;
+  std::map<bool, std::uint64_t> decided;
+  for (std::uint64_t seed = 0; seed < count; ++seed) {
+    Deeds deeds;
+    const History history = tiny_history(seed, deeds);
+    const bool holds = GetParam() == "regular"    ? is_regular(deeds)
+                       : GetParam() == "eventual" ? is_eventual(deeds)
+                                                  : EveryOrder(deeds, GetParam()).has_one();
+    const Verdict verdict = check(history, "cas-register", options).value();
+    if (verdict.kind == VerdictKind::unknown) {
+      ASSERT_TRUE(GetParam() == "eventual" || (holds && verdict.reason.starts_with("Nothing was tested")))
+          << seed << verdict.reason;
+      continue;
+    }
+    ASSERT_EQ(verdict.kind == VerdictKind::valid, holds) << seed << verdict.reason;
+    ASSERT_TRUE(is_confirmed(history, parse_certificate(to_json(make_certificate(history, verdict, options))).value()))
+        << seed;
+    ++decided[holds];
+    if (verdict.consistency) last[{deeds.size(), holds}] = verdict;
+    const auto opposite = last.find({deeds.size(), !holds});
+    ASSERT_FALSE(opposite != last.end() && is_confirmed(history, make_certificate(history, opposite->second, options)))
+        << seed;
+  }
+  EXPECT_GT(std::min(decided[true], decided[false]), count / 200);
+}
+
+INSTANTIATE_TEST_SUITE_P(, WeakerLevel, testing::ValuesIn(consistency_levels.begin() + 1, consistency_levels.end()),
+                         [](const auto& level) { return std::string(level.param); });
+
+}  // namespace
+}  // namespace faultline::test
