@@ -39,6 +39,7 @@ int serve_command(const Settings& settings, Console& console);
 int campaign_command(const Settings& settings, Console& console);
 int merge_command(const Settings& settings, Console& console);
 int doctor_command(const Settings& settings, Console& console);
+int uninstall_command(const Settings& settings, Console& console);
 int doctor_system(const Settings& settings, Console& console);
 int init_command(const Settings& settings, Console& console);
 

@@ -81,13 +81,13 @@ std::unique_ptr<FaultPort> forward_only(FaultPort& cluster, const live::TargetOp
   return without_ways_back(cluster, std::move(minors));
 }
 
-Result<std::string> version_if_it_serves(const live::Endpoint& node, Duration limit) {
+Result<std::string> version_if_it_serves(const Gateway& node, Duration limit) {
   const auto status = ask_whether_it_serves(node, limit);
   if (!status) return status.error();
   return status.value().version;
 }
 
-bool believes_it_leads(const live::Endpoint& node, Duration limit) {
+bool believes_it_leads(const Gateway& node, Duration limit) {
   const auto status = ask_status(node, limit);
   return status && status.value().believes_it_leads();
 }
@@ -95,19 +95,40 @@ bool believes_it_leads(const live::Endpoint& node, Duration limit) {
 }  // namespace
 
 live::SystemControl gateway_control(const live::TargetOptions& options) {
-  const ClientOptions shared{.codec = {.reads = reads_of(options.reads), .objects = options.objects},
-                             .operation_timeout = options.operation_timeout,
-                             .outside = std::make_shared<Outside>()};
-  const auto client = [shared](boost::asio::any_io_executor executor, const NodeName& node,
-                               const live::ClientRoute& route) {
+  Gateway access;
+  if (options.access.certificates.are_named()) access.tls = make_tls(options.access.certificates).value();
+  if (!options.access.user.empty()) access.login = make_login(options.access.user, options.access.password);
+  const auto at = [access, machines = options.machines](const live::Endpoint& node) {
+    Gateway gateway = access;
+    gateway.endpoint = node;
+    if (gateway.tls) gateway.host = machines->host_name(node.host);
+    return gateway;
+  };
+  // Other machines may have data from before.
+  const std::string prefix = options.machines ? "faultline/" + live::fresh_run_id() + "/" : "";
+  const auto remove_keys = [at, prefix](const live::Endpoint& node) {
+    const auto deleted = delete_keys(at(node), prefix, std::chrono::seconds(5));
+    return deleted ? Result<void>()
+                   : Error::environment("the keys of this run stay: " + deleted.error().message,
+                                        "etcdctl del --prefix " + prefix);
+  };
+  const ClientOptions shared{
+      .codec = {.reads = reads_of(options.reads), .objects = options.objects, .key_prefix = prefix},
+      .operation_timeout = options.operation_timeout,
+      .outside = std::make_shared<Outside>()};
+  const auto client = [shared, at](boost::asio::any_io_executor executor, const NodeName& node,
+                                   const live::ClientRoute& route) {
     ClientOptions own = shared;
     own.node = node;
-    own.endpoint = route.to;
+    own.endpoint = at(route.to);
     own.from = route.from;
     own.ports = route.ports;
     return make_client(std::move(executor), std::move(own));
   };
-  return {.ready = version_if_it_serves, .leads = believes_it_leads, .client = client};
+  return {.ready = [at](const live::Endpoint& node, Duration limit) { return version_if_it_serves(at(node), limit); },
+          .leads = [at](const live::Endpoint& node, Duration limit) { return believes_it_leads(at(node), limit); },
+          .client = client,
+          .remove_keys = remove_keys};
 }
 
 std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options) {

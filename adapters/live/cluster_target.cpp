@@ -1,6 +1,7 @@
 #include <faultline/live/cluster_target.hpp>
 #include <faultline/live/programs.hpp>
 
+#include <atomic>
 #include <mutex>
 
 namespace faultline::live {
@@ -30,8 +31,19 @@ class BuiltInTarget final : public ClusterTarget {
     if (auto found = find_programs(); !found) return found;
     auto up = cluster_->set_up();
     if (up) narrow_faults();
+    has_keys_ = up && system_.remove_keys && options_.machines && options_.machines->keeps_data();
     return up;
   }
+  Result<void> tear_down() override {
+    Result<void> removed;
+    for (const NodeName& node : has_keys_.exchange(false) ? nodes() : std::vector<NodeName>()) {
+      removed = system_.remove_keys(client_endpoint(node));
+      if (removed) break;
+    }
+    const Result<void> down = cluster_->tear_down();
+    return down ? removed : down;
+  }
+
   FaultPort& faults() override { return narrowed_ ? *narrowed_ : *cluster_; }
 
   std::unique_ptr<Client> open_client(boost::asio::any_io_executor executor, Process process,
@@ -103,6 +115,7 @@ class BuiltInTarget final : public ClusterTarget {
   const SystemControl system_;
   mutable std::mutex mutex_;  // guards daemons_.version, which the cluster's threads set
   Daemons daemons_;
+  std::atomic<bool> has_keys_ = false;
   std::unique_ptr<FaultPort> narrowed_;
 };
 

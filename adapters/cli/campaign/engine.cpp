@@ -140,7 +140,10 @@ CampaignEngine::End CampaignEngine::run() {
 
 void CampaignEngine::begin_runs() {
   while (end_.stopped.empty() && jobs_.size() < parallel_.all) {
-    const bool live = !live_.empty() && running_live_ < parallel_.live;
+    // Hosts bear one run at a time, and two inventories may name the same.
+    const auto is_remote = [](const RunSpec* run) { return run->options.contains("inventory"); };
+    const bool live = !live_.empty() && running_live_ < parallel_.live &&
+                      !(is_remote(live_.front()) && std::ranges::any_of(jobs_, is_remote, &Job::spec));
     if (!live && simulated_.empty()) return;
     if (watch_.elapsed() > matrix_.budget.total) {
       end_.stopped = fmt::format("The budget of {} for all runs ended: {} runs were not begun.",

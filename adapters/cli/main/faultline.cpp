@@ -21,5 +21,6 @@ int main(int argc, char** argv) {
                       {"campaign", campaign_command},
                       {"merge", merge_command},
                       {"init", init_command},
-                      {"doctor", doctor_command}});
+                      {"doctor", doctor_command},
+                      {"uninstall", uninstall_command}});
 }

@@ -125,6 +125,8 @@ std::vector<OptionSpec> init_options() {
   };
 }
 
+OptionSpec yes_option() { return {"yes", flag, "", "", "with --inventory: do not ask before the first run", ""}; }
+
 std::vector<OptionSpec> doctor_options() {
   return with_access({
       {"heal", flag, "", "", "undo whatever a run that was killed has left behind", ""},
@@ -134,7 +136,11 @@ std::vector<OptionSpec> doctor_options() {
       {"check-client", flag, "", "", "with --system: try its client alone, and break no node", ""},
       {"nodes", number, "N", "3", "with --system: replicas", ""},
       {"operation-timeout", duration, "DURATION", "5s", "with --system: a client gives up after this long", ""},
-      {"inventory", text, "FILE.toml", "", "say what the remote nodes of this inventory can do", ""},
+      {"inventory", text, "FILE.toml", "",
+       "say what the remote nodes of this inventory can do, and what a run would touch", ""},
+      {"target", choice, "TARGET", "",
+       "with --inventory: the system; default: the first that it has a table for, else etcd", live_choices().targets},
+      yes_option(),
       {"endpoints", list, "URL,…", "",
        "say whether this cluster can be tested; with --heal: remove the keys that killed runs left in it", ""},
   });
@@ -158,6 +164,7 @@ std::vector<OptionSpec> run_options() {
       {"binary", text, "PROGRAM", "", "the daemon to run: " + cluster_targets(", ") + "; default: the usual one", ""},
       {"upgrade-to", list, "PROGRAM,…", "", "further versions of it, for --nemesis upgrade", ""},
       {"inventory", text, "FILE.toml", "", "remote nodes, reached by ssh, instead of this machine", ""},
+      yes_option(),
       {"nodes", number, "N", "3", "replicas", ""},
       {"concurrency", number, "C", "10", "clients at work at once", ""},
       {"keys", number, "K", "10", "objects the clients work on", ""},
@@ -297,6 +304,13 @@ const std::vector<VerbSpec>& verb_table() {
        "faultline init mykv --client python", 0, 1, init_options()},
       {"doctor", "", "say what this machine can do, what is missing and what adds it", "faultline doctor --heal", 0, 0,
        doctor_options()},
+      {"uninstall",
+       "",
+       "remove all that runs keep on remote nodes",
+       "faultline uninstall --inventory nodes.toml",
+       0,
+       0,
+       {{"inventory", text, "FILE.toml", "", "the nodes", ""}}},
   };
   return table;
 }

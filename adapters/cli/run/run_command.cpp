@@ -34,6 +34,7 @@
 #include "run_folder/run_info.hpp"
 #include "schedule_file.hpp"
 #include "targets/described.hpp"
+#include "targets/inventory.hpp"
 #include "targets/refusals.hpp"
 #include "targets/targets.hpp"
 
@@ -345,12 +346,16 @@ int run_live(Settings settings, const Schedule* schedule, Console& console, cons
   auto prepared = prepare(settings, schedule, console);
   if (!prepared) return fail(prepared.error(), console);
   Setup& setup = prepared.value();
+  if (auto agreed = agree_to_inventory(settings, console); !agreed) return fail(agreed.error(), console);
+  settings.set("yes", "");  // whoever repeats the run elsewhere is asked again
   heal_dead_runs(console);
   const std::string name =
       fmt::format("{}{}{}", settings.text("workload"), setup.nemesis.empty() ? "" : "-", join(setup.nemesis, "-"));
   auto created = RunDirectory::create(settings.text("out"), name, setup.utc_in_path);
   if (!created) return fail(created.error(), console);
   const RunDirectory& directory = created.value();
+  if (std::error_code ignored; settings.given("inventory"))
+    std::filesystem::permissions(directory.path(), std::filesystem::perms::owner_all, ignored);
   console.note(fmt::format("seed {}  {}", setup.seed, directory.path().string()));
   if (schedule != nullptr) {
     // A copy of its own, which goes wherever the run's folder goes.

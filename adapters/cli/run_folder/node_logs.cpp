@@ -65,6 +65,15 @@ Tail tail_of(const fs::path& path, std::uint64_t limit) {
   return tail;
 }
 
+LogClock on_its_node(LogClock times, const fs::path& node) {
+  const auto text = read_file(node / "clock.json");
+  const auto its = text ? parse_json(text.value()) : text.error();
+  if (!its || !its.value().get("zone_seconds").is_integer() || !its.value().get("ahead").is_integer()) return times;
+  times.began += its.value().get("ahead").as_integer();
+  times.zone = std::chrono::seconds(its.value().get("zone_seconds").as_integer());
+  return times;
+}
+
 }  // namespace
 
 RunClock run_clock(Instant now) {
@@ -104,7 +113,7 @@ std::vector<NodeLog> node_logs(const fs::path& directory, const History& history
     if (tail.bytes.empty()) continue;
     left -= tail.bytes.size();
     logs.push_back(parse_node_log(path.parent_path().filename().string(), path.lexically_relative(directory).string(),
-                                  tail.bytes, times));
+                                  tail.bytes, on_its_node(times, path.parent_path())));
     logs.back().bytes_left_out = tail.left_out;
   }
   return logs;

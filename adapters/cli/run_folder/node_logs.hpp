@@ -2,7 +2,7 @@
 //
 // A run writes clock.json when its clock starts: {"schema":1,"began":NS,"zone_seconds":S}; began is when it stood at 0, in nanoseconds
 // since 1970, and the zone what a stamp that names none is ahead of UTC. A directory without it, of an older build, has logs that
-// cannot be placed: they stay files.
+// cannot be placed: they stay files. The folder of a remote node has one of its own: {"zone_seconds":S,"ahead":NS}.
 //
 // Bounded: of each file the last 8 MiB, 64 MiB and 256 files together; what is left out is counted.
 #pragma once

@@ -31,8 +31,9 @@ std::string tool_variable(const live::TargetFacts& facts, std::string_view name)
 // Certificates concern those that are not plain http.
 Result<void> settle_certificates(Settings& settings, const live::TargetFacts& facts) {
   const auto urls = settings.list("endpoints");
-  const bool all_plain =
-      std::all_of(urls.begin(), urls.end(), [](const std::string& url) { return url.starts_with("http://"); });
+  const bool all_plain = !urls.empty() && std::all_of(urls.begin(), urls.end(), [](const std::string& url) {
+    return url.starts_with("http://");
+  });
   constexpr std::array<const char*, 3> variables{"CACERT", "CERT", "KEY"};
   for (std::size_t i = 0; i < certificate_options.size(); ++i) {
     const std::string_view option = certificate_options[i];
@@ -92,7 +93,10 @@ Result<void> settle_user(Settings& settings, const live::TargetFacts& facts) {
 }  // namespace
 
 Result<void> settle_access(Settings& settings, const live::TargetFacts& facts) {
-  if (settings.given("endpoints")) {
+  // With an inventory the variables alone mean nothing: they may be those of another cluster.
+  const bool is_named = std::ranges::any_of(std::array{"cacert", "cert", "user"},
+                                            [&](const char* option) { return settings.given(option); });
+  if (settings.given("endpoints") || (is_named && settings.given("inventory") && !settings.given("system"))) {
     if (auto settled = settle_certificates(settings, facts); !settled) return settled;
     return settle_user(settings, facts);
   }

@@ -15,7 +15,7 @@ namespace faultline::cli {
 // password, and makes paths whole, so that the run can be repeated from anywhere. Bad input: what does not belong together.
 Result<void> settle_access(Settings& settings, const live::TargetFacts& facts);
 
-// REQUIRES: settle_access() succeeded; --endpoints is given.
+// REQUIRES: settle_access() succeeded.
 live::EndpointsOptions endpoints_options(const Settings& settings, const live::TargetFacts& facts);
 
 }  // namespace faultline::cli

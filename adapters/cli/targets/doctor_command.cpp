@@ -120,11 +120,20 @@ nlohmann::ordered_json json_of(const std::vector<Ability>& abilities) {
 }
 
 // Each node by itself; reaching them also heals what dead runs left there.
-int examine_nodes(const std::string& file, Console& console) {
-  auto inventory = live::remote::read_inventory(file);
+int examine_nodes(const Settings& settings, Console& console) {
+  auto inventory = live::remote::read_inventory(settings.text("inventory"));
   if (!inventory) return fail(inventory.error(), console);
-  const auto report =
-      live::remote::examine({.inventory = std::move(inventory).value(), .target = {}, .agent = {}, .note = {}});
+  auto facts = std::ranges::find_if(target_facts, [&](const live::TargetFacts& one) {
+    return settings.given("target") ? one.name == settings.text("target")
+                                    : inventory.value().targets.contains(std::string(one.name));
+  });
+  if (facts == target_facts.end())
+    facts = std::ranges::find_if(target_facts, [](const live::TargetFacts& one) { return !one.package.empty(); });
+  const live::remote::RemoteOptions options{.inventory = std::move(inventory).value(),
+                                            .target = std::string(facts->name),
+                                            .program = std::string(facts->program)};
+  console.note(plan_of(options));
+  const auto report = examine(options);
   for (const std::string& line : report.healed) console.note("left behind by a dead run: " + line);
   std::vector<Ability> abilities;
   bool all_reached = true;
@@ -196,7 +205,7 @@ int doctor_command(const Settings& settings, Console& console) {
                 console);
   if (settings.flag("heal")) return heal(settings, console);
   if (settings.given("endpoints")) return examine_cluster(settings, console);
-  if (settings.given("inventory")) return examine_nodes(settings.text("inventory"), console);
+  if (settings.given("inventory")) return examine_nodes(settings, console);
   std::vector<Ability> abilities = target_abilities();
   abilities.insert(abilities.end(),
                    {namespaces_ability(), nfqueue_ability(), netem_ability(), proxy_ability(), clocks_ability(),

@@ -9,6 +9,7 @@
 
 #include "commands.hpp"
 #include "described.hpp"
+#include "inventory.hpp"
 #include "options/choices.hpp"
 #include "options/units.hpp"
 #include "refusals.hpp"
@@ -79,6 +80,7 @@ int doctor_system(const Settings& settings, Console& console) {
     return fail(Error::bad_input("--heal goes without --system: a described client cannot list keys"), console);
   const auto run = as_run(settings, "none");
   if (!run) return fail(run.error(), console);
+  if (auto agreed = agree_to_inventory(run.value(), console); !agreed) return fail(agreed.error(), console);
   const auto logs = std::filesystem::temp_directory_path() / ("faultline-doctor-" + live::fresh_run_id());
   const auto target = make_target(run.value(), logs, nullptr, console);
   if (!target) return fail(target.error(), console);

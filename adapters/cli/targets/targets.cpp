@@ -13,6 +13,7 @@
 
 #include "access.hpp"
 #include "described.hpp"
+#include "inventory.hpp"
 #include "options/catalogue.hpp"
 #include "options/choices.hpp"
 #include "options/units.hpp"
@@ -61,19 +62,27 @@ struct Remote {
   std::vector<NodeName> names;  // of all nodes of the inventory
 };
 
-Result<Remote> remote_of(const Settings& settings, const std::optional<Described>& described, Console& console) {
+Result<Remote> remote_of(const Settings& settings, Console& console) {
   if (!settings.given("inventory")) return Remote{};
-  auto inventory = live::remote::read_inventory(settings.text("inventory"));
-  if (!inventory) return inventory.error();
+  auto options = remote_options(settings, console);
+  if (!options) return options.error();
   Remote remote;
-  for (const auto& node : inventory.value().nodes) remote.names.push_back(node.name);
-  remote.machines =
-      live::remote::make_machines({.inventory = std::move(inventory).value(),
-                                   .target = name_of_target(settings),
-                                   .uploads = described ? described->system.node.uploads : settings.list("upgrade-to"),
-                                   .agent = {},
-                                   .note = [&console](const std::string& text) { console.note(text); }});
+  for (const auto& node : options.value().inventory.nodes) remote.names.push_back(node.name);
+  remote.machines = live::remote::make_machines(std::move(options).value());
   return remote;
+}
+
+// Daemons that faultline starts by itself have neither.
+Result<void> check_tls_and_user(const Settings& settings, const live::TargetRow& row) {
+  live::EndpointsOptions access = endpoints_options(settings, row.facts);
+  if (!access.certificates.are_named() && access.user.empty()) return {};
+  auto inventory = live::remote::read_inventory(settings.text("inventory"));
+  if (!inventory || inventory.value().targets[settings.text("target")].start.empty())
+    return Error::bad_input("certificates and users are for a daemon that your own command starts",
+                            "add `start` to the inventory, or leave them out");
+  access.urls = {"node:1"};
+  const auto usable = row.reach(std::move(access));  // reads the files, and asks nobody
+  return usable ? Result<void>() : usable.error();
 }
 
 Remote in_containers(live::containers::ContainerOptions options, const std::filesystem::path& directory, bool images) {
@@ -287,7 +296,8 @@ Result<void> settle_target(Settings& settings) {
   const live::TargetRow& row = target_row(settings);
   const bool is_ours = !settings.given("endpoints");
   if (auto settled = settle_inventory(settings); !settled) return settled;
-  if (auto settled = settle_access(settings, row.facts); !settled) return settled;
+  if (auto settled = settle_access(settings, reached_as(row).facts); !settled) return settled;
+  if (auto usable = is_ours ? check_tls_and_user(settings, reached_as(row)) : Result<void>(); !usable) return usable;
   if (!is_ours) {
     if (auto settled = settle_endpoints(settings, row); !settled) return settled;
   }
@@ -327,7 +337,7 @@ Result<std::unique_ptr<live::Target>> make_target(const Settings& settings, cons
   }
   const auto remote = described && described->containers
                           ? in_containers(*described->containers, directory, loses_by_image(settings))
-                          : remote_of(settings, described, console);
+                          : remote_of(settings, console);
   if (!remote) return remote.error();
   const auto& [machines, names] = remote.value();
   const std::size_t nodes = settings.number("nodes");
@@ -348,7 +358,8 @@ Result<std::unique_ptr<live::Target>> make_target(const Settings& settings, cons
                               .max_clock_drift = settings.share("max-clock-drift"),
                               .objects = workload.objects,
                               .fsync = settings.text("fsync"),
-                              .operation_timeout = timeout};
+                              .operation_timeout = timeout,
+                              .access = endpoints_options(settings, reached_as(row).facts)};
   return described ? systems::make_target(described->system, std::move(options), workload)
                    : row.start(std::move(options));
 }

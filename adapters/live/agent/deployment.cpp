@@ -7,13 +7,13 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <fstream>
 #include <thread>
 
 #include <faultline/text.hpp>
 
 #include "adapters/live/local/pidfd.hpp"
+#include "adapters/live/local/ports.hpp"
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "history/base/descriptor.hpp"
@@ -24,7 +24,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 constexpr auto command_limit = std::chrono::minutes(1);
 constexpr auto wait_limit = std::chrono::seconds(10);
-constexpr auto look_again = std::chrono::milliseconds(5);
+constexpr auto look_again = std::chrono::milliseconds(20);
 constexpr std::streamoff most_text = 4096;
 
 template <class Condition>
@@ -68,7 +68,7 @@ bool is_resumed(const ProcessIdentity& process) {
 // The log, not a pipe: what the command leaves running would keep a pipe open.
 Result<ShellResult> run_shell(const std::string& command, const std::map<std::string, std::string>& environment,
                               const std::filesystem::path& log, Duration limit) {
-  const Descriptor output(::open(log.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644));
+  const Descriptor output(::open(log.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
   if (!output) return Error::environment("cannot write " + log.string() + ": " + errno_text(errno));
   const auto begin = ::lseek(output.get(), 0, SEEK_END);
   auto child = spawn({.command = {"/bin/sh", "-c", command},
@@ -90,36 +90,51 @@ Result<ShellResult> run_shell(const std::string& command, const std::map<std::st
                      .output = text_from(log, begin)};
 }
 
-Deployment::Deployment(DeploymentSpec deployment, DaemonSpec spec, Leftovers& journal)
+Deployment::Deployment(DeploymentSpec deployment, DaemonSpec spec, Leftovers* journal)
     : deployment_(std::move(deployment)), spec_(std::move(spec)), journal_(journal) {}
 
-std::vector<ProcessIdentity> Deployment::find() const {
-  std::vector<ProcessIdentity> found;
-  const auto add = [&](pid_t pid) {
-    const bool known = std::any_of(found.begin(), found.end(), [&](const auto& p) { return p.pid == pid; });
-    if (const auto identity = identify(pid); identity.ok() && is_alive(identity.value()) && !known)
-      found.push_back(identity.value());
-  };
+std::vector<pid_t> Deployment::candidates() const {
   if (!deployment_.pid_file.empty()) {
-    const std::string text = text_from(deployment_.pid_file, 0);
     pid_t pid = 0;
-    const std::size_t begin = std::min(text.find_first_not_of(" \t\n"), text.size());
-    std::from_chars(text.data() + begin, text.data() + text.size(), pid);
-    if (pid <= 1) return found;
-    add(pid);
-    if (const auto stat = read_stat(pid); stat && stat->group == pid) {
-      for (const pid_t member : group_members(pid)) add(member);
+    std::ifstream(deployment_.pid_file) >> pid;
+    return pid > 1 && !family_of(pid).empty() ? std::vector{pid} : std::vector<pid_t>();
+  }
+  std::vector<pid_t> named = all_processes();
+  std::erase_if(
+      named, [&](pid_t pid) { return pid == 1 || command_line(pid).find(deployment_.pattern) == std::string::npos; });
+  return named;
+}
+
+std::vector<ProcessIdentity> Deployment::find() const {
+  std::erase_if(found_, [](const ProcessIdentity& process) { return !is_alive(process); });
+  const auto is_daemon = [&](pid_t pid) {
+    return read_proc("/proc/" + std::to_string(pid) + "/environ")
+                   .find(std::string(deployment_variable) + "=" + deployment_.mark + '\0') != std::string::npos ||
+           std::ranges::any_of(deployment_.ports, [&](const Endpoint& port) { return holds_port(pid, port); });
+  };
+  const auto is_found = [&](pid_t pid) { return std::ranges::count(found_, pid, &ProcessIdentity::pid) > 0; };
+  for (const pid_t candidate : candidates()) {
+    for (const pid_t pid : family_of(candidate)) {
+      const auto identity = identify(pid);
+      const auto stat = read_stat(pid);
+      if (identity && stat && !is_found(pid) && (is_found(stat->parent) || is_daemon(pid)))
+        found_.push_back(identity.value());
     }
-    return found;
   }
-  for (const pid_t pid : all_processes()) {
-    if (pid <= 1 || pid == ::getpid() || pid == ::getppid()) continue;
-    const std::string line = command_line(pid);
-    if (line.find(deployment_.pattern) == std::string::npos || line.find("faultline-agent") != std::string::npos)
-      continue;
-    add(pid);
-  }
-  return found;
+  return found_;
+}
+
+// While nothing of the daemon runs, so that the command may well fail. It may read the pid file, too.
+void Deployment::tell_supervisor() const {
+  if (!deployment_.stop.empty() && (deployment_.pid_file.empty() || candidates().empty()))
+    (void)run(deployment_.stop, "stop").ok();
+}
+
+void Deployment::hold_down() {
+  if (!is_killed_ || find().empty()) return;
+  is_supervised_ = true;
+  if (deployment_.stop.empty() && paused_) return void(signal_all(SIGSTOP));
+  (void)(deployment_.stop.empty() ? pause() : kill()).ok();
 }
 
 Result<void> Deployment::run(const std::string& command, const char* what) const {
@@ -135,15 +150,24 @@ Result<void> Deployment::run(const std::string& command, const char* what) const
 }
 
 Result<void> Deployment::start(const Launch&) {
-  if (auto ran = run(deployment_.start, "start"); !ran) return ran;
-  std::vector<ProcessIdentity> found;
-  if (!wait_until([&] { return !(found = find()).empty(); }, wait_limit)) {
-    return Error::environment("node " + spec_.name + ": the start command succeeded, but no process is found by " +
-                                  (deployment_.pid_file.empty() ? "the pattern '" + deployment_.pattern + "'"
-                                                                : "the pid file " + deployment_.pid_file),
-                              "correct pid-file or pattern in the inventory");
+  spec_.environment[deployment_variable] = deployment_.mark;
+  // Its files may have changed under one that is frozen; the supervisor starts another.
+  if (auto ran = is_supervised_ && deployment_.stop.empty() ? kill() : run(deployment_.start, "start"); !ran)
+    return ran;
+  is_killed_ = false;
+  if (!wait_until([&] { return !find().empty(); }, 2 * wait_limit)) {
+    std::string named;
+    for (const pid_t pid : candidates()) named += process_text(pid) + ", ";
+    return Error::environment(
+        "node " + spec_.name + ": the start command succeeded, but " +
+            (deployment_.pid_file.empty() ? "the pattern '" + deployment_.pattern + "'"
+                                          : "the pid file " + deployment_.pid_file) +
+            " names " +
+            (named.empty() ? "no process"
+                           : named + "which it did not start and which does not listen on the node's ports"),
+        "correct pid-file, pattern or the ports in the inventory");
   }
-  leader_ = found.front();
+  leader_ = found_.front();
   asked_ = paused_ = false;
   return {};
 }
@@ -173,8 +197,10 @@ Result<void> Deployment::kill() {
     return Error::environment("cannot kill node " + spec_.name + ": " + errno_text(error));
   }
   if (auto gone = wait_until_gone(before, wait_limit); !gone) return gone;
+  is_killed_ = true;
+  if (is_supervised_) tell_supervisor();
   paused_ = false;
-  for (const auto id : pauses_) journal_.healed(id);
+  for (const auto id : pauses_) journal_->healed(id);
   pauses_.clear();
   return {};
 }
@@ -183,7 +209,7 @@ Result<void> Deployment::pause() {
   const auto all = find();
   if (all.empty()) return Error::environment("cannot pause node " + spec_.name + ": it is down");
   for (const auto& process : all) {
-    auto intent = journal_.intend_pause(process, spec_.name);
+    auto intent = journal_->intend_pause(process, spec_.name);
     if (!intent) return intent.error();
     pauses_.push_back(intent.value());
   }
@@ -202,18 +228,20 @@ Result<void> Deployment::resume() {
   if (!wait_until([&] { return std::all_of(all.begin(), all.end(), is_resumed); }, wait_limit))
     return Error::environment("node " + spec_.name + " stays stopped after SIGCONT", "see whether a debugger holds it");
   paused_ = false;
-  for (const auto id : pauses_) journal_.healed(id);
+  for (const auto id : pauses_) journal_->healed(id);
   pauses_.clear();
   return {};
 }
 
 Result<void> Deployment::stop(Duration grace) {
   if (auto resumed = resume(); !resumed) return resumed;
+  signal_all(SIGCONT);  // another keeper may have paused it
   const auto before = find();
   asked_ = true;
-  if (before.empty()) return {};
+  if (before.empty()) return tell_supervisor(), Result<void>();
   if (!deployment_.stop.empty()) {
     if (auto ran = run(deployment_.stop, "stop"); !ran) return ran;
+    if (!wait_until_gone(before, wait_limit)) signal_all(SIGKILL);
     return wait_until_gone(before, wait_limit);
   }
   signal_all(SIGTERM);
@@ -222,6 +250,7 @@ Result<void> Deployment::stop(Duration grace) {
 }
 
 bool Deployment::is_alive_now() const {
+  if (is_killed_) return false;
   if (is_alive(leader_)) return true;
   // A supervisor of its own may have started it anew.
   const auto found = find();

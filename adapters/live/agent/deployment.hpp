@@ -1,8 +1,8 @@
 // Deployment: a daemon that the user's own commands start and stop, found by its pid file or its command line.
 //
-// The start command ends once the daemon runs by itself; what it says goes to the log. The processes of the daemon are those of the pid
-// file's (and of its group, where it leads one), or all whose command line holds the pattern. They are told from others that get their pids
-// later by their start time. Without a stop command they get SIGTERM, and SIGKILL after the grace; without a kill command SIGKILL.
+// The start command ends once the daemon runs by itself; what it says goes to the log. Pid file and pattern only name candidates. The daemon is
+// those that the start command has started or that listen on the node's ports, with their descendants; no other process is ever signalled.
+// Without a stop command they get SIGTERM, and SIGKILL after the grace; without a kill command SIGKILL.
 //
 // Thread rules: one owner. Every call is bounded: commands by a minute, waiting by 10 s.
 #pragma once
@@ -16,9 +16,13 @@
 
 namespace faultline::live::agent {
 
+inline constexpr const char* deployment_variable = "FAULTLINE_DEPLOYMENT";
+
 struct DeploymentSpec {
   std::string start, stop, kill;  // for /bin/sh; the last two may be empty
   std::string pid_file, pattern;  // one of them
+  std::vector<Endpoint> ports;
+  std::string mark;  // the value of deployment_variable in what `start` starts
 };
 
 struct ShellResult {
@@ -31,8 +35,8 @@ Result<ShellResult> run_shell(const std::string& command, const std::map<std::st
 
 class Deployment final : public NodeDaemon {
  public:
-  // The journal outlives it.
-  Deployment(DeploymentSpec deployment, DaemonSpec spec, Leftovers& journal);
+  // The journal outlives it; without one it must not be paused.
+  Deployment(DeploymentSpec deployment, DaemonSpec spec, Leftovers* journal);
 
   // `launch` is not used: the clocks of a daemon that somebody else starts are bent once it runs.
   Result<void> start(const Launch& launch) override;
@@ -49,9 +53,14 @@ class Deployment final : public NodeDaemon {
   void set_spec(DaemonSpec spec) override { spec_ = std::move(spec); }
   [[nodiscard]] std::string log_tail(std::size_t lines) const override { return tail_of(spec_.log_file, lines); }
 
- private:
   // The daemon's processes now, the leader first.
   [[nodiscard]] std::vector<ProcessIdentity> find() const;
+  // To be called often. What a supervisor starts while the daemon is to be dead is ended by the stop command, or else frozen until start().
+  void hold_down();
+
+ private:
+  [[nodiscard]] std::vector<pid_t> candidates() const;
+  void tell_supervisor() const;
   [[nodiscard]] bool is_alive_now() const;
   Result<void> run(const std::string& command, const char* what) const;
   // Signals every process of it; 0 or the last errno.
@@ -60,10 +69,13 @@ class Deployment final : public NodeDaemon {
 
   DeploymentSpec deployment_;
   DaemonSpec spec_;
-  Leftovers& journal_;
+  Leftovers* journal_;
   mutable ProcessIdentity leader_;
   bool asked_ = true;  // nothing runs, or it was stopped by us
   bool paused_ = false;
+  bool is_killed_ = false;
+  bool is_supervised_ = false;                  // it has come back by itself
+  mutable std::vector<ProcessIdentity> found_;  // a daemon that shuts down has no ports any more
   std::vector<Leftovers::Id> pauses_;
 };
 

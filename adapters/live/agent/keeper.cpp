@@ -54,10 +54,11 @@ void Keeper::run() {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(renewed_ + time_to_live_ - Clock::now());
     if (left.count() <= 0) return lapse("heard nothing of the harness for " + to_text(time_to_live_));
     if (asked_to_end) return lapse("was asked to end by SIGTERM");
+    service_->look_after_daemon();
     std::vector<pollfd> watched{{.fd = listener_.get(), .events = POLLIN, .revents = 0}};
     for (const auto& connection : connections_)
       watched.push_back({.fd = connection.socket.get(), .events = POLLIN, .revents = 0});
-    if (::poll(watched.data(), watched.size(), static_cast<int>(std::min<long>(left.count(), 1000))) <= 0) continue;
+    if (::poll(watched.data(), watched.size(), static_cast<int>(std::min<long>(left.count(), 50))) <= 0) continue;
     std::vector<Connection> kept;
     for (std::size_t i = 0; i < connections_.size(); ++i) {
       const bool stays = watched[i + 1].revents == 0 || ended_ || serve(connections_[i]);
@@ -132,7 +133,7 @@ void Keeper::lapse(const std::string& why) {
   std::string text = why + "\n";
   for (const auto& line : report.done) text += line + "\n";
   for (const auto& line : report.remaining) text += line + "\n";
-  const Descriptor out(::open((folder_ / lapsed_name).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
+  const Descriptor out(::open((folder_ / lapsed_name).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (out && ::write(out.get(), text.data(), text.size()) > 0) ::fsync(out.get());
 }
 

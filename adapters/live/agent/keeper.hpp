@@ -4,7 +4,8 @@
 // It listens on the socket `s` in the run's folder; relays, one per ssh connection, bring the harness's lines to it. Each request has an
 // id that grows; one that comes again, because its reply was lost with a connection, gets the same reply and is not performed again.
 // Any request renews the lease; when none has come for its time to live, the keeper undoes everything, writes what it did to the file
-// `lapsed` and ends: the next run on this node reports that. SIGTERM, as at a shutdown, does the same.
+// `lapsed` and ends: the next run on this node reports that. SIGTERM, as at a shutdown, does the same. Whatever else
+// ends it, its *guard* undoes what is left: see relay.hpp.
 //
 // `status` and `end` without id come from sweeps: the first does not renew the lease.
 #pragma once

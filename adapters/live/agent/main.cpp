@@ -3,7 +3,8 @@
 //   faultline-agent checksum FILE                  its SHA-256 in hexadecimal
 //   faultline-agent sweep --state DIR --node NAME  undoes what dead runs left on this node; a JSON object a line
 //   faultline-agent heal --folder DIR              undoes what that run left; its harness is known to be dead
-//   faultline-agent relay --folder DIR --run ID --node NAME --harness ADDRESS --time-to-live-ms N --start yes|no
+//   faultline-agent rescue --folder DIR            the same, by the guard of a keeper that has ended
+//   faultline-agent relay --folder DIR --run ID --node NAME --time-to-live-ms N --start yes|no
 //                         [--harness-boot ID] [--set-clock yes|no]
 //                                                  requests from stdin, replies to stdout: see NodeService and Keeper
 //
@@ -67,7 +68,7 @@ int run_relay(const Options& options, const fs::path& folder) {
     const auto started = start_keeper({.folder = folder,
                                        .run_id = of("run"),
                                        .node = of("node"),
-                                       .harness = of("harness"),
+
                                        .harness_boot_id = of("harness-boot"),
                                        .set_clock = of("set-clock") == "yes"},
                                       std::chrono::milliseconds(limit));
@@ -97,6 +98,7 @@ int run(const std::string& verb, const std::vector<std::string>& words) {
     print(sweep_run(folder, true));
     return 0;
   }
+  if (verb == "rescue" && options.contains("folder")) return rescue(folder), 0;
   if (verb == "relay" && options.contains("folder")) return run_relay(options, folder);
   return fail(Error::bad_input("usage: faultline-agent checksum FILE | sweep | heal | relay; the harness knows how"));
 }

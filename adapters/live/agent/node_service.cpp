@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <fcntl.h>
 #include <algorithm>
 #include <cerrno>
 #include <fstream>
@@ -13,7 +14,7 @@
 #include "adapters/live/local/procfs.hpp"
 #include "deployment.hpp"
 #include "history/base/descriptor.hpp"
-#include "network/probe.hpp"
+#include "tenancy.hpp"
 #include "wire/clock_json.hpp"
 
 namespace faultline::live::agent {
@@ -55,7 +56,7 @@ NodeService::NodeService(Options options, std::unique_ptr<Leftovers> journal)
     : options_(std::move(options)),
       journal_(std::move(journal)),
       clock_(*journal_, options_.node),
-      packets_(options_.run_id, options_.node, options_.harness, *journal_),
+      packets_(options_.run_id, options_.node, *journal_),
       disk_(options_.folder, *journal_) {}
 
 Result<std::unique_ptr<NodeService>> NodeService::open(Options options) {
@@ -70,7 +71,7 @@ Json NodeService::perform(const Json& request) {
     return done ? std::move(done).value() : error_json(done.error());
   } catch (const std::exception& e) {
     // Not the request: it may hold what must not be shown.
-    return error_json(Error::environment(std::string("the request cannot be understood: ") + e.what()));
+    return error_json(Error::environment(std::string("the request failed: ") + e.what()));
   }
 }
 
@@ -80,22 +81,26 @@ Result<Json> NodeService::dispatch(const std::string& what, const Json& request)
   if (what == "command") return command(request);
   if (what == "prepare") return prepare(request);
   if (what == "empty") return empty();
-  if (what == "daemon") return declare_daemon(request);
+  if (what == "leave") return Json{{"remaining", end(request.value("others_are_down", false)).remaining}};
+  if (what == "let_in") return fs::permissions(options_.folder, fs::perms(0711)), Json::object();
+  if (what == "survey") {
+    const auto runs = survey(request.at("service"), options_.folder);
+    return runs ? Result<Json>(Json{{"runs", runs.value()}}) : runs.error();
+  }
   if (PacketService::knows(what)) return packets_.perform(what, request);
   if (what == "disk") return disk_.perform(request.at("what").get<std::string>(), request, daemon_.get());
   if (what == "press") return press(request);
   if (what == "pressed") return pressed(request);
-  if (what == "probe") {
-    return Json{{"silent", unreachable(request.at("targets").get<std::vector<std::string>>(),
-                                       Duration(request.at("limit_ns").get<std::int64_t>()))}};
-  }
+  if (auto reply = survey_.perform(what, request)) return std::move(*reply);
   if (what == "change" || what == "read_back" || what == "reads" || what == "reset" || what == "restore" ||
       what == "forget")
     return options_.set_clock ? set_clock(what, request) : clock(what, request);
   if (!daemon_) return Error::environment("no daemon has been declared");
   if (what == "start") return start(request);
   Result<void> done;
-  if (what == "log_tail") return Json{{"text", daemon_->log_tail(request.at("lines").get<std::size_t>())}};
+  if (what == "log_tail")
+    return Json{{"text", daemon_->log_tail(request.at("lines").get<std::size_t>()) +
+                             word_of_full_disk(daemon_->spec().log_file)}};
   if (what == "kill")
     done = daemon_->kill();
   else if (what == "pause")
@@ -142,8 +147,10 @@ Result<Json> NodeService::command(const Json& request) {
 
 // The run's own folder is made and goes with the run; a deployment's stays as it is.
 Result<Json> NodeService::prepare(const Json& request) {
-  data_ = request.at("data").get<std::string>();
-  data_is_ours_ = request.at("ours").get<bool>();
+  const Json& service = request.at("service");
+  if (auto moved = move_in(service, options_.folder); !moved) return moved.error();
+  data_ = service.at("data").get<std::string>();
+  data_is_ours_ = service.at("ours").get<bool>();
   const fs::path parent = data_.parent_path();
   std::error_code error;
   if (data_is_ours_) {
@@ -156,9 +163,13 @@ Result<Json> NodeService::prepare(const Json& request) {
     fs::create_directories(data_, error);
     if (error) return Error::environment("cannot create " + data_.string() + ": " + error.message());
   }
+  if (deployment_of(service, options_.folder) == std::nullopt) fs::create_directories(data_, error);
   disk_.place(data_, data_is_ours_ ? parent : parent / (".faultline-" + options_.folder.filename().string()));
-  fs::create_directories(options_.folder / "logs", error);
-  if (error) return Error::environment("cannot create " + (options_.folder / "logs").string() + ": " + error.message());
+  if (const auto deployment = deployment_of(service, options_.folder)) {
+    daemon_.reset(deployment_ = new Deployment(*deployment, {.name = options_.node}, journal_.get()));
+  } else {
+    daemon_ = std::make_unique<Daemon>(DaemonSpec{.name = options_.node}, journal_.get());
+  }
   return Json::object();
 }
 
@@ -168,20 +179,8 @@ Result<Json> NodeService::empty() {
   return Json::object();
 }
 
-Result<Json> NodeService::declare_daemon(const Json& request) {
-  DaemonSpec spec{.name = options_.node};
-  is_deployment_ = request.contains("pid_file") || request.contains("pattern");
-  if (is_deployment_) {
-    daemon_ = std::make_unique<Deployment>(DeploymentSpec{.start = request.at("start").get<std::string>(),
-                                                          .stop = request.value("stop", ""),
-                                                          .kill = request.value("kill", ""),
-                                                          .pid_file = request.value("pid_file", ""),
-                                                          .pattern = request.value("pattern", "")},
-                                           std::move(spec), *journal_);
-  } else {
-    daemon_ = std::make_unique<Daemon>(std::move(spec), journal_.get());
-  }
-  return Json::object();
+void NodeService::look_after_daemon() {
+  if (deployment_ != nullptr) deployment_->hold_down();
 }
 
 Result<Json> NodeService::start(const Json& request) {
@@ -192,6 +191,8 @@ Result<Json> NodeService::start(const Json& request) {
                   .log_file = request.at("log").get<std::string>()};
   for (const Json& port : request.at("ports"))
     spec.ports.push_back({port.at("host").get<std::string>(), port.at("port").get<std::uint16_t>()});
+  if (deployment_ == nullptr) fs::create_directories(data_);
+  ::close(::open(spec.log_file.c_str(), O_CREAT | O_CLOEXEC, 0600));
   if (disk_.is_supervised()) {
     if (auto prepared = disk_.prepare(spec); !prepared) return prepared.error();
   }
@@ -206,12 +207,12 @@ Result<Json> NodeService::start(const Json& request) {
   const auto launch = [&](pid_t pid, const std::function<Result<void>()>& release) {
     return clock_.launch(pid, release, changes);
   };
-  const bool at_exec = !changes.empty() && !is_deployment_ && !options_.set_clock;
+  const bool at_exec = !changes.empty() && deployment_ == nullptr && !options_.set_clock;
   const auto started = daemon_->start(at_exec ? NodeDaemon::Launch(launch) : NodeDaemon::Launch());
   disk_.started();
   if (!started) return started.error();
   if (pressure_) (void)pressure_->join().ok();  // it runs at full speed, then
-  if (is_deployment_ && !options_.set_clock) {
+  if (deployment_ != nullptr && !options_.set_clock) {
     for (const ClockChange& change : changes) (void)clock_.change(daemon_->identity().pid, change).ok();
   }
   return state();
@@ -235,7 +236,7 @@ Result<Json> NodeService::press(const Json& request) {
   if (pressure_) return Error::environment("it is under pressure already");
   auto pressure = CpuPressure::start(*daemon_, options_.node, request.at("speed").get<double>(), *journal_);
   if (!pressure) return pressure.error();
-  if (is_deployment_ && !pressure.value()->is_by_cgroup()) {
+  if (deployment_ != nullptr && !pressure.value()->is_by_cgroup()) {
     return Error::environment("a daemon that others started is slowed down by a cgroup, and none can be made here",
                               "log in as root, or set sudo = true");
   }
@@ -310,7 +311,7 @@ Result<Json> NodeService::set_clock(const std::string& what, const Json& request
               {"mono", 0}};
 }
 
-HealedLeftovers NodeService::end() {
+HealedLeftovers NodeService::end(bool others_are_down) {
   HealedLeftovers report;
   const auto note = [&](const Result<void>& outcome, const std::string& what) {
     if (outcome)
@@ -333,12 +334,15 @@ HealedLeftovers NodeService::end() {
     if (daemon_->state() != NodeDaemon::State::down) note(daemon_->stop(std::chrono::seconds(2)), "stopped " + who);
     clock_.forget();
   }
+  stop_service(options_.folder, report);
   const auto disk = disk_.end();  // a crash point may just kill the daemon
   if (disk)
     report.done.insert(report.done.end(), disk.value().begin(), disk.value().end());
   else
     report.remaining.push_back(disk.error().to_string());
   daemon_.reset();
+  deployment_ = nullptr;
+  move_out(options_.folder, others_are_down, report);
   std::error_code error;
   if (data_is_ours_) fs::remove_all(data_intent_ ? data_.parent_path() : data_, error);
   if (error)

@@ -7,9 +7,11 @@
 //                                                  "queue_error","disk_error","pressure_error"
 //   renew
 //   command   command environment log limit_ns     {"status","output"}: the last 4 KiB of what it said, which is appended to the log
-//   prepare   data ours                            where the data is; a folder of ours is made, and removed at the end
+//   survey    service                              {"runs"}, or what is in the way: see tenancy.hpp
+//   prepare   service                              moves in, and declares the daemon; a data folder of ours is made, and removed at the end
+//   leave     others_are_down                      {"remaining":[…]}: undoes everything, and keeps the logs
+//   let_in                                         other users may pass through the run's folder, to its data
 //   empty                                          empties the data folder
-//   daemon    [start stop kill pid_file pattern]   the daemon is a deployment's: see Deployment; else it is executed
 //   start     command environment log ports changes  the state; `changes` of the clocks are in force from the first instruction
 //   kill pause resume state                        {"state","pid","start_time","boot_id","end","unasked","bent"}
 //   stop      grace_ns                             the state
@@ -18,7 +20,7 @@
 //   disk      what …                               see DiskService
 //   press     speed                                {"how"}: the daemon gets so much of a processor, also after a restart
 //   pressed   [join] [end]                         {"waits"}: how often it has waited for its turn
-//   probe     targets limit_ns                     {"silent":[…]}: of "host:port", those that do not answer a connection in any way
+//   listen probe logs read zone                    see NodeSurvey
 //   clock     changes | bend                       see clock_requests
 //   end                                            {"done":[…]}: undoes everything; the keeper ends
 //
@@ -38,8 +40,10 @@
 
 #include "adapters/live/local/cpu_pressure.hpp"
 #include "adapters/live/local/node_clock.hpp"
+#include "deployment.hpp"
 #include "disk_service.hpp"
 #include "network/packet_service.hpp"
+#include "node_survey.hpp"
 #include "settable_clock.hpp"
 
 namespace faultline::live::agent {
@@ -51,8 +55,7 @@ class NodeService {
   struct Options {
     std::filesystem::path folder;  // of the run on this node
     std::string run_id, node;
-    std::string harness;          // its address, which no rule may drop
-    std::string harness_boot_id;  // of the machine it runs on
+    std::string harness_boot_id;  // of the machine that the harness runs on
     bool set_clock = false;       // change the machine's clock instead of the daemon's view of it
   };
   static Result<std::unique_ptr<NodeService>> open(Options options);
@@ -60,7 +63,9 @@ class NodeService {
   // Never throws.
   Json perform(const Json& request);
   // Undoes everything and says what was undone; what could not be undone is left to the journal and named in `remaining`.
-  HealedLeftovers end();
+  HealedLeftovers end(bool others_are_down = false);
+  // Between requests, often.
+  void look_after_daemon();
 
  private:
   explicit NodeService(Options options, std::unique_ptr<Leftovers> journal);
@@ -69,7 +74,6 @@ class NodeService {
   Result<Json> command(const Json& request);
   Result<Json> prepare(const Json& request);
   Result<Json> empty();
-  Result<Json> declare_daemon(const Json& request);
   Result<Json> start(const Json& request);
   Result<Json> state();
   Result<Json> press(const Json& request);
@@ -82,7 +86,8 @@ class NodeService {
   std::filesystem::path data_;
   bool data_is_ours_ = false;
   std::unique_ptr<NodeDaemon> daemon_;
-  bool is_deployment_ = false;
+  Deployment* deployment_ = nullptr;  // the daemon, if it is one
+  NodeSurvey survey_;
   NodeClock clock_;
   std::optional<SettableClock> settable_;
   std::uint64_t looks_ = 0;  // at the clock of the machine

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/file.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -15,8 +14,10 @@
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
+#include <sstream>
 #include <thread>
 
+#include "adapters/live/local/procfs.hpp"
 #include "keeper.hpp"
 
 namespace faultline::live::agent {
@@ -54,7 +55,8 @@ Result<Descriptor> listen_in(const fs::path& folder) {
 Result<void> make_folder(const NodeService::Options& options) {
   std::error_code error;
   fs::create_directories(options.folder.parent_path(), error);
-  if (::mkdir(options.folder.c_str(), 0755) != 0) return failed("create", options.folder);
+  if (::mkdir(options.folder.c_str(), 0700) != 0 || ::mkdir((options.folder / "logs").c_str(), 0700) != 0)
+    return failed("create", options.folder);
   std::ofstream info(options.folder / info_name);
   info << Json{{"run", options.run_id}, {"node", options.node}}.dump() << "\n";
   info.close();
@@ -62,31 +64,51 @@ Result<void> make_folder(const NodeService::Options& options) {
   return {};
 }
 
-// Held by a keeper as long as it lives, so that two harnesses that start at once do not share a node.
-Result<Descriptor> lock_node(const NodeService::Options& options) {
-  const fs::path file = options.folder.parent_path() / "bin" / (options.node + ".lock");
-  Descriptor lock(::open(file.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644));
-  if (!lock) return failed("create", file);
-  constexpr auto patience = std::chrono::seconds(5);  // the last keeper has answered and may not have ended
-  const auto until = std::chrono::steady_clock::now() + patience;
-  while (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
-    if (std::chrono::steady_clock::now() > until)
-      return Error::environment("another run is using the node", "wait until it has ended");
-    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+// An abstract socket: all users of the host see it, and it goes with the last process that has it, keeper or guard.
+Result<Descriptor> lock_host(const NodeService::Options& options) {
+  const std::string all = "@faultline-run/", own = all + options.run_id + "/";
+  sockaddr_un address{.sun_family = AF_UNIX};
+  (own + options.node).copy(address.sun_path + 1, sizeof address.sun_path - 1, 1);
+  std::string other;
+  // The last keeper has answered, and may not have ended.
+  for (int tries = 0; tries < 50; ++tries, std::this_thread::sleep_for(std::chrono::milliseconds(100))) {
+    Descriptor lock(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    if (::bind(lock.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
+      return failed("lock the host for", options.folder);
+    std::istringstream words(read_proc("/proc/self/net/unix"));
+    while (words >> other && (!other.starts_with(all) || other.starts_with(own))) continue;
+    if (!words) return lock;
   }
-  return lock;
+  return Error::environment("the host is in use by run " + other.substr(all.size(), other.rfind('/') - all.size()),
+                            "wait until it has ended");
+}
+
+// A shell, so that whoever kills all agents by their name spares it. It waits for the end of the pipe that is returned.
+Result<Descriptor> start_guard(const fs::path& folder, const Descriptor& lock) {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return failed("make a pipe for", folder);
+  Descriptor waited_for(ends[0]), lifeline(ends[1]);
+  const pid_t guard = ::fork();
+  if (guard != 0) return guard > 0 ? Result<Descriptor>(std::move(lifeline)) : failed("start a guard for", folder);
+  ::setsid();
+  ::dup2(waited_for.get(), STDIN_FILENO);
+  ::dup2(lock.get(), STDOUT_FILENO);  // which no command of the rescue inherits
+  ::setenv("RESCUER", fs::read_symlink("/proc/self/exe").c_str(), 1);
+  ::setenv("RESCUED", folder.c_str(), 1);
+  ::execl("/bin/sh", "sh", "-c", R"(read _; [ -d "$RESCUED" ] && exec "$RESCUER" rescue --folder "$RESCUED")", nullptr);
+  ::_exit(1);
 }
 
 // In the child: never returns.
 [[noreturn]] void become_keeper(const NodeService::Options& options, std::chrono::milliseconds time_to_live,
-                                Descriptor listener, Descriptor ready) {
+                                Descriptor listener, Descriptor ready, const Descriptor& lock) {
   ::setsid();
   const int nothing = ::open("/dev/null", O_RDWR);
   for (const int stream : {0, 1, 2}) ::dup2(nothing, stream);
   if (nothing > 2) ::close(nothing);
   ::setenv("FAULTLINE_STATE", options.folder.c_str(), 1);
-  auto lock = lock_node(options);
-  auto service = lock ? NodeService::open(options) : Result<std::unique_ptr<NodeService>>(lock.error());
+  const auto guard = start_guard(options.folder, lock);
+  auto service = guard ? NodeService::open(options) : Result<std::unique_ptr<NodeService>>(guard.error());
   const std::string word = service ? "ok" : service.error().to_string();
   [[maybe_unused]] const auto n = ::write(ready.get(), word.data(), word.size());
   ready.reset();
@@ -121,6 +143,8 @@ Result<Descriptor> connect_to_keeper(const fs::path& folder) {
 }
 
 Result<void> start_keeper(const NodeService::Options& options, std::chrono::milliseconds time_to_live) {
+  const auto lock = lock_host(options);
+  if (!lock) return lock.error();
   if (auto made = make_folder(options); !made) return made;
   auto listener = listen_in(options.folder);
   if (!listener) return listener.error();
@@ -134,7 +158,7 @@ Result<void> start_keeper(const NodeService::Options& options, std::chrono::mill
     // Forked twice: its parent is then nobody who would have to wait for it.
     if (::fork() != 0) ::_exit(0);
     ready.reset();
-    become_keeper(options, time_to_live, std::move(listener).value(), std::move(writer));
+    become_keeper(options, time_to_live, std::move(listener).value(), std::move(writer), lock.value());
   }
   ::waitpid(child, nullptr, 0);
   writer.reset();

@@ -15,7 +15,8 @@ namespace faultline::live::agent {
 // Connects to the keeper of a run's folder; the error says that there is none.
 Result<Descriptor> connect_to_keeper(const std::filesystem::path& folder);
 
-// Makes the run's folder and a keeper in it, which outlives this process. The error: the folder exists, or cannot be made.
+// Makes the run's folder and a keeper in it, which outlives this process, and a guard that runs `rescue` when the keeper has ended. The error:
+// another run has this host, or the folder cannot be made.
 Result<void> start_keeper(const NodeService::Options& options, std::chrono::milliseconds time_to_live);
 
 // Copies until either side ends.

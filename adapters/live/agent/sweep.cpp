@@ -1,9 +1,11 @@
 #include "sweep.hpp"
 
 #include <poll.h>
+#include <sys/file.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <fcntl.h>
 #include <array>
 #include <cstdlib>
 #include <fstream>
@@ -12,6 +14,7 @@
 #include "keeper.hpp"
 #include "relay.hpp"
 #include "settable_clock.hpp"
+#include "tenancy.hpp"
 
 namespace faultline::live::agent {
 namespace {
@@ -36,31 +39,47 @@ Json ask(int keeper, const Json& request, std::chrono::milliseconds limit) {
   return Json::parse(reply, nullptr, false);
 }
 
-// Of a keeper that has ended or was killed: its own report, its journal, and the clock it may have set.
-void heal_dead(const fs::path& folder, Json& found) {
-  std::vector<std::string> done;
-  std::vector<std::string> remaining;
+// Guard and sweeps take turns.
+Descriptor lock_folder(const fs::path& folder) {
+  Descriptor lock(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
+  ::flock(lock.get(), LOCK_EX);
+  return lock;
+}
+
+// Of a keeper that has ended or was killed: its own report, its journal, the clock it may have set, and the user's service.
+HealedLeftovers undo_all(const fs::path& folder) {
+  HealedLeftovers report;
+  auto& [done, remaining] = report;
   std::ifstream lapsed(folder / lapsed_name);
   for (std::string line; std::getline(lapsed, line);) done.push_back(line);
   const auto clock = SettableClock::restore_from(MachineClock::of_this_machine(), folder / machine_clock_name);
   if (!clock) remaining.push_back(clock.error().to_string());
   if (clock.ok() && clock.value()) done.emplace_back("set the machine's clock right");
-  const auto edits = take_back_edits(folder / edits_name);
-  if (edits)
+  stop_service(folder, report);
+  if (const auto edits = take_back_edits(folder / edits_name)) {
     done.insert(done.end(), edits.value().begin(), edits.value().end());
-  else
+    fs::remove(folder / edits_name);
+  } else {
     remaining.push_back(edits.error().to_string());
+  }
   ::setenv("FAULTLINE_STATE", folder.c_str(), 1);
-  if (const auto healed = heal_leftovers(); healed.ok()) {
+  if (const auto healed = heal_leftovers()) {
     done.insert(done.end(), healed.value().done.begin(), healed.value().done.end());
     remaining.insert(remaining.end(), healed.value().remaining.begin(), healed.value().remaining.end());
   } else {
     remaining.push_back(healed.error().to_string());
   }
+  move_out(folder, false, report);
+  return report;
+}
+
+void heal_dead(const fs::path& folder, Json& found) {
+  const Descriptor turn = lock_folder(folder);
+  const HealedLeftovers report = undo_all(folder);
   std::error_code ignored;
-  if (remaining.empty()) fs::remove_all(folder, ignored);
-  found["done"] = done;
-  found["remaining"] = remaining;
+  if (report.remaining.empty()) fs::remove_all(folder, ignored);
+  found["done"] = report.done;
+  found["remaining"] = report.remaining;
 }
 
 }  // namespace
@@ -101,12 +120,23 @@ std::vector<Json> sweep(const fs::path& state, const std::string& node) {
   std::sort(folders.begin(), folders.end());
   std::vector<Json> all;
   for (const auto& folder : folders) {
-    std::ifstream in(folder / info_name);
-    const Json info = in ? Json::parse(in, nullptr, false) : Json();
+    const Json info = Json::parse(std::ifstream(folder / info_name), nullptr, false);
     if (!info.is_object() || info.value("node", "") != node) continue;
     if (Json found = sweep_run(folder, false); !found.is_null()) all.push_back(std::move(found));
   }
   return all;
+}
+
+void rescue(const fs::path& folder) {
+  const Descriptor turn = lock_folder(folder);
+  if (!fs::exists(folder / lapsed_name)) std::ofstream(folder / lapsed_name) << "its keeper ended\n";
+  const HealedLeftovers report = undo_all(folder);
+  std::ofstream lapsed(folder / lapsed_name);
+  for (const std::string& line : report.done) lapsed << line << '\n' << std::flush;
+  for (const auto& entry : fs::directory_iterator(folder)) {
+    if (report.remaining.empty() && entry.path().filename() != info_name && entry.path().filename() != lapsed_name)
+      fs::remove_all(entry);
+  }
 }
 
 }  // namespace faultline::live::agent

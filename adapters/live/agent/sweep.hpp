@@ -15,4 +15,7 @@ nlohmann::json sweep_run(const std::filesystem::path& folder, bool force);
 // Of every run that touched this node.
 std::vector<nlohmann::json> sweep(const std::filesystem::path& state, const std::string& node);
 
+// For the guard of a keeper that has ended: undoes what is left. Of the folder only the note for the next run stays.
+void rescue(const std::filesystem::path& folder);
+
 }  // namespace faultline::live::agent

@@ -1,9 +1,7 @@
 #include <faultline/live/daemon.hpp>
 
-#include <arpa/inet.h>
 #include <fcntl.h>
 #include <signal.h>
-#include <sys/socket.h>
 #include <sys/wait.h>
 
 #include <cerrno>
@@ -16,6 +14,7 @@
 
 #include "history/base/descriptor.hpp"
 #include "pidfd.hpp"
+#include "ports.hpp"
 #include "procfs.hpp"
 #include "spawn.hpp"
 
@@ -43,32 +42,10 @@ std::string describe_end(int status) {
   return "killed by signal " + std::to_string(number) + " (" + ::strsignal(number) + ")";
 }
 
-// 0 if a server could listen there, else the error. In the calling thread's namespace.
-int try_port(const Endpoint& endpoint) {
-  const Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(endpoint.port);
-  const int on = 1;
-  if (!socket || ::inet_pton(AF_INET, endpoint.host.c_str(), &address.sin_addr) != 1) return EINVAL;
-  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-      ::listen(socket.get(), 1) != 0)
-    return errno;
-  return 0;
-}
-
 // " by process 4711 (nginx)", as far as this user may see.
 std::string holder_of(const Endpoint& port) {
   for (const pid_t pid : all_processes()) {
-    std::error_code gone;
-    if (!std::filesystem::equivalent("/proc/thread-self/ns/net", "/proc/" + std::to_string(pid) + "/ns/net", gone))
-      continue;
-    for (const std::string& address : listening_of(pid)) {
-      if (!address.ends_with(":" + std::to_string(port.port))) continue;
-      const std::string name = read_proc("/proc/" + std::to_string(pid) + "/comm");
-      return " by process " + std::to_string(pid) + " (" + escape_controls(name.substr(0, name.find('\n'))) + ")";
-    }
+    if (holds_port(pid, port)) return " by " + process_text(pid);
   }
   return {};
 }
@@ -78,7 +55,7 @@ Result<void> wait_for_ports(const DaemonSpec& spec) {
   const auto look = [&] {
     for (const auto& port : spec.ports) {
       int error = 0;
-      if (wait_until([&] { return (error = try_port(port)) != EADDRINUSE; }) && error == 0) continue;
+      if (wait_until([&] { return (error = listen_at(port) ? 0 : errno) != EADDRINUSE; }) && error == 0) continue;
       outcome = Error::environment(
           "node " + spec.name + " cannot listen on " + port.to_string() + ": " + errno_text(error) + holder_of(port),
           "end the program that holds the port");

@@ -156,12 +156,13 @@ std::vector<std::string> listening_of(pid_t pid) {
     if (std::sscanf(line.c_str(), "%*s %32[0-9A-F]:%x %*s 0A %*s %*s %*s %*s %*s %lu", host.data(), &port, &inode) != 3)
       continue;
     if (!open.contains("socket:[" + std::to_string(inode) + "]")) continue;
-    const in_addr address{static_cast<in_addr_t>(std::strtoul(host.data(), nullptr, 16))};
-    std::array<char, INET_ADDRSTRLEN> text{};
-    const bool is_v4 = host[8] == '\0';
-    const std::string name = is_v4                 ? ::inet_ntop(AF_INET, &address, text.data(), text.size())
-                             : address.s_addr == 0 ? "[::]"
-                                                   : "[…]";
+    std::array<unsigned, 4> words{};
+    const bool is_v4 = std::sscanf(host.data(), "%8x%8x%8x%8x", &words[0], &words[1], &words[2], &words[3]) == 1;
+    const bool is_mapped = words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff);
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    std::string name =
+        ::inet_ntop(is_v4 || is_mapped ? AF_INET : AF_INET6, &words[is_mapped ? 3 : 0], text.data(), text.size());
+    if (!is_v4 && !is_mapped) name = '[' + name + ']';
     found.push_back(name + ":" + std::to_string(port));
   }
   return found;

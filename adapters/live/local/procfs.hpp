@@ -38,7 +38,7 @@ std::string boot_id();
 
 // A process and those that descend from it, parents first; no zombies.
 std::vector<pid_t> family_of(pid_t pid);
-// The TCP ports on which this process listens: "0.0.0.0:7000", "[::]:7000". Other addresses of IPv6 are "[…]".
+// The TCP ports on which this process listens: "0.0.0.0:7000", "[::]:7000".
 std::vector<std::string> listening_of(pid_t pid);
 // The first of its family that listens: the server that a script has started. The process itself if none does.
 pid_t server_of(pid_t pid);

@@ -23,9 +23,9 @@ namespace fs = std::filesystem;
 
 constexpr std::array<std::string_view, 9> node_keys{
     "user", "key", "known-hosts", "check-host-key", "port", "sudo", "settable-clock", "client-port", "peer-port"};
-constexpr std::array<std::string_view, 11> target_keys{"binary",  "upload",         "setup",    "teardown",
-                                                       "start",   "stop",           "kill",     "pid-file",
-                                                       "pattern", "data-directory", "log-files"};
+constexpr std::array<std::string_view, 12> target_keys{"binary",  "upload",         "setup",     "teardown",
+                                                       "start",   "stop",           "kill",      "pid-file",
+                                                       "pattern", "data-directory", "log-files", "takes-over"};
 
 std::string with_home(const std::string& path) {
   if (!path.starts_with("~/")) return path;
@@ -148,6 +148,7 @@ class Parser {
     } else {
       take_nodes(*nodes);
     }
+    if (inventory_.state.starts_with("~/")) inventory_.state.erase(0, 2);
     check_placeholders(table["state"].node());
     const std::vector<std::string> problems = read_.problems();
     if (problems.empty()) return inventory_;
@@ -165,6 +166,14 @@ class Parser {
   fs::path beside_file(const std::string& path) const {
     const fs::path given = with_home(path);
     return given.is_absolute() || given.empty() ? given : inventory_.file.parent_path() / given;
+  }
+
+  // "raftd" and "build/bin/raftd" also mean the one that was built or installed with this program.
+  fs::path to_upload(const fs::path& given) const {
+    std::error_code error;
+    const fs::path ours = fs::read_symlink("/proc/self/exe", error).replace_filename(given.filename());
+    const bool may_be_ours = !given.has_parent_path() || given.parent_path() == "build/bin";
+    return may_be_ours && !fs::exists(beside_file(given), error) && fs::exists(ours, error) ? ours : beside_file(given);
   }
 
   void take_variables(const std::string& key, const std::string& name, const toml::node& value, InventoryNode& node) {
@@ -189,7 +198,7 @@ class Parser {
     else if (key == "check-host-key")
       read_.read(value, name, node.ssh.check_host_key);
     else if (key == "port")
-      read_.read(value, name, node.ssh.port);
+      read_.read(value, name, node.ssh.port), node.names_port = true;
     else if (key == "sudo")
       read_.read(value, name, node.sudo);
     else if (key == "settable-clock")
@@ -270,6 +279,8 @@ class Parser {
         if (text != texts.end()) {
           read_.read(value, full, *text->second);
           places_.emplace_back(text->second, value.source().begin);
+        } else if (inner.str() == "takes-over") {
+          read_.read(value, full, into.takes_over);
         } else if (inner.str() == "log-files") {
           read_.read(value, full, into.log_files);
         } else {
@@ -281,7 +292,10 @@ class Parser {
   }
 
   void check_target(InventoryTarget& target, const std::string& where, const toml::source_position& at) {
-    if (!target.upload.empty()) target.upload = beside_file(target.upload).string();
+    if (!target.upload.empty()) target.upload = to_upload(target.upload);
+    if (target.takes_over &&
+        (target.data_directory.empty() || target.stop.empty() || (target.pid_file + target.pattern).empty()))
+      read_.wrong(at, where + ": takes-over needs start, stop, data-directory, and pid-file or pattern");
     if (!target.binary.empty() && !target.upload.empty())
       read_.wrong(at, where + ": either binary (on the node) or upload (from here)");
     if (!target.pid_file.empty() && !target.pattern.empty()) read_.wrong(at, where + ": either pid-file or pattern");

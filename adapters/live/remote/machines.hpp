@@ -11,6 +11,7 @@
 #include <vector>
 
 #include <faultline/live/machines.hpp>
+#include <faultline/live/remote.hpp>
 
 #include "event_poll.hpp"
 #include "node_link.hpp"
@@ -23,9 +24,11 @@ struct RemoteNode {
 
   NodeLink link;
   Json hello;
-  std::string address;  // IPv4
+  std::string address;        // numeric
+  std::string other_address;  // of IPv6, if its name has both
+  std::atomic<bool> is_cut = false, is_shaped = false;
   std::string log_file;
-  bool declared = false;                           // the keeper knows what its daemon is
+  bool declared = false;                           // its daemon was started once
   std::vector<ClockChange> changes;                // of the next start
   std::map<std::string, std::string> environment;  // of every command
   // Of the daemon, as it was last heard.
@@ -37,8 +40,22 @@ struct RemoteNode {
   Duration settles{};
 
   void note(const Json& reply);
+  [[nodiscard]] bool is_ipv6() const { return address.find(':') != std::string::npos; }
+  // Fills in `hello`.
+  Result<void> start_keeper();
 };
 using RemoteNodes = std::vector<std::unique_ptr<RemoteNode>>;
+
+// Those of the inventory with these names, or all; not yet reached.
+Result<RemoteNodes> nodes_of(const RemoteOptions& options, const std::vector<NodeName>& names,
+                             const std::string& run_id, int attempts);
+InventoryTarget target_of(const RemoteOptions& options);
+// Client, peer, and further ones.
+std::vector<std::uint16_t> ports_of(const InventoryNode& node, std::size_t more);
+// See agent/tenancy.hpp. REQUIRES: the node was reached.
+Json service_of(const RemoteOptions& options, const RemoteNode& node);
+// The file on the node that says that it has had a run of this plan, as a word for its shell.
+std::string mark_of_plan(const RemoteOptions& options, const InventoryNode& node);
 
 // Runs it for each node at once; the errors of all, one a line.
 Result<void> on_each(const RemoteNodes& nodes, const std::function<Result<void>(RemoteNode&)>& work);
@@ -192,7 +209,8 @@ class RemoteNetwork final : public Network {
     friend bool operator==(const Cuts&, const Cuts&) = default;
   };
   [[nodiscard]] RemoteNode& node_of(const NodeName& name) const;
-  Result<void> declare_filter(RemoteNode& node, const std::vector<std::string>& sources) const;
+  Result<void> declare_filter(RemoteNode& node, const std::vector<std::string>& sources, const Json& ports) const;
+  Json ports_to_cut(const std::vector<std::string>& sources) const;
   Result<void> try_client_ports(RemoteNode& node);
   [[nodiscard]] Result<void> can_look_at_frames() const;
   Result<void> load_filter(RemoteNode& node, const Cuts& cuts);

@@ -3,9 +3,11 @@
 
 #include <algorithm>
 #include <iterator>
+#include <span>
 #include <thread>
 
 #include "adapters/live/agent/wire/traffic_json.hpp"
+#include "adapters/live/local/ports.hpp"
 #include "adapters/live/network/sounding.hpp"
 #include "adapters/live/network/traffic_counters.hpp"
 #include "client_ports.hpp"
@@ -19,10 +21,27 @@ constexpr auto sounding_limit = std::chrono::seconds(5);  // it ends as soon as 
 
 }  // namespace
 
+// The system's, and those of the probes. Some systems replicate through their client ports, which are spared only if the clients run on a node.
+Json RemoteNetwork::ports_to_cut(const std::vector<std::string>& sources) const {
+  const bool is_a_node = std::ranges::any_of(
+      sources, [](const std::string& address) { return static_cast<bool>(listen_at({address, 0})); });
+  Json ports = Json::array();
+  for (const auto& node : nodes_) {
+    const auto its = ports_of(node->link.node(), needs_.more_ports);
+    for (const std::uint16_t port : std::span(its).subspan(is_a_node ? 1 : 0)) {
+      for (const char* protocol : {"tcp", "udp"}) ports.push_back(Json::array({protocol, port}));
+    }
+    if (const auto echo = node->link.ask({{"do", "echo"}, {"address", node->address}, {"sources", sources}}))
+      ports.push_back(Json::array({"udp", echo.value()["port"]}));
+  }
+  return ports;
+}
+
 // A node without a filter is none of a run with partitions, which supports() refuses then.
-Result<void> RemoteNetwork::declare_filter(RemoteNode& node, const std::vector<std::string>& sources) const {
+Result<void> RemoteNetwork::declare_filter(RemoteNode& node, const std::vector<std::string>& sources,
+                                           const Json& ports) const {
   if (!node.hello.contains("filter")) return {};
-  Json request{{"do", "filter"}, {"sources", sources}, {"address", node.address}};
+  Json request{{"do", "filter"}, {"sources", sources}, {"address", node.address}, {"ports", ports}};
   if (!ports_.empty()) {
     const auto here = address_towards(node.address);
     if (!here) return here.error();
@@ -72,14 +91,18 @@ Result<void> RemoteNetwork::can_look_at_frames() const {
 Result<void> RemoteNetwork::set_up() {
   if (auto can = needs_.frames ? can_look_at_frames() : Result<void>(); !can) return can;
   if (needs_.client_links) {
+    if (nodes_[0]->is_ipv6())
+      return Error::bad_input("clients can only be cut off from nodes with IPv4 addresses",
+                              "use partition without clients");
     auto ports = ports_of_workers(needs_.workers);
     if (!ports) return ports.error();
     ports_ = std::move(ports).value();
   }
   std::vector<std::string> sources;
   for (const auto& node : nodes_) sources.push_back(node->address);
+  const Json cut = ports_to_cut(sources);
   const auto made = on_each(nodes_, [&](RemoteNode& node) -> Result<void> {
-    if (auto declared = declare_filter(node, sources); !declared) return declared;
+    if (auto declared = declare_filter(node, sources, cut); !declared) return declared;
     if (auto tried = try_client_ports(node); !tried) return tried;
     // From before the daemons run: a stream that is not seen from its beginning cannot be taken apart.
     if (!needs_.frames) return {};
@@ -126,6 +149,7 @@ Result<void> RemoteNetwork::load_filter(RemoteNode& node, const Cuts& cuts) {
     request["clients"].push_back({ports_[worker]->first(), ports_[worker]->last()});
   if (auto loaded = node.link.ask(std::move(request)); !loaded) return loaded.error();
   const std::lock_guard lock(mutex_);
+  node.is_cut = cuts != Cuts();
   dropped_[name] = cuts;
   return {};
 }
@@ -191,6 +215,7 @@ Result<void> RemoteNetwork::shape_node(RemoteNode& node, const std::map<std::siz
   }
   if (auto shaped = node.link.ask({{"do", "shape"}, {"links", std::move(list)}}); !shaped) return shaped.error();
   const std::lock_guard lock(mutex_);
+  node.is_shaped = !links.empty();
   links_[name] = links;
   return {};
 }
@@ -333,9 +358,9 @@ Result<void> RemoteNetwork::probe_node(RemoteNode& node, Duration limit) const {
     return Error::environment("node " + name + ": a rule that queues packets is still loaded");
   const auto held = agent::traffic_from_json(rules.value().value("traffic", Json::object())).under_way;
   if (held > 0) return Error::environment(fmt::format("node {}: {} packets are still held back", name, held));
-  std::vector<std::string> targets;
+  Json targets = Json::array();
   for (const auto& other : nodes_) {
-    if (other.get() != &node) targets.push_back(addresses(other->link.node().name).peer_listen.to_string());
+    if (other.get() != &node) targets.push_back(Json::array({other->address, other->link.node().peer_port}));
   }
   auto reply = node.link.ask({{"do", "probe"}, {"targets", targets}, {"limit_ns", limit.count()}}, limit * 3);
   if (!reply) return reply.error();
@@ -379,6 +404,8 @@ std::string RemoteNetwork::describe() const {
   std::set<std::string> tools;
   for (const auto& node : nodes_) tools.insert(node->hello.value("filter", "no packet filter"));
   std::string text = fmt::format("{} remote nodes over ssh ({})", nodes_.size(), fmt::join(tools, ", "));
+  for (const auto& node : nodes_)
+    text += fmt::format("; {} is {} at {}", node->link.node().name, node->link.node().ssh.to_string(), node->address);
   if (needs_.client_links) text += "; clients are told apart by the ports their connections come from";
   if (needs_.frames) text += "; frames are seen by the keeper of the node they reach (NFQUEUE)";
   if (!needs_.packets || !can_shape({})) return text;

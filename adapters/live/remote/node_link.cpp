@@ -1,5 +1,6 @@
 #include "node_link.hpp"
 
+#include <fmt/format.h>
 #include <sys/random.h>
 
 #include <array>
@@ -9,7 +10,9 @@
 #include <faultline/live/leftovers.hpp>
 #include <faultline/text.hpp>
 
+#include "adapters/live/agent/wire/hex.hpp"
 #include "adapters/live/local/procfs.hpp"
+#include "history/base/phrases.hpp"
 #include "reports/sha256.hpp"
 
 namespace faultline::live::remote {
@@ -22,7 +25,6 @@ constexpr auto renewal_limit = std::chrono::seconds(10);
 constexpr auto sweep_limit = std::chrono::seconds(120);
 constexpr std::uint64_t longest_log = 64ULL << 20;
 constexpr std::size_t shown_digits = 16;  // of a checksum, in the name of a file
-constexpr unsigned executable = 0755;
 
 Error wrong_checksum(const std::string& there, const fs::path& local) {
   return Error::bad_input("the upload " + there + " has another checksum than " + local.string(),
@@ -46,15 +48,6 @@ std::string last_line(std::string text) {
 }
 
 }  // namespace
-
-std::string masked(std::string text, const std::vector<std::string>& secrets) {
-  for (const std::string& secret : secrets) {
-    if (secret.empty()) continue;
-    for (std::size_t at = 0; (at = text.find(secret, at)) != std::string::npos; at += 3)
-      text.replace(at, secret.size(), "***");
-  }
-  return text;
-}
 
 std::string shell_quoted(const std::string& text) {
   std::string quoted = "'";
@@ -197,14 +190,42 @@ Result<void> NodeLink::reach() {
 }
 
 // The output; a status other than 0 is an error of the node, which another try would not change.
-Result<std::string> NodeLink::run(const std::string& command) {
-  auto done = session_->run("sh -c " + shell_quoted(command), sweep_limit);
+Result<std::string> NodeLink::run(const std::string& command, std::string_view input) {
+  const std::string begins = "faultline-begins\n";  // behind what the shell's profile prints
+  auto done = session_->run("sh -c " + shell_quoted("echo faultline-begins; " + command), sweep_limit, input);
   if (!done) return done.error();
-  if (done.value().status == 0) return std::move(done.value().output);
+  const std::size_t at = done.value().output.find(begins);
+  if (done.value().status == 0 && at != std::string::npos) return done.value().output.substr(at + begins.size());
   const std::string said = last_line(done.value().errors);
-  return Error::bad_input(
-      said.empty() ? "a command failed with status " + std::to_string(done.value().status) : escape_controls(said),
-      said.find("o space left") == std::string::npos ? "" : "make room on the node");
+  if (said.find("o space left") != std::string::npos)
+    return Error::bad_input("its disk is full at " + options_.state,
+                            "make room on the node, or choose another state folder");
+  return Error::bad_input(said.empty() ? "a command failed with status " + std::to_string(done.value().status)
+                                       : escape_controls(said));
+}
+
+Result<std::string> NodeLink::shell(const std::string& command) {
+  return in_thread<Result<std::string>>([&] {
+    return retry([&] {
+      const auto reached = reach();
+      return reached ? run(command) : reached.error();
+    });
+  });
+}
+
+std::string NodeLink::path(const std::string& given) const {
+  const std::string filled = fill_in(given, options_.node);
+  return filled.empty() ? "" : (fs::path(home_) / filled.substr(filled.starts_with("~/") ? 2 : 0)).string();
+}
+
+// Not by SFTP, which a profile that prints breaks.
+Result<void> NodeLink::send_program(const fs::path& local, const std::string& there) {
+  const auto sent = run(
+      fmt::format(
+          R"(p={0}.$$.part; cat >"$p" && chmod 755 "$p" && mv -f "$p" {0} || {{ rm -f "$p"; cat >/dev/null; exit 1; }})",
+          shell_quoted(there)),
+      read_whole(local));
+  return sent ? Result<void>() : sent.error();
 }
 
 std::string NodeLink::agent_command(const std::string& arguments) const {
@@ -219,7 +240,7 @@ Result<std::string> NodeLink::place(const fs::path& local, const std::string& ch
     return found.ok() && found.value().starts_with(checksum);
   };
   if (is_it(look())) return there;
-  auto uploaded = session_->upload(local, there, executable);
+  auto uploaded = send_program(local, there);
   const auto found = look();
   if (is_it(found)) return there;  // also if somebody else was faster
   if (!uploaded) return Error::bad_input(uploaded.error().message, uploaded.error().remedy);
@@ -230,7 +251,7 @@ Result<std::string> NodeLink::place(const fs::path& local, const std::string& ch
 // One command, for a shell may take long to start: makes the state folder, looks for the agent in it, and sweeps if it is there.
 Result<std::vector<Swept>> NodeLink::ready_node() {
   const std::string agent = "bin/faultline-agent-" + options_.agent.checksum.substr(0, shown_digits);
-  const std::string script = "umask 022; mkdir -p " + shell_quoted(options_.state + "/bin") + " && cd " +
+  const std::string script = "pwd; umask 022; mkdir -p " + shell_quoted(options_.state + "/bin") + " && cd " +
                              shell_quoted(options_.state) + " && pwd || exit 1; [ \"$(" + agent + " checksum " + agent +
                              " 2>/dev/null)\" = " + options_.agent.checksum + " ] || exit 0; echo ready; exec " +
                              (options_.node.sudo ? "sudo -n -- " : "") + "\"$PWD\"/" + agent +
@@ -238,18 +259,14 @@ Result<std::vector<Swept>> NodeLink::ready_node() {
   for (const bool last : {false, true}) {
     auto said = run(script);
     if (!said) return said.error();
-    const std::string& text = said.value();
-    const auto line = text.find("/");  // a shell's profile may have said something before
-    const auto end = text.find('\n', line);
-    if (line == std::string::npos || end == std::string::npos)
-      return Error::environment("its shell says: " + escape_controls(clip(text, 200)));
-    state_ = text.substr(line, end - line);
+    const auto lines = split(said.value(), '\n');
+    if (lines.size() < 2) return Error::environment("its shell says: " + escape_controls(clip(said.value(), 200)));
+    home_ = lines[0];
+    state_ = lines[1];
     agent_path_ = state_ + "/" + agent;
-    constexpr std::string_view ready = "ready\n";
-    if (text.compare(end + 1, ready.size(), ready) == 0) return parse_swept(text.substr(end + 1 + ready.size()));
+    if (lines.size() > 2 && lines[2] == "ready") return parse_swept(said.value());
     if (last) break;
-    if (auto uploaded = session_->upload(options_.agent.file, agent_path_, executable); !uploaded)
-      return Error::bad_input(uploaded.error().message, uploaded.error().remedy);
+    if (auto sent = send_program(options_.agent.file, agent_path_); !sent) return sent.error();
   }
   return wrong_checksum(agent_path_, options_.agent.file);
 }
@@ -268,11 +285,12 @@ Result<void> NodeLink::open_relay(bool start) {
   const auto limit = std::chrono::duration_cast<std::chrono::milliseconds>(options_.time_to_live).count();
   auto channel = session_->open(
       "sh -c " +
-      shell_quoted(agent_command(
-          "relay --folder " + shell_quoted(folder()) + " --run " + shell_quoted(options_.run_id) + " --node " +
-          shell_quoted(options_.node.name) + " --harness \"${SSH_CONNECTION%% *}\" --time-to-live-ms " +
-          std::to_string(limit) + " --harness-boot " + shell_quoted(boot_id()) + " --set-clock " +
-          (options_.node.settable_clock ? "yes" : "no") + " --start " + (start ? "yes" : "no"))));
+      shell_quoted(
+          "echo; " +
+          agent_command("relay --folder " + shell_quoted(folder()) + " --run " + shell_quoted(options_.run_id) +
+                        " --node " + shell_quoted(options_.node.name) + " --time-to-live-ms " + std::to_string(limit) +
+                        " --harness-boot " + shell_quoted(boot_id()) + " --set-clock " +
+                        (options_.node.settable_clock ? "yes" : "no") + " --start " + (start ? "yes" : "no"))));
   if (!channel) return channel.error();
   channel_.emplace(std::move(channel).value());
   return {};
@@ -300,9 +318,8 @@ Result<Json> NodeLink::exchange(const Json& request, Duration limit) {
     auto line = channel_->read(limit);
     if (!line) return line.error();
     Json reply = Json::parse(line.value(), nullptr, false);
-    if (!reply.is_object() || !reply.contains("id"))
-      return Error::environment("its agent says: " + escape_controls(clip(line.value(), 200)));
-    if (reply["id"] == request["id"]) return reply;
+    // Other lines are of the shell's profile.
+    if (reply.is_object() && reply["id"] == request["id"]) return reply;
   }
 }
 
@@ -338,28 +355,34 @@ Result<std::string> NodeLink::upload(const fs::path& local) {
 }
 
 Result<void> NodeLink::fetch(const std::string& folder, const std::vector<std::string>& files, const fs::path& to) {
-  return in_thread<Result<void>>([&]() -> Result<void> {
-    if (lost_) return *loss_;
-    if (auto reached = reach(); !reached) return named(reached.error());
-    std::error_code error;
-    fs::create_directories(to, error);
-    std::vector<std::string> wanted = files;
-    auto listed = session_->files(folder);
-    if (!listed) return named(listed.error());
-    for (const std::string& name : listed.value()) wanted.push_back(folder + "/" + name);
-    for (const std::string& file : wanted) {
-      const fs::path local = to / fs::path(file).filename();
-      if (auto fetched = session_->download(file, local, longest_log); !fetched) {
-        if (fetched.error().message.ends_with("no such file or folder")) continue;
-        return named(fetched.error());
-      }
-      if (options_.node.secrets.empty()) continue;
-      const std::string text = read_whole(local);
-      if (const std::string shown = masked(text, options_.node.secrets); shown != text)
-        std::ofstream(local, std::ios::binary | std::ios::trunc) << shown;
+  Json question{{"do", "zone"}};
+  if (node().variables.contains("TZ")) question["TZ"] = node().variables.at("TZ");
+  const auto wall = [] { return Duration(std::chrono::system_clock::now().time_since_epoch()).count(); };
+  const std::int64_t before = wall();
+  const auto zone = ask(question);
+  if (!zone) return zone.error();
+  const auto there = zone.value().value("wall_ns", before);
+  const Json clock{{"zone_seconds", zone.value().value("zone_seconds", 0)},
+                   {"ahead", there - std::clamp(there, before, std::max(before, wall()))}};
+  std::error_code error;
+  fs::create_directories(to, error);
+  std::ofstream(to / "clock.json") << clock << '\n';
+  const auto listed = ask({{"do", "logs"}, {"folder", folder}, {"files", files}});
+  if (!listed) return listed.error();
+  for (const auto& [file, size] : listed.value().value("files", std::vector<std::pair<std::string, std::uint64_t>>())) {
+    std::string text;
+    for (std::uint64_t at = size - std::min(size, longest_log); at < size; at += 1 << 20) {
+      const auto part = ask({{"do", "read"}, {"file", file}, {"offset", at}});
+      if (!part) return part.error();
+      text += agent::from_hex(part.value().value("hex", "")).value_or("");
     }
-    return {};
-  });
+    const fs::path local = to / fs::path(file).filename();
+    std::ofstream out(local, std::ios::binary);
+    fs::permissions(local, fs::perms(0600), error);
+    if (!(out << masked(std::move(text), node().secrets) << std::flush))
+      return Error::environment("cannot write " + local.string(), "free some disk space");
+  }
+  return {};
 }
 
 Result<Swept> NodeLink::heal(const std::string& folder) {

@@ -35,6 +35,8 @@ using Json = nlohmann::json;
 // Hides the values of secrets in what is shown.
 std::string masked(std::string text, const std::vector<std::string>& secrets);
 
+// With what ~/.ssh/config says where the inventory is silent.
+Result<InventoryNode> with_ssh_config(InventoryNode node);
 // A word of a command line for /bin/sh.
 std::string shell_quoted(const std::string& text);
 
@@ -73,6 +75,8 @@ class NodeLink {
   NodeLink(const NodeLink&) = delete;
   NodeLink& operator=(const NodeLink&) = delete;
 
+  // The output of a command for /bin/sh, as the user who logs in. Nothing is put on the node for it.
+  Result<std::string> shell(const std::string& command);
   // Connects, uploads the agent unless it is there, and sweeps; what was found.
   Result<std::vector<Swept>> connect();
   // Starts the keeper; its answer to `hello`. REQUIRES: connect() succeeded.
@@ -81,7 +85,8 @@ class NodeLink {
   Result<Json> ask(Json request, Duration limit = std::chrono::seconds(30));
   // Copies a local file to the node, under its checksum; the path there.
   Result<std::string> upload(const std::filesystem::path& local);
-  // Copies these files, and all files of the folder, to the local folder; those that are not there are left out.
+  // Copies these files, and all files of the folder, to the local folder; those that are not there are left out. clock.json says how
+  // to read their times.
   Result<void> fetch(const std::string& folder, const std::vector<std::string>& files, const std::filesystem::path& to);
   // Undoes on the node what a dead run left in this folder. REQUIRES: connect() succeeded.
   Result<Swept> heal(const std::string& folder);
@@ -89,6 +94,8 @@ class NodeLink {
   [[nodiscard]] const InventoryNode& node() const { return options_.node; }
   // The run's folder on the node. REQUIRES: connect() succeeded.
   [[nodiscard]] std::string folder() const { return state_ + "/" + options_.run_id + "-" + options_.node.name; }
+  // A path of the inventory, filled in and whole: relative ones begin at the home. REQUIRES: connect() succeeded.
+  [[nodiscard]] std::string path(const std::string& given) const;
   [[nodiscard]] bool is_lost() const { return lost_; }
   // Why it is lost, if it is. From any thread, at once.
   [[nodiscard]] std::optional<Error> loss() const { return lost_ ? loss_ : std::nullopt; }
@@ -102,7 +109,8 @@ class NodeLink {
   // In the thread:
   Result<void> reach();
   Result<void> open_relay(bool start);
-  Result<std::string> run(const std::string& command);
+  Result<std::string> run(const std::string& command, std::string_view input = {});
+  Result<void> send_program(const std::filesystem::path& local, const std::string& there);
   Result<std::vector<Swept>> ready_node();
   Result<std::string> place(const std::filesystem::path& local, const std::string& checksum, const std::string& name);
   Result<Json> perform(Json request, Duration limit, Clock::time_point until = Clock::time_point::max());
@@ -116,7 +124,7 @@ class NodeLink {
   void renew();
 
   LinkOptions options_;
-  std::string state_, agent_path_;  // on the node, absolute
+  std::string home_, state_, agent_path_;  // on the node, absolute
   std::atomic<bool> lost_{false};
   std::optional<Error> loss_;  // written before lost_ is set, never after
   Rng jitter_;

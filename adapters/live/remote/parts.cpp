@@ -26,6 +26,16 @@ Result<void> on_each(const RemoteNodes& nodes, const std::function<Result<void>(
   return Error::environment(std::move(message), std::move(remedy));
 }
 
+Result<void> RemoteNode::start_keeper() {
+  auto answer = link.start_keeper();
+  if (!answer) return answer.error();
+  hello = std::move(answer).value();
+  if (is_ipv6()) hello["queue_error"] = "packets can only be delayed or changed between IPv4 addresses";
+  if (is_ipv6() && hello.value("filter", "") == "iptables")
+    hello.erase("filter"), hello["filter_error"] = "IPv6 needs nft: apt install nftables";
+  return {};
+}
+
 void RemoteNode::note(const Json& reply) {
   const std::lock_guard lock(mutex);
   if (reply.contains("state")) {
@@ -71,17 +81,8 @@ Result<void> RemoteDaemon::start(const Launch& launch) {
 }
 
 Result<void> RemoteDaemon::request_start() {
-  const InventoryNode& entry = node_.link.node();
-  if (!node_.declared) {
-    Json declaration{{"do", "daemon"}};
-    if (!target_.pid_file.empty()) declaration["pid_file"] = fill_in(target_.pid_file, entry);
-    if (!target_.pattern.empty()) declaration["pattern"] = fill_in(target_.pattern, entry);
-    declaration["start"] = target_.start;
-    declaration["stop"] = target_.stop;
-    declaration["kill"] = target_.kill;
-    if (auto declared = node_.link.ask(std::move(declaration)); !declared) return declared.error();
-    node_.declared = true;
-  }
+  node_.declared = true;
+  if (auto let_in = spec_.user.empty() ? Result<void>() : change({{"do", "let_in"}}); !let_in) return let_in;
   std::vector<std::string> command = with_uploads(spec_.command, uploads_);
   if (!program_.empty() && !uploads_.contains(spec_.command.front())) command.front() = program_;
   command =

@@ -1,6 +1,4 @@
-#include <arpa/inet.h>
 #include <fmt/format.h>
-#include <netdb.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -10,7 +8,6 @@
 #include <faultline/text.hpp>
 
 #include "adapters/live/local/spawn.hpp"
-#include "client_ports.hpp"
 #include "machines.hpp"
 
 namespace faultline::live::remote {
@@ -18,24 +15,6 @@ namespace {
 
 namespace fs = std::filesystem;
 constexpr auto script_limit = std::chrono::minutes(2);
-
-// Packet filters know numbers only.
-Result<std::string> ipv4_of(const InventoryNode& node) {
-  addrinfo hints{};
-  hints.ai_family = AF_INET;
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (const int error = ::getaddrinfo(node.address.c_str(), nullptr, &hints, &found); error != 0) {
-    return Error::environment(
-        fmt::format("node {}: no IPv4 address of {}: {}", node.name, node.address, ::gai_strerror(error)),
-        "correct its address in the inventory");
-  }
-  std::array<char, INET_ADDRSTRLEN> text{};
-  const auto* address = reinterpret_cast<const sockaddr_in*>(found->ai_addr);
-  ::inet_ntop(AF_INET, &address->sin_addr, text.data(), text.size());
-  ::freeaddrinfo(found);
-  return std::string(text.data());
-}
 
 // What heal_node() needs; no secrets.
 std::string connection_text(const InventoryNode& node, const std::string& state, const std::string& folder) {
@@ -45,6 +24,8 @@ std::string connection_text(const InventoryNode& node, const std::string& state,
               {"key", node.ssh.key.empty() ? "" : fs::absolute(node.ssh.key).string()},
               {"known_hosts", node.ssh.known_hosts.empty() ? "" : fs::absolute(node.ssh.known_hosts).string()},
               {"check", node.ssh.check_host_key},
+              {"identities", node.ssh.identities},
+              {"proxy", node.ssh.proxy_command},
               {"sudo", node.sudo},
               {"state", state},
               {"folder", folder}}
@@ -53,30 +34,13 @@ std::string connection_text(const InventoryNode& node, const std::string& state,
 
 class RemoteMachines final : public Machines {
  public:
-  explicit RemoteMachines(RemoteOptions options) : options_(std::move(options)) {
-    const auto found = options_.inventory.targets.find(options_.target);
-    if (found != options_.inventory.targets.end()) target_ = found->second;
-  }
+  explicit RemoteMachines(RemoteOptions options) : options_(std::move(options)), target_(target_of(options_)) {}
   ~RemoteMachines() override { (void)close({}).ok(); }
 
   Result<void> open(const std::vector<NodeName>& names, const std::string& run_id, Leftovers& journal) override {
-    auto agent = options_.agent.empty() ? find_agent() : agent_at(options_.agent);
-    if (!agent) return agent.error();
-    for (const NodeName& name : names) {
-      const auto& all = options_.inventory.nodes;
-      const auto entry = std::find_if(all.begin(), all.end(), [&](const InventoryNode& n) { return n.name == name; });
-      if (entry == all.end())
-        return Error::bad_input(fmt::format("{} has no node {}", options_.inventory.file.string(), name));
-      auto address = ipv4_of(*entry);
-      if (!address) return address.error();
-      nodes_.push_back(std::make_unique<RemoteNode>(LinkOptions{.node = *entry,
-                                                                .state = fill_in(options_.inventory.state, *entry),
-                                                                .run_id = run_id,
-                                                                .time_to_live = options_.inventory.time_to_live,
-                                                                .agent = agent.value()}));
-      nodes_.back()->address = address.value();
-    }
-    set_environments();
+    auto nodes = nodes_of(options_, names, run_id, LinkOptions().attempts);
+    if (!nodes) return nodes.error();
+    nodes_ = std::move(nodes).value();
     std::map<NodeName, std::vector<Swept>> swept;
     std::mutex mutex;
     auto connected = on_each(nodes_, [&](RemoteNode& node) -> Result<void> {
@@ -88,7 +52,10 @@ class RemoteMachines final : public Machines {
     });
     if (auto told = tell(swept); !told) return told;
     if (!connected) return connected;
-    return on_each(nodes_, [&](RemoteNode& node) { return start(node, journal); });
+    journal_ = &journal;
+    if (auto started = on_each(nodes_, [&](RemoteNode& node) { return start(node, journal); }); !started)
+      return started;
+    return on_each(nodes_, [&](RemoteNode& node) { return survey(node); });
   }
 
   Result<std::unique_ptr<Network>> make_network(const std::vector<NodeName>& nodes,
@@ -99,11 +66,10 @@ class RemoteMachines final : public Machines {
 
   Result<void> prepare(NodePlace& place) override {
     RemoteNode& node = node_of(place.name);
-    place.data_directory = data_directory(node);
-    node.environment["FAULTLINE_DATA"] = place.data_directory.string();
+    const Json service = service_of(options_, node);
+    place.data_directory = node.environment["FAULTLINE_DATA"] = service.value("data", "");
     place.log_file = node.link.folder() + "/logs/daemon.log";
-    auto prepared =
-        node.link.ask({{"do", "prepare"}, {"data", place.data_directory.string()}, {"ours", target_.start.empty()}});
+    auto prepared = node.link.ask({{"do", "prepare"}, {"service", service}}, std::chrono::minutes(12));
     if (!prepared) return prepared.error();
     return run_script(node, target_.setup, "setup");
   }
@@ -145,13 +111,18 @@ class RemoteMachines final : public Machines {
 
   Result<LossReport> shut_down_image(const NodeName&) override { return can(Ability::disk_images, {}).error(); }
   Result<std::string> run(const DaemonSpec& spec) override {
+    if (!spec.user.empty()) (void)node_of(spec.name).link.ask({{"do", "let_in"}}).ok();  // else the command fails
     std::string script = "exec";
     const auto command = as_user(spec.user, with_uploads(spec.command, uploads_[spec.name]));
     for (const std::string& word : within(spec.working_directory, spec.environment, command))
       script += " " + shell_quoted(word);
     return output_of_script(node_of(spec.name), script, "setup");
   }
-  bool keeps_data() const override { return !nodes_.empty() && !target_.start.empty(); }
+  bool keeps_data() const override { return !nodes_.empty() && !target_.start.empty() && !target_.takes_over; }
+  std::string host_name(const std::string& address) const override {
+    const auto node = std::ranges::find(nodes_, address, &RemoteNode::address);
+    return node == nodes_.end() ? address : (*node)->link.node().address;
+  }
   std::string program_of(const NodeDaemon& daemon) const override { return daemon.spec().command.front(); }
 
   Result<void> can(Ability ability, std::string_view kind) const override {
@@ -182,7 +153,12 @@ class RemoteMachines final : public Machines {
 
   Result<void> close(const fs::path& logs) override {
     if (nodes_.empty()) return {};
-    auto closed = on_each(nodes_, [&](RemoteNode& node) { return end(node, logs); });
+    const bool are_down =
+        !lost() && std::ranges::all_of(nodes_, [](const auto& node) { return node->state == NodeDaemon::State::down; });
+    auto closed = on_each(nodes_, [&](RemoteNode& node) { return end(node, logs, are_down); });
+    for (const auto& node : nodes_) {
+      if (node->link.is_lost() && !node->hello.is_null() && options_.note) options_.note(how_it_was_left(*node));
+    }
     nodes_.clear();
     intents_.clear();
     return closed;
@@ -194,12 +170,6 @@ class RemoteMachines final : public Machines {
         std::find_if(nodes_.begin(), nodes_.end(), [&](const auto& n) { return n->link.node().name == name; });
     FL_ASSERT(found != nodes_.end());
     return **found;
-  }
-
-  std::string data_directory(const RemoteNode& node) const {
-    if (target_.data_directory.empty()) return node.link.folder() + "/data";
-    const std::string given = fill_in(target_.data_directory, node.link.node());
-    return target_.start.empty() ? given + "/" + fs::path(node.link.folder()).filename().string() + "/data" : given;
   }
 
   // Whether no node lacks it.
@@ -221,22 +191,6 @@ class RemoteMachines final : public Machines {
                               "let `start` stay in the foreground, as the daemon itself");
     }
     return works("disk", "disk_error");
-  }
-
-  void set_environments() {
-    std::string peers;
-    for (const auto& node : nodes_)
-      peers += fmt::format("{}{}={}:{}", peers.empty() ? "" : ",", node->link.node().name, node->address,
-                           node->link.node().peer_port);
-    for (const auto& node : nodes_) {
-      const InventoryNode& entry = node->link.node();
-      node->environment = entry.variables;
-      node->environment["FAULTLINE_NODE"] = entry.name;
-      node->environment["FAULTLINE_ADDRESS"] = node->address;
-      node->environment["FAULTLINE_CLIENT_PORT"] = std::to_string(entry.client_port);
-      node->environment["FAULTLINE_PEER_PORT"] = std::to_string(entry.peer_port);
-      node->environment["FAULTLINE_PEERS"] = peers;
-    }
   }
 
   // What earlier runs had left; an error if a live one is using a node, or something remains.
@@ -266,7 +220,6 @@ class RemoteMachines final : public Machines {
 
   // Uploads come first: while one is under way nothing renews a lease.
   Result<void> start(RemoteNode& node, Leftovers& journal) {
-    journal_ = &journal;
     std::vector<std::string> files = options_.uploads;
     if (!target_.upload.empty()) files.push_back(target_.upload);
     for (const std::string& file : files) {
@@ -283,10 +236,36 @@ class RemoteMachines final : public Machines {
       const std::lock_guard lock(mutex_);
       intents_[node.link.node().name] = intent.value();
     }
-    auto hello = node.link.start_keeper();
-    if (!hello) return hello.error();
-    node.hello = std::move(hello).value();
-    return {};
+    if (auto started = node.start_keeper(); !started) return started;
+    const auto marked = node.link.shell(": >" + mark_of_plan(options_, node.link.node()));
+    return marked ? Result<void>() : marked.error();
+  }
+
+  // Before any of them is touched.
+  Result<void> survey(RemoteNode& node) {
+    const auto free = node.link.ask({{"do", "survey"}, {"service", service_of(options_, node)}});
+    return free ? Result<void>() : free.error();
+  }
+
+  Result<void> leave(RemoteNode& node, bool others_are_down) {
+    const auto left = node.link.ask({{"do", "leave"}, {"others_are_down", others_are_down}},
+                                    script_limit * 2 + options_.inventory.time_to_live * 2);
+    if (!left) return left.error();
+    const auto remaining = left.value().value("remaining", std::vector<std::string>());
+    if (remaining.empty()) return {};
+    return Error::environment(
+        masked(fmt::format("node {}: {}", node.link.node().name, fmt::join(remaining, "; ")), node.link.node().secrets),
+        "see to that, then run `faultline doctor --heal`");
+  }
+
+  std::string how_it_was_left(const RemoteNode& node) const {
+    return fmt::format(
+        "node {} ({}) was left with its daemon {}{}{}{}. It heals itself after {} at the latest; `faultline doctor "
+        "--heal` makes sure",
+        node.link.node().name, node.link.node().ssh.to_string(),
+        std::array{"down", "running", "paused"}[static_cast<std::size_t>(node.state)], node.is_cut ? ", cut off" : "",
+        node.is_shaped ? ", its packets held or changed" : "", node.bent ? ", its clock wrong" : "",
+        to_text(options_.inventory.time_to_live));
   }
 
   Result<void> run_script(RemoteNode& node, const std::string& command, const char* what) {
@@ -306,24 +285,24 @@ class RemoteMachines final : public Machines {
     if (const int status = done.value().value("status", -1); status != 0) {
       return Error::environment(
           fmt::format("node {}: the {} command failed with status {}: {}", node.link.node().name, what, status,
-                      masked(escape_controls(done.value().value("output", "")), node.link.node().secrets)),
+                      escape_controls(masked(done.value().value("output", ""), node.link.node().secrets))),
           "run it by hand on the node");
     }
     return done.value().value("output", "");
   }
 
   // Logs are fetched whatever else fails. A node that is lost keeps its entry in the journal: a later run, or `doctor --heal`, goes there.
-  Result<void> end(RemoteNode& node, const fs::path& logs) {
+  Result<void> end(RemoteNode& node, const fs::path& logs, bool others_are_down) {
     const NodeName& name = node.link.node().name;
     Result<void> outcome;
     const auto keep = [&](const Result<void>& step) {
       if (!step && outcome.ok()) outcome = step;
     };
     const bool kept = !node.hello.is_null();
-    if (kept && !node.link.is_lost()) keep(run_script(node, target_.teardown, "teardown"));
+    if (kept && !node.link.is_lost()) keep(leave(node, others_are_down));
     if (kept && !logs.empty()) {
       std::vector<std::string> files;
-      for (const std::string& file : target_.log_files) files.push_back(fill_in(file, node.link.node()));
+      for (const std::string& file : target_.log_files) files.push_back(node.link.path(file));
       keep(node.link.fetch(node.link.folder() + "/logs", files, logs / name));
     }
     if (kept) {
@@ -385,7 +364,9 @@ Result<std::vector<std::string>> heal_node(const std::string& run_id, const std:
                       .user = where.value("user", ""),
                       .key = where.value("key", ""),
                       .known_hosts = where.value("known_hosts", ""),
-                      .check_host_key = where.value("check", true)};
+                      .check_host_key = where.value("check", true),
+                      .identities = where.value("identities", std::vector<std::string>()),
+                      .proxy_command = where.value("proxy", "")};
   NodeLink link(std::move(options));
   std::vector<std::string> lines;
   // Connecting sweeps: if its lease has lapsed, that has found the run.
@@ -401,76 +382,6 @@ Result<std::vector<std::string>> heal_node(const std::string& run_id, const std:
   if (!found.front().remaining.empty())
     return Error::environment(fmt::format("{}", fmt::join(found.front().remaining, "; ")));
   return found.front().done;
-}
-
-NodeReport examine(const RemoteOptions& options) {
-  NodeReport report;
-  auto agent = options.agent.empty() ? find_agent() : agent_at(options.agent);
-  if (!agent) {
-    report.abilities.push_back({"", "faultline-agent", "missing", "remote nodes", agent.error().to_string()});
-    return report;
-  }
-  constexpr std::size_t usual_concurrency = 10;
-  const auto ports = ports_of_workers(usual_concurrency);
-  report.abilities.push_back({"", "ports", ports ? "ok" : "degraded",
-                              "--nemesis directed: clients told apart by the ports they leave from",
-                              ports ? "-" : ports.error().to_string()});
-  RemoteNodes nodes;
-  const std::string run_id = fresh_run_id();
-  for (const InventoryNode& entry : options.inventory.nodes) {
-    nodes.push_back(std::make_unique<RemoteNode>(LinkOptions{.node = entry,
-                                                             .state = fill_in(options.inventory.state, entry),
-                                                             .run_id = run_id,
-                                                             .time_to_live = options.inventory.time_to_live,
-                                                             .agent = agent.value(),
-                                                             .attempts = 2}));
-  }
-  std::map<NodeName, std::vector<NodeAbility>> found;
-  std::mutex mutex;
-  (void)on_each(nodes, [&](RemoteNode& node) -> Result<void> {
-    const NodeName& name = node.link.node().name;
-    std::vector<NodeAbility> abilities;
-    std::vector<std::string> healed;
-    auto swept = node.link.connect();
-    auto hello = swept ? node.link.start_keeper() : Result<Json>(swept.error());
-    const std::string where = node.link.node().ssh.to_string();
-    if (!hello) {
-      abilities.push_back({name, "ssh", "missing", "node " + where, hello.error().to_string()});
-    } else {
-      abilities.push_back({name, "ssh", "ok", "node " + where, "-"});
-      const auto add = [&](const char* ability, const char* enables, const char* lacking) {
-        const bool works = !hello.value().contains(lacking);
-        abilities.push_back({name, ability, works ? "ok" : "degraded", enables,
-                             works ? "-" : hello.value()[lacking].get<std::string>()});
-      };
-      add("filter", "--nemesis partition, directed", "filter_error");
-      add("clocks", node.link.node().settable_clock ? "--nemesis clock, by setting the machine's" : "--nemesis clock",
-          "clock_error");
-      add("packets", "--nemesis packet, clog; decisions that wait for frames", "queue_error");
-      add("disks", "--nemesis power, crash, disk: writes lost, torn, failing, slow; decisions that wait for calls",
-          "disk_error");
-      if (!hello.value().value("performs", true))
-        abilities.back().remedy = "Linux 5.19 would make the order of calls exact";
-      add("pressure", "--nemesis pressure", "pressure_error");
-      (void)node.link.ask({{"do", "end"}}).ok();
-      for (const Swept& run : swept.value()) {
-        for (const std::string& line : run.done)
-          healed.push_back(fmt::format("node {}: {} (run {})", name, escape_controls(line), run.run_id));
-        if (run.live)
-          healed.push_back(
-              fmt::format("node {}: run {} is under way, heard of {} ms ago", name, run.run_id, run.age_ms));
-      }
-    }
-    const std::lock_guard lock(mutex);
-    found[name] = std::move(abilities);
-    report.healed.insert(report.healed.end(), healed.begin(), healed.end());
-    return {};
-  }).ok();
-  for (const InventoryNode& entry : options.inventory.nodes) {
-    for (auto& ability : found[entry.name]) report.abilities.push_back(std::move(ability));
-  }
-  std::sort(report.healed.begin(), report.healed.end());
-  return report;
 }
 
 }  // namespace faultline::live::remote

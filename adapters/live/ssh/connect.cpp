@@ -66,12 +66,6 @@ std::string fingerprint(ssh_session session) {
   return found;
 }
 
-std::string known_hosts_file(const Address& address) {
-  if (!address.known_hosts.empty()) return address.known_hosts.string();
-  const char* home = std::getenv("HOME");
-  return std::string(home == nullptr ? "~" : home) + "/.ssh/known_hosts";
-}
-
 }  // namespace
 
 std::string Address::to_string() const { return (user.empty() ? "" : user + "@") + host + ":" + std::to_string(port); }
@@ -132,45 +126,10 @@ Result<void> check_host_key(ssh_session session, const Address& address) {
       "make the file readable");
 }
 
-namespace {
-
-Error refused(const Address& address, const std::string& with) {
-  return Error::bad_input(address.to_string() + ": refused key: the server does not accept " + with,
-                          "add the public key to ~/.ssh/authorized_keys on the node, or name another key or user");
-}
-
-// Never asks for a passphrase.
-int no_passphrase(const char*, char*, std::size_t, int, int, void*) { return -1; }
-
-Result<void> outcome(ssh_session session, int code, const Address& address, const std::string& with) {
-  if (code == SSH_AUTH_SUCCESS) return {};
-  if (code != SSH_AUTH_ERROR) return refused(address, with);
-  return Error::environment(address.to_string() + ": cannot authenticate: " + ssh_get_error(session));
-}
-
-Result<void> authenticate_by_file(ssh_session session, const Address& address) {
-  const std::string file = address.key.string();
-  if (::access(file.c_str(), R_OK) != 0) {
-    return Error::bad_input(address.to_string() + ": cannot read the key file " + file + ": " + errno_text(errno),
-                            "name a readable private key");
-  }
-  ssh_key raw = nullptr;
-  if (ssh_pki_import_privkey_file(file.c_str(), nullptr, no_passphrase, nullptr, &raw) != SSH_OK) {
-    if (ssh_userauth_agent(session, nullptr) == SSH_AUTH_SUCCESS) return {};
-    return Error::bad_input(
-        address.to_string() + ": the key file " + file + " is not a private key, or needs a passphrase",
-        "with a passphrase, give it to ssh-agent first: ssh-add " + file);
-  }
-  const KeyHandle key(raw);
-  return outcome(session, ssh_userauth_publickey(session, nullptr, key.get()), address, "the key " + file);
-}
-
-}  // namespace
-
-Result<void> authenticate(ssh_session session, const Address& address) {
-  if (!address.key.empty()) return authenticate_by_file(session, address);
-  const int code = ssh_userauth_publickey_auto(session, nullptr, "");
-  return outcome(session, code, address, "any key of ssh-agent or ~/.ssh");
+std::string known_hosts_file(const Address& address) {
+  if (!address.known_hosts.empty()) return address.known_hosts.string();
+  const char* home = std::getenv("HOME");
+  return std::string(home == nullptr ? "~" : home) + "/.ssh/known_hosts";
 }
 
 }  // namespace faultline::live::ssh

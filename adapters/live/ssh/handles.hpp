@@ -2,7 +2,6 @@
 #pragma once
 
 #include <libssh/libssh.h>
-#include <libssh/sftp.h>
 
 #include <memory>
 #include <string>
@@ -32,26 +31,32 @@ inline void end_channel(ssh_channel channel) {
 using SessionHandle = std::unique_ptr<std::remove_pointer_t<ssh_session>, Freer<end_session>>;
 using ChannelHandle = std::unique_ptr<std::remove_pointer_t<ssh_channel>, Freer<end_channel>>;
 using KeyHandle = std::unique_ptr<std::remove_pointer_t<ssh_key>, Freer<ssh_key_free>>;
-using SftpHandle = std::unique_ptr<std::remove_pointer_t<sftp_session>, Freer<sftp_free>>;
-using FileHandle = std::unique_ptr<std::remove_pointer_t<sftp_file>, Freer<sftp_close>>;
 
 struct Session::Impl {
   Address address;
   SessionHandle session;
-  SftpHandle sftp;  // opened when it is needed first; goes before the session
 
   [[nodiscard]] std::string last_error() const { return ssh_get_error(session.get()); }
   [[nodiscard]] Error failed(const std::string& what) const {
     return Error::environment(address.to_string() + ": " + what + ": " + last_error());
   }
   Result<ChannelHandle> start(const std::string& command);
-  Result<sftp_session> files();
 };
 
 // A TCP connection within the limit; the kernel ends it after that silence.
 Result<int> connect_to(const Address& address);
 // Compares the server's key with known_hosts.
 Result<void> check_host_key(ssh_session session, const Address& address);
-Result<void> authenticate(ssh_session session, const Address& address);
+// The file that the address means.
+std::string known_hosts_file(const Address& address);
+
+// One way in: a key file, or a key of ssh-agent as that lists it.
+struct Credential {
+  std::string file, of_agent;
+};
+// In the order in which they are to be tried. Bad input: the key that is named cannot be used.
+Result<std::vector<Credential>> credentials_of(const Address& address);
+// SSH_AUTH_….
+int offer(ssh_session session, const Credential& credential);
 
 }  // namespace faultline::live::ssh

@@ -28,15 +28,29 @@ Result<void> configure(ssh_session session, const Address& address, int socket) 
   const int port = address.port;
   const long seconds =
       std::max<long>(1, std::chrono::duration_cast<std::chrono::seconds>(address.connect_limit * 3).count());
-  const bool done = ssh_options_set(session, SSH_OPTIONS_PROCESS_CONFIG, &no_config) == SSH_OK &&
-                    set(session, SSH_OPTIONS_HOST, address.host) &&
-                    ssh_options_set(session, SSH_OPTIONS_PORT, &port) == SSH_OK &&
-                    set(session, SSH_OPTIONS_USER, address.user) &&
-                    set(session, SSH_OPTIONS_KNOWNHOSTS, address.known_hosts.string()) &&
-                    ssh_options_set(session, SSH_OPTIONS_TIMEOUT, &seconds) == SSH_OK &&
-                    ssh_options_set(session, SSH_OPTIONS_FD, &socket) == SSH_OK;
+  const bool done =
+      ssh_options_set(session, SSH_OPTIONS_PROCESS_CONFIG, &no_config) == SSH_OK &&
+      set(session, SSH_OPTIONS_HOST, address.host) && ssh_options_set(session, SSH_OPTIONS_PORT, &port) == SSH_OK &&
+      set(session, SSH_OPTIONS_USER, address.user) && set(session, SSH_OPTIONS_KNOWNHOSTS, known_hosts_file(address)) &&
+      ssh_options_set(session, SSH_OPTIONS_TIMEOUT, &seconds) == SSH_OK &&
+      (socket < 0 ? set(session, SSH_OPTIONS_PROXYCOMMAND, address.proxy_command)
+                  : ssh_options_set(session, SSH_OPTIONS_FD, &socket) == SSH_OK);
   if (done) return {};
   return Error::bad_input(address.to_string() + ": unusable as an ssh address: " + ssh_get_error(session));
+}
+
+// With a server that is who it should be.
+Result<SessionHandle> shake_hands(const Address& address) {
+  SessionHandle session(ssh_new());
+  if (!session) return Error::environment("no memory for an ssh session");
+  const auto socket = address.proxy_command.empty() ? connect_to(address) : Result<int>(-1);
+  if (!socket) return socket.error();
+  if (auto configured = configure(session.get(), address, socket.value()); !configured)
+    return ::close(socket.value()), configured.error();
+  if (ssh_connect(session.get()) != SSH_OK)
+    return Error::environment(address.to_string() + ": cannot connect: " + ssh_get_error(session.get()));
+  if (auto known = check_host_key(session.get(), address); !known) return known.error();
+  return session;
 }
 
 // -1: there is none yet.
@@ -109,24 +123,26 @@ Session::Session(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Session::~Session() = default;
 
 Result<std::unique_ptr<Session>> Session::connect(const Address& address) {
-  const auto socket = connect_to(address);
-  if (!socket) return socket.error();
-  auto impl = std::make_unique<Impl>();
-  impl->address = address;
-  impl->session.reset(ssh_new());
-  if (!impl->session) {
-    ::close(socket.value());
-    return Error::environment("no memory for an ssh session");
+  const auto credentials = credentials_of(address);
+  if (!credentials) return credentials.error();
+  auto session = shake_hands(address);
+  bool is_fresh = true;
+  for (auto credential = credentials.value().begin(); session && credential != credentials.value().end();) {
+    const int outcome = offer(session.value().get(), *credential);
+    if (outcome == SSH_AUTH_SUCCESS)
+      return std::unique_ptr<Session>(new Session(std::make_unique<Impl>(Impl{address, std::move(session).value()})));
+    if (outcome == SSH_AUTH_ERROR && is_fresh)
+      return Error::environment(address.to_string() + ": cannot authenticate: " + ssh_get_error(session.value().get()));
+    // A server that has hung up after too many keys is called again.
+    is_fresh = outcome == SSH_AUTH_ERROR || ssh_is_connected(session.value().get()) == 0;
+    if (is_fresh) session = shake_hands(address);
+    if (outcome != SSH_AUTH_ERROR) ++credential;
   }
-  ssh_session session = impl->session.get();
-  if (auto configured = configure(session, address, socket.value()); !configured) {
-    ::close(socket.value());
-    return configured.error();
-  }
-  if (ssh_connect(session) != SSH_OK) return impl->failed("cannot connect");
-  if (auto known = check_host_key(session, address); !known) return known.error();
-  if (auto let_in = authenticate(session, address); !let_in) return let_in.error();
-  return std::unique_ptr<Session>(new Session(std::move(impl)));
+  if (!session) return session.error();
+  return Error::bad_input(
+      address.to_string() + ": refused key: the server does not accept " +
+          (address.key.empty() ? "any key of ssh-agent or ~/.ssh" : "the key " + address.key.string()),
+      "add the public key to ~/.ssh/authorized_keys on the node, or name another key or user");
 }
 
 Result<ChannelHandle> Session::Impl::start(const std::string& command) {
@@ -145,10 +161,15 @@ Result<Channel> Session::open(const std::string& command) {
   return Channel(std::move(opened));
 }
 
-Result<CommandResult> Session::run(const std::string& command, Duration limit) {
+Result<CommandResult> Session::run(const std::string& command, Duration limit, std::string_view input) {
   auto started = impl_->start(command);
   if (!started) return started.error();
   ssh_channel channel = started.value().get();
+  for (int n = 0; !input.empty(); input.remove_prefix(static_cast<std::size_t>(n))) {
+    n = ssh_channel_write(channel, input.data(),
+                          static_cast<std::uint32_t>(std::min<std::size_t>(input.size(), 1 << 16)));
+    if (n <= 0) break;
+  }
   ssh_channel_send_eof(channel);
   CommandResult result;
   const auto until = Clock::now() + limit;

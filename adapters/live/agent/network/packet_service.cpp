@@ -36,8 +36,8 @@ Result<void> queues_work() {
   return tool ? Result<void>() : tool.error();
 }
 
-PacketService::PacketService(std::string run_id, std::string node, std::string harness, Leftovers& journal)
-    : harness_(std::move(harness)), name_(rules_name(run_id, node)), journal_(journal) {}
+PacketService::PacketService(std::string run_id, std::string node, Leftovers& journal)
+    : name_(rules_name(run_id, node)), journal_(journal) {}
 
 bool PacketService::knows(const std::string& what) {
   constexpr std::array<std::string_view, 9> all{"filter", "drop", "dropped", "shape", "tap",
@@ -59,7 +59,8 @@ Result<Json> PacketService::perform(const std::string& what, const Json& request
   }
   if (what == "sound") return sound(request);
   if (!echo_) {
-    auto echo = Echo::start(address_, std::set<std::string>(sources_.begin(), sources_.end()));
+    auto echo =
+        Echo::start(request.at("address").get<std::string>(), request.at("sources").get<std::set<std::string>>());
     if (!echo) return echo.error();
     echo_ = std::move(echo).value();
   }
@@ -71,11 +72,12 @@ Result<Json> PacketService::filter(const Json& request) {
   if (!tool) return tool.error();
   sources_ = request.at("sources").get<std::vector<std::string>>();
   address_ = request.at("address").get<std::string>();
-  filter_tool_ = to_string(tool.value());
+  ports_ = request.at("ports").get<PortSet>();
+  filter_tool_ = with_its_table(to_string(tool.value()));
   auto intent = journal_.intend_filter(filter_tool_, name_);
   if (!intent) return intent.error();
   filter_intent_ = intent.value();
-  FilterSpec plan{.name = name_, .harness = harness_, .sources = sources_};
+  FilterSpec plan{.name = name_, .sources = sources_, .ports = ports_};
   if (request.contains("clients")) {
     plan.clients = request["clients"].at("from").get<std::string>();
     plan.client_port = request["clients"].at("port").get<std::uint16_t>();
@@ -119,14 +121,14 @@ Result<std::size_t> PacketService::ready_queue() {
   if (!queue_) {
     const auto tool = choose_queue_tool();
     if (!tool) return tool.error();
-    queue_tool_ = tool.value() == FilterTool::nft ? to_string(FilterTool::nft) : iptables_mangle;
+    queue_tool_ = tool.value() == FilterTool::nft ? to_string(FilterTool::nft) : with_its_table(iptables_mangle);
     auto intent = journal_.intend_filter(queue_tool_, queue_name(name_));
     if (!intent) return intent.error();
     queue_intent_ = intent.value();
     std::vector<PacketQueue::Place> places;
     for (std::size_t i = 0; i < sources_.size(); ++i)
       places.push_back({.name_space = {}, .address = sources_[i], .judged = i == self});
-    queue_ = std::make_unique<PacketQueue>(tool.value(), name_, std::move(places));
+    queue_ = std::make_unique<PacketQueue>(tool.value(), name_, std::move(places), ports_);
   }
   return self;
 }

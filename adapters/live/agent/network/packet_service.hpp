@@ -1,6 +1,6 @@
 // PacketService: what happens to packets on their way into one node: who is dropped (PacketFilter), and what the others suffer (PacketQueue).
 //
-//   filter   harness address sources [clients]   declares who may be dropped, queued, and heard as probes; `address` is the node's own;
+//   filter   address sources ports [clients]   declares who may be dropped, queued, and heard as probes; `address` is the node's own;
 //                                         clients: {"from":address,"port":n}: where their connections come from and go to
 //   drop     sources [clients]            positions in `sources` that are dropped from now on; of clients [[first,last],…], the ports their
 //                                         connections come from
@@ -9,7 +9,7 @@
 //   tap      system                       looks at every packet from now on, for frames of the system's connections between nodes
 //   watch    frames                       [{"frame","from":position,"nth","holds"}]: those that are awaited, these and no others
 //   met      [let_go]                     {"met":[…]}: those that have passed, by their positions in `frames`; see MetEvents
-//   echo                                  {"port"}: answers probes until the end
+//   echo     address sources              {"port"}: answers probes until the end
 //   sound    to count pace_ns limit_ns    a train of probes to an echo and back, as traffic_json.hpp has it
 //
 // The queue's rules let packets pass when nobody judges them, so that a keeper that died holds nothing back; its journal removes them.
@@ -32,8 +32,8 @@ namespace faultline::live::agent {
 
 class PacketService {
  public:
-  // `harness`: the address of its connection. The journal outlives it.
-  PacketService(std::string run_id, std::string node, std::string harness, Leftovers& journal);
+  // The journal outlives it.
+  PacketService(std::string run_id, std::string node, Leftovers& journal);
 
   static bool knows(const std::string& what);
   Result<nlohmann::json> perform(const std::string& what, const nlohmann::json& request);
@@ -52,7 +52,8 @@ class PacketService {
   // Makes it, and its place in the journal, unless it is there; the node's own position.
   Result<std::size_t> ready_queue();
 
-  std::string harness_, name_, address_;
+  std::string name_, address_;
+  PortSet ports_;
   std::vector<std::string> sources_;
   Leftovers& journal_;
   std::optional<PacketFilter> filter_;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <faultline/live/local_cluster.hpp>
+#include <faultline/live/running_target.hpp>
 #include <faultline/live/target.hpp>
 #include <faultline/live/target_row.hpp>
 #include <faultline/workload.hpp>
@@ -33,6 +34,8 @@ struct TargetOptions {
   std::uint64_t snapshot_entries = 1000;  // small enough that a short run takes snapshots too
   Duration operation_timeout = std::chrono::seconds(5);
   Duration ready_limit = std::chrono::seconds(60);
+  EndpointsOptions
+      access;  // its certificates, user and password, for daemons that the user's commands start. REQUIRES: they can be used
 };
 
 // What all targets on a LocalCluster share. The derived class makes the cluster, and tears it down while its callbacks still work.
@@ -68,12 +71,14 @@ struct SystemControl {
   // REQUIRED. How to start `self`: the arguments behind the program, and the environment.
   NodeSpec (*node_spec)(const TargetOptions& options, const NodePlace& self, std::span<const NodePlace> all);
   // REQUIRED. One attempt: the node's version if it serves, else why not yet.
-  Result<std::string> (*ready)(const Endpoint& node, Duration limit);
-  bool (*leads)(const Endpoint& node, Duration limit) = nullptr;
+  std::function<Result<std::string>(const Endpoint& node, Duration limit)> ready;
+  std::function<bool(const Endpoint& node, Duration limit)> leads;
   // REQUIRED.
   std::function<std::unique_ptr<Client>(boost::asio::any_io_executor, const NodeName&, const ClientRoute&)> client;
   // REQUIRED. For Target::describe(), which adds the network.
   std::map<std::string, std::string> (*describe)(const TargetOptions& options, const Daemons& daemons);
+  // Those of this run, through that node, where data outlives it.
+  std::function<Result<void>(const Endpoint& node)> remove_keys;
   // See LocalClusterOptions.
   MakeFramer framer;
   std::function<std::unique_ptr<RoleSource>(const NodePlace& node)> roles;

@@ -44,7 +44,9 @@ struct Endpoint {
   std::string host;
   std::uint16_t port = 0;
 
-  [[nodiscard]] std::string to_string() const { return host + ":" + std::to_string(port); }
+  [[nodiscard]] std::string to_string() const {
+    return (host.find(':') == std::string::npos ? host : "[" + host + "]") + ":" + std::to_string(port);
+  }
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
 

@@ -10,7 +10,40 @@ namespace {
 
 std::string counter_name(std::size_t source) { return "from_" + std::to_string(source); }
 
+std::string ip_family(const FilterSpec& plan) {
+  return !plan.sources.empty() && plan.sources[0].find(':') != std::string::npos ? "ip6" : "ip";
+}
+
+constexpr std::string_view and_table = "+table";
+std::string table_of(const std::string& tool) { return tool.starts_with(iptables_mangle) ? "mangle" : "filter"; }
+
+void remove_if_empty(const std::string& table) {
+  const auto listing = run_checked({"nft", "list", "table", "ip", table}, "", "");
+  std::istringstream lines(listing ? listing.value() : "");
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("\t\t") && !line.ends_with("policy accept;")) return;
+  }
+  if (listing) (void)run_checked({"nft", "delete", "table", "ip", table}, "", "").ok();
+}
+
 }  // namespace
+
+std::vector<std::string> port_matches(const PortSet& ports, FilterTool tool) {
+  std::vector<std::string> matches(ports.empty() ? 1 : 0);
+  for (const auto& [protocol, port] : ports) {
+    for (const char* end : {"sport ", "dport "})
+      matches.push_back((tool == FilterTool::nft ? " " + protocol + " " : " -p " + protocol + " --") + end +
+                        std::to_string(port));
+  }
+  return matches;
+}
+
+std::string with_its_table(const std::string& tool) {
+  const auto tables = run_checked({"nft", "list", "tables"}, "", "");
+  const bool is_new =
+      tool != "nft" && tables && tables.value().find("table ip " + table_of(tool) + "\n") == std::string::npos;
+  return is_new ? tool + std::string(and_table) : tool;
+}
 
 Result<FilterTool> choose_filter_tool() {
   if (find_program("nft").ok()) return FilterTool::nft;
@@ -21,7 +54,7 @@ Result<FilterTool> choose_filter_tool() {
 const char* to_string(FilterTool tool) { return tool == FilterTool::nft ? "nft" : "iptables"; }
 
 std::string nft_setup(const FilterSpec& plan) {
-  std::string text = "table ip " + plan.name + " {\n";
+  std::string text = "table " + ip_family(plan) + " " + plan.name + " {\n";
   for (std::size_t i = 0; i < plan.sources.size(); ++i) text += "  counter " + counter_name(i) + " { }\n";
   text += "  counter from_others { }\n";
   text += "  chain input { type filter hook input priority -300; policy accept; }\n";
@@ -30,7 +63,7 @@ std::string nft_setup(const FilterSpec& plan) {
 }
 
 std::string nft_rules(const FilterSpec& plan, const Dropped& dropped) {
-  const std::string chain = "ip " + plan.name + " input";
+  const std::string chain = ip_family(plan) + " " + plan.name + " input";
   const std::string output = "ip " + plan.name + " output";
   std::string text = "flush chain " + chain + "\n";
   if (!plan.clients.empty()) text += "flush chain " + output + "\n";
@@ -43,9 +76,11 @@ std::string nft_rules(const FilterSpec& plan, const Dropped& dropped) {
     text += "add rule " + output + " ip daddr " + plan.clients + " tcp sport " + port + " tcp dport " + range +
             " counter name \"from_others\" drop\n";
   }
-  text += "add rule " + chain + " ip saddr " + plan.harness + " accept\n";
+  if (!plan.harness.empty()) text += "add rule " + chain + " ip saddr " + plan.harness + " accept\n";
   for (const auto i : dropped.sources) {
-    text += "add rule " + chain + " ip saddr " + plan.sources[i] + " counter name \"" + counter_name(i) + "\" drop\n";
+    for (const std::string& match : port_matches(plan.ports, FilterTool::nft))
+      text += "add rule " + chain + " " + ip_family(plan) + " saddr " + plan.sources[i] + match + " counter name \"" +
+              counter_name(i) + "\" drop\n";
   }
   for (const auto& address : dropped.others)
     text += "add rule " + chain + " ip saddr " + address + " counter name \"from_others\" drop\n";
@@ -71,8 +106,11 @@ std::string iptables_rules(const FilterSpec& plan, const Dropped& dropped) {
     text +=
         "-A " + output + " -d " + plan.clients + " -p tcp -m tcp --sport " + port + " --dport " + range + " -j DROP\n";
   }
-  if (!dropped.empty()) text += "-A " + plan.name + " -s " + plan.harness + " -j ACCEPT\n";
-  for (const auto i : dropped.sources) text += "-A " + plan.name + " -s " + plan.sources[i] + " -j DROP\n";
+  if (!dropped.empty() && !plan.harness.empty()) text += "-A " + plan.name + " -s " + plan.harness + " -j ACCEPT\n";
+  for (const auto i : dropped.sources) {
+    for (const std::string& match : port_matches(plan.ports, FilterTool::iptables))
+      text += "-A " + plan.name + " -s " + plan.sources[i] + match + " -j DROP\n";
+  }
   for (const auto& address : dropped.others) text += "-A " + plan.name + " -s " + address + " -j DROP\n";
   return text + "COMMIT\n";
 }
@@ -106,12 +144,14 @@ Result<bool> remove_filter(const std::string& tool, const std::string& name) {
   if (tool == to_string(FilterTool::nft)) {
     auto tables = run_checked({"nft", "list", "tables"}, "", "");
     if (!tables) return tables.error();
-    if ((tables.value() + "\n").find("table ip " + name + "\n") == std::string::npos) return false;
-    auto removed = run_checked({"nft", "-f", "-"}, "delete table ip " + name + "\n", "");
+    const std::string table =
+        (tables.value().find("ip6 " + name + "\n") == std::string::npos ? "table ip " : "table ip6 ") + name + "\n";
+    if (tables.value().find(table) == std::string::npos) return false;
+    auto removed = run_checked({"nft", "-f", "-"}, "delete " + table, "");
     if (!removed) return removed.error();
     return true;
   }
-  const std::string table = tool == iptables_mangle ? "mangle" : "filter";
+  const std::string table = table_of(tool);
   auto rules = run_checked({"iptables-save", "-t", table}, "", "");
   if (!rules) return rules.error();
   std::string batch;
@@ -124,6 +164,7 @@ Result<bool> remove_filter(const std::string& tool, const std::string& name) {
   if (batch.empty()) return false;
   auto removed = run_checked({"iptables-restore", "--noflush", "-w", "5"}, "*" + table + "\n" + batch + "COMMIT\n", "");
   if (!removed) return removed.error();
+  if (tool.ends_with(and_table)) remove_if_empty(table);
   return true;
 }
 
@@ -155,7 +196,7 @@ Result<void> PacketFilter::drop(const Dropped& dropped) {
 
 Result<std::int64_t> PacketFilter::dropped_packets() {
   if (tool_ == FilterTool::nft) {
-    auto listing = run_checked({"nft", "list", "counters", "table", "ip", plan_.name}, "", name_space_);
+    auto listing = run_checked({"nft", "list", "counters", "table", ip_family(plan_), plan_.name}, "", name_space_);
     if (!listing) return listing.error();
     return nft_packets(listing.value());
   }
@@ -167,7 +208,7 @@ Result<std::int64_t> PacketFilter::dropped_packets() {
 
 Result<bool> PacketFilter::has_rules() const {
   const bool nft = tool_ == FilterTool::nft;
-  auto listing = nft ? run_checked({"nft", "list", "chain", "ip", plan_.name, "input"}, "", name_space_)
+  auto listing = nft ? run_checked({"nft", "list", "chain", ip_family(plan_), plan_.name, "input"}, "", name_space_)
                      : run_checked({"iptables-save", "-t", "filter"}, "", name_space_);
   if (!listing) return listing.error();
   return listing.value().find(nft ? "drop" : "-j DROP") != std::string::npos;

@@ -22,14 +22,20 @@ enum class FilterTool { nft, iptables };
 Result<FilterTool> choose_filter_tool();
 const char* to_string(FilterTool tool);
 
+// With "tcp" or "udp".
+using PortSet = std::set<std::pair<std::string, std::uint16_t>>;
+// The parts of rules for packets from or to these ports, one for each rule; without ports, one that matches all.
+std::vector<std::string> port_matches(const PortSet& ports, FilterTool tool);
+
 // Addresses of everybody, so that counters can be declared once: they survive a change of rules.
 struct FilterSpec {
   std::string name;                  // of table or chain: letters, digits, underscore
-  std::string harness;               // IPv4 address never dropped, but for connections of clients
-  std::vector<std::string> sources;  // IPv4 addresses that may be dropped
+  std::string harness;               // IPv4 address never dropped, but for connections of clients; may be empty
+  std::vector<std::string> sources;  // addresses that may be dropped: IPv4, or with nft all IPv6
   // Connections of clients that may be dropped come from this IPv4 address to this port; empty: none may be.
   std::string clients;
   std::uint16_t client_port = 0;
+  PortSet ports;  // of the sources, only packets from or to these are touched; empty: all
 };
 
 // What is dropped: in, and of connections of clients also out.
@@ -56,6 +62,9 @@ std::int64_t iptables_packets(const std::string& listing, const std::string& nam
 // Removes table or chain of that name from the calling thread's namespace. True: it was there. `tool` is nft, iptables or iptables_mangle.
 inline constexpr const char* iptables_mangle = "iptables-mangle";  // where queues are
 Result<bool> remove_filter(const std::string& tool, const std::string& name);
+
+// `tool` for a later remove_filter(), such that a table which iptables is about to make goes as well, if it is empty by then.
+std::string with_its_table(const std::string& tool);
 
 class PacketFilter {
  public:

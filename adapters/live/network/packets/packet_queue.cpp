@@ -51,8 +51,9 @@ std::string nft_queue_rules(const FilterSpec& plan, const std::set<std::size_t>&
                      " input { type filter hook input priority -150; policy accept; }\nflush chain " + table +
                      " input\n";
   for (const auto i : queued) {
-    text += "add rule " + table + " input ip saddr " + plan.sources[i] + " meta mark != " + std::to_string(copy_mark) +
-            " queue num " + std::to_string(queue_number) + " bypass\n";
+    for (const std::string& match : port_matches(plan.ports, FilterTool::nft))
+      text += "add rule " + table + " input ip saddr " + plan.sources[i] + match +
+              " meta mark != " + std::to_string(copy_mark) + " queue num " + std::to_string(queue_number) + " bypass\n";
   }
   return text;
 }
@@ -61,8 +62,9 @@ std::string iptables_queue_rules(const FilterSpec& plan, const std::set<std::siz
   const std::string chain = queue_name(plan.name);
   std::string text = "*mangle\n:" + chain + " - [0:0]\n";  // declaring a chain of one's own empties it
   for (const auto i : queued) {
-    text += "-A " + chain + " -s " + plan.sources[i] + " -m mark ! --mark " + std::to_string(copy_mark) +
-            " -j NFQUEUE --queue-num " + std::to_string(queue_number) + " --queue-bypass\n";
+    for (const std::string& match : port_matches(plan.ports, FilterTool::iptables))
+      text += "-A " + chain + " -s " + plan.sources[i] + match + " -m mark ! --mark " + std::to_string(copy_mark) +
+              " -j NFQUEUE --queue-num " + std::to_string(queue_number) + " --queue-bypass\n";
   }
   return text + "COMMIT\n";
 }
@@ -253,15 +255,19 @@ class PacketQueue::Judge {
   std::thread thread_;
 };
 
-PacketQueue::PacketQueue(FilterTool tool, std::string name, std::vector<Place> places)
-    : tool_(tool), name_(std::move(name)), places_(std::move(places)), queued_(places_.size()) {}
+PacketQueue::PacketQueue(FilterTool tool, std::string name, std::vector<Place> places, PortSet ports)
+    : tool_(tool),
+      name_(std::move(name)),
+      places_(std::move(places)),
+      ports_(std::move(ports)),
+      queued_(places_.size()) {}
 
 PacketQueue::~PacketQueue() { stop(); }
 
 void PacketQueue::stop() { judge_.reset(); }
 
 FilterSpec PacketQueue::plan() const {
-  FilterSpec plan{.name = name_, .harness = {}, .sources = {}};
+  FilterSpec plan{.name = name_, .ports = ports_};
   for (const Place& place : places_) plan.sources.push_back(place.address);
   return plan;
 }

@@ -53,7 +53,7 @@ class PacketQueue {
   using Pairs = std::map<std::pair<std::size_t, std::size_t>, LinkFaults>;
 
   // `name`: letters, digits, underscore; queue_name() of it is that of the table or chain of rules.
-  PacketQueue(FilterTool tool, std::string name, std::vector<Place> places);
+  PacketQueue(FilterTool tool, std::string name, std::vector<Place> places, PortSet ports = {});
   ~PacketQueue();
   PacketQueue(const PacketQueue&) = delete;
   PacketQueue& operator=(const PacketQueue&) = delete;
@@ -80,6 +80,7 @@ class PacketQueue {
   FilterTool tool_;
   std::string name_;
   std::vector<Place> places_;
+  PortSet ports_;                              // see FilterSpec
   std::vector<std::set<std::size_t>> queued_;  // by place: the sources with a rule
   std::set<std::size_t> loaded_;               // places that have our table, or chain and the jump into it
   std::unique_ptr<Judge> judge_;

@@ -112,6 +112,11 @@ TEST(Inventory, AFileThatIsNoTomlOrHasNoNodesSaysWhere) {
 
 TEST(Inventory, SecretsAreMaskedWhereverTheyOccur) {
   EXPECT_EQ(masked("a=hunter22&b=hunter22hunter22", {"hunter22"}), "a=***&b=******");
+  for (const char* printed : {R"(pass\"word\nlast)", "pass%22word%0Alast", R"(pass\\\"word\\nlast)",
+                              "pass&quot;word&#10;last", "pa\nss\"word\r\n  last"})
+    EXPECT_EQ(masked(std::string("<") + printed + ">", {"pass\"word\nlast"}), "<***>");
+  EXPECT_EQ(masked("10:00:00 info: first\n10:00:00 info: second", {"first\nsecond"}),
+            "10:00:00 info: ***\n10:00:00 info: ***");
   EXPECT_EQ(masked("nothing", {"hunter22", ""}), "nothing");
 }
 

@@ -65,7 +65,7 @@ TEST(RemoteLink, ANodeThatHasHealedItselfIsLostAndSaysWhy) {
   EXPECT_TRUE(link.is_lost());
 }
 
-TEST(RemoteLink, CommandsSayTheirStatusAndFilesKeepTheirBytes) {
+TEST(RemoteLink, CommandsSayTheirStatusAndGetTheirInput) {
   if (!test::can_host_nodes()) return;
   Nodes nodes({"n1"});
   auto session = ssh::Session::connect(nodes.parsed().nodes.front().ssh);
@@ -83,17 +83,7 @@ TEST(RemoteLink, CommandsSayTheirStatusAndFilesKeepTheirBytes) {
   EXPECT_FALSE(session.value()->run("sleep 5", std::chrono::milliseconds(300)).ok());
   std::string bytes;
   for (int i = 0; i < 300000; ++i) bytes += static_cast<char>(i * 7 % 256);
-  std::ofstream(nodes.folder() / "local", std::ios::binary) << bytes;
-  const std::string there = (nodes.folder() / "there").string();
-  ASSERT_TRUE(is_ok(session.value()->upload(nodes.folder() / "local", there, 0640)));
-  EXPECT_EQ(live::test::read_file(there), bytes);
-  EXPECT_EQ(fs::status(there).permissions(), fs::perms(0640));
-  ASSERT_TRUE(is_ok(session.value()->upload(nodes.folder() / "id.pub", there, 0600))) << "it is replaced";
-  ASSERT_TRUE(is_ok(session.value()->download(there, nodes.folder() / "back", 16)));
-  EXPECT_EQ(live::test::read_file(nodes.folder() / "back"),
-            live::test::read_file(there).substr(fs::file_size(there) - 16));
-  EXPECT_FALSE(session.value()->download(there + "not", nodes.folder() / "back", 16).ok());
-  EXPECT_EQ(session.value()->files(nodes.folder().path().string() + "/nowhere").value().size(), 0U);
+  EXPECT_EQ(session.value()->run("cat", std::chrono::seconds(20), bytes).value().output, bytes);
 }
 
 TEST(RemoteLink, AnUploadThatIsNotWhatItsNameSaysIsReplaced) {
@@ -269,9 +259,8 @@ TEST(RemoteLease, WhatADeadHarnessLeftIsHealedByItsJournalBeforeTheLeaseLapses) 
   ASSERT_TRUE(eventually([&] { return fs::exists(broken) && fs::file_size(broken) > 0; }));
   ::kill(harness, SIGKILL);
   ::waitpid(harness, nullptr, 0);
-  // One keeper dies, too: its journal on the node does.
+  // One keeper dies, too: its guard heals that node.
   for (const pid_t pid : test::agents_in(nodes.state("n2"))) ::kill(pid, SIGKILL);
-  EXPECT_NE(nodes.rules("n2"), "");
   const auto first = nodes.faultline({"doctor", "--heal"});
   EXPECT_EQ(first.status, 0) << first.output << first.errors;
   EXPECT_NE(first.output.find("node n1: resumed process"), std::string::npos) << first.output;

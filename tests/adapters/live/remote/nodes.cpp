@@ -54,6 +54,7 @@ Nodes::Nodes(std::vector<NodeName> names) : names_(std::move(names)) {
       make_network({.nodes = names_, .run_id = run_id_, .kind = NetworkKind::namespaces, .leftovers = journal_.get()})
           .value();
   if (auto up = network_->set_up(); !up) throw std::runtime_error(up.error().to_string());
+  ::setenv("FAULTLINE_YES", "1", 1);
   make_keys();
   std::error_code ignored;
   fs::create_directories("/run/sshd", ignored);
@@ -90,7 +91,7 @@ void Nodes::make_keys() {
         << "Port 22\nListenAddress " << address(name) << "\nHostKey " << host_key << "\nAuthorizedKeysFile "
         << (folder_ / "authorized_keys").string()
         << "\nPidFile none\nStrictModes no\nUsePAM no\nPermitRootLogin prohibit-password\nPasswordAuthentication no\n"
-           "MaxStartups 100\nSubsystem sftp internal-sftp\n";
+           "MaxStartups 100\n";
   }
 }
 
@@ -149,8 +150,7 @@ std::string Nodes::rules(const NodeName& node) const {
   const auto listed = run_checked({"nft", "list", "tables"}, "", network_->name_space(node).string());
   std::istringstream lines(listed ? listed.value() : "");
   for (std::string line; std::getline(lines, line);) {
-    // That one iptables makes and never removes, whoever uses it; its chains are looked at below.
-    if (line.find(run_id_) == std::string::npos && line != "table ip mangle") ours += line + "\n";
+    if (line.find(run_id_) == std::string::npos) ours += line + "\n";
   }
   const auto chains = run_checked({"iptables-save", "-t", "mangle"}, "", network_->name_space(node).string());
   std::istringstream mangled(chains ? chains.value() : "");

@@ -23,9 +23,18 @@ struct RemoteOptions {
   std::filesystem::path agent;       // the faultline-agent to upload; empty: the one beside this program
   // What is worth telling: what earlier runs had left on the nodes. Called in the thread that opens.
   std::function<void(const std::string&)> note;
+  std::string program;         // what is started unless the inventory says otherwise
+  std::size_t more_ports = 0;  // see NetworkNeeds
 };
 
 std::shared_ptr<Machines> make_machines(RemoteOptions options);
+
+// Host by host, what a run would execute and touch. No host is asked.
+std::string plan_of(const RemoteOptions& options);
+// Whether all hosts have had a run of this plan. Changes nothing there.
+Result<bool> has_run_before(const RemoteOptions& options);
+// Heals, and removes all that runs keep on the hosts; what was done.
+Result<std::vector<std::string>> uninstall(const RemoteOptions& options);
 
 // A HealNode for heal_leftovers().
 Result<std::vector<std::string>> heal_node(const std::string& run_id, const std::string& node,

@@ -1,8 +1,8 @@
-// Session: one ssh connection to one node, with commands, files and channels of lines over it (libssh).
+// Session: one ssh connection to one node, with commands and channels of lines over it (libssh).
 //
 // The server's host key must be in known_hosts: an unknown or another key fails, naming the remedy, unless the check is switched off. The
 // user is authenticated by the key file, or by ssh-agent and the usual key files where none is named; nothing ever asks for a password or
-// a passphrase. The user's ssh_config is not read: what is given here is all that counts. Keys are read, used and never shown: messages
+// a passphrase. What ssh_config says must be filled in by the caller. Keys are read, used and never shown: messages
 // hold addresses, paths and fingerprints only.
 //
 // A connection that stays silent is given up after silence_limit: the kernel then ends it, and the call under way fails.
@@ -27,9 +27,11 @@ struct Address {
   std::string host;  // name or address
   std::uint16_t port = 22;
   std::string user;                   // empty: the one who runs this
-  std::filesystem::path key;          // empty: ssh-agent, then ~/.ssh/id_*
+  std::filesystem::path key;          // empty: ~/.ssh/id_*, then ssh-agent
   std::filesystem::path known_hosts;  // empty: ~/.ssh/known_hosts
   bool check_host_key = true;
+  std::vector<std::string> identities;  // without `key`: tried before ssh-agent, instead of ~/.ssh/id_*
+  std::string proxy_command;            // for /bin/sh, whose input and output are the connection; empty: TCP
   Duration connect_limit = std::chrono::seconds(3);  // for the connection alone; the handshake gets three times that
   Duration silence_limit = std::chrono::seconds(5);
 
@@ -69,15 +71,8 @@ class Session {
   Session& operator=(const Session&) = delete;
 
   // Runs it by the user's shell, to its end. A status other than 0 is not an error.
-  Result<CommandResult> run(const std::string& command, Duration limit);
+  Result<CommandResult> run(const std::string& command, Duration limit, std::string_view input = {});
   Result<Channel> open(const std::string& command);
-
-  // Writes a whole file; it is complete or absent under its name, never half there. The folder must exist.
-  Result<void> upload(const std::filesystem::path& local, const std::string& remote, unsigned mode);
-  // Fetches a whole file, at most `most` bytes of it, the last ones.
-  Result<void> download(const std::string& remote, const std::filesystem::path& local, std::uint64_t most);
-  // The names of a folder's regular files; none if there is no such folder.
-  Result<std::vector<std::string>> files(const std::string& folder);
 
  private:
   struct Impl;
