@@ -9,7 +9,7 @@ set_tests_properties(browser.shell_is_what_the_sources_make PROPERTIES FIXTURES_
                      TIMEOUT 120)
 
 add_test(NAME browser.pages COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/pages_test.sh" "$<TARGET_FILE:reports_test>" "${web}"
-                                    "${CMAKE_BINARY_DIR}/browser")
+                                    "${CMAKE_BINARY_DIR}/browser" "$<TARGET_FILE:faultline>")
 set_tests_properties(browser.pages PROPERTIES FIXTURES_REQUIRED node_modules SKIP_RETURN_CODE ${skipped} TIMEOUT 900 PROCESSORS 2
                      COST 120)
 

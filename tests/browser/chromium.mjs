@@ -18,7 +18,7 @@ export function launch() {
 
 // Opens a file; `said` collects whatever must not be: console messages, errors, dialogs, requests beyond the page.
 export async function open(browser, path, options = {}) {
-  const {hash = '', script = true, ...rest} = options;
+  const {hash = '', script = true, paints = script, ...rest} = options;
   const context = await browser.newContext({viewport: {width: 1240, height: 700}, javaScriptEnabled: script, ...rest});
   context.setDefaultTimeout(patience);
   const page = await context.newPage();
@@ -31,6 +31,6 @@ export async function open(browser, path, options = {}) {
     if (request.url().split('#')[0] !== url && !request.url().startsWith('data:')) said.push(`request: ${request.url()}`);
   });
   await page.goto(url + hash);
-  if (script) await page.waitForFunction(() => document.documentElement.dataset.painted !== undefined);
+  if (paints) await page.waitForFunction(() => document.documentElement.dataset.painted !== undefined);
   return {page, said, context};
 }

@@ -56,6 +56,12 @@ await claim('a search, a filter and an order, kept in the link', async () => {
   assert.match(page.url(), /#q=20261121&verdict=bad/);
   await page.reload();
   await rows(1);
+  await page.goto(url + '#class=nothing-of-the-kind');
+  await page.reload();
+  await page.getByText('No run matches').waitFor();
+  await page.goto(url + '#class=stale-read');
+  await page.reload();
+  assert.match(await page.locator('.runs tbody tr').first().innerText(), /stale-read/);
   await page.goto(url + '#sort=seed&up=1');
   await page.reload();
   await rows(3);

@@ -51,7 +51,7 @@ Value summary(const sim::SimResult& result, double cpu, bool show) {
   std::vector<Value::Entry> fields{{"seed", static_cast<std::int64_t>(result.run.seed)},
                                    {"detectors", Value::list(std::move(detectors))},
                                    {"why", why(result)},
-                                   {"liveness", sim::to_string(result.liveness.kind)},
+                                   {"liveness", to_string(result.liveness.kind)},
                                    {"vacuous", result.vacuous},
                                    {"failure", result.failure ? result.failure->to_string() : std::string()},
                                    {"refusals", static_cast<std::int64_t>(result.refusals.size())},
@@ -59,7 +59,7 @@ Value summary(const sim::SimResult& result, double cpu, bool show) {
                                    {"operations", static_cast<std::int64_t>(result.history.operation_count())},
                                    {"hash", fmt::format("{:016x}", result.hash)},
                                    {"cpu", cpu}};
-  if (show) fields.emplace_back("run", sim::to_value(result.run));
+  if (show) fields.emplace_back("run", to_value(result.run));
   return Value::map(std::move(fields));
 }
 

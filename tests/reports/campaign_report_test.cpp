@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <fstream>
 #include <string>
 
 #include "markup.hpp"
@@ -41,6 +42,27 @@ CampaignReport failing_night(FindingState state) {
   report.cells[0].valid = 8;
   (known ? report.cells[0].known : report.cells[0].violated) = 2;
   return report;
+}
+
+TEST(Samples, AMorningWithANewAKnownAFlakyAndAFixedFailure) {
+  CampaignReport report = failing_night(FindingState::fresh);
+  report.findings[0].story = "1. n1 is cut off from n2 and n3. (1 s)\n2. n2 is leader in term 3. (2 s)\n";
+  CampaignFinding flaky = finding(FindingState::again), known = finding(FindingState::known);
+  flaky.id = "b7710e55";
+  flaky.anomaly = "lost-write";
+  flaky.flaky = true;
+  flaky.since = "2026-11-18 02:10:00 UTC";
+  flaky.nights = flaky.nights_seen = 2;
+  known.id = "c0193d4a";
+  known.anomaly = "I:RD";
+  known.why = "reads are local on purpose";
+  report.findings.insert(report.findings.end(), {flaky, known});
+  report.gone = {{"d2", "raft", "set", "lost-element", "2026-11-19 02:10:00 UTC"}};
+  for (const char* utc : {"2026-11-18 02:10:00 UTC", "2026-11-19 02:10:00 UTC"})
+    report.nights.push_back({.utc = utc, .verdict = "invalid", .runs = 10});
+  const std::string page = render_campaign_html(report);
+  EXPECT_EQ(markup::parse(page).error, "");
+  if (const char* folder = std::getenv("FL_SAMPLES")) std::ofstream(std::string(folder) + "/campaign.html") << page;
 }
 
 TEST(CampaignVerdict, CleanNightIsZero) {
@@ -86,11 +108,11 @@ TEST(CampaignVerdict, OfOneThatIsGoingOnOnlyFailuresAreCertain) {
   report.canaries = {
       {.name = "local reads", .expected = "stale-read", .runs = 4, .done = 4, .found = 0, .otherwise = {}}};
   EXPECT_EQ(campaign_exit_code(report), 2);
-  EXPECT_EQ(campaign_headline(report), "… Going on; no failure so far");
+  EXPECT_EQ(campaign_headline(report), "… Still running; no failure so far");
   report.cells[0].violated = 1;
   report.findings.push_back({.id = "1", .target = "raft", .workload = "register", .anomaly = "stale-read"});
   EXPECT_EQ(campaign_exit_code(report), 1);
-  EXPECT_EQ(campaign_headline(report), "✗ Going on; 1 failure, new so far");
+  EXPECT_EQ(campaign_headline(report), "✗ Still running; 1 failure, new so far");
 }
 
 TEST(CampaignVerdict, RunsThatWereNotDoneAreNotClean) {

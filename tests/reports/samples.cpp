@@ -1,5 +1,7 @@
 #include "samples.hpp"
 
+#include <faultline/checker.hpp>
+#include <faultline/formats.hpp>
 #include <faultline/rng.hpp>
 
 #include <algorithm>
@@ -459,7 +461,69 @@ Sample empty() {
   return sample;
 }
 
+// By the checker itself.
+Sample judged(std::string name, Script& script, const std::string& model, const std::string& fault) {
+  Sample sample{std::move(name), script.history(), {}};
+  sample.input = base_input(*sample.history);
+  sample.input.run = run_info();
+  sample.input.run->workload = model;
+  sample.input.run->nemesis = {fault};
+  sample.input.run->faults = {{fault, 1, "1 leader change", true}};
+  sample.input.run->began = 1'795'140'846'000'000'000;
+  sample.input.verdict = check(*sample.history, model).value();
+  name_lost_data(*sample.history, *sample.input.verdict);
+  return sample;
+}
+
+Sample lock_held_twice() {
+  Script s;
+  s.operation(1000, 1040, EventType::ok, 0, "acquire", "lock1", {}, {}, "n1");
+  s.fault(1500, 5500, "clock",
+          parse_json(R"({"kind":"clock","nodes":["n1"],"parameters":{"clock":"wall","change":"jump","by":"60s"}})")
+              .value());
+  s.operation(2000, 2070, EventType::ok, 1, "acquire", "lock1", {}, {}, "n3");
+  s.operation(3600, 3604, EventType::ok, 0, "release", "lock1", {}, {}, "n1");
+  s.operation(6000, 6200, EventType::ok, 1, "release", "lock1", {}, {}, "n3");
+  return judged("lock-held-twice", s, "mutex", "clock");
+}
+
+Sample fractured_set() {
+  Script s;
+  s.fault(900, 2000, "partition", isolate_n1());
+  for (const Process p : {1, 2}) {
+    s.operation(1000, 1400, EventType::ok, p, "add", "s", p, p, "n" + std::to_string(p));
+    s.operation(1100, 1200, EventType::ok, p + 2, "read", "s", {}, Value::list({p}), "n" + std::to_string(p));
+  }
+  return judged("fractured-set", s, "set", "partition");
+}
+
+Sample outage() {
+  Script s;
+  s.fault(1990, 5000, "partition", isolate_n1());
+  for (int t = 0; t < 8000; t += 20) {
+    const int took = t == 2000 ? 2100 : 3;
+    s.operation(t, t + took, EventType::ok, 0, "write", "x", t, t, "n2");
+    s.operation(t + took + 1, t + took + 3, EventType::ok, 1, "read", "x", {}, t,
+                "a-node-with-a-very-long-name.eu-central-1.compute.internal");
+    t += took / 20 * 20;
+  }
+  return judged("outage", s, "register", "partition");
+}
+
 }  // namespace
+
+Sample after_power_loss(bool comes_back) {
+  Script s;
+  s.operation(100, 103, EventType::ok, 0, "write", "x", 15, 15, "n1");
+  s.operation(900, 903, EventType::ok, 1, "write", "x", 16, 16, "n1");
+  s.fault(1000, 1800, "kill",
+          parse_json(
+              R"({"kind":"kill","nodes":["n1"],"parameters":{"disk":"lose_unsynced"},"done":{"rolled_back_pages":3}})")
+              .value());
+  s.operation(2000, 2002, EventType::ok, 2, "read", "x", {}, 15, "n1");
+  s.operation(2500, 2502, EventType::ok, 3, "read", "x", {}, comes_back ? 16 : 15, "n2");
+  return judged("lost-write", s, "register", "power");
+}
 
 std::vector<Sample> all() {
   std::vector<Sample> samples;
@@ -478,6 +542,10 @@ std::vector<Sample> all() {
   samples.push_back(interrupted_invalid());
   samples.push_back(not_checked_yet());
   samples.push_back(empty());
+  samples.push_back(after_power_loss(false));
+  samples.push_back(lock_held_twice());
+  samples.push_back(fractured_set());
+  samples.push_back(outage());
   return samples;
 }
 

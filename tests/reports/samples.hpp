@@ -25,6 +25,8 @@ std::vector<Sample> pages();
 Sample sized(std::size_t operations);
 // A stale read whose every text, from key to file name, is `text`.
 Sample hostile(const std::string& text);
+// A read misses a write, which a later one sees or not.
+Sample after_power_loss(bool comes_back);
 // The sample of that name in all(). REQUIRES: there is one.
 Sample named(const std::string& name);
 

@@ -29,7 +29,13 @@ TEST(Samples, EveryKindYieldsACompletePage) {
 
 TEST(Samples, SoDoHistoriesOfAnySize) {
   for (const std::size_t operations : {10, 10'000}) write(samples::sized(operations));
-  if (std::getenv("FL_SAMPLES") != nullptr) write(samples::sized(1'000'000));
+  if (std::getenv("FL_SAMPLES") == nullptr) return;
+  for (const std::size_t operations : {100'000, 1'000'000}) write(samples::sized(operations));
+}
+
+TEST(LostData, IsOnlyCalledSoIfNobodySeesItAgain) {
+  EXPECT_EQ(samples::after_power_loss(false).input.verdict->anomalies.at(0).name, "lost-write");
+  EXPECT_EQ(samples::after_power_loss(true).input.verdict->anomalies.at(0).name, "stale-read");
 }
 
 }  // namespace

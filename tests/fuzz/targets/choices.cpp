@@ -7,6 +7,10 @@ Choices live_choices() {
   return {"raft|etcd", "register|cas-register|set", "partition|kill|pause|packet|power|clock|none"};
 }
 Choices simulated_choices() { return live_choices(); }
+std::vector<std::string>& simulated_names() {
+  static std::vector<std::string> names{"raft"};
+  return names;
+}
 std::string reads_choices() { return "index|lease|linearizable|serializable"; }
 std::string fsync_choices() { return "always|off"; }
 std::string preset_choices() { return "default"; }

@@ -1,0 +1,70 @@
+// answers_test.mjs FAULTLINE PAGES SCREENSHOTS: for each kind of outcome, the first screen says what happened, since when, why, and what to type.
+// All words of each page are in golden/; FL_REWRITE=1 rewrites those.
+import assert from 'node:assert/strict';
+import {spawnSync} from 'node:child_process';
+import {readFileSync, realpathSync, renameSync, writeFileSync} from 'node:fs';
+import {join} from 'node:path';
+import {test} from 'node:test';
+import {axe, launch, open} from './chromium.mjs';
+
+const [faultline, pages, screenshots] = process.argv.slice(2);
+const answers = {
+  'stale-read': [/read r7 = 3 from n1/, /11.6 s into the run/, /n1 was cut off/],
+  'lost-write': [/Acknowledged write 16 is gone after n1 lost power/, /into the run/, /3 pages/],
+  'lock-held-twice': [/Two clients held lock1 for 1.53 s/, /into the run/, /\+60 s/],
+  'fractured-set': [/Not linearizable/, /into the run/, /n1 was cut off/],
+  simulated: [/answered from old data/, /What happened/],
+  harness: [/n2 did not become ready within 30 s/, /address already in use/],
+  vacuous: [/partition dropped no packet/],
+  unknown: [/time limit/],
+  outage: [/No violation in/, /No write succeeded for 2.1 s after n1 was cut off/, /into the run/],
+  'sized-100000': [/no operation ever wrote -1/, /into the run/],
+  campaign: [/new/, /known/, /flaky/, /since 2026-11-18/],
+};
+
+const run = words => spawnSync(faultline, words.split(' '), {cwd: pages, encoding: 'utf8'});
+assert.equal(run('sim --seeds 3 --reads local --nemesis partition --nodes 3 --keys 1 --rate 100/s --time-limit 4s').status, 1);
+renameSync(realpathSync(join(pages, 'runs/latest')), join(pages, 'moved'));
+const pathOf = name => join(pages, name === 'simulated' ? 'moved/report.html' : `${name}.html`);
+
+const firstScreen = page => page.evaluate(() => {
+  const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), range = document.createRange();
+  let text = '';
+  while (walker.nextNode()) {
+    range.selectNode(walker.currentNode);
+    const box = range.getBoundingClientRect();
+    if (box.height > 0 && box.bottom <= innerHeight) text += walker.currentNode.data;
+  }
+  return text;
+});
+
+const browser = await launch();
+for (const [name, patterns] of Object.entries(answers)) {
+  await test(name, async () => {
+    // As Jenkins serves it.
+    const bare = await open(browser, pathOf(name), {script: false});
+    await bare.page.evaluate(() => document.querySelectorAll('style').forEach(sheet => sheet.remove()));
+    const words = (await bare.page.locator(name === 'simulated' ? 'h1, #contradiction, .story' : 'body').allInnerTexts()).join('\n') + '\n';
+    const golden = new URL(`golden/${name}.txt`, import.meta.url);
+    if (process.env.FL_REWRITE) writeFileSync(golden, words);
+    assert.equal(words, readFileSync(golden, 'utf8'));
+    const shoot = (page, how) => process.env.FL_SCREENSHOTS && page.screenshot({path: join(screenshots, `${name}.${how}.png`)});
+    await shoot(bare.page, 'bare');
+    await bare.context.close();
+
+    const {page, said, context} = await open(browser, pathOf(name), {paints: name !== 'campaign'});
+    const seen = await firstScreen(page), wrong = [...patterns, /faultline [a-z]+ /].filter(pattern => !pattern.test(seen));
+    await page.evaluate(axe);
+    for (const [colorScheme, width] of [['light', 1240], ['dark', 400]]) {
+      await page.setViewportSize({width, height: 700});
+      await page.emulateMedia({colorScheme});
+      await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
+      await shoot(page, colorScheme);
+      wrong.push(...await page.evaluate(async () => (await window.axe.run({resultTypes: ['violations']})).violations.map(v => `${v.id}: ${v.nodes[0].html}`)));
+    }
+    if (name === 'simulated') assert.match(await page.locator('.cmd').first().innerText(), /faultline \w+ \S*\/moved/);
+    await context.close();
+    assert.deepEqual([...wrong, ...said], []);
+  });
+}
+await browser.close();
