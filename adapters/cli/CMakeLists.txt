@@ -28,9 +28,17 @@ elseif(FAULTLINE_TESTS)
 endif()
 
 get_property(targets GLOBAL PROPERTY FAULTLINE_TARGETS)
-faultline_room(cli WAITS SOURCES_FROM run run_folder targets campaign campaign/ledger
+faultline_room(cli WAITS SOURCES_FROM run run_folder deterministic targets campaign campaign/ledger
                DEPENDS sim raft_sim protocols live remote containers systems serve ${targets}
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
+
+foreach(file build seeded.patch init)
+  get_filename_component(name ${file} NAME_WE)
+  file(READ deterministic/guest/${file} guest_${name})
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS deterministic/guest/${file})
+endforeach()
+configure_file(deterministic/guest/files.hpp.in generated/guest_files.hpp @ONLY)
+target_include_directories(faultline_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 
 faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP}
                   FIRST ${FAULTLINE_FAST_ROOMS})

@@ -17,6 +17,7 @@
 
 #include "check/judge.hpp"
 #include "commands.hpp"
+#include "deterministic/guest.hpp"
 #include "engine.hpp"
 #include "files.hpp"
 #include "options/password.hpp"
@@ -130,6 +131,7 @@ class CampaignVerb {
     if (!shard) return fail(shard.error(), console_);
     shard_ = std::move(shard).value();
     if (auto checked = check_runs(file, matrix_, console_); !checked) return fail(checked.error(), console_);
+    if (auto ready = prepare_guests(); !ready) return fail(ready.error(), console_);
     history_ = settings_.given("history") ? settings_.text("history") : matrix_.history;
     if (!history_.empty()) pace_ = pace_of(read_past_campaigns(history_, matrix_.name, &console_));
     return settings_.flag("dry-run") ? dry_run() : run(toml.value());
@@ -144,6 +146,20 @@ class CampaignVerb {
     return fmt::format("disk: at most {} by runs under way, {} for runs that pass, {} for failures",
                        bytes_text(estimated.working_bytes), bytes_text(estimated.kept_bytes),
                        bytes_text(matrix_.budget.disk));
+  }
+
+  // In virtual time a busy machine disturbs no run, so they may have all cores.
+  Result<void> prepare_guests() {
+    std::size_t live = 0, guests = 0;
+    for (RunSpec& run : matrix_.runs) {
+      if (matrix_.simulated(run)) continue;
+      if (settings_.flag("deterministic")) run.options["deterministic"] = "true";
+      ++live;
+      guests += is_deterministic(run) ? 1 : 0;
+    }
+    if (guests > 0 && guests == live && matrix_.budget.parallel_live == 0)
+      matrix_.budget.parallel_live = parallel_of(matrix_.budget).all;
+    return guests == 0 || settings_.flag("dry-run") ? Result<void>() : build_kernel_once(console_);
   }
 
   int dry_run() {

@@ -108,6 +108,14 @@ CampaignEngine::CampaignEngine(const campaign::Matrix& matrix, const campaign::S
 }
 
 CampaignEngine::End CampaignEngine::run() {
+  std::chrono::duration<double> in_guests{};
+  for (const RunSpec* run : live_) {
+    if (is_deterministic(*run))
+      in_guests +=
+          parse_duration(run->options.contains("time-limit") ? run->options.at("time-limit")
+                                                             : find_option(*find_verb("run"), "time-limit")->fallback)
+              .value();
+  }
   console_.phase("run", fmt::format("{} runs, {} at once, {} of them live", live_.size() + simulated_.size(),
                                     parallel_.all, parallel_.live));
   while (true) {
@@ -135,6 +143,11 @@ CampaignEngine::End CampaignEngine::run() {
     tell();
     publish();
   }
+  // Each guest keeps one core busy.
+  if (in_guests.count() > 0 && end_.stopped.empty())
+    console_.note(
+        fmt::format("{:.2f} virtual seconds of workload per second and core",
+                    in_guests / (watch_.elapsed() * std::min<std::size_t>({parallel_.live, core_count(), of_all_}))));
   return end_;
 }
 

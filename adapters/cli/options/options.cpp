@@ -71,8 +71,18 @@ std::vector<OptionSpec> check_options() {
   });
 }
 
+OptionSpec deterministic_option() {
+  return {"deterministic",
+          flag,
+          "",
+          "",
+          "live runs go into a small kernel with virtual time, where a seed repeats exactly",
+          ""};
+}
+
 std::vector<OptionSpec> shrink_options() {
   return with_meaning({
+      deterministic_option(),
       {"time-limit", duration, "DURATION", "60s", "judge and shrink for this long at most", ""},
       {"out", text, "FILE", "",
        "where the result goes [minimal.jsonl; of a run into its directory; of a simulated one scenario.json]", ""},
@@ -180,6 +190,7 @@ std::vector<OptionSpec> run_options() {
        fsync_choices()},
       {"network", choice, "KIND", "auto", "how nodes are joined and cut apart", "auto|namespaces|proxy"},
       {"seed", number, "SEED", "", "repeat the same workload and faults; default: drawn", ""},
+      deterministic_option(),
       {"online", flag, "", "", "judge while the run goes on, and stop it within a second of a proved violation", ""},
       {"keep-going", flag, "", "", "with --online: say what was found, and run to the end", ""},
       {"out", text, "DIR", "runs", "where run directories go", ""},
@@ -217,6 +228,7 @@ std::vector<OptionSpec> sim_options() {
 std::vector<OptionSpec> replay_options() {
   return {
       {"in", choice, "WORLD", "", "where; default: where it ran", "sim|live"},
+      deterministic_option(),
       {"tries", number, "N", "1", "of a live run: repeat it so often at most, until what it found comes again", ""},
       {"out", text, "DIR", "runs", "where run directories of live runs go", ""},
       {"check-time-limit", duration, "DURATION", "60s", "stop judging after this long: unknown", ""},
@@ -229,6 +241,7 @@ std::vector<OptionSpec> campaign_options() {
       {"shard", text, "I/N", "", "do only these runs; default: as the environment of the CI says, else all", ""},
       {"history", text, "DIR", "", "folder with a small file per campaign, for trends; default: as in the file", ""},
       {"parallel", number, "N", "", "runs at once; default: as in the file, else one per core", ""},
+      deterministic_option(),
       {"dry-run", flag, "", "", "print the plan, its time and its disk use, and run nothing", ""},
   };
 }

@@ -10,6 +10,7 @@
 
 #include "check/judge.hpp"
 #include "commands.hpp"
+#include "deterministic/guest.hpp"
 #include "files.hpp"
 #include "options/units.hpp"
 #include "recurrence.hpp"
@@ -134,9 +135,11 @@ int replay_live(Settings live, const Schedule& schedule, const Settings& asked,
                 const std::optional<RunDirectory>& recorded, Console& console) {
   if (asked.given("out")) live.set("out", asked.text("out"));
   if (asked.given("check-time-limit")) live.set("check-time-limit", asked.text("check-time-limit"));
+  if (asked.flag("deterministic")) live.set("deterministic", "true");
   Repetition repetition(recorded, asked.number("tries"));
   int code = 0;
-  while (repetition.goes_on())
+  for (; repetition.goes_on();
+       live.set("seed", std::to_string(live.number("seed") + (live.flag("deterministic") ? 1 : 0))))
     code = run_schedule(live, schedule, console, [&](const ReportInput& input) { return repetition.judged(input); });
   return code;
 }
@@ -160,6 +163,10 @@ int replay_command(const Settings& settings, Console& console) {
     if (!live) return fail(live.error(), console);
     return replay_live(std::move(live).value(), aimed_at_roles(std::move(schedule).value()), settings, std::nullopt,
                        console);
+  }
+  if (world == "live" && recorded.live->flag("deterministic")) {
+    if (settings.given("out")) recorded.live->set("out", settings.text("out"));
+    return replay_exactly(std::move(*recorded.live), recorded.directory->path(), console);
   }
   auto schedule = schedule_in(*recorded.directory);
   if (!schedule) return fail(schedule.error(), console);

@@ -91,22 +91,28 @@ int report_command(const Settings& settings, Console& console) {
   for (const char* name : {"check-time-limit", "memory-limit", "threads"}) {
     if (settings.given(name)) run_settings.value().set(name, settings.text(name));
   }
-  const std::string path = directory.value().file("history.jsonl").string();
+  return judge_recorded(directory.value(), run_settings.value(), console);
+}
+
+int judge_recorded(const RunDirectory& directory, const Settings& settings, Console& console,
+                   const std::map<std::string, std::string>& of_guest, const Afterword& afterword) {
+  const std::string path = directory.file("history.jsonl").string();
   auto read = read_history_file(path, {.format = Format::jsonl});
   if (!read) return fail(read.error(), console);
   for (const Remark& remark : read.value().remarks) console.note(fmt::format("{}: {}", path, remark.text));
-  const Remembered past = remembered(directory.value());
-  ReportInput input{.history = &read.value().history, .source = path, .utc = past.utc};
-  const auto clock = read_run_clock(directory.value().path());
+  const Remembered past = remembered(directory);
+  ReportInput input{.history = &read.value().history, .source = path, .utc = of_guest.empty() ? past.utc : utc_text()};
+  const auto clock = read_run_clock(directory.path());
   if (input.utc.empty() && clock) input.utc = utc_text(clock->began / 1'000'000'000);
-  input.run = run_info(directory.value().path(), run_settings.value(), read.value().history, past.versions);
+  input.run = run_info(directory.path(), settings, read.value().history, past.versions);
+  input.run->versions.insert(of_guest.begin(), of_guest.end());
   input.online = past.online;
   if (past.cut_short) input.ending = Ending::interrupted;
   if (!past.failure.empty()) {
     input.ending = Ending::harness_failure;
     input.failure = past.failure;
   }
-  return judge_run(directory.value(), input, run_settings.value(), console);
+  return judge_run(directory, input, settings, console, nullptr, afterword);
 }
 
 }  // namespace faultline::cli

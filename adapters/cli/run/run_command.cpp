@@ -25,6 +25,7 @@
 
 #include "check/judge.hpp"
 #include "commands.hpp"
+#include "deterministic/guest.hpp"
 #include "files.hpp"
 #include "marks.hpp"
 #include "online_watch.hpp"
@@ -155,7 +156,10 @@ Result<Setup> prepare(Settings& settings, const Schedule* schedule, Console& con
       return Error::bad_input("--online judges the strictest level alone", "leave it out, or --consistency");
   }
   if (schedule != nullptr) setup.events = board_of(*schedule);
-  if (auto possible = refuse_impossible(settings, schedule, setup.events.get(), console); !possible)
+  if (auto possible = settings.flag("deterministic")
+                          ? Result<void>()
+                          : refuse_impossible(settings, schedule, setup.events.get(), console);
+      !possible)
     return possible.error();
   auto nemesis = faults_of(settings, setup, schedule);
   if (!nemesis) return nemesis.error();
@@ -346,6 +350,11 @@ int run_live(Settings settings, const Schedule* schedule, Console& console, cons
   auto prepared = prepare(settings, schedule, console);
   if (!prepared) return fail(prepared.error(), console);
   Setup& setup = prepared.value();
+  if (settings.flag("deterministic")) {
+    auto ready = refuse_outside_guest(settings);
+    if (ready) ready = build_kernel_once(console);
+    if (!ready) return fail(ready.error(), console);
+  }
   if (auto agreed = agree_to_inventory(settings, console); !agreed) return fail(agreed.error(), console);
   settings.set("yes", "");  // whoever repeats the run elsewhere is asked again
   heal_dead_runs(console);
@@ -367,6 +376,12 @@ int run_live(Settings settings, const Schedule* schedule, Console& console, cons
   if (auto written = write_file(directory.file("run.toml"), settings.to_toml()); !written)
     return fail(written.error(), console);
 
+  if (settings.flag("deterministic")) {
+    const auto ran = run_in_guest(settings, directory.path(), console);
+    const int code =
+        ran ? judge_recorded(directory, settings, console, ran.value(), afterword) : fail(ran.error(), console);
+    return interrupts() > 0 ? 130 : code;
+  }
   const auto made = make_target(settings, directory.path(), schedule, console);
   if (!made) return fail(made.error(), console);
   live::Target& target = *made.value();
@@ -398,8 +413,10 @@ int run_live(Settings settings, const Schedule* schedule, Console& console, cons
 
 }  // namespace
 
-int run_command(Settings settings, Console& console) {
-  if (!settings.given("schedule")) return run_live(std::move(settings), nullptr, console);
+int run_command(Settings settings, Console& console) { return run_and_tell(std::move(settings), console, {}); }
+
+int run_and_tell(Settings settings, Console& console, const Afterword& afterword) {
+  if (!settings.given("schedule")) return run_live(std::move(settings), nullptr, console, afterword);
   if (settings.given("endpoints")) {
     return fail(Error::bad_input("--schedule cannot be used with --endpoints: faultline neither started these nodes "
                                  "nor controls their network",
@@ -416,7 +433,7 @@ int run_command(Settings settings, Console& console) {
                                  "leave one of them out"),
                 console);
   }
-  return run_live(std::move(settings), &schedule.value(), console);
+  return run_live(std::move(settings), &schedule.value(), console, afterword);
 }
 
 int run_schedule(Settings settings, const Schedule& schedule, Console& console, const Afterword& afterword) {
@@ -461,6 +478,7 @@ int judge_run(const RunDirectory& directory, ReportInput& input, const Settings&
   }
   if (settings.given("consistency")) input.model_options = "--consistency " + settings.text("consistency");
   input.verdict = std::move(judged.value().verdict);
+  if (settings.flag("deterministic")) input.story = story_of_run(*input.history, *input.verdict);
   input.certificate_verified = judged.value().certificate_verified;
   input.time_limit = limits.time;
   input.memory_limit = limits.memory;

@@ -18,6 +18,7 @@
 #include "campaign/ledger/matrix.hpp"
 #include "campaign/process.hpp"
 #include "commands.hpp"
+#include "deterministic/guest.hpp"
 #include "files.hpp"
 #include "options/units.hpp"
 #include "recurrence.hpp"
@@ -53,6 +54,9 @@ class LiveShrinking {
     }
     if (schedule.value().decisions.empty()) return tell_that_no_fault_was_needed();
     run_.emplace(std::move(run).value());
+    if (settings_.flag("deterministic")) run_->set("deterministic", "true");
+    if (auto built = run_->flag("deterministic") ? build_kernel_once(console_) : Result<void>(); !built)
+      return fail(built.error(), console_);
     limit_ = settings_.given("time-limit") ? settings_.duration("time-limit") : std::chrono::minutes(10);
     const int code = shrink({.schedule = aimed_at_roles(std::move(schedule).value()), .sizes = {}, .nodes = {}});
     std::error_code ignored;
@@ -71,12 +75,17 @@ class LiveShrinking {
   int shrink(const Scenario& start) {
     constexpr std::size_t measured = 3;
     console_.phase("shrink", fmt::format("{}  {} decisions", join(classes_, ", "), start.schedule.decisions.size()));
-    while (runs_ < measured && !over()) failed_ += fails_once(start.schedule) ? 1 : 0;
+    const bool is_exact = run_->flag("deterministic");
+    while ((is_exact ? failed_ == 0 && runs_ < 10 : runs_ < measured) && !over()) {
+      // A schedule that is performed is another execution than one that is drawn, and may need another seed.
+      if (is_exact && runs_ > 0) run_->set("seed", std::to_string(run_->number("seed") + 1));
+      failed_ += fails_once(start.schedule) ? 1 : 0;
+    }
     measured_ = runs_;
     if (failure_) return fail(*failure_, console_);
     add_to_tally(folder_, measured_, failed_);
     if (failed_ == 0) return tell_that_it_passes();
-    attempts_ = attempts_for(static_cast<double>(failed_) / static_cast<double>(measured_));
+    if (!is_exact) attempts_ = attempts_for(static_cast<double>(failed_) / static_cast<double>(measured_));
     const ShrinkOutcome outcome =
         shrink_schedule(start, [this](const Scenario& candidate) { return fails(candidate.schedule); },
                         {.candidates = settings_.number("candidates"), .stop = [this] { return over(); }});

@@ -14,6 +14,7 @@
 
 #include "access.hpp"
 #include "commands.hpp"
+#include "deterministic/guest.hpp"
 #include "options/catalogue.hpp"
 #include "options/units.hpp"
 #include "system.hpp"
@@ -84,6 +85,17 @@ Ability images_ability() {
   return {"images", works ? "ok" : "degraded",
           "--set nemesis.power.mechanism=image: writes lost by a file system of each node's own",
           works ? "-" : works.error().to_string()};
+}
+
+Ability guest_ability() {
+  const auto works = can_be_deterministic();
+  std::error_code unseen;
+  const std::string kernel = std::filesystem::exists(kernel_path(), unseen)
+                                 ? kernel_path().string()
+                                 : "the first run builds a kernel: 140 MB, about 6 processor minutes";
+  return {"guest", works ? "ok" : "degraded",
+          "--deterministic: runs that repeat exactly, each on one core and in up to 2 GB",
+          works ? kernel : works.error().to_string()};
 }
 
 Ability state_ability() {
@@ -207,9 +219,9 @@ int doctor_command(const Settings& settings, Console& console) {
   if (settings.given("endpoints")) return examine_cluster(settings, console);
   if (settings.given("inventory")) return examine_nodes(settings, console);
   std::vector<Ability> abilities = target_abilities();
-  abilities.insert(abilities.end(),
-                   {namespaces_ability(), nfqueue_ability(), netem_ability(), proxy_ability(), clocks_ability(),
-                    disks_ability(), images_ability(), ssh_ability(), state_ability(), memory_ability()});
+  abilities.insert(abilities.end(), {namespaces_ability(), nfqueue_ability(), netem_ability(), proxy_ability(),
+                                     clocks_ability(), disks_ability(), images_ability(), ssh_ability(),
+                                     guest_ability(), state_ability(), memory_ability()});
   const bool can_run =
       std::none_of(abilities.begin(), abilities.end(), [](const Ability& a) { return a.state == "missing"; });
   console.result(console.json()

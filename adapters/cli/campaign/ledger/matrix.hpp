@@ -116,4 +116,8 @@ const Known* known_for(const Matrix& matrix, const Cell& cell, std::string_view 
 // "H:stale-read" of the simulator is the same class as "stale-read".
 bool same_class(std::string_view a, std::string_view b);
 
+inline bool is_deterministic(const RunSpec& run) {
+  return run.options.contains("deterministic") && run.options.at("deterministic") == "true";
+}
+
 }  // namespace faultline::cli::campaign
