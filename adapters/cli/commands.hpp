@@ -49,8 +49,5 @@ std::string error_json(const Error& error, const std::string& source);
 
 // As run_command().
 int run_and_tell(Settings settings, Console& console, const Afterword& afterword);
-// Judges the history in the folder, with what its verdict.json remembers. `of_guest`: versions to add, of a run that has just ended there.
-int judge_recorded(const RunDirectory& directory, const Settings& settings, Console& console,
-                   const std::map<std::string, std::string>& of_guest = {}, const Afterword& afterword = {});
 
 }  // namespace faultline::cli

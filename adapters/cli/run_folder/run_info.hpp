@@ -27,4 +27,8 @@ std::string model_of(std::string_view workload);
 int judge_run(const RunDirectory& directory, ReportInput& input, const Settings& settings, Console& console,
               ProgressFile* progress = nullptr, const Afterword& afterword = {});
 
+// Judges the history in the folder, with what its verdict.json remembers. `of_guest`: versions to add, of a run that has just ended there.
+int judge_recorded(const RunDirectory& directory, const Settings& settings, Console& console,
+                   const std::map<std::string, std::string>& of_guest = {}, const Afterword& afterword = {});
+
 }  // namespace faultline::cli
