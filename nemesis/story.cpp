@@ -266,7 +266,7 @@ std::string healed(const Fault& fault) {
   constexpr std::array<std::string_view, 6> silent{"kill", "crash_point", "wipe", "bit_flip", "truncate", "membership"};
   if (std::find(silent.begin(), silent.end(), fault.kind) != silent.end()) return {};
   if (fault.kind == "clock") return fmt::format("the clock of {} is right again", whom(fault));
-  return "it ends that " + sentence(fault);
+  return "this ends: " + sentence(fault);
 }
 
 // Controls spelled out; backslashes stay, for what a system says is quoted already.

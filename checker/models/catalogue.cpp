@@ -209,7 +209,7 @@ std::optional<Error> misplaced_option(std::string_view name, const ModelOptions&
 }  // namespace
 
 Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) {
-  if (std::ranges::count(names, name) == 0 && name != "consensus" && name != "atomic-commit") {
+  if (std::ranges::count(names, name) == 0 && name != "bank-total" && name != "consensus" && name != "atomic-commit") {
     const std::string_view guess = nearest(name, names);
     return Error::bad_input(
         fmt::format("unknown model {}", escape_controls(name)),

@@ -30,7 +30,6 @@ a{color:inherit}
 .sentence strong{font-weight:700;white-space:nowrap}
 .facts{display:flex;flex-wrap:wrap;gap:6px 28px;border-top:1px solid var(--line);border-bottom:1px solid var(--line);padding:8px 0 9px}
 .facts dt{color:var(--soft);font-size:12px}
-.facts div{max-width:230px}
 .facts dd{font-weight:600;overflow-wrap:anywhere;text-wrap:balance}
 .evidence{display:grid;grid-template-columns:minmax(0,1fr) minmax(320px,392px);gap:16px 34px;margin-top:16px}
 section{margin-top:22px}
@@ -135,7 +134,6 @@ svg.timeline{width:100%;height:auto;overflow:visible}
 h1{font-size:22px}
 .sentence{font-size:17px}
 .facts{display:grid;grid-template-columns:1fr 1fr;gap:6px 16px}
-.facts div{max-width:none}
 .wide{display:none}
 .narrow{display:block}
 .bites th:nth-child(n+5),.bites td:nth-child(n+5),.long th:nth-child(n+4):nth-child(-n+8),.long td:nth-child(n+4):nth-child(-n+8){display:none}
@@ -152,8 +150,8 @@ body{font-size:9pt;-webkit-print-color-adjust:exact;print-color-adjust:exact}
 .narrow{display:none}
 .picture:has(.crowded){max-height:none;overflow:visible;border:0}
 svg.crowded{max-height:130mm}
-th,td{padding-top:2px;padding-bottom:2px}
-section{margin-top:12px;break-inside:avoid}
+th,td{padding-top:1px;padding-bottom:1px}
+section{margin-top:8px}tr,figure{break-inside:avoid}h2{break-after:avoid}
 details,.on-screen,.long tr:nth-child(n+9){display:none}
 .on-paper{display:block}
 .experience{grid-template-columns:1fr 1fr}

@@ -9,17 +9,17 @@ import {axe, launch, open} from './chromium.mjs';
 
 const [faultline, pages, screenshots] = process.argv.slice(2);
 const answers = {
-  'stale-read': [/read r7 = 3 from n1/, /11.6 s into the run/, /n1 was cut off/],
+  'stale-read': [/read r7 = 3 from n1/, /11.6 s into the run/, /partition n1 \| n2 n3/],
   'lost-write': [/Acknowledged write 16 is gone after n1 lost power/, /into the run/, /3 pages/],
   'lock-held-twice': [/Two clients held lock1 for 1.53 s/, /into the run/, /\+60 s/],
-  'fractured-set': [/Not linearizable/, /into the run/, /n1 was cut off/],
+  'fractured-set': [/has 1 without 2/, /into the run/, /partition n1 \| n2 n3/],
   simulated: [/answered from old data/, /What happened/],
   harness: [/n2 did not become ready within 30 s/, /address already in use/],
   vacuous: [/partition dropped no packet/],
   unknown: [/time limit/],
   outage: [/No violation in/, /No write succeeded for 2.1 s after n1 was cut off/, /into the run/],
   'sized-100000': [/no operation ever wrote -1/, /into the run/],
-  campaign: [/new/, /known/, /flaky/, /since 2026-11-18/],
+  campaign: [/new/, /[Kk]nown failures/, /1 earlier failure is gone/, /flaky/, /since 2026-11-18/],
 };
 
 const run = words => spawnSync(faultline, words.split(' '), {cwd: pages, encoding: 'utf8'});
@@ -35,7 +35,7 @@ const firstScreen = page => page.evaluate(() => {
     const box = range.getBoundingClientRect();
     if (box.height > 0 && box.bottom <= innerHeight) text += walker.currentNode.data;
   }
-  return text;
+  return text.replace(/\s+/g, ' ');
 });
 
 const browser = await launch();

@@ -187,8 +187,8 @@ await claim('the table mirrors the canvas: every operation in the window, as rec
     await page.locator('.mirror-details summary').click();
     await settle(page);
     const rows = (await page.locator('.mirror tbody tr').allInnerTexts()).map(text => text.split('\t').slice(0, 4).join(' | '));
-    assert.deepEqual(rows, ['write 1 | x | p1 | ✓ ok', 'write 2 | x | p2 | ✓ ok', 'read → 1 | x | p3 | ✓ ok ✗ fits nowhere',
-      'write 3 | x | p4 | ? info', 'read → 2 | x | p2 | ✓ ok']);
+    assert.deepEqual(rows, ['write 1 | x | 1 | ✓ ok', 'write 2 | x | 2 | ✓ ok', 'read → 1 | x | 3 | ✓ ok ✗ fits nowhere',
+      'write 3 | x | 4 | ? unknown', 'read → 2 | x | 2 | ✓ ok']);
   });
 });
 
@@ -215,7 +215,7 @@ await claim('a valid page steps through its legal order', async () => {
     await page.locator('figure.picture').first().focus();
     await page.keyboard.press('Home');
     await page.keyboard.press('ArrowRight');
-    assert.equal(await page.locator('.said').first().innerText(), 'Step 1 of 5; next p0 write 1');
+    assert.equal(await page.locator('.said').first().innerText(), 'Step 1 of 5; next client 0 write 1');
   });
 });
 

@@ -20,6 +20,7 @@ ROOMS = {
     'nemesis': (('history', 'workloads'), True),
     'reports': (('history', 'checker'), True),
     'adapters/sim': (('history', 'checker', 'workloads', 'nemesis'), True),
+    'adapters/sim/example': (('adapters/cli',), True),
     'adapters/protocols': (('history', 'workloads', 'adapters/sim'), True),
     'adapters/live/clock': (('history/base',), False),
     'adapters/live/disk': (('history/base', 'nemesis/faultline/action.hpp'), False),
@@ -29,7 +30,7 @@ ROOMS = {
                              'reports/sha256.hpp'), False),
     'adapters/live/remote': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/ssh',
                               'adapters/live/agent/wire/clock_json.hpp', 'adapters/live/agent/wire/disk_json.hpp',
-                              'adapters/live/agent/wire/traffic_json.hpp', 'reports/sha256.hpp'), False),
+                              'adapters/live/agent/wire/traffic_json.hpp', 'adapters/live/agent/wire/hex.hpp', 'reports/sha256.hpp'), False),
     'adapters/live/containers': (('history', 'nemesis', 'adapters/live'), False),
     # Of etcd it uses the HTTP connection, with its TLS, and the fence of locks.
     'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/etcd'), False),

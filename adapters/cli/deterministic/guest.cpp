@@ -77,7 +77,7 @@ ChildCommand boot_command(const fs::path& folder, std::uint64_t seed, int proces
                     "time-travel-start=1700000000000000000",
                     "umid=guest",
                     "con=null",
-                    "stderr=1",
+                    "root=/dev/root",
                     "quiet",
                     "rootfstype=hostfs",
                     "ro",
@@ -86,8 +86,8 @@ ChildCommand boot_command(const fs::path& folder, std::uint64_t seed, int proces
                     "--",
                     "-c",
                     R"("mkdir /dev/io; mount -t hostfs -o /proc/self/cwd/io io /dev/io; . /dev/io/init")"},
-          .out = "/dev/null",
-          .err = folder / "kernel.log",
+          .out = folder / "kernel.log",
+          .err = folder / "kernel.errors",
           .ends_at_once = true};
 }
 
@@ -101,7 +101,9 @@ Result<void> boot_and_watch(const fs::path& folder, std::uint64_t seed, Console&
     const bool has_ended = guest.value().ended().has_value();
     if (fs::exists(folder / "io/ended")) return {};
     if (has_ended)
-      return Error::environment("the guest's kernel ended" + live::last_lines(live::read_proc(folder / "kernel.log")));
+      return Error::environment(
+          "the guest's kernel ended" +
+          live::last_lines(live::read_proc(folder / "kernel.log") + live::read_proc(folder / "kernel.errors")));
     Pulse now;
     std::ifstream(folder / "pulse").read(reinterpret_cast<char*>(&now), sizeof now);
     still = now.turns == std::exchange(last, now).turns ? still + look : Duration();
@@ -188,9 +190,8 @@ Result<std::map<std::string, std::string>> run_in_guest(Settings settings, const
                                                                        {"memory-limit", "256MiB"},
                                                                        {"check-time-limit", "1ms"}})
     settings.set(option, text);
-  const std::string command =
-      fmt::format("PATH={} HOME=/run TMPDIR=/run ASAN_OPTIONS=detect_leaks=0 exec {} run /dev/io/run.toml >/dev/null\n",
-                  shell_word(facts["PATH"]), shell_word(own_program()));
+  const std::string command = fmt::format("PATH={} HOME=/run TMPDIR=/run exec {} run /dev/io/run.toml >/dev/null\n",
+                                          shell_word(facts["PATH"]), shell_word(own_program()));
   for (const auto& written :
        {write_file(io / "run.toml", settings.to_toml()), write_file(io / "command", command),
         write_file(io / "init", guest_files::init), write_file(folder / "pulse", std::string(4096, '\0'))}) {

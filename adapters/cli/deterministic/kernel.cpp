@@ -23,7 +23,10 @@ namespace faultline::cli {
 namespace fs = std::filesystem;
 
 Result<void> can_be_deterministic() {
-#ifdef __x86_64__
+#if defined(__SANITIZE_ADDRESS__)
+  return Error::environment("--deterministic: programs with AddressSanitizer do not run in the guest",
+                            "use a build without it");
+#elif defined(__x86_64__)
   const pid_t child = ::fork();
   if (child == 0) {
     ::signal(SIGSEGV, [](int) {
@@ -64,7 +67,7 @@ Result<void> build_kernel_once(Console& console) {
   if (std::getenv("FAULTLINE_KERNEL") != nullptr)
     return Error::environment("FAULTLINE_KERNEL: there is no " + kernel.string(), "unset it, and one is built");
   console.note(
-      fmt::format("building the guest's kernel, once: 140 MB to download, 2 GB of disk, about 6 processor minutes; {}",
+      fmt::format("building the guest's kernel, once: 140 MB to download, 2 GB of disk, about 10 processor minutes; {}",
                   log.string()));
   console.phase("kernel");
   fs::create_directories(folder, error);
@@ -88,7 +91,7 @@ Result<void> build_kernel_once(Console& console) {
   };
   for (; !child.value().ended(); wait_for_any({&child.value()}, std::chrono::seconds(1))) {
     if (interrupts() > 0) return interrupted;
-    console.progress(fmt::format("step {} of about 1000", std::ranges::count(said(), '\n')));
+    console.progress(fmt::format("step {} of about 1100", std::ranges::count(said(), '\n')));
   }
   if (!fs::exists(kernel, error))
     return Error::environment("the guest's kernel could not be built" + live::last_lines(said()),

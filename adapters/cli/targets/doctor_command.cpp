@@ -92,7 +92,7 @@ Ability guest_ability() {
   std::error_code unseen;
   const std::string kernel = std::filesystem::exists(kernel_path(), unseen)
                                  ? kernel_path().string()
-                                 : "the first run builds a kernel: 140 MB, about 6 processor minutes";
+                                 : "the first run builds a kernel: 140 MB, about 10 processor minutes";
   return {"guest", works ? "ok" : "degraded",
           "--deterministic: runs that repeat exactly, each on one core and in up to 2 GB",
           works ? kernel : works.error().to_string()};

@@ -196,6 +196,7 @@ std::vector<std::string> DiskService::release() {
   }
   if (!rules_.empty()) done.push_back("ended " + std::to_string(rules_.size()) + " faults of its disk");
   rules_.clear();
+  watches_.clear();
   return done;
 }
 

@@ -83,7 +83,7 @@ Result<Descriptor> lock_host(const NodeService::Options& options) {
                             "wait until it has ended");
 }
 
-// A shell, so that whoever kills all agents by their name spares it. It waits for the end of the pipe that is returned.
+// A shell, so that whoever kills all agents by their name spares it, and has finished before it becomes one. It waits for the end of the pipe that is returned.
 Result<Descriptor> start_guard(const fs::path& folder, const Descriptor& lock) {
   std::array<int, 2> ends{};
   if (::pipe2(ends.data(), O_CLOEXEC) != 0) return failed("make a pipe for", folder);
@@ -95,7 +95,8 @@ Result<Descriptor> start_guard(const fs::path& folder, const Descriptor& lock) {
   ::dup2(lock.get(), STDOUT_FILENO);  // which no command of the rescue inherits
   ::setenv("RESCUER", fs::read_symlink("/proc/self/exe").c_str(), 1);
   ::setenv("RESCUED", folder.c_str(), 1);
-  ::execl("/bin/sh", "sh", "-c", R"(read _; [ -d "$RESCUED" ] && exec "$RESCUER" rescue --folder "$RESCUED")", nullptr);
+  ::execl("/bin/sh", "sh", "-c",
+          R"(read _; [ -d "$RESCUED" ] && sleep 1 && exec "$RESCUER" rescue --folder "$RESCUED")", nullptr);
   ::_exit(1);
 }
 

@@ -29,7 +29,9 @@ Result<void> without_ipv6(const std::string& name) {
 }  // namespace
 
 NamespaceNetwork::NamespaceNetwork(NetworkOptions options, FilterTool tool)
-    : FilteredNetwork(std::move(options), tool) {}
+    : FilteredNetwork(std::move(options), tool) {
+  bridge_ = namespace_path(bridge_space());
+}
 
 NamespaceNetwork::~NamespaceNetwork() { (void)tear_down().ok(); }
 
@@ -86,7 +88,6 @@ Result<void> NamespaceNetwork::connect_node(std::size_t index) {
 
 Result<void> NamespaceNetwork::set_up() {
   if (auto bridge = connect_bridge(); !bridge) return bridge;
-  bridge_ = namespace_path(bridge_space());
   std::vector<Site> sites;
   for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
     if (auto node = connect_node(i); !node) return node;

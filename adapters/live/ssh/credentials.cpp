@@ -1,5 +1,5 @@
-// Keys, one at a time. libssh would offer all of an agent's at once, and servers hang up after six; so it talks to a go-between that
-// lists one. The agent's protocol is that of draft-miller-ssh-agent.
+// Keys, a few at a time. libssh would offer all of an agent's at once, and servers hang up after six; so it talks to a go-between that
+// lists three. The agent's protocol is that of draft-miller-ssh-agent.
 #include <arpa/inet.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -13,7 +13,7 @@
 namespace faultline::live::ssh {
 namespace {
 
-constexpr std::string_view list_keys = "\x0b", one_key{"\x0c\0\0\0\1", 5};
+constexpr std::string_view list_keys = "\x0b", no_keys{"\x0c\0\0\0\0", 5};
 
 void send_packet(int socket, std::string_view body) {
   const std::uint32_t size = htonl(static_cast<std::uint32_t>(body.size()));
@@ -49,8 +49,10 @@ void add_keys_of_agent(std::vector<Credential>& all) {
     list.copy(reinterpret_cast<char*>(&size), sizeof size, std::min(at, list.size()));
     return at + sizeof size + ntohl(size);
   };
-  for (std::size_t at = one_key.size(); at < list.size(); at = behind(behind(at)))
-    all.push_back({.of_agent = list.substr(at, behind(behind(at)) - at)});
+  for (std::size_t at = no_keys.size(), n = 0; at < list.size(); at = behind(behind(at))) {
+    if (n++ % 3 == 0) all.push_back({.of_agent = std::string(no_keys)});
+    ++all.back().of_agent.append(list, at, behind(behind(at)) - at)[no_keys.size() - 1];
+  }
 }
 
 KeyHandle key_in(const std::string& file) {
@@ -89,7 +91,7 @@ int offer(ssh_session session, const Credential& credential) {
   const Descriptor ours(ends[0]), theirs(ends[1]);
   const std::jthread go_between([&] {
     for (std::string request; !(request = receive_packet(ours.get())).empty();)
-      send_packet(ours.get(), request == list_keys ? std::string(one_key) + credential.of_agent : ask_agent(request));
+      send_packet(ours.get(), request == list_keys ? credential.of_agent : ask_agent(request));
   });
   ssh_set_agent_socket(session, theirs.get());
   const int outcome = ssh_userauth_agent(session, nullptr);

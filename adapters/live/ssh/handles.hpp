@@ -50,7 +50,7 @@ Result<void> check_host_key(ssh_session session, const Address& address);
 // The file that the address means.
 std::string known_hosts_file(const Address& address);
 
-// One way in: a key file, or a key of ssh-agent as that lists it.
+// One way in: a key file, or some keys of ssh-agent as that lists them.
 struct Credential {
   std::string file, of_agent;
 };

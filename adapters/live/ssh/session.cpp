@@ -125,20 +125,15 @@ Session::~Session() = default;
 Result<std::unique_ptr<Session>> Session::connect(const Address& address) {
   const auto credentials = credentials_of(address);
   if (!credentials) return credentials.error();
-  auto session = shake_hands(address);
-  bool is_fresh = true;
-  for (auto credential = credentials.value().begin(); session && credential != credentials.value().end();) {
-    const int outcome = offer(session.value().get(), *credential);
+  for (const Credential& credential : credentials.value()) {
+    auto session = shake_hands(address);
+    if (!session) return session.error();
+    const int outcome = offer(session.value().get(), credential);
     if (outcome == SSH_AUTH_SUCCESS)
       return std::unique_ptr<Session>(new Session(std::make_unique<Impl>(Impl{address, std::move(session).value()})));
-    if (outcome == SSH_AUTH_ERROR && is_fresh)
+    if (outcome == SSH_AUTH_ERROR && &credential == &credentials.value().back())
       return Error::environment(address.to_string() + ": cannot authenticate: " + ssh_get_error(session.value().get()));
-    // A server that has hung up after too many keys is called again.
-    is_fresh = outcome == SSH_AUTH_ERROR || ssh_is_connected(session.value().get()) == 0;
-    if (is_fresh) session = shake_hands(address);
-    if (outcome != SSH_AUTH_ERROR) ++credential;
   }
-  if (!session) return session.error();
   return Error::bad_input(
       address.to_string() + ": refused key: the server does not accept " +
           (address.key.empty() ? "any key of ssh-agent or ~/.ssh" : "the key " + address.key.string()),

@@ -215,6 +215,21 @@ std::optional<Naming> seen_then_missed(const Facts& facts) {
   return std::nullopt;
 }
 
+// Of two states of a set that only grows, one holds the other.
+std::optional<Naming> fractured(const Facts& facts) {
+  FactList reads = facts.core();
+  std::erase_if(reads, [](const Fact* fact) { return fact->call.f != "read" || !fact->certain(); });
+  if (reads.size() != 2) return std::nullopt;
+  std::array seen{Look(*reads[0]).seen, Look(*reads[1]).seen};
+  for (auto& elements : seen) std::ranges::sort(elements);
+  std::array<std::vector<Value>, 2> only;
+  for (const std::size_t i : {0, 1}) std::ranges::set_difference(seen[i], seen[1 - i], std::back_inserter(only[i]));
+  if (only[0].empty() || only[1].empty()) return std::nullopt;
+  return name(facts, "fractured-read", *reads[1], reads[0],
+              fmt::format("{0} has {2} without {3}, and {1} has {3} without {2}, although nothing was removed.",
+                          capital(facts.act(*reads[0])), facts.act(*reads[1]), shown(only[0][0]), shown(only[1][0])));
+}
+
 }  // namespace
 
 std::optional<Naming> classify_set(const Facts& facts, const Value& initial) {
@@ -238,7 +253,8 @@ std::optional<Naming> classify_set(const Facts& facts, const Value& initial) {
   }
   if (!effects(facts, "remove").empty()) return std::nullopt;
   if (auto naming = set_inversion(facts)) return naming;
-  return seen_then_missed(facts);
+  if (auto naming = seen_then_missed(facts)) return naming;
+  return fractured(facts);
 }
 
 namespace {

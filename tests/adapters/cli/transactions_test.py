@@ -20,7 +20,7 @@ class Transactions(AsAUser):
         self.under_faults('raft')
 
     def test_serializable_reads_of_etcd_are_serializable_and_no_more(self):
-        cut = self.schedule((1, 4, {'kind': 'partition', 'parameters': {'shape': 'one'}}))
+        cut = self.schedule((1, 4, {'kind': 'partition', 'parameters': {'shape': 'isolate_one'}}))
         levels = self.valid(f'--target etcd --workload append --reads serializable --consistency serializable {cut}', 6)['levels']
         self.assertEqual(levels['strict-serializable']['verdict'], 'invalid')
 

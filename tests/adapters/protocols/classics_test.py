@@ -31,7 +31,7 @@ class Classics(AsAUser):
 
     def test_a_run_is_only_replayed_by_a_program_that_has_its_target(self):
         self.sh('faultline-mistakes sim --target swim.never-refutes --seeds 1..100', 1)
-        self.expect('faultline replay runs/latest', 65, "does not simulate 'swim.never-refutes'")
+        self.expect('faultline replay runs/latest', 64, "does not simulate 'swim.never-refutes'")
 
     def test_decisions_are_judged_in_recorded_histories(self):
         for model, code, operations in [

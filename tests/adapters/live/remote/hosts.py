@@ -72,4 +72,4 @@ class OnHosts(AsAUser):
         self.eventually(lambda: self.state() == found, lambda: set(self.state().splitlines()) ^ set(found.splitlines()))
 
     def kill_agents(self, n):
-        self.on(n, 'for p in /proc/[0-9]*; do grep -qa "faultline-agen[t]" $p/cmdline && kill -9 ${p#/proc/}; done; :')
+        self.on(n, 'kill -9 $(grep -la "faultline-agen[t]" /proc/[0-9]*/cmdline | cut -d/ -f3); :')

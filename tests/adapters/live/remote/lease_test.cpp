@@ -249,8 +249,7 @@ TEST(RemoteLease, WhatADeadHarnessLeftIsHealedByItsJournalBeforeTheLeaseLapses) 
   const pid_t harness = ::fork();
   if (harness == 0) {
     LocalCluster cluster(test::gossip_on(nodes, inventory));
-    const bool done =
-        cluster.set_up().ok() && cluster.apply({.kind = "pause", .nodes = {"n1"}, .grudge = {}, .parameters = {}}).ok();
+    const bool done = cluster.set_up().ok() && cluster.apply({.kind = "partition", .grudge = {{"n1", {"n2"}}}}).ok();
     std::ofstream(nodes.folder() / "broken") << done;
     ::pause();
     ::_exit(0);
@@ -263,7 +262,7 @@ TEST(RemoteLease, WhatADeadHarnessLeftIsHealedByItsJournalBeforeTheLeaseLapses) 
   for (const pid_t pid : test::agents_in(nodes.state("n2"))) ::kill(pid, SIGKILL);
   const auto first = nodes.faultline({"doctor", "--heal"});
   EXPECT_EQ(first.status, 0) << first.output << first.errors;
-  EXPECT_NE(first.output.find("node n1: resumed process"), std::string::npos) << first.output;
+  EXPECT_NE(first.output.find("node n1: removed the rules that dropped"), std::string::npos) << first.output;
   EXPECT_NE(first.output.find("node n2: removed the rules"), std::string::npos) << first.output;
   EXPECT_TRUE(test::ends(nodes, "n1"));
   EXPECT_EQ(nodes.rules("n1") + nodes.rules("n2"), "");

@@ -105,7 +105,7 @@ class Neighbours(OnHosts):
         self.expect(unasked, 64, 'n3 10.77.0.3 setup touch /run/was-here start etcd .*2379, 2380.*--yes')
         self.assertEqual(list(self.folder.glob('h?/.faultline')), [])
         self.sh(f'echo y | script -qec "{unasked}" /dev/null')
-        self.write('c.toml', '[budget]\nparallel = 2\nparallel-live = 2\n[targets.etcd]\ntarget = "etcd"\ninventory = "nodes.toml"\nrate = "50/s"\ntime-limit = "6s"\n'
+        self.write('c.toml', 'name = "turns"\n[budget]\nparallel = 2\nparallel-live = 2\n[targets.etcd]\ntarget = "etcd"\ninventory = "nodes.toml"\nrate = "50/s"\ntime-limit = "6s"\n'
                              '[[matrix]]\ntarget = "etcd"\nworkload = "register"\nnemesis = "none"\nseeds = "1..2"\n')
         self.sh('faultline campaign c.toml')
         run = self.amid(CUT)
