@@ -26,7 +26,8 @@ void write_rows(HtmlWriter& html, const TextRow& heads, std::span<const TextRow>
 void write_table(HtmlWriter& html, std::string_view title, const TextRow& heads, std::span<const TextRow> rows) {
   constexpr std::size_t most_open = 6, most_folded = 200;
   if (rows.empty()) return;
-  html.open("section").element("h2", {}, title);
+  const std::string id = "run-" + std::string(title.substr(0, title.find_first_of(" ,")));
+  html.open("section", {{"aria-labelledby", id}}).element("h2", {{"id", id}}, title);
   write_rows(html, heads, rows.first(std::min(rows.size(), most_open)));
   if (rows.size() > most_open) {
     const std::size_t more = rows.size() - most_open;

@@ -142,7 +142,7 @@ h1{font-size:22px}
 @media print{
 @page{size:A4;margin:12mm}
 body{font-size:9pt;-webkit-print-color-adjust:exact;print-color-adjust:exact}
-.page{max-width:none;padding:0}
+.page{max-width:none;padding:0;zoom:.85}
 .sentence{font-size:13pt}
 .facts{gap:4px 20px}
 .evidence{grid-template-columns:minmax(0,1fr);gap:10px}

@@ -91,7 +91,7 @@ def action(bench):
     assert code == 1 and len(re.findall('^## ', summary, flags=re.M)) == 1 and len(runner.nights()) == 1, (code, summary)
     assert (bench.folder / 'artefacts/night/index.html').exists()
     # A push that is refused does not change the verdict.
-    (bench.folder / 'green.toml').write_text('matrix = { target = "sim", nemesis = "none", time-limit = "2s", seeds = "1..1" }')
+    (bench.folder / 'green.toml').write_text('name = "green"\nmatrix = { target = "sim", nemesis = "none", time-limit = "2s", seeds = "1..1" }')
     code, _ = runner.play({'permissions': {'contents': 'read'}}, job, {**inputs, 'inputs.campaign': bench.folder / 'green.toml'})
     assert code == 0 and len(runner.nights()) == 1
 

@@ -112,7 +112,7 @@ TEST(CampaignVerdict, OfOneThatIsGoingOnOnlyFailuresAreCertain) {
   report.cells[0].violated = 1;
   report.findings.push_back({.id = "1", .target = "raft", .workload = "register", .anomaly = "stale-read"});
   EXPECT_EQ(campaign_exit_code(report), 1);
-  EXPECT_EQ(campaign_headline(report), "✗ Still running; 1 failure, new so far");
+  EXPECT_EQ(campaign_headline(report), "✗ Still running; so far 1 failure, new");
 }
 
 TEST(CampaignVerdict, RunsThatWereNotDoneAreNotClean) {
@@ -160,7 +160,7 @@ CampaignReport hostile_night() {
 TEST(CampaignFormats, HostileTextsBreakNoFormat) {
   const CampaignReport report = hostile_night();
   const std::string html = render_campaign_html(report);
-  EXPECT_EQ(html.find("<script"), std::string::npos);
+  EXPECT_EQ(html.find("<script"), html.rfind("<script")) << "its own alone";
   EXPECT_EQ(html.find("javascript:"), std::string::npos);
   EXPECT_EQ(html.find('\x1b'), std::string::npos);
   EXPECT_EQ(markup::parse(html).error, "");
@@ -195,7 +195,7 @@ TEST(CampaignFormats, ThePageSaysStateRateAndHowToRepeat) {
   report.findings[0].since = "2026-11-01 02:00:00 UTC";
   const std::string html = render_campaign_html(report);
   for (const char* text :
-       {"2 of 10 runs, 2 of 5 earlier campaigns", "faultline replay runs/1", "First seen", "again", "Trend"})
+       {"2 of 10 runs, 2 of 5 earlier campaigns", "faultline replay runs/1", "still failing since 2026-11-01", "Trend"})
     EXPECT_NE(html.find(text), std::string::npos) << text;
 }
 

@@ -32,7 +32,7 @@ TEST(Observed, ABrokenInvariantIsAViolationThoughTheHistoryIsValid) {
   w.input.history = &w.history;
   ASSERT_EQ(w.input.verdict->kind, VerdictKind::valid);
   EXPECT_EQ(exit_code(w.input), 1);
-  EXPECT_EQ(headline(w.input), "✗ An invariant does not hold");
+  EXPECT_EQ(headline(w.input), "✗ Nodes committed different entries");
   EXPECT_EQ(contradiction(w.input), "n2 applied 17/4 where n1 had applied 17/3");
   const std::string json = render_verdict_json(w.input);
   EXPECT_TRUE(contains(json, "\"verdict\": \"invalid\"") || contains(json, "\"verdict\":\"invalid\"")) << json;

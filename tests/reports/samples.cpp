@@ -504,7 +504,7 @@ Sample outage() {
     const int took = t == 2000 ? 2100 : 3;
     s.operation(t, t + took, EventType::ok, 0, "write", "x", t, t, "n2");
     s.operation(t + took + 1, t + took + 3, EventType::ok, 1, "read", "x", {}, t,
-                "a-node-with-a-very-long-name.eu-central-1.compute.internal");
+                "ip-10-0-12-7.eu-west-1.compute.internal");
     t += took / 20 * 20;
   }
   return judged("outage", s, "register", "partition");

@@ -39,7 +39,13 @@ TEST(Workload, EveryNameIsMadeAndNamesItsModel) {
                                                                   {"set", "set"},
                                                                   {"lock", "mutex"},
                                                                   {"fenced-lock", "fencing"},
-                                                                  {"lease", "lease"}}));
+                                                                  {"lease", "lease"},
+                                                                  {"queue", "fifo-queue"},
+                                                                  {"append", "txn"},
+                                                                  {"wr", "txn"},
+                                                                  {"long-fork", "txn"},
+                                                                  {"write-skew", "txn"},
+                                                                  {"bank", "bank-total"}}));
 }
 
 template <class Model>
@@ -187,8 +193,7 @@ TEST(Workload, UnknownNamesAndOptionsOutOfRangeAreRefused) {
     return made.error().to_string();
   };
   EXPECT_EQ(refused("registr"), "unknown workload 'registr'\n  did you mean 'register'?");
-  EXPECT_EQ(refused("bank"),
-            "unknown workload 'bank'\n  known: register, cas-register, kv-append, set, lock, fenced-lock, lease");
+  EXPECT_TRUE(refused("shopping").starts_with("unknown workload 'shopping'\n  known: register, cas-register, "));
   EXPECT_EQ(refused("register", {.keys = 0}), "keys = 0 is out of range\n  choose 1 to 1000");
   EXPECT_EQ(refused("register", {.rate = 0}),
             "rate = 0/s is out of range\n  choose more than 0/s and at most 1000000/s");

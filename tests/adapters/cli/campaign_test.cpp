@@ -287,7 +287,7 @@ TEST(Record, OfASimulatedRunTellsItsLeadersAndWhichOfItsFaultsBit) {
                    R"({"exit_code":0,"leader_changes":3,"faults":[{"kind":"kill","count":4,"runs":1,"bit":1},
                                         {"kind":"clock","count":2,"runs":1,"bit":0}]})");
   EXPECT_EQ(record.leader_changes, 3U);
-  ASSERT_EQ(record.faults.size(), 2U);
+  ASSERT_EQ(record.faults.size(), 4U) << "partition and pause were asked for, too";
   EXPECT_TRUE(record.faults[0].bit);
   EXPECT_FALSE(record.faults[1].bit) << record.faults[1].kind;
 }

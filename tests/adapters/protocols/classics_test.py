@@ -18,8 +18,8 @@ class Classics(AsAUser):
         for protocol, mistakes in MISTAKES.items():
             for name, mistake in mistakes.items():
                 with self.subTest(f'{protocol}.{name}'):
-                    self.sh(f'faultline-mistakes sim --target {protocol}.{name} --seeds {mistake["seed"]}', 1)
-                    self.sh(f'faultline sim --target {protocol} --seeds {mistake["seed"]}')
+                    self.sh(f'faultline-mistakes sim --target {protocol}.{name} --seeds {mistake["seed"]} {mistake.get("faults", "")}', 1)
+                    self.sh(f'faultline sim --target {protocol} --seeds {mistake["seed"]} {mistake.get("faults", "")}')
                     self.assertIn(f'`{name}`', (ROOT / 'adapters/protocols/README.md').read_text())
 
     def test_what_theory_predicts_is_named_as_such_and_repeats(self):

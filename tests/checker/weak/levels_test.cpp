@@ -149,7 +149,7 @@ using WeakerLevel = testing::TestWithParam<std::string_view>;
 TEST_P(WeakerLevel, AgreesWithEveryOrderAndNoProofOfAnotherHistoryShowsTheOpposite) {
   const char* wanted = std::getenv("FL_TINY");
   const std::uint64_t count = wanted != nullptr ? std::stoull(wanted) : 2000;
-  const CheckOptions options{.consistency = std::string(GetParam())};
+  const CheckOptions options{.certify = true, .consistency = std::string(GetParam())};
   std::map<std::pair<std::size_t, bool>, Verdict> last;
   std::map<bool, std::uint64_t> decided;
   for (std::uint64_t seed = 0; seed < count; ++seed) {

@@ -5,11 +5,11 @@
       <property name="operations" value="5 succeeded, 1 failed, 1 open"/>
     </properties>
     <testcase classname="cas-register" name="linearizability" time="0.210">
-      <failure type="no-legal-order" message="After the longest legal prefix (3 operations, the register = 2) none of the 2 operations that may come next is legal.">1 p0 write 1 : 1
-2 p1 write 2 : 2
-3 p0 read → 2 : 2
-✗ p3 read → 1 : read by process 3 (line 11) returned 1, but the register holds 2 (line 2)
-? p3 write 9 : would make it 9; the read by process 3 (line 11) stays stuck
+      <failure type="no-legal-order" message="After the longest legal prefix (3 operations, the register = 2) none of the 2 operations that may come next is legal.">1 client 0 write 1 : 1
+2 client 1 write 2 : 2
+3 client 0 read → 2 : 2
+✗ client 3 read → 1 : read by process 3 (line 11) returned 1, but the register holds 2 (line 2)
+? client 3 write 9 : would make it 9; the read by process 3 (line 11) stays stuck
 faultline check etcd_042.log --model cas-register
 </failure>
     </testcase>

@@ -5,9 +5,9 @@
       <property name="operations" value="3 succeeded, 0 failed, 0 open"/>
     </properties>
     <testcase classname="cas-register" name="linearizability" time="0.210">
-      <failure type="lost-update" message="Processes 1 and 2 both succeeded in replacing the same account = 10.">1 p0 write 10 : 10
-2 p1 cas 10→11 : 11
-✗ p2 cas 10→12 : cas by process 2 (line 3) expected 10, but the register holds 11 (line 4)
+      <failure type="lost-update" message="Processes 1 and 2 both succeeded in replacing the same account = 10.">1 client 0 write 10 : 10
+2 client 1 cas 10→11 : 11
+✗ client 2 cas 10→12 : cas by process 2 (line 3) expected 10, but the register holds 11 (line 4)
 faultline check &apos;two sessions.jsonl&apos; --model cas-register --failed-cas observe
 </failure>
     </testcase>

@@ -5,8 +5,8 @@
       <property name="operations" value="28 succeeded, 0 failed, 0 open"/>
     </properties>
     <testcase classname="register" name="linearizability" time="0.210">
-      <failure type="stale-read" message="Process 1 read k0 = 7, and that is contradiction number 1.">1 p0 write 1 : 1
-✗ p1 read → 7 : read by process 1 returned 7, but the register holds 1
+      <failure type="stale-read" message="Process 1 read k0 = 7, and that is contradiction number 1.">1 client 0 write 1 : 1
+✗ client 1 read → 7 : read by process 1 returned 7, but the register holds 1
 faultline check many.jsonl --model register
 </failure>
     </testcase>

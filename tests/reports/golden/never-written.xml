@@ -5,7 +5,7 @@
       <property name="operations" value="2 succeeded, 0 failed, 0 open"/>
     </properties>
     <testcase classname="register" name="linearizability" time="0.210">
-      <failure type="never-written" message="Process 1 read &quot;omega&quot;, but no operation ever wrote &quot;omega&quot;.">✗ p1 read → &quot;omega&quot; : read by process 1 (line 3) returned &quot;omega&quot;, but the register holds nil
+      <failure type="never-written" message="Process 1 read &quot;omega&quot;, but no operation ever wrote &quot;omega&quot;.">✗ client 1 read → &quot;omega&quot; : read by process 1 (line 3) returned &quot;omega&quot;, but the register holds nil
 faultline check out/h.minimal.jsonl --model register
 faultline verify h.edn out/h.certificate.json
 </failure>

@@ -8,7 +8,7 @@
       <property name="operations" value="2131 succeeded, 49 failed, 20 open"/>
     </properties>
     <testcase classname="register × partition+kill+pause" name="linearizability" time="0.210">
-      <skipped message="No requested fault had an effect (partition dropped no packet; pause: no client noticed); 2200 valid operations prove nothing about it."/>
+      <skipped message="No requested fault had an effect (partition dropped no packet; pause: no client noticed); 2,200 valid operations prove nothing about it."/>
     </testcase>
   </testsuite>
 </testsuites>

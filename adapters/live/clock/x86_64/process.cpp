@@ -87,7 +87,9 @@ std::optional<std::uint64_t> find_hole(std::span<const Mapping> mappings, const 
     if (mapping.begin > free_from) consider(mapping.begin, mapping.name == "[stack]" ? stack_room : distance);
     free_from = std::max(free_from, mapping.end);
   }
-  if (free_from < highest) consider(highest, distance);
+  // User-mode Linux has 512 GiB of addresses, which end with the vDSO.
+  const bool is_at_the_end = free_from == near.end && near.end >> 38 == 1;
+  if (free_from < highest && !is_at_the_end) consider(highest, distance);
   return best;
 }
 
