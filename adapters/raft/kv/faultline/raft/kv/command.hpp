@@ -110,7 +110,10 @@ struct Operation {
   friend bool operator==(const Operation&, const Operation&) = default;
 };
 
-inline bool operator==(const Txn&, const Txn&) = default;
+// Written out, as that of TxnReply: clang recurses without end over defaulted comparisons that call each other.
+inline bool operator==(const Txn& a, const Txn& b) {
+  return a.compares == b.compares && a.success == b.success && a.failure == b.failure;
+}
 
 struct Compaction {
   Revision revision = 0;
@@ -223,7 +226,9 @@ struct OperationReply {
   friend bool operator==(const OperationReply&, const OperationReply&) = default;
 };
 
-inline bool operator==(const TxnReply&, const TxnReply&) = default;
+inline bool operator==(const TxnReply& a, const TxnReply& b) {
+  return a.succeeded == b.succeeded && a.responses == b.responses;
+}
 
 struct CompactionReply {
   friend bool operator==(const CompactionReply&, const CompactionReply&) = default;
