@@ -160,10 +160,12 @@ class Explainer {
   }
 
   // Where the longest legal prefix ends, and why: "Read by client 1 (line 6) returned 1, but the register holds 2 after
-  // write 2 by client 0 (line 4)." Another order may end elsewhere, but no later.
+  // write 2 by client 0 (line 4)." Another order may end elsewhere, but no later. A refusal that ends with a full stop
+  // holds in every state.
   std::string fallback() const {
     const Item& item = core_.items[stuck()];
     const std::string refusal = model_.refusal(core_.items, prefix_, item.call).value_or("");
+    if (refusal.ends_with('.')) return capital(name_of(item)) + " " + refusal;
     const std::string why =
         refusal.empty() ? result_of(item) + (result_of(item).empty() ? " " : ", ") + "is not possible" : " " + refusal;
     const Item* const before = origin();

@@ -200,7 +200,7 @@ struct BankTotal {
   }
   [[nodiscard]] std::string explain(const State& state, const Call& call) const {
     if (step(state, call)) return {};
-    if (has_debt(call.output)) return fmt::format("returned {}, in which an account is overdrawn", shown(call.output));
+    if (has_debt(call.output)) return fmt::format("returned {}, in which an account is overdrawn.", shown(call.output));
     return fmt::format("returned {}, a total of {} instead of {}", shown(call.output), total_of(call.output), *state);
   }
 };

@@ -19,13 +19,14 @@ using models::shown;
 
 namespace {
 
-constexpr std::string_view bank = "bank", multi_register = "multi-register";
-constexpr std::array<std::string_view, 17> names{
+constexpr std::string_view bank = "bank", multi_register = "multi-register", bank_total = "bank-total",
+                           consensus = "consensus", atomic_commit = "atomic-commit";
+constexpr std::array<std::string_view, 20> names{
     Register::name,    CasRegister::name,   Kv::name,        Mutex::name,
     Set::name,         Counter::name,       FifoQueue::name, UnorderedQueue::name,
     Stack::name,       PriorityQueue::name, UniqueIds::name, AppendList::name,
     FencedMutex::name, Fencing::name,       Lease::name,     bank,
-    multi_register};
+    multi_register,    bank_total,          consensus,       atomic_commit};
 
 // Far beyond any run, and so that sums of a few do not wrap around.
 bool is_moment(const Value& value) {
@@ -209,7 +210,7 @@ std::optional<Error> misplaced_option(std::string_view name, const ModelOptions&
 }  // namespace
 
 Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) {
-  if (std::ranges::count(names, name) == 0 && name != "bank-total" && name != "consensus" && name != "atomic-commit") {
+  if (std::ranges::count(names, name) == 0) {
     const std::string_view guess = nearest(name, names);
     return Error::bad_input(
         fmt::format("unknown model {}", escape_controls(name)),
@@ -233,12 +234,12 @@ Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) 
     if (initial.is_null()) return AnyModel(Counter{});
     return initial.is_integer() ? AnyModel(Counter{initial.as_integer()}) : wrong("an integer");
   }
-  if (name == "consensus") return initial.is_null() ? AnyModel(make_consensus()) : wrong("nil");
-  if (name == "atomic-commit")
+  if (name == consensus) return initial.is_null() ? AnyModel(make_consensus()) : wrong("nil");
+  if (name == atomic_commit)
     return fits(Shape::optional_integer, initial)
                ? AnyModel(make_atomic_commit(initial.is_null() ? 1 : initial.as_integer()))
                : wrong("the number of participants");
-  if (name == bank || name == "bank-total") {
+  if (name == bank || name == bank_total) {
     if (initial.is_null() || fits(Shape::balances, initial))
       return AnyModel(name == bank ? make_bank(initial) : make_bank_total(initial));
     return wrong(to_string(Shape::balances));

@@ -53,19 +53,22 @@ TEST_P(Construction, VerdictIsTheOneBuiltIn) {
   ASSERT_TRUE(done.ok());
 }
 
+// tests/workloads/holding_test.cpp constructs histories of fencing and leases, and plain_test.cpp tests plain models.
+bool is_constructed(std::string_view model) {
+  return model != "fencing" && model != "lease" && !std::holds_alternative<PlainModel>(make_model(model).value());
+}
+
 std::vector<Case> cases() {
   std::vector<Case> all;
   for (const std::string_view model : model_names()) {
-    if (model == "fencing" || model == "lease") continue;        // tests/workloads/holding_test.cpp constructs theirs
-    if (model == "bank" || model == "multi-register") continue;  // plain_test.cpp tests plain models
+    if (!is_constructed(model)) continue;
     for (const Lie lie : {Lie::none, Lie::stale, Lie::phantom}) {
       if ((model == "mutex" || model == "unique-ids") && lie == Lie::phantom) continue;
       all.push_back({{.model = model, .lie = lie}, lie == Lie::none ? VerdictKind::valid : VerdictKind::invalid});
     }
   }
   for (const std::string_view model : model_names()) {
-    if (model == "fencing" || model == "lease") continue;        // tests/workloads/holding_test.cpp constructs theirs
-    if (model == "bank" || model == "multi-register") continue;  // plain_test.cpp tests plain models
+    if (!is_constructed(model)) continue;
     // These two have monitors; the general search, tested here, needs several times as long as for other models.
     const bool slow = model == "stack" || model == "priority-queue";
     all.push_back(

@@ -63,8 +63,7 @@ std::string language_choices() {
   return gathered(systems::starter_languages, [](const systems::StarterLanguage& language) { return language.name; });
 }
 std::string model_choices() {
-  return gathered(model_names(), [](std::string_view name) { return name; }) +
-         "|bank-total|txn|consensus|atomic-commit";
+  return gathered(model_names(), [](std::string_view name) { return name; }) + "|txn";
 }
 std::string level_choices() {
   std::vector<std::string_view> names(consistency_levels.begin(), consistency_levels.end());

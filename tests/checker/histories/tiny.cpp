@@ -69,7 +69,9 @@ Asked ask(std::string_view model, Rng& rng) {
     return dice == 0 ? Asked{"write", Value::list({token(rng), few(rng)})} : Asked{"acquire", {}};
   }
   if (model == "lease") return {rng.chance(0.7) ? "read" : dice == 0 ? "keep" : "grant", {}};
-  if (model == "bank") return dice == 0 ? Asked{"transfer", transfer(rng)} : Asked{"read", {}};
+  if (model.starts_with("bank")) return dice == 0 ? Asked{"transfer", transfer(rng)} : Asked{"read", {}};
+  if (model == "consensus") return dice == 0 ? Asked{"learn", {}} : Asked{"propose", few(rng)};
+  if (model == "atomic-commit") return dice == 0 ? Asked{"decision", {}} : Asked{"vote", rng.chance(0.8)};
   if (model == "multi-register") {
     if (dice == 0) return {"write", Value::map({{rng.chance(0.5) ? "x" : "y", few(rng)}})};
     return dice == 1 ? Asked{"read", {}} : Asked{"txn", transaction(rng)};
@@ -108,10 +110,12 @@ Value answer(std::string_view model, std::string_view f, Rng& rng) {
   if (f == "generate") return Value(static_cast<std::int64_t>(rng.below(12)));
   if (model == "lease") return sighting(f, rng);
   if (f == "acquire") return model == "fenced-mutex" || model == "fencing" ? token(rng) : Value();
+  if (model == "consensus") return f == "learn" && rng.chance(0.3) ? Value() : few(rng);
+  if (model == "atomic-commit") return rng.chance(0.3) ? Value() : Value(rng.chance(0.5) ? "commit" : "abort");
   if (f != "read") return {};
-  if (model == "bank") {
+  if (model.starts_with("bank")) {
     const std::int64_t one = rng.between(0, 3);
-    return Value::map({{"a", one}, {"b", rng.chance(0.9) ? 3 - one : one}});
+    return Value::map({{"a", one}, {"b", rng.chance(model == "bank" ? 0.9 : 0.6) ? 3 - one : one}});
   }
   if (model == "multi-register")
     return Value::map({{rng.chance(0.5) ? "x" : "y", rng.chance(0.2) ? Value() : few(rng)}});
