@@ -262,11 +262,18 @@ bool is_told_by(const Schedule& schedule, const Moment& moment) {
 }
 
 // What the end of a fault is told as; nothing where it is over at once, or the start of the daemon tells it.
-std::string healed(const Fault& fault) {
-  constexpr std::array<std::string_view, 6> silent{"kill", "crash_point", "wipe", "bit_flip", "truncate", "membership"};
-  if (std::find(silent.begin(), silent.end(), fault.kind) != silent.end()) return {};
-  if (fault.kind == "clock") return fmt::format("the clock of {} is right again", whom(fault));
-  return "this ends: " + sentence(fault);
+std::string healed(const Fault& fault, Duration began) {
+  const std::string_view kind = fault.kind;
+  if (kind == "partition") return fmt::format("the partition that began at {} is healed", to_text(began));
+  if (kind == "packet") return fmt::format("the packet fault that began at {} ends", to_text(began));
+  if (kind == "clog" || kind == "swizzle_clog")
+    return fmt::format("the links that were held back at {} are free again", to_text(began));
+  if (kind == "clock") return fmt::format("the clock of {} is right again", whom(fault));
+  if (kind == "pause") return fmt::format("{} {} resumed", whom(fault), is_or_are(fault));
+  if (kind == "pressure") return fmt::format("{} {} at full speed again", whom(fault), is_or_are(fault));
+  if (kind == "io_error" || kind == "fsync_error" || kind == "enospc" || kind == "slow_disk")
+    return fmt::format("the disk of {} works again", whom(fault));
+  return {};
 }
 
 // Controls spelled out; backslashes stay, for what a system says is quoted already.
@@ -351,7 +358,7 @@ std::vector<Moment> story_steps(const Schedule& schedule, std::span<const Moment
     const NodeName node = decision.fault.nodes.size() == 1 ? decision.fault.nodes[0] : "";
     lines.push_back({Instant(*at), sentence(decision.fault) + lasts, 0, 1, node});
     if (decision.lasts && *decision.lasts < Duration::max() - *at)
-      if (std::string text = healed(decision.fault); !text.empty())
+      if (std::string text = healed(decision.fault, *at); !text.empty())
         lines.push_back({Instant(*at) + *decision.lasts, std::move(text), 2, 1, node});
   }
   constexpr std::array<std::string_view, 11> kinds{"step",  "role",    "elected",  "commit", "log",      "boot",

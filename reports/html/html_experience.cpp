@@ -26,7 +26,7 @@ void write_rows(HtmlWriter& html, const TextRow& heads, std::span<const TextRow>
 void write_table(HtmlWriter& html, std::string_view title, const TextRow& heads, std::span<const TextRow> rows) {
   constexpr std::size_t most_open = 6, most_folded = 200;
   if (rows.empty()) return;
-  const std::string id = "run-" + std::string(title.substr(0, title.find_first_of(" ,")));
+  const std::string id = "run-" + std::string(title.substr(0, title.find(' ')));
   html.open("section", {{"aria-labelledby", id}}).element("h2", {{"id", id}}, title);
   write_rows(html, heads, rows.first(std::min(rows.size(), most_open)));
   if (rows.size() > most_open) {
@@ -53,7 +53,7 @@ void write_experience(HtmlWriter& html, const ReportInput& input) {
   for (const ErrorCount& one : error_counts(history))
     errors.push_back({one.text, grouped(one.failed), grouped(one.unknown)});
   html.open("div", {{"class", "experience"}});
-  write_table(html, "Outages, the longest first", {"what", "from"}, silent);
+  write_table(html, "Longest outages", {"what", "from"}, silent);
   write_table(html, "Faults as they came", {"what", "when"}, faults);
   write_table(html, "Latency of successful operations", {"under", "operations", "p50", "p99", "worst"}, slow);
   write_table(html, "Errors", {"error", "failed", "outcome unknown"}, errors);

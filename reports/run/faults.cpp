@@ -1,5 +1,7 @@
 #include "faults.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 #include <functional>
@@ -139,13 +141,27 @@ void describe(FaultBand& band, const Value& value) {
   const Value& disk = fault.get("parameters").get("disk");
   band.cuts_power |= disk.is_string() && disk != Value("keep");
   band.hits_leader |= shape == Value("primaries") || fault.get("parameters").get("target") == Value("primaries");
+  band.hits_leader &= fault.get("parameters").get("fallback").is_null();  // none was found, and another node was hit
   measure(band, fault);
 }
 
-// Start and stop of the same fault carry the same description; a stop without one ends every fault of its kind.
+// A description without what was counted under it.
+Value without_counts(const Value& fault) {
+  if (!fault.is_map()) return fault;
+  std::vector<Value::Entry> entries(fault.as_map().begin(), fault.as_map().end());
+  std::erase_if(entries, [](const Value::Entry& entry) { return entry.first == Value("done"); });
+  return Value::map(std::move(entries));
+}
+
+// A stop names its fault by the number of the decision, or repeats what the start asked for or hit. One that names none
+// ends every fault of its kind.
 struct OpenBand {
   std::size_t band;
-  Value fault;
+  Value decision, asked, hit;
+
+  [[nodiscard]] bool is_named_by(const Value& its_decision, const Value& fault) const {
+    return !decision.is_null() && !its_decision.is_null() ? decision == its_decision : fault == asked || fault == hit;
+  }
 };
 
 class BandReader {
@@ -162,7 +178,7 @@ class BandReader {
       } else if (f == "mark") {
         mark(note);
       } else if (f == "heal-all") {
-        for (auto& [kind, open] : open_) close(open, note, std::nullopt);
+        for (auto& [kind, open] : open_) close_all(open, note);
         unanswered_.clear();
         unanswered_stops_.clear();
       }
@@ -183,22 +199,26 @@ class BandReader {
 
   void start(EventIndex note, std::string_view kind_name) {
     const std::string kind(kind_name);
-    const Value& fault = description(history_.value(note));
+    const Value& described = description(history_.value(note));
+    const Value fault = without_counts(described);
     std::vector<OpenBand>& open = open_[kind];
-    // The second note of a pair tells what was really done; a note about other nodes is another fault.
+    // The second note of a pair tells what was really done. Where neither is an invocation, a note about other nodes is
+    // another fault.
     const bool completes =
         !open.empty() && history_.type(note) != EventType::invoke && unanswered_.contains(kind) &&
-        (fault.get("kind").is_null() || fault == open.back().fault || !names_target(open.back().fault));
+        (history_.type(bands_[open.back().band].from) == EventType::invoke || fault.get("kind").is_null() ||
+         fault == open.back().asked || !names_target(open.back().asked));
     if (completes) {
-      describe(bands_[open.back().band], fault);
-      bands_[open.back().band].applied = note;
-      if (names_target(fault)) open.back().fault = fault;
+      FaultBand& band = bands_[open.back().band];
+      describe(band, described);
+      band.applied = note;
+      if (names_target(fault)) open.back().hit = fault;
       unanswered_.erase(kind);
       return;
     }
     FaultBand band{.kind = outside(kind, 40), .from = note, .applied = note};
-    describe(band, fault);
-    open.push_back({bands_.size(), fault});
+    describe(band, described);
+    open.push_back({bands_.size(), history_.extra(note).get("decision"), fault, fault});
     bands_.push_back(std::move(band));
     unanswered_.insert(kind);
     unanswered_stops_.erase(kind);
@@ -207,25 +227,36 @@ class BandReader {
   void stop(EventIndex note, std::string_view kind_name) {
     const std::string kind(kind_name);
     unanswered_.erase(kind);
-    const Value& fault = description(history_.value(note));
+    const Value& described = description(history_.value(note));
     std::vector<OpenBand>& open = open_[kind];
-    const bool known = std::any_of(open.begin(), open.end(), [&](const OpenBand& o) { return o.fault == fault; });
+    const auto named = std::ranges::find_if(open, [&, fault = without_counts(described)](const OpenBand& one) {
+      return one.is_named_by(history_.extra(note).get("decision"), fault);
+    });
     // The completion of a stop must not end a second fault of the same kind.
-    const bool completes = !known && history_.type(note) != EventType::invoke && unanswered_stops_.erase(kind) > 0;
-    if (completes && kind == "crash_point" && last_closed_ < bands_.size()) measure(bands_[last_closed_], fault);
-    if (completes) return;
-    close(open, note, known ? std::optional<Value>(fault) : std::nullopt);
-    unanswered_stops_.insert(kind);
+    if (const auto before = unanswered_stops_.extract(kind);
+        before && history_.type(note) != EventType::invoke &&
+        (named == open.end() || before.mapped() == EventType::invoke)) {
+      if (kind == "crash_point" && last_closed_ < bands_.size()) measure(bands_[last_closed_], described);
+      return;
+    }
+    if (named == open.end()) {
+      close_all(open, note);
+    } else {
+      close(*named, note);
+      open.erase(named);
+    }
+    unanswered_stops_[kind] = history_.type(note);
   }
 
-  // Without a fault: all of them.
-  void close(std::vector<OpenBand>& open, EventIndex note, const std::optional<Value>& fault) {
-    std::erase_if(open, [&](const OpenBand& o) {
-      if (fault && o.fault != *fault) return false;
-      bands_[last_closed_ = o.band].to = note;
-      if (bands_[o.band].kind == "crash_point") bands_[o.band].applied = note;
-      return true;
-    });
+  void close(const OpenBand& open, EventIndex note) {
+    FaultBand& band = bands_[last_closed_ = open.band];
+    band.to = note;
+    if (band.kind == "crash_point") band.applied = note;
+  }
+
+  void close_all(std::vector<OpenBand>& open, EventIndex note) {
+    for (const OpenBand& one : open) close(one, note);
+    open.clear();
   }
 
   static bool names_target(const Value& fault) {
@@ -237,8 +268,8 @@ class BandReader {
   std::size_t last_closed_ = SIZE_MAX;
   std::vector<std::size_t> marks_;  // that have not ended
   std::map<std::string, std::vector<OpenBand>> open_;
-  std::set<std::string> unanswered_;        // kinds whose last start may still be completed
-  std::set<std::string> unanswered_stops_;  // likewise for stops
+  std::set<std::string> unanswered_;                   // kinds whose last start may still be completed
+  std::map<std::string, EventType> unanswered_stops_;  // likewise for stops, with the type of that note
 };
 
 std::string ending_word(std::string_view kind) {
@@ -340,6 +371,19 @@ std::string FaultBand::in_words() const {
       {"upgrade", "upgraded"},  {"wipe", "wiped"},  {"pressure", "slowed down"}};
   for (const auto& [its, done] : done_to) {
     if (its == kind) return who + (affected.size() > 1 ? " were " : " was ") + done;
+  }
+  constexpr std::pair<std::string_view, const char*> about[] = {{"packet", "packets of {} were disturbed"},
+                                                                {"clog", "packets of {} were held back"},
+                                                                {"swizzle_clog", "links were held back, node by node"},
+                                                                {"io_error", "calls to the disk of {} began to fail"},
+                                                                {"fsync_error", "a sync of {} was made to fail"},
+                                                                {"enospc", "the disk of {} filled up"},
+                                                                {"slow_disk", "the disk of {} was slowed down"},
+                                                                {"bit_flip", "bits flipped on the disk of {}"},
+                                                                {"truncate", "a file of {} was cut short"},
+                                                                {"membership", "the members of the cluster changed"}};
+  for (const auto& [its, words] : about) {
+    if (its == kind) return fmt::format(fmt::runtime(words), who);
   }
   return (kind == "fault" ? "a fault" : "the fault “" + kind + "”") + " began" + (affected.empty() ? "" : " on " + who);
 }

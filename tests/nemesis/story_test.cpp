@@ -81,12 +81,12 @@ TEST(Story, DecisionsAndMomentsAreToldInOrderOfTime) {
                                     {Instant(900ms), "n1", "frame", "AppendEntries n1 to n2"},
                                     {Instant(3s), "n2", "violation", "n2 applied 17/4 where n1 had applied 17/3"},
                                     {Instant(3s), "n2", "violation", "n2 applied 17/4 where n1 had applied 17/3"}};
-  EXPECT_EQ(
-      story(schedule, moments),
-      (std::vector<std::string>{
-          "1. at the first time n2 becomes leader, n2 is killed, for 1 s.", "2. n1 is leader of term 2. (300 ms)",
-          "3. n1 is cut off from n2 and n3, for 1.5 s. (800 ms)", "4. this ends: n1 is cut off from n2 and n3. (2.3 s)",
-          "5. n2 applied 17/4 where n1 had applied 17/3. (3 s)"}));
+  EXPECT_EQ(story(schedule, moments),
+            (std::vector<std::string>{"1. at the first time n2 becomes leader, n2 is killed, for 1 s.",
+                                      "2. n1 is leader of term 2. (300 ms)",
+                                      "3. n1 is cut off from n2 and n3, for 1.5 s. (800 ms)",
+                                      "4. the partition that began at 800 ms is healed. (2.3 s)",
+                                      "5. n2 applied 17/4 where n1 had applied 17/3. (3 s)"}));
 }
 
 TEST(Story, ALongStoryKeepsDecisionsAndEnds) {

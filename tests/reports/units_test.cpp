@@ -270,6 +270,53 @@ TEST(FaultBands, TwoFaultsOfOneKindEndEachWithItsOwnStop) {
   EXPECT_EQ(bands[1].to, none);
 }
 
+// As the nemesis writes it: the invocation has what was asked for, the completion what was hit and counted.
+void perform(History& h, const char* f, const char* asked, const char* hit, Value extra = {}) {
+  for (const auto& [type, value] : {std::pair(EventType::invoke, asked), std::pair(EventType::info, hit)}) {
+    ASSERT_TRUE(
+        h.append({.type = type, .process = nemesis_process, .f = f, .value = parse_json(value).value(), .extra = extra})
+            .ok());
+  }
+}
+
+TEST(FaultBands, CountsInACompletionMakeNoSecondFault) {
+  History h;
+  const char* asked = R"({"kind":"pause","nodes":["n1"]})";
+  perform(h, "start-pause", asked, R"({"kind":"pause","nodes":["n1"],"done":{"paused":1}})");
+  perform(h, "stop-pause", asked, R"({"kind":"pause","nodes":["n1"],"done":{"resumed":1}})");
+  const auto bands = fault_bands(h);
+  ASSERT_EQ(bands.size(), 1U);
+  EXPECT_EQ(bands[0].to, 2U);
+}
+
+TEST(FaultBands, OfTwoThatWereAskedForAlikeTheDecisionSaysWhichEnds) {
+  History h;
+  const char *asked = R"({"kind":"pause","parameters":{"target":"one"}})", *n1 = R"({"kind":"pause","nodes":["n1"]})",
+             *n2 = R"({"kind":"pause","nodes":["n2"]})";
+  perform(h, "start-pause", asked, n1, Value::map({{"decision", 1}}));
+  perform(h, "start-pause", asked, n2, Value::map({{"decision", 2}}));
+  perform(h, "stop-pause", asked, n2, Value::map({{"decision", 2}}));
+  const auto bands = fault_bands(h);
+  ASSERT_EQ(bands.size(), 2U);
+  EXPECT_EQ(bands[0].to, none);
+  EXPECT_EQ(bands[1].to, 4U);
+}
+
+TEST(FaultBands, ANodeThatWasHitForWantOfALeaderIsNotCalledTheLeader) {
+  History h;
+  perform(h, "start-kill", R"({"kind":"kill","parameters":{"target":"primaries"}})",
+          R"({"kind":"kill","nodes":["n1"],"parameters":{"target":"primaries","fallback":"no primary answered"}})");
+  for (const char* node : {"n1", "n2"}) {
+    const Event read{.process = 0, .f = "read", .extra = Value::map({{"node", node}})};
+    for (const EventType type : {EventType::invoke, EventType::ok}) {
+      Event event = read;
+      event.type = type;
+      ASSERT_TRUE(h.append(event).ok());
+    }
+  }
+  EXPECT_EQ(fault_bands(h).at(0).in_words(), "n1 was killed");
+}
+
 TEST(FaultBands, HealAllEndsEverything) {
   History h;
   note(h, EventType::invoke, "start-kill", kill("n1"));
