@@ -257,11 +257,11 @@ class LiveRun {
     options.on_event = [this, &world, &journal](const Event& event) {
       completed_ += event.process >= 0 && event.type != EventType::invoke;
       if (event.process < 0) follow_fault(event);
-      console_.progress(fmt::format("{} / {}  {} operations{}", to_text(world.now().time_since_epoch()),
-                                    settings_.text("time-limit"), completed_, faults_text_));
+      const Instant now = world.now();
+      if (event.process < 0 || now >= next_progress_) show_progress(now);
       progress_.record(event);
-      if (watch_) watch_->record(event, world.now());
-      return journal.append(event, world.now());
+      if (watch_) watch_->record(event, now);
+      return journal.append(event, now);
     };
     if (settings_.given("mark"))
       options.notes = [&world, marks = Marks(settings_.text("mark"))]() mutable { return marks.take(world.now()); };
@@ -281,6 +281,13 @@ class LiveRun {
       return ask_watch(world.now());
     };
     return options;
+  }
+
+  // Making the line costs a tenth of what a quick operation does, so it is not made for each.
+  void show_progress(Instant now) {
+    next_progress_ = now + std::chrono::milliseconds(10);
+    console_.progress(fmt::format("{} / {}  {} operations{}", to_text(now.time_since_epoch()),
+                                  settings_.text("time-limit"), completed_, faults_text_));
   }
 
   void follow_fault(const Event& note) {
@@ -321,6 +328,7 @@ class LiveRun {
   Console& console_;
   ProgressFile& progress_;
   std::uint64_t completed_ = 0;
+  Instant next_progress_{};
   std::vector<Fault> faults_on_;
   std::string faults_text_;
   std::unique_ptr<OnlineWatch> watch_;
