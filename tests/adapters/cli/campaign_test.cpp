@@ -287,9 +287,11 @@ TEST(Record, OfASimulatedRunTellsItsLeadersAndWhichOfItsFaultsBit) {
                    R"({"exit_code":0,"leader_changes":3,"faults":[{"kind":"kill","count":4,"runs":1,"bit":1},
                                         {"kind":"clock","count":2,"runs":1,"bit":0}]})");
   EXPECT_EQ(record.leader_changes, 3U);
-  ASSERT_EQ(record.faults.size(), 4U) << "partition and pause were asked for, too";
-  EXPECT_TRUE(record.faults[0].bit);
-  EXPECT_FALSE(record.faults[1].bit) << record.faults[1].kind;
+  std::map<std::string, bool> bit;
+  for (const FaultSeen& fault : record.faults) bit[fault.kind] = fault.bit;
+  EXPECT_EQ(bit,
+            (std::map<std::string, bool>{{"clock", false}, {"kill", true}, {"partition", false}, {"pause", false}}))
+      << "partition and pause were asked for, too";
 }
 
 constexpr const char* triaged = R"(

@@ -20,8 +20,13 @@ class Transactions(AsAUser):
         self.under_faults('raft')
 
     def test_serializable_reads_of_etcd_are_serializable_and_no_more(self):
-        cut = self.schedule((1, 4, {'kind': 'partition', 'parameters': {'shape': 'isolate_one'}}))
-        levels = self.valid(f'--target etcd --workload append --reads serializable --consistency serializable {cut}', 6)['levels']
+        # A client of the node that is cut off reads only until its first write, which then waits: it may take some tries.
+        for seed, seconds in enumerate((6, 6, 12, 24)):
+            cut = self.schedule((1, seconds - 2, {'kind': 'partition', 'parameters': {'shape': 'isolate_one'}}))
+            levels = self.valid(f'--target etcd --workload append --reads serializable --consistency serializable --concurrency 30 --seed {seed} {cut}',
+                                seconds)['levels']
+            if levels['strict-serializable']['verdict'] != 'valid':
+                break
         self.assertEqual(levels['strict-serializable']['verdict'], 'invalid')
 
     def test_each_workload_ends_with_a_read_of_every_key(self):
