@@ -153,7 +153,7 @@ struct Bank {
       text += fmt::format("{}{} {}", text.empty() ? "" : ", ", escape_controls(account), balance);
     }
     text = clip("{" + text + "}", 200);
-    return state.known ? text : "the beginning and " + text;
+    return state.known ? text : "as in the beginning, changed by " + text;
   }
   [[nodiscard]] std::string explain(const State& state, const Call& call) const {
     if (step(state, call)) return {};

@@ -97,7 +97,20 @@ class Overview {
       const Outcome outcome = history_.outcome(o);
       (outcome == Outcome::ok ? bin.ok : outcome == Outcome::fail ? bin.fail : bin.open) += 1;
     }
-    for (const Bin& bin : counts_) highest_ = std::max(highest_, bin.total());
+    choose_scale();
+  }
+
+  // A short burst, such as the final reads, is cut off at the top: it would flatten all other columns.
+  void choose_scale() {
+    constexpr std::size_t burst = 3;
+    std::vector<std::size_t> totals;
+    for (const Bin& bin : counts_) {
+      if (bin.total() > 0) totals.push_back(bin.total());
+    }
+    if (totals.empty()) return;
+    std::ranges::sort(totals);
+    highest_ = std::ranges::upper_bound(totals, burst * totals[totals.size() * 9 / 10])[-1];
+    is_cut_off_ = highest_ < totals.back();
   }
 
   void collect_faults() {
@@ -152,7 +165,7 @@ class Overview {
       const auto part = [&](std::string_view name, std::size_t n) {
         if (n == 0) return;
         const double height =
-            std::max(1.0, static_cast<double>(n) / static_cast<double>(std::max<std::size_t>(highest_, 1)) *
+            std::max(1.0, static_cast<double>(n) / static_cast<double>(std::max(highest_, counts_[i].total())) *
                               (chart_height - 30));
         y -= height;
         html.empty("rect", {{"class", std::string(name)},
@@ -186,7 +199,7 @@ class Overview {
         (static_cast<double>(last_) - static_cast<double>(first_)) / 1e9 / static_cast<double>(bins_);
     const double rate = static_cast<double>(highest_) / per_bin;
     words(left_ - 6, base - chart_height + 38, "end",
-          rate < 10 ? fmt::format("{:.1f}/s", rate) : fmt::format("{:.0f}/s", rate));
+          fmt::format("{}{:.{}f}/s", is_cut_off_ ? "≥" : "", rate, rate < 10 ? 1 : 0));
     words(left_ - 6, base, "end", "0");
     const TimeAxis axis({{first_, last_}}, left_, right(), 0, false);
     for (const Tick& tick : axis.ticks(90, 0)) {
@@ -247,7 +260,8 @@ class Overview {
   bool timed_ = false, seen_ = false;
   std::int64_t first_ = 0, last_ = 0;
   std::vector<Bin> counts_;
-  std::size_t highest_ = 0;
+  std::size_t highest_ = 0;  // the column that reaches the top
+  bool is_cut_off_ = false;  // some are higher
   std::vector<KindRow> rows_;
 };
 

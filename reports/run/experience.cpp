@@ -15,15 +15,17 @@ Duration between(Instant from, Instant to) {
 }
 
 // The last fault that began about then and was not long over; else the first that began meanwhile.
-std::string cause_of(const Outage& outage, const History& history, const std::vector<FaultBand>& bands) {
-  std::string cause;
+Outage with_cause(Outage outage, const History& history, const std::vector<FaultBand>& bands) {
+  constexpr Duration about_then = std::chrono::milliseconds(100);
   for (const FaultBand& band : bands) {
-    const Duration slack = cause.empty() ? outage.lasted / 2 : std::chrono::milliseconds(100);
-    if (between(outage.from, history.time(band.from)) > slack) break;
-    if (band.to == none || between(history.time(band.to), outage.from) < std::chrono::seconds(1))
-      cause = band.in_words();
+    const Duration later = between(outage.from, history.time(band.from));
+    if (later > (outage.cause.empty() ? outage.lasted / 2 : about_then)) break;
+    if (band.is_idle || (band.to != none && between(history.time(band.to), outage.from) >= std::chrono::seconds(1)))
+      continue;
+    outage.cause = band.in_words();
+    outage.precedes_cause = later > std::max(about_then, outage.lasted / 10);
   }
-  return cause;
+  return outage;
 }
 
 class OutageWatch {
@@ -90,7 +92,10 @@ Latency latency_of(const History& history, std::string fault, const FaultyTimes&
 
 std::string Outage::sentence() const {
   return fmt::format("No {} succeeded for {}{}{}.", of_reads ? "read" : "write", to_text(lasted),
-                     cause.empty() ? "" : " after ", cause);
+                     cause.empty()    ? ""
+                     : precedes_cause ? "; meanwhile "
+                                      : " after ",
+                     cause);
 }
 
 std::vector<Outage> outages(const History& history) {
@@ -109,7 +114,7 @@ std::vector<Outage> outages(const History& history) {
                            [](const Outage& one) { return one.lasted / (one.of_reads ? 11 : 10); });
   all.resize(std::min<std::size_t>(all.size(), 100));
   const std::vector<FaultBand> bands = fault_bands(history);
-  for (Outage& outage : all) outage.cause = cause_of(outage, history, bands);
+  for (Outage& outage : all) outage = with_cause(std::move(outage), history, bands);
   return all;
 }
 

@@ -10,7 +10,8 @@ struct Outage {
   bool of_reads = false;
   Instant from{};
   Duration lasted{};
-  std::string cause;  // "the leader n1 was cut off"; empty: no fault was near
+  std::string cause;            // "the leader n1 was cut off"; empty: no fault was near
+  bool precedes_cause = false;  // it had begun without that fault
 
   // "No write succeeded for 2.1 s after the leader n1 was cut off."
   [[nodiscard]] std::string sentence() const;

@@ -122,6 +122,15 @@ void measure(FaultBand& band, const Value& fault) {
   }
 }
 
+// Only the end of a crash point tells whether it was reached.
+void measure_end(FaultBand& band, const Value& fault) {
+  if (band.kind != "crash_point") return;
+  measure(band, fault);
+  const Value &done = fault.get("done"), &crashed = done.get("crashed");
+  band.is_idle = done.is_map() &&
+                 (crashed.is_null() || crashed == Value(0) || crashed == Value::map({}) || crashed == Value::list({}));
+}
+
 void describe(FaultBand& band, const Value& value) {
   const Value& fault = description(value);
   const Drops drops = named_drops(fault);
@@ -178,9 +187,7 @@ class BandReader {
       } else if (f == "mark") {
         mark(note);
       } else if (f == "heal-all") {
-        for (auto& [kind, open] : open_) close_all(open, note);
-        unanswered_.clear();
-        unanswered_stops_.clear();
+        heal_all(note);
       }
     }
     return std::move(bands_);
@@ -236,7 +243,7 @@ class BandReader {
     if (const auto before = unanswered_stops_.extract(kind);
         before && history_.type(note) != EventType::invoke &&
         (named == open.end() || before.mapped() == EventType::invoke)) {
-      if (kind == "crash_point" && last_closed_ < bands_.size()) measure(bands_[last_closed_], described);
+      if (last_closed_ < bands_.size()) measure_end(bands_[last_closed_], described);
       return;
     }
     if (named == open.end()) {
@@ -246,6 +253,25 @@ class BandReader {
       open.erase(named);
     }
     unanswered_stops_[kind] = history_.type(note);
+  }
+
+  // Its completion lists what was still on, with the counts.
+  void heal_all(EventIndex note) {
+    for (auto& [kind, open] : open_) {
+      healed_.insert(healed_.end(), open.begin(), open.end());
+      close_all(open, note);
+    }
+    unanswered_.clear();
+    unanswered_stops_.clear();
+    if (history_.type(note) == EventType::invoke) return;
+    const Value& stopped = history_.value(note).get("stopped");
+    for (const Value& fault : stopped.is_list() ? stopped.as_list() : std::span<const Value>()) {
+      const auto its = std::ranges::find(healed_, without_counts(fault), &OpenBand::hit);
+      if (its == healed_.end()) continue;
+      measure_end(bands_[its->band], fault);
+      healed_.erase(its);
+    }
+    healed_.clear();
   }
 
   void close(const OpenBand& open, EventIndex note) {
@@ -268,6 +294,7 @@ class BandReader {
   std::size_t last_closed_ = SIZE_MAX;
   std::vector<std::size_t> marks_;  // that have not ended
   std::map<std::string, std::vector<OpenBand>> open_;
+  std::vector<OpenBand> healed_;                       // by a heal-all that has not completed
   std::set<std::string> unanswered_;                   // kinds whose last start may still be completed
   std::map<std::string, EventType> unanswered_stops_;  // likewise for stops, with the type of that note
 };
@@ -324,7 +351,7 @@ std::string fault_phase(const History& history, const std::vector<FaultBand>& ba
     const auto distance = since(on ? band.from : band.to);
     if (on) {
       best = (distance ? to_text(*distance) + " into " : "during ") + band.label();
-    } else if (band.kind == "mark" || band.cuts_power) {
+    } else if (band.kind == "mark" || (band.cuts_power && !band.is_idle)) {
       best = (since(band.from) ? to_text(*since(band.from)) + " after " : "after ") + band.in_words();
     } else {
       best = (distance ? to_text(*distance) + " after " : "after ") + ending_word(band.kind) +
@@ -363,6 +390,7 @@ std::string FaultBand::in_words() const {
   for (const std::string& node : affected)
     who += (node == *affected.begin() ? "" : node == *affected.rbegin() ? " and " : ", ") + outside(node, 80);
   who = affected.empty() ? "a node" : cut(who);
+  if (is_idle) return "a crash point was set on " + who + ", and never reached";
   if (cuts_power) return who + " lost power";
   if (kind == "crash_point") return who + " crashed";
   if (kind == "clock") return "the clock of " + who + " was changed" + (amount.empty() ? "" : " (" + amount + ")");

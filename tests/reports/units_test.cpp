@@ -2,6 +2,7 @@
 #include "reports/html/palette.hpp"
 #include "reports/pictures/time_axis.hpp"
 #include "reports/pictures/timeline.hpp"
+#include "reports/run/experience.hpp"
 #include "reports/run/faults.hpp"
 #include "reports/sha256.hpp"
 #include "reports/story.hpp"
@@ -315,6 +316,38 @@ TEST(FaultBands, ANodeThatWasHitForWantOfALeaderIsNotCalledTheLeader) {
     }
   }
   EXPECT_EQ(fault_bands(h).at(0).in_words(), "n1 was killed");
+}
+
+TEST(FaultBands, ACrashPointThatWasNotReachedIsNoCrash) {
+  History h;
+  const char* asked = R"({"kind":"crash_point","nodes":["n1"]})";
+  for (const char* ended : {R"({"kind":"crash_point","nodes":["n1"],"done":{"crashed":1}})",
+                            R"({"kind":"crash_point","nodes":["n1"],"done":{}})"}) {
+    perform(h, "start-crash_point", asked, asked);
+    perform(h, "stop-crash_point", asked, ended);
+  }
+  perform(h, "start-crash_point", asked, asked);
+  perform(h, "heal-all", "null", R"({"stopped":[{"kind":"crash_point","nodes":["n1"],"done":{}}]})");
+  const auto bands = fault_bands(h);
+  EXPECT_EQ(bands.at(0).in_words(), "n1 crashed");
+  EXPECT_EQ(bands.at(1).in_words(), "a crash point was set on n1, and never reached");
+  EXPECT_FALSE(bands.at(2).may_lose_data());
+}
+
+TEST(Outages, OneThatBeganBeforeAFaultIsNotSaidToFollowIt) {
+  const auto told = [](int killed_ms) {
+    History h;
+    const auto add = [&](int ms, EventType type, Process process, const char* f, Value value) {
+      const Instant time(std::chrono::milliseconds{ms});
+      ASSERT_TRUE(h.append({.type = type, .process = process, .f = f, .value = std::move(value), .time = time}).ok());
+    };
+    add(0, EventType::invoke, 0, "write", 1);
+    add(killed_ms, EventType::info, nemesis_process, "start-kill", kill("n1"));
+    add(3000, EventType::ok, 0, "write", 1);
+    return outages(h).at(0).sentence();
+  };
+  EXPECT_EQ(told(20), "No write succeeded for 3 s after n1 was killed.");
+  EXPECT_EQ(told(1000), "No write succeeded for 3 s; meanwhile n1 was killed.");
 }
 
 TEST(FaultBands, HealAllEndsEverything) {

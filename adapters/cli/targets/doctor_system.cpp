@@ -52,7 +52,10 @@ std::vector<Finding> examine_started(const Settings& doctor, live::Target& targe
   auto up = set_up_unless_interrupted(target, doctor);
   if (up) up = target.enter_client_network();
   if (!up) return {{Finding::State::wrong, "start", up.error().message, up.error().remedy}};
-  std::vector<Finding> findings{{Finding::State::ok, "start", join(target.nodes(), ", ") + " are ready", {}}};
+  std::vector<Finding> findings{{Finding::State::ok,
+                                 "start",
+                                 join(target.nodes(), ", ") + (target.nodes().size() == 1 ? " is ready" : " are ready"),
+                                 {}}};
   const auto add = [&](const std::vector<Finding>& more) { findings.insert(findings.end(), more.begin(), more.end()); };
   add(systems::examine_client(target));
   if (doctor.flag("check-client") || doctor.given("endpoints") || interrupts() > 0) return findings;
