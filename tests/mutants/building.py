@@ -233,7 +233,7 @@ class Builder:
         os.close(handle)
         done = subprocess.run([*command, name], cwd=folder, capture_output=True, text=True)
         if done.returncode != 0:
-            os.unlink(name)
+            Path(name).unlink(missing_ok=True)  # a compiler that fails removes it
             raise BuildError(f"{' '.join(command[-4:])} {output.name}:\n{done.stderr[:4000]}")
         os.chmod(name, 0o755)
         os.replace(name, output)
