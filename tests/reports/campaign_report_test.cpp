@@ -46,20 +46,26 @@ CampaignReport failing_night(FindingState state) {
 
 TEST(Samples, AMorningWithANewAKnownAFlakyAndAFixedFailure) {
   CampaignReport report = failing_night(FindingState::fresh);
+  report.coverage.ok = 4870;
+  report.coverage.simulated_runs = 10;
+  report.findings[0].sentence = "Client 1 read r0 = 3 from n1, although write 4 had completed 1.2 s before.";
   report.findings[0].story = "1. n1 is cut off from n2 and n3. (1 s)\n2. n2 is leader in term 3. (2 s)\n";
   CampaignFinding flaky = finding(FindingState::again), known = finding(FindingState::known);
   flaky.id = "b7710e55";
   flaky.anomaly = "lost-write";
+  flaky.sentence = "Acknowledged write 16 is gone after n1 lost power.";
   flaky.flaky = true;
   flaky.since = "2026-11-18 02:10:00 UTC";
   flaky.nights = flaky.nights_seen = 2;
   known.id = "c0193d4a";
   known.anomaly = "I:RD";
+  known.sentence = "n1 answered from old data: entry 36 was committed, n1 had applied 34";
   known.why = "reads are local on purpose";
+  known.until = "2026-12-01";
   report.findings.insert(report.findings.end(), {flaky, known});
   report.gone = {{"d2", "raft", "set", "lost-element", "2026-11-19 02:10:00 UTC"}};
   for (const char* utc : {"2026-11-18 02:10:00 UTC", "2026-11-19 02:10:00 UTC"})
-    report.nights.push_back({.utc = utc, .verdict = "invalid", .runs = 10});
+    report.nights.push_back({.utc = utc, .verdict = "violated", .runs = 10, .valid = 8, .findings = 2});
   const std::string page = render_campaign_html(report);
   EXPECT_EQ(markup::parse(page).error, "");
   if (const char* folder = std::getenv("FL_SAMPLES")) std::ofstream(std::string(folder) + "/campaign.html") << page;
