@@ -122,12 +122,10 @@ void NemesisDesk::work(Target& target) {
   changed.notify_all();
 }
 
-// An operation under way, shared by its coroutine and its timer: the first to end it answers, the other finds it answered.
+// An operation under way. Its coroutine or its deadline answers it, whichever comes first.
 struct Pending {
-  Pending(Event event, asio::io_context& context) : invocation(std::move(event)), deadline(context) {}
   Event invocation;
-  asio::steady_timer deadline;
-  bool answered = false;
+  Clock::time_point deadline;
 };
 
 struct Slot {
@@ -164,7 +162,10 @@ struct LiveWorld::Impl {
   Clock::time_point origin = Clock::now();
   Descriptor home;  // the network namespace the thread came from
   std::deque<Event> completions;
-  std::map<std::size_t, Slot> slots;  // by worker
+  std::map<std::size_t, Slot> slots;         // by worker
+  std::map<std::uint64_t, Pending> pending;  // by number, which is the order of their deadlines, too
+  std::uint64_t last_number = 0;
+  bool is_watching = false;
   std::shared_ptr<NemesisDesk> desk;
   std::thread nemesis;
   Descriptor bell;  // eventfd: an interruption
@@ -174,11 +175,14 @@ struct LiveWorld::Impl {
   asio::executor_work_guard<asio::io_context::executor_type> work{context.get_executor()};
   asio::posix::stream_descriptor bell_reader{context};
   asio::posix::stream_descriptor desk_reader{context};
+  asio::steady_timer first_deadline{context};
 
   Result<void> open();
   void listen(asio::posix::stream_descriptor& reader);
   void collect();
-  void answer(const std::shared_ptr<Pending>& pending, Event completion);
+  void answer(std::uint64_t number, Event completion);
+  void abandon(std::uint64_t number, const std::string& why);
+  void watch();
   Client& client_of(Process process, Slot& slot);
   void start(const Event& invocation);
   void close();
@@ -236,10 +240,10 @@ Client& LiveWorld::Impl::client_of(Process process, Slot& slot) {
   return *slot.client;
 }
 
-void LiveWorld::Impl::answer(const std::shared_ptr<Pending>& pending, Event completion) {
-  if (std::exchange(pending->answered, true)) return;
-  pending->deadline.cancel();
-  const Event& asked = pending->invocation;
+void LiveWorld::Impl::answer(std::uint64_t number, Event completion) {
+  const auto answered = pending.extract(number);
+  if (!answered) return;
+  const Event& asked = answered.mapped().invocation;
   // The contract of Client, checked where it enters: a wrong completion would be recorded as another operation's.
   const bool kept = completion.type != EventType::invoke && completion.process == asked.process &&
                     completion.f == asked.f && completion.key == asked.key;
@@ -252,20 +256,33 @@ void LiveWorld::Impl::answer(const std::shared_ptr<Pending>& pending, Event comp
   completions.push_back(std::move(completion));
 }
 
+void LiveWorld::Impl::abandon(std::uint64_t number, const std::string& why) {
+  if (const auto found = pending.find(number); found != pending.end())
+    answer(number, refused(found->second.invocation, why));
+}
+
+// One timer serves all operations: setting and cancelling one for each costs a turn of the loop.
+void LiveWorld::Impl::watch() {
+  if (pending.empty() || std::exchange(is_watching, true)) return;
+  first_deadline.expires_at(pending.begin()->second.deadline);
+  first_deadline.async_wait([this](const boost::system::error_code& error) {
+    if (error) return;
+    while (!pending.empty() && pending.begin()->second.deadline <= Clock::now())
+      abandon(pending.begin()->first, "not done within " + to_text(options.operation_limit) + "; abandoned");
+    is_watching = false;
+    watch();
+  });
+}
+
 void LiveWorld::Impl::start(const Event& invocation) {
   Slot& slot = slots[static_cast<std::size_t>(invocation.process) % options.concurrency];
   client_of(invocation.process, slot);
-  const auto pending = std::make_shared<Pending>(invocation, context);
-  pending->deadline.expires_after(options.operation_limit);
-  pending->deadline.async_wait([this, pending](const boost::system::error_code& error) {
-    if (error) return;
-    answer(pending,
-           refused(pending->invocation, "not done within " + to_text(options.operation_limit) + "; abandoned"));
-  });
+  const std::uint64_t number = ++last_number;
+  pending.emplace_hint(pending.end(), number, Pending{invocation, Clock::now() + options.operation_limit});
+  watch();
   asio::co_spawn(
-      context, perform(slot.client, invocation), [this, pending](const std::exception_ptr& thrown, Event completion) {
-        answer(pending,
-               thrown ? refused(pending->invocation, "the client threw: " + what(thrown)) : std::move(completion));
+      context, perform(slot.client, invocation), [this, number](const std::exception_ptr& thrown, Event completion) {
+        thrown ? abandon(number, "the client threw: " + what(thrown)) : answer(number, std::move(completion));
       });
 }
 
