@@ -17,7 +17,7 @@ RunInfo run_info(const std::filesystem::path& directory, const Settings& setting
                .workload = settings.text("workload"),
                .nemesis = settings.list("nemesis"),
                .seed = settings.number("seed"),
-               .nodes = settings.number("nodes"),
+               .nodes = settings.given("endpoints") ? settings.list("endpoints").size() : settings.number("nodes"),
                .concurrency = settings.number("concurrency"),
                .leader_changes = leader_changes(history),
                .versions = versions,
