@@ -144,7 +144,8 @@ def check_valid(etcd, outcome):
     code, said = outcome
     require(code == 0, f'exit code {code}, not 0', said)
     check_secret(etcd.folder, said)
-    assert json.loads((etcd.folder / 'runs/latest/verdict.json').read_text(encoding='utf-8'))['nodes'] == 1, 'one endpoint is one node'
+    verdict = (etcd.folder / 'runs/latest/verdict.json').read_text(encoding='utf-8')
+    require(json.loads(verdict)['nodes'] == 1, 'one endpoint is not counted as one node', verdict)
     history = (etcd.folder / 'runs/latest/history.jsonl').read_text(encoding='utf-8')
     require('auth' not in history, 'operations failed for want of a token', history[-2000:])
     require('"node":"first"' in history, 'the node is not called as its member', history)
