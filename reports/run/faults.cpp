@@ -243,7 +243,7 @@ class BandReader {
     if (const auto before = unanswered_stops_.extract(kind);
         before && history_.type(note) != EventType::invoke &&
         (named == open.end() || before.mapped() == EventType::invoke)) {
-      if (last_closed_ < bands_.size()) measure_end(bands_[last_closed_], described);
+      if (kind == "crash_point" && last_closed_ < bands_.size()) measure_end(bands_[last_closed_], described);
       return;
     }
     if (named == open.end()) {
