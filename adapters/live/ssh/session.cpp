@@ -53,6 +53,12 @@ Result<SessionHandle> shake_hands(const Address& address) {
   return session;
 }
 
+// How many bytes came, 0 if none did in time; negative: the connection is broken. Since 0.11 libssh tells a timeout by SSH_AGAIN.
+int read_within(ssh_channel channel, char* into, std::uint32_t size, int stream, int milliseconds) {
+  const int bytes = ssh_channel_read_timeout(channel, into, size, stream, milliseconds);
+  return bytes == SSH_AGAIN ? 0 : bytes;
+}
+
 // -1: there is none yet.
 int exit_status_of(ssh_channel channel) {
 #if LIBSSH_VERSION_INT >= SSH_VERSION_INT(0, 11, 0)
@@ -103,13 +109,13 @@ Result<std::string> Channel::read(Duration limit) {
     const int left = milliseconds_until(until);
     if (left == 0) return Error::environment(impl_->name + ": no reply within " + to_text(limit));
     std::array<char, 1 << 14> chunk{};
-    const int n = ssh_channel_read_timeout(impl_->channel.get(), chunk.data(), chunk.size(), 0, left);
+    const int n = read_within(impl_->channel.get(), chunk.data(), chunk.size(), 0, left);
     if (n < 0) return Error::environment(impl_->name + ": the connection is broken");
     impl_->buffer.append(chunk.data(), static_cast<std::size_t>(n));
     if (n > 0) continue;
     // Words on stderr that nobody reads would keep the channel open.
     if (ssh_channel_poll(impl_->channel.get(), 1) > 0) {
-      const int said = ssh_channel_read_timeout(impl_->channel.get(), chunk.data(), chunk.size(), 1, 0);
+      const int said = read_within(impl_->channel.get(), chunk.data(), chunk.size(), 1, 0);
       if (said > 0 && impl_->errors.size() < most_errors)
         impl_->errors.append(chunk.data(), static_cast<std::size_t>(said));
     }
@@ -174,7 +180,7 @@ Result<CommandResult> Session::run(const std::string& command, Duration limit, s
       return Error::environment(impl_->address.to_string() + ": a command did not end within " + to_text(limit));
     for (const int stream : {0, 1}) {
       std::array<char, 1 << 14> chunk{};
-      const int n = ssh_channel_read_timeout(channel, chunk.data(), chunk.size(), stream, stream == 0 ? 20 : 0);
+      const int n = read_within(channel, chunk.data(), chunk.size(), stream, stream == 0 ? 20 : 0);
       if (n < 0) return impl_->failed("the connection is broken");
       std::string& into = stream == 0 ? result.output : result.errors;
       into.append(chunk.data(), std::min(static_cast<std::size_t>(n), most_output - into.size()));
@@ -183,7 +189,7 @@ Result<CommandResult> Session::run(const std::string& command, Duration limit, s
   // The exit status comes in a message of its own, perhaps after the end of the output.
   while (exit_status_of(channel) == -1 && ssh_channel_is_closed(channel) == 0 && Clock::now() < until) {
     std::array<char, 1> nothing{};
-    if (ssh_channel_read_timeout(channel, nothing.data(), 1, 0, 20) < 0) break;
+    if (read_within(channel, nothing.data(), 1, 0, 20) < 0) break;
     if (ssh_channel_poll_timeout(channel, 20, 0) == SSH_ERROR) break;
   }
   result.status = exit_status_of(channel);
