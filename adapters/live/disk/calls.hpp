@@ -43,6 +43,11 @@ using Answer = std::variant<GoOn, Failed, Done, Later, Freeze, Held>;
 // How far a call has come that is answered again: what made it wait is not asked again.
 enum class Progress : std::uint8_t { fresh, was_held, was_slowed };
 
+// The bytes of a file that take space on the disk: its holes take none.
+inline std::uint64_t space_of(const struct stat& status) {
+  return static_cast<std::uint64_t>(std::min<std::int64_t>(status.st_size, status.st_blocks * 512));
+}
+
 class Calls {
  public:
   // Whether the call still waits.

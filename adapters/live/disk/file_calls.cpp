@@ -38,6 +38,24 @@ Descriptor reader_of(const Descriptor& file) {
 
 std::uint64_t size_of(const struct stat& status) { return static_cast<std::uint64_t>(status.st_size); }
 
+// How many bytes from `begin` to `end` lie in holes of the file. SEEK_HOLE also finds what was allocated and never written, so no more
+// is counted than the file lacks.
+std::uint64_t holes_in(const Descriptor& file, const struct stat& status, std::uint64_t begin, std::uint64_t end) {
+  const std::uint64_t lacking = size_of(status) - space_of(status);
+  if (lacking == 0) return 0;
+  const Descriptor reader = reader_of(file);
+  const auto last = static_cast<off_t>(std::min(end, size_of(status)));
+  std::uint64_t holes = 0;
+  for (auto at = static_cast<off_t>(begin); at < last;) {
+    const off_t hole = ::lseek(reader.get(), at, SEEK_HOLE);
+    if (hole < 0 || hole >= last) break;
+    const off_t data = ::lseek(reader.get(), hole, SEEK_DATA);
+    at = data <= hole ? last : std::min(data, last);
+    holes += static_cast<std::uint64_t>(at - hole);
+  }
+  return std::min(holes, lacking);
+}
+
 }  // namespace
 
 Answer Calls::write(Write asked) {
@@ -60,6 +78,8 @@ Answer Calls::write_to(const File& file, const Write& asked, int status_flags) {
   if (position < 0) return GoOn{};
   const std::uint64_t at = appends ? size : asked.offset.value_or(static_cast<std::uint64_t>(position));
   std::string_view bytes = asked.bytes;
+  if (!state_.rules.empty() && !state_.rules.take_all_space(holes_in(file.handle, file.status, at, at + bytes.size())))
+    return Failed{ENOSPC};
   const std::uint64_t growth = at + bytes.size() > size ? std::min(at + bytes.size() - size, bytes.size()) : 0;
   const std::uint64_t fits = growth > 0 ? state_.rules.take_space(growth) : 0;
   bytes.remove_suffix(growth - fits);
@@ -129,12 +149,13 @@ Answer Calls::resize(std::optional<File> file, std::uint64_t size) {
   const std::uint64_t gone = size < old_size ? old_size - size : 0;
   const bool is_kept = gone <= most_at_once;
   std::string cut = gone > 0 && is_kept ? read_old(reader, size, gone) : std::string();
+  const std::uint64_t freed = gone - holes_in(file->handle, file->status, size, old_size);
   Answer answer = GoOn{};
   if (performs_) {
     if (::ftruncate(file->handle.get(), static_cast<off_t>(size)) != 0) return Failed{errno};
     answer = Done{0};
   }
-  state_.rules.give_space(gone);
+  state_.rules.give_space(freed);
   state_.file(file->id).resize(old_size, size, std::move(cut));
   if (!is_kept) state_.sync_file(file->id, file->path);
   state_.bound(file->id, file->path);
@@ -165,10 +186,9 @@ Answer Calls::allocate(int descriptor, int mode, std::uint64_t offset, std::uint
   }
   if (end > size) {
     const std::uint64_t growth = end - size;
-    const std::uint64_t fits = state_.rules.take_space(growth);
+    if (!state_.rules.take_all_space(growth)) return Failed{ENOSPC};
     // What is only reserved is counted when it is written.
-    if (fits < growth || (mode & FALLOC_FL_KEEP_SIZE) != 0) state_.rules.give_space(fits);
-    if (fits < growth) return Failed{ENOSPC};
+    if ((mode & FALLOC_FL_KEEP_SIZE) != 0) state_.rules.give_space(growth);
   }
   if (punches && offset < size) {
     const std::uint64_t zeroed = std::min(end, size) - offset;

@@ -86,7 +86,7 @@ Answer Calls::truncate_open(const Place& at) {
       state_.mark_blind(at.id(), at.path, "cannot be read");
     } else {
       state_.file(at.id()).resize(size, 0, std::move(cut));
-      state_.rules.give_space(size);
+      state_.rules.give_space(space_of(*at.status));
       if (size > most_kept) state_.sync_file(at.id(), at.path);
       state_.bound(at.id(), at.path);
     }
@@ -154,7 +154,7 @@ Answer Calls::remove(int base, std::uint64_t text, bool folder) {
     ::unlink(kept.c_str());
     return Failed{error};
   }
-  if (at->status->st_nlink == 1) state_.rules.give_space(static_cast<std::uint64_t>(at->status->st_size));
+  if (at->status->st_nlink == 1) state_.rules.give_space(space_of(*at->status));
   state_.add_change(std::move(change));
   return after(DiskCall::unlink, at->path, Done{0});
 }

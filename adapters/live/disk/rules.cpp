@@ -113,6 +113,12 @@ std::uint64_t Rules::take_space(std::uint64_t wanted) {
   return fits;
 }
 
+bool Rules::take_all_space(std::uint64_t wanted) {
+  const std::uint64_t fits = take_space(wanted);
+  if (fits < wanted) give_space(fits);
+  return fits == wanted;
+}
+
 void Rules::give_space(std::uint64_t bytes) {
   for (auto& [id, active] : rules_) {
     if (auto* space = std::get_if<SpaceRule>(&active.rule)) space->bytes += bytes;

@@ -35,6 +35,8 @@ class Rules {
   void dropped(DiskSupervisor::RuleId rule, std::uint64_t pages);
   // How many of `wanted` further bytes still fit; takes them. Counts a refusal if not all do.
   std::uint64_t take_space(std::uint64_t wanted);
+  // All of it, or nothing.
+  bool take_all_space(std::uint64_t wanted);
   void give_space(std::uint64_t bytes);
 
  private:

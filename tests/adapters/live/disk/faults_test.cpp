@@ -140,6 +140,31 @@ TEST(DiskFaults, AFullDiskTakesWhatFitsAndThenRefuses) {
   EXPECT_EQ(bytes_of(folder.data() / "f"), "abc41");
 }
 
+// Databases make their files long by ftruncate, which takes no space, or by fallocate, which does.
+TEST(DiskFaults, AFullDiskRefusesToFillHolesButNotWhatWasAllocated) {
+  DiskFolder folder;
+  auto supervisor = supervise(folder);
+  constexpr off_t mebibyte = 1 << 20;
+  supervisor->add(SpaceRule{.bytes = mebibyte + 4096});
+  EXPECT_EQ(run_child(*supervisor,
+                      [&] {
+                        const std::string page(4096, 'a');
+                        const int allocated = open_file(folder, "allocated");
+                        const int sparse = open_file(folder, "sparse");
+                        FL_STEP(::fallocate(allocated, 0, 0, mebibyte) == 0 && ::ftruncate(sparse, 8 * mebibyte) == 0);
+                        FL_STEP(::pwrite(sparse, page.data(), page.size(), 0) == 4096);
+                        FL_STEP(::pwrite(sparse, page.data(), page.size(), mebibyte) < 0 && errno == ENOSPC);
+                        FL_STEP(::pwrite(sparse, page.data(), page.size(), 0) == 4096);
+                        FL_STEP(::pwrite(allocated, page.data(), page.size(), 8192) == 4096);
+                        FL_STEP(::ftruncate(sparse, 4 * mebibyte) == 0);  // which frees nothing
+                        FL_STEP(::pwrite(sparse, page.data(), page.size(), mebibyte) < 0 && errno == ENOSPC);
+                        FL_STEP(::ftruncate(allocated, 0) == 0);
+                        FL_STEP(::pwrite(sparse, page.data(), page.size(), mebibyte) == 4096);
+                        return 0;
+                      }),
+            0);
+}
+
 TEST(DiskFaults, PagesThatAFailedSyncDroppedAreLostThoughTheNextSyncSucceeds) {
   for (const bool drops : {true, false}) {
     DiskFolder folder;

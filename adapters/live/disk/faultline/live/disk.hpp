@@ -59,7 +59,8 @@ struct SyncErrorRule {  // the nth sync from now fails, once
   std::uint64_t nth = 1;
   std::string file;
 };
-struct SpaceRule {  // files may grow by so many bytes together; what does not fit is written short, then ENOSPC
+// Files may grow, or fill their holes, by so many bytes together; what does not fit is written short, then ENOSPC.
+struct SpaceRule {
   std::uint64_t bytes = 0;
 };
 struct SlowRule {  // every call takes so much longer
