@@ -67,6 +67,20 @@ LossReport difference(const Pages& before, const Pages& after) {
   return lost;
 }
 
+// A mount namespace that anybody made meanwhile, such as a container's, may hold a copy of the mount. Then the file system that was shut
+// down lives on, and mounting its image would give that one again. It is left to its holder, and a copy takes the place of the image.
+Result<void> part_from_holders(const fs::path& image) {
+  const auto devices = run_checked({"losetup", "--associated", image.string()}, "", "");
+  if (!devices) return devices.error();
+  if (devices.value().empty()) return {};
+  const std::string copy = image.string() + ".new";
+  if (auto copied = run_checked({"cp", "--sparse=always", image.string(), copy}, "", ""); !copied)
+    return copied.error();
+  if (::rename(copy.c_str(), image.c_str()) != 0)
+    return Error::environment("cannot replace " + image.string() + ": " + errno_text(errno));
+  return {};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Volume>> Volume::make(const fs::path& image, const fs::path& folder, Leftovers& journal) {
@@ -127,6 +141,7 @@ Result<LossReport> Volume::lose() {
   // The intent stays open: whatever kills us, what is mounted there is ours.
   if (auto gone = unmount_folder(folder_); !gone) return gone.error();
   is_mounted_ = false;
+  if (auto parted = part_from_holders(image_); !parted) return parted.error();
   if (auto mounted = mount(); !mounted) return mounted.error();
   return difference(before, pages_in(folder_));
 }

@@ -1,13 +1,18 @@
 // Power losses of nodes with a file system each: what was synced stays, what was not is gone, whoever wrote it and however; and nothing stays
 // mounted, whatever ends the harness.
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
+#include <sys/mount.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <filesystem>
 #include <fstream>
+#include <functional>
+#include <future>
 #include <string>
+#include <thread>
 
 #include <gtest/gtest.h>
 
@@ -100,7 +105,7 @@ const Fault power_loss{
     .kind = "kill", .nodes = {"n1", "n2", "n3"}, .grudge = {}, .parameters = Value::map({{"disk", "lose_unsynced"}})};
 
 // Whether a write that was acknowledged is still there after all nodes lost their power; counts what was lost.
-bool survives(bool fsync, std::int64_t& lost) {
+bool survives(bool fsync, std::int64_t& lost, const std::function<void()>& meanwhile = [] {}) {
   const Folder folder;
   const auto target = folder.raft(fsync);
   const auto up = target->set_up();
@@ -109,6 +114,7 @@ bool survives(bool fsync, std::int64_t& lost) {
   // What they began with is durable by now; else they would refuse to start again.
   folder.write_back();
   EXPECT_TRUE(answers(*target, put, "revision"));
+  meanwhile();
   const auto done = target->faults().apply(power_loss);
   EXPECT_TRUE(done.ok()) << done.error().to_string();
   if (!done) return false;
@@ -133,6 +139,23 @@ TEST(DiskImages, AnUnsyncedWriteIsLostAndCounted) {
   std::int64_t lost = 0;
   EXPECT_FALSE(survives(false, lost));
   EXPECT_GT(lost, 0);
+}
+
+TEST(DiskImages, PowerGoesAndComesBackThoughAnotherMountNamespaceHoldsTheFileSystems) {
+  if (!images_work()) return;
+  std::promise<void> made;
+  std::promise<void> over;
+  std::jthread holder;
+  std::int64_t lost = 0;
+  EXPECT_TRUE(survives(true, lost, [&] {
+    holder = std::jthread([&] {
+      EXPECT_TRUE(::unshare(CLONE_NEWNS) == 0 && ::mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0);
+      made.set_value();
+      over.get_future().wait();
+    });
+    made.get_future().wait();
+  }));
+  over.set_value();
 }
 
 TEST(DiskImages, NothingStaysMountedOfAHarnessThatWasKilled) {
