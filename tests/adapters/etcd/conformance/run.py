@@ -3,20 +3,21 @@
 
 usage: run.py [--against 'RAFTD [FLAG…]'] [--only SCRIPT]… [--fuzz FROM..TO]
 
-Plays scripts/*.txt on a cluster of three of Debian's etcd and compares the normalised replies with those in the scripts. With
---against a cluster of three raftd, started by that command and the flags --id --cluster --listen --data, plays them as well; it
-must answer as etcd, but for the differences allowed in differences.txt, each with its reason. A difference that is allowed and
-does not show is a failure too. --fuzz plays random scripts of these seeds as well, on both. FL_REWRITE=1 writes etcd's replies into
-the scripts.
+Plays scripts/*.txt on a cluster of three etcd and compares the normalised replies with those in the scripts. With --against, a
+cluster of three raftd plays them instead, started by that command and the flags --id --cluster --listen --data; it must give the
+same replies, but for the differences allowed in differences.txt, each with its reason. A difference that is allowed and does not
+show is a failure too. --fuzz plays random scripts of these seeds as well, on both. FL_REWRITE=1 writes etcd's replies into the scripts.
 
-Exit code: 0 equal, 1 not, 3 a cluster failed.
+Exit code: 0 equal, 1 not, 3 a cluster failed, 77 etcd 3.4.23 is needed and not installed.
 """
 import argparse
 import atexit
 import concurrent.futures
+import copy
 import os
 import pathlib
 import signal
+import subprocess
 import sys
 import time
 
@@ -29,7 +30,9 @@ import script
 HERE = pathlib.Path(__file__).parent
 ATTEMPTS = 6
 CLUSTERS_MAX = 12  # at a time
-ETCD = 'etcd 3.4.23'
+VERSION = '3.4.23'
+ETCD = f'etcd {VERSION}'
+SKIPPED = 77
 
 
 def play_on(command, wanted):
@@ -84,15 +87,19 @@ def read_differences(path):
     return {tuple(case.title.split('/', 1)): case for case in parsed.cases}
 
 
+def has_recorded_etcd():
+    return os.access('/usr/bin/etcd', os.X_OK) and VERSION in subprocess.check_output(['/usr/bin/etcd', '--version'], text=True).split()
+
+
 def main():
     parser = argparse.ArgumentParser(add_help=True)
     parser.add_argument('--against', metavar='COMMAND')
     parser.add_argument('--only', action='append', default=[])
     parser.add_argument('--fuzz', metavar='FROM..TO')
     arguments = parser.parse_args()
-    if not os.access('/usr/bin/etcd', os.X_OK):
-        print('etcd not present')
-        return 0
+    if (arguments.fuzz or not arguments.against) and not has_recorded_etcd():
+        print(f'the replies were recorded from {ETCD}, which is not installed')
+        return SKIPPED
     start = time.monotonic()
     # The slow ones first: they wait for clusters without a quorum.
     paths = sorted(HERE.glob('scripts/*.txt'), key=lambda p: (not p.stem.startswith('no_quorum'), p))
@@ -103,20 +110,22 @@ def main():
         scripts += [fuzz.Generator(seed).script(f'random_{seed}') for seed in range(first, last + 1)]
     # A thread per script and server, in which its cluster lives.
     with concurrent.futures.ThreadPoolExecutor(CLUSTERS_MAX) as pool:
-        of_etcd = [pool.submit(play_on, None, s) for s in scripts]
-        of_other = [pool.submit(play_on, arguments.against, s) for s in scripts] if arguments.against else []
+        of_etcd = [pool.submit(play_on, None, s) for s in (scripts[recorded:] if arguments.against else scripts)]
         findings = []
-        for wanted, played in zip(scripts[:recorded], of_etcd):
-            if os.environ.get('FL_REWRITE') == '1':
-                (HERE / 'scripts' / f'{wanted.name}.txt').write_text(script.print_script(played.result()), encoding='utf-8')
-            else:
-                findings += compare(wanted, played.result(), ETCD)
-        if arguments.against:
+        if not arguments.against:
+            for wanted, played in zip(scripts[:recorded], of_etcd):
+                if os.environ.get('FL_REWRITE') == '1':
+                    (HERE / 'scripts' / f'{wanted.name}.txt').write_text(script.print_script(played.result()), encoding='utf-8')
+                else:
+                    findings += compare(wanted, played.result(), ETCD)
+        else:
+            of_other = [pool.submit(play_on, arguments.against, s) for s in scripts]
             differences = read_differences(HERE / 'differences.txt')
             unused = {(*where, step.text) for where, case in differences.items() for step in case.steps
                       if where[0] in {s.name for s in scripts}}
-            for wanted, played in zip(of_etcd, of_other):
-                findings += compare(allow(wanted.result(), differences, unused), played.result(), arguments.against)
+            replies = copy.deepcopy(scripts[:recorded]) + [played.result() for played in of_etcd]
+            for wanted, played in zip(replies, of_other):
+                findings += compare(allow(wanted, differences, unused), played.result(), arguments.against)
             findings += [f'allowed and not needed: {" / ".join(where)}' for where in sorted(unused)]
     for finding in findings:
         print(finding)
