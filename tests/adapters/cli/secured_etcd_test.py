@@ -47,7 +47,7 @@ def make_certificates(folder):
     certify(folder, 'server', '/CN=node1', 'subjectAltName=DNS:localhost\nextendedKeyUsage=serverAuth,clientAuth\n')
     certify(folder, 'client', '/O=faultline', 'extendedKeyUsage=clientAuth\n')
     certify(folder, 'named', '/CN=healthcheck', 'extendedKeyUsage=clientAuth\n')
-    certify(folder, 'old', '/CN=old', 'subjectAltName=DNS:localhost\n', days='-1')
+    certify(folder, 'old', '/CN=old', 'subjectAltName=DNS:localhost\n', days='0')  # expires at once
     openssl(folder, 'genrsa', '-out', 'token.key', '2048')
     openssl(folder, 'rsa', '-in', 'token.key', '-pubout', '-out', 'token.pub')
 

@@ -335,16 +335,20 @@ TEST(EndpointsTarget, ANodeThatDoesNotAnswerIsNamed) {
   EXPECT_TRUE(target.value()->tear_down().ok());
 }
 
-// The client URL of the one node of a target, from its own log or command line, is not part of the port; the node itself tells it.
+// The client URL of the one node of a target, from its log.
 std::string client_url(const Folder& folder) {
   std::ifstream log(folder.run() / "nodes/n1/daemon.log");
   std::ostringstream text;
   text << log.rdbuf();
-  const std::string key = "advertise client URLs = ";
-  const std::size_t at = text.str().find(key);
-  EXPECT_NE(at, std::string::npos) << text.str();
-  const std::size_t begin = at + key.size();
-  return text.str().substr(begin, text.str().find_first_of(" \n", begin) - begin);
+  // As etcd 3.4 says it, and as 3.5 does.
+  for (const std::string_view key : {"advertise client URLs = ", R"("advertise-client-urls":[")"}) {
+    const std::size_t at = text.view().find(key);
+    if (at == std::string::npos) continue;
+    const std::string_view rest = text.view().substr(at + key.size());
+    return std::string(rest.substr(0, rest.find_first_of(" \n\"")));
+  }
+  ADD_FAILURE() << "no client URL in " << text.view();
+  return {};
 }
 
 TEST(EndpointsTarget, TestsARunningClusterWithoutFaultsAndRemovesItsKeys) {

@@ -73,6 +73,9 @@ Nodes::~Nodes() {
   for (const NodeName& name : names_) {
     EXPECT_TRUE(live::test::eventually([&] { return agents_in(state(name)).empty(); })) << name;
   }
+  for (const auto& [name, daemon] : daemons_) {
+    if (daemon->state() != Daemon::State::down) end_sshd(name);
+  }
   daemons_.clear();
   EXPECT_TRUE(network_->tear_down().ok());
 }
