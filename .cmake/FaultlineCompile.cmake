@@ -8,7 +8,7 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -fno-semantic-interposition")
-set(CMAKE_CXX_FLAGS_DEV "-O1 -g1 -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS")
+set(CMAKE_CXX_FLAGS_DEV "-O1 -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS")
 find_package(Threads REQUIRED)
 
 # -fPIC for programs, too, so that they can share precompiled headers with libraries. GCC spends a tenth of its time collecting its own
@@ -37,8 +37,11 @@ endif()
 if(FAULTLINE_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all)
   add_link_options(-fsanitize=address,undefined)
-  # These checks double the time to compile, and a trap or AddressSanitizer shows most of what they find. The preset `thorough` has them.
-  if(NOT FAULTLINE_SANITIZE STREQUAL "thorough")
+  # The checks that are left out double the time to compile, and a trap or AddressSanitizer shows most of what they find. Line numbers in
+  # its reports, beside the names of functions, cost a tenth more. The preset `thorough` has both.
+  if(FAULTLINE_SANITIZE STREQUAL "thorough")
+    add_compile_options(-g1)
+  else()
     add_compile_options(-fno-sanitize=null,alignment,vptr,object-size,pointer-overflow -fno-sanitize-address-use-after-scope)
   endif()
 endif()

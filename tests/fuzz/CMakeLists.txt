@@ -1,6 +1,9 @@
-# The readers on arbitrary bytes: replay_test.cpp, built like every other test, repeats the corpora and all findings; libFuzzer,
-# built by clang++ in a project of its own, does so with its own checks, and looks for more when asked to.
+# The readers on arbitrary bytes: replay_test.cpp, built like every other test, repeats the corpora and all findings. In the preset
+# `thorough`, libFuzzer looks for more; clang++ builds it in a project of its own.
 faultline_tests(fuzz DEPENDS history checker nemesis cli)
+if(NOT FAULTLINE_SANITIZE STREQUAL "thorough")
+  return()
+endif()
 
 include(ExternalProject)
 find_program(FAULTLINE_CLANG NAMES clang++-14 clang++ REQUIRED)
@@ -13,7 +16,6 @@ ExternalProject_Add(faultline_fuzz_targets
   INSTALL_COMMAND "")
 
 foreach(target jsonl jepsen_edn jepsen_log jepsen_tsv kv_log values certificate schedule settings)
-  # All seeds and findings, once: what new inputs find is for whoever looks for it, not for those whose change is tested that day.
-  add_test(NAME fuzz.${target} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fuzz ${CMAKE_BINARY_DIR}/fuzz/targets ${target} -runs=0)
+  add_test(NAME fuzz.${target} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/fuzz ${CMAKE_BINARY_DIR}/fuzz/targets ${target})
   set_tests_properties(fuzz.${target} PROPERTIES PROCESSORS 2 COST 10 TIMEOUT 300 LABELS fuzz)
 endforeach()

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <faultline/assert.hpp>
+#include <faultline/rng.hpp>
 
 #include "fuzz.hpp"
 
@@ -53,6 +54,26 @@ TEST_P(Replay, KeepsEveryPromiseOnEveryPrefixOfEverySeed) {
   for (const auto& file : files_in(root / "corpus" / GetParam().name)) {
     const std::string whole = content_of(file);
     for (std::size_t size = 0; size < whole.size(); ++size) GetParam().run(std::string_view(whole).substr(0, size));
+  }
+}
+
+// The same inputs every day: a piece of one seed takes the place of a piece of another, and a byte changes.
+TEST_P(Replay, KeepsEveryPromiseOnSplicedSeeds) {
+  std::vector<std::string> seeds;
+  for (const auto& file : files_in(std::filesystem::path(FL_SOURCE_DIR) / "tests/fuzz/corpus" / GetParam().name))
+    seeds.push_back(content_of(file));
+  ASSERT_FALSE(seeds.empty());
+  Rng rng(1);
+  for (int round = 0; round < 1000; ++round) {
+    std::string input = seeds[rng.below(seeds.size())];
+    const std::string& other = seeds[rng.below(seeds.size())];
+    const std::size_t at = rng.below(input.size() + 1);
+    const std::size_t gone = rng.below(8);
+    const std::size_t from = rng.below(other.size() + 1);
+    input.replace(at, gone, other, from, rng.below(16));
+    if (const auto byte = static_cast<char>(rng.below(256)); !input.empty() && rng.chance(0.3))
+      input[rng.below(input.size())] = byte;
+    GetParam().run(input);
   }
 }
 

@@ -1,5 +1,5 @@
 # The fuzz targets under libFuzzer: a project of its own, because libFuzzer needs clang++ and everything it looks into must be
-# compiled with its counters. Built as a step of the tests; by hand see ../README.md.
+# compiled with its counters. Built as a step of the preset `thorough`; by hand see ../README.md.
 cmake_minimum_required(VERSION 3.25)
 project(faultline_fuzz LANGUAGES CXX)
 
@@ -12,7 +12,7 @@ find_package(simdjson REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(CLI11 REQUIRED)
 
-# Release is quick enough to look at much; without a build type it is quick to compile, which is what the suite wants.
+# Release is quick enough to look at much; without a build type it is quick to compile, which is what that preset wants.
 add_compile_options(-g1 -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS)
 set(FAULTLINE_FUZZ_CHECKS address,undefined CACHE STRING "Sanitizers; `undefined` alone is some times as quick")
 set(checks -fsanitize=${FAULTLINE_FUZZ_CHECKS} -fno-sanitize-recover=all)
