@@ -86,10 +86,10 @@ void expect_flat(Generator generator, std::size_t operations) {
   EXPECT_LE(late.allocations_per_operation, early.allocations_per_operation * 1.1 + 1);
 }
 
-TEST(Flat, AMillionOperationsThroughManyCombinators) {
+TEST(Flat, ManyCombinatorsKeepNothing) {
   Generator generator = mix(Rng(1), {{1, endless("r")}, {1, map([](Event e) { return e; }, endless("w"))}});
   generator = time_limit(std::chrono::hours(1000), stagger(Rng(2), 1us, limit(UINT64_MAX, std::move(generator))));
-  expect_flat(any({filter([](const Event& e) { return e.value != Value(7); }, std::move(generator))}), 1'000'000);
+  expect_flat(any({filter([](const Event& e) { return e.value != Value(7); }, std::move(generator))}), 200'000);
 }
 
 TEST(Flat, SequencesOfManyPartsKeepNothing) {

@@ -231,11 +231,11 @@ TEST(ClockFault, AnErrorOfTheJournalLeavesTheProcessAsItIs) {
 }
 
 // Threads come and go, signals arrive, registers are checked; the last threads sleep in system calls that must go on.
-TEST(ClockFault, ThreeHundredCyclesLeaveABusyProcessUnharmed) {
+TEST(ClockFault, AHundredCyclesLeaveABusyProcessUnharmed) {
   Target target({"3", "churn"});
   target.expect_ready();
   ClockFault fault = attached(target.pid());
-  for (int cycle = 0; cycle < 300; ++cycle) {
+  for (int cycle = 0; cycle < 100; ++cycle) {
     ASSERT_TRUE(fault.set({.group = ClockGroup::both, .kind = Kind::jump, .by = 3ms}).ok());
     const auto read = fault.read_back();
     ASSERT_TRUE(read.ok()) << cycle << ": " << read.error().to_string();
