@@ -30,6 +30,9 @@ if(FAULTLINE_TESTS OR FAULTLINE_BENCH)
     -Wimplicit-fallthrough -Wno-missing-field-initializers -Werror
     $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict -Wno-maybe-uninitialized -Wno-mismatched-new-delete -Wno-subobject-linkage -Wduplicated-cond
                              -Wlogical-op>)
+  if(NOT FAULTLINE_TESTS)
+    target_compile_options(faultline_flags INTERFACE -Wno-shadow)  # of what is private to another folder of the batch
+  endif()
 else()
   target_compile_options(faultline_flags INTERFACE -w)
 endif()
@@ -82,8 +85,12 @@ function(faultline_optimise target level headers)
   target_precompile_headers(${target} REUSE_FROM ${shared})
 endfunction()
 
-# One batch for each folder of the target's sources. Those named, relative to `root`, make a second batch in their folder.
+# One batch for each folder of the target's sources. The sources APART, relative to `root`, make a second batch in their folder.
+#
+# Larger batches are quicker to build, and slower to build again. So the folders of each a+b in TOGETHER are one batch only where no tests
+# are built: for users. Their private names must differ as in one folder, which `tests/lint batches` sees to.
 function(faultline_batch target root)
+  cmake_parse_arguments(BATCH "" "" "APART;TOGETHER" ${ARGN})
   if(NOT FAULTLINE_BATCHES)
     return()
   endif()
@@ -94,9 +101,15 @@ function(faultline_batch target root)
     file(RELATIVE_PATH name "${root}" "${source}")
     get_filename_component(folder "${source}" DIRECTORY)
     get_filename_component(batch "${folder}" NAME)
-    if(name IN_LIST ARGN)
+    if(name IN_LIST BATCH_APART)
       string(APPEND batch "_apart")
     endif()
+    foreach(group IN LISTS BATCH_TOGETHER)
+      string(REPLACE "+" ";" members ${group})
+      if(batch IN_LIST members AND NOT FAULTLINE_TESTS)
+        list(GET members 0 batch)
+      endif()
+    endforeach()
     set_source_files_properties("${source}" PROPERTIES UNITY_GROUP ${batch})
   endforeach()
 endfunction()

@@ -1,8 +1,12 @@
 # search/: the generic engine; register/: engines for registers; monitors/: unique values; proof/: certificates and the
 # independent verifier; explain/: small counterexamples and their sentences; online/: judging while the run goes on;
 # txn/: transactions, with a verifier of their own; weak/: levels below linearizability.
+# Verifiers share no batch with what they verify.
 find_package(nlohmann_json REQUIRED)
 faultline_room(checker EXPORTED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
                                              monitors/sets proof explain explain/classes online txn txn/verifier weak
-               APART proof/brute_force.cpp proof/judged_model.cpp register/search.cpp DEPENDS history
+               APART engines.cpp proof/brute_force.cpp proof/judged_model.cpp register/search.cpp
+               TOGETHER checker+checker_apart+models+search+foresight+online+register monitors+containers+counters+sets+txn+weak
+                        proof+proof_apart+verifier
+               DEPENDS history
                PRIVATE fmt::fmt Threads::Threads $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

@@ -4,12 +4,14 @@ namespace faultline {
 
 namespace {
 
-constexpr std::uint64_t most_polls = 2'000;  // of the budget, each some thousand steps apart
+constexpr std::uint64_t most_hinge_polls = 2'000;  // of the budget, each some thousand steps apart
 constexpr std::size_t most_operations = 100'000;
 
 bool is_valid_otherwise(const History& history, std::string_view model, CheckOptions options) {
   std::uint64_t polls = 0;
-  options.cancelled = [&polls, before = options.cancelled] { return ++polls > most_polls || (before && before()); };
+  options.cancelled = [&polls, before = options.cancelled] {
+    return ++polls > most_hinge_polls || (before && before());
+  };
   options.threads = 1;
   options.explain = options.certify = false;
   options.stop_at_first = true;

@@ -29,10 +29,6 @@ FunctionSpec assumed_spec(std::string_view f) {
           .reads = f == "read" || f == "get"};
 }
 
-bool says_precondition_failed(const Value& error) {
-  return (error.is_string() || error.is_keyword()) && error.as_text() == "precondition-failed";
-}
-
 constexpr OperationIndex polls_every = 1024;
 
 // The version a result names, under the name of the formats or etcd's own.
@@ -211,8 +207,7 @@ Preparation::Meaning Preparation::meaning_of(OperationIndex o, const FunctionSpe
 bool Preparation::observes_failure(EventIndex invoked, EventIndex completed) const {
   const std::string& f = history_->functions()[history_->function(invoked)];
   if (f != "cas" && f != "cad") return false;
-  return options_->failed_cas == FailedCas::observe ||
-         says_precondition_failed(history_->extra(completed).get("error"));
+  return options_->failed_cas == FailedCas::observe || is_failed_precondition(history_->extra(completed).get("error"));
 }
 
 bool Preparation::matches_anything(const Meaning& meaning, const FunctionSpec& spec) const {

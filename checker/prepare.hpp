@@ -119,6 +119,10 @@ class Preparation {
   std::string unfinished_;
 };
 
+inline bool is_failed_precondition(const Value& error) {
+  return (error.is_string() || error.is_keyword()) && error.as_text() == "precondition-failed";
+}
+
 struct KeyProblem {
   Value key;
   Items items;

@@ -7,12 +7,12 @@ namespace faultline {
 
 namespace {
 
-constexpr std::size_t max_shown = 80;
+constexpr std::size_t longest_name = 80;
 
 std::string text_of(const Value& name, Process process) {
   if (name.is_null()) return fmt::format("{}", process);
   const bool bare = name.is_string() && name.as_text().find_first_not_of("0123456789.-+") != std::string_view::npos;
-  return clip(bare ? escape_controls(name.as_text()) : name.to_string(), max_shown);
+  return clip(bare ? escape_controls(name.as_text()) : name.to_string(), longest_name);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <array>
 #include <cctype>
 
+#include "bytes/ascii.hpp"
 #include "bytes/complaint.hpp"
 #include "jepsen/edn.hpp"
 #include "jepsen/jepsen_lines.hpp"
@@ -18,25 +19,19 @@ namespace faultline {
 
 namespace {
 
-constexpr std::string_view blanks = " \t\r\n,";
 constexpr std::string_view remedy =
     "known are jsonl, jepsen-edn, jepsen-log, jepsen-tsv, kv-log and records (JSON or CSV with a header); name one "
     "with "
     "--format, or convert the file to jsonl";
 
-std::string_view after_blanks(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
-  return text;
-}
-
 std::string_view first_line(std::string_view text) { return text.substr(0, text.find('\n')); }
 
 // Past the comments that may stand before an EDN history.
 std::string_view after_comments(std::string_view text) {
-  text = after_blanks(text);
+  text = ascii::after_separators(text);
   while (text.starts_with(';')) {
     text.remove_prefix(first_line(text).size());
-    text = after_blanks(text);
+    text = ascii::after_separators(text);
   }
   return text;
 }
@@ -108,10 +103,10 @@ bool begins_with_record(std::string_view head, std::span<const FieldName> given)
 
 Detected json(std::string_view head, std::span<const FieldName> given) {
   const bool items = has_json_items(head);
-  const std::string where = !items                                ? "the first line is a JSON object"
-                            : after_blanks(head).starts_with('[') ? "it is one JSON list of objects"
-                                                                  : "it begins with a JSON object";
-  if (begins_with_record(after_blanks(head), given))
+  const std::string where = !items                                           ? "the first line is a JSON object"
+                            : ascii::after_separators(head).starts_with('[') ? "it is one JSON list of objects"
+                                                                             : "it begins with a JSON object";
+  if (begins_with_record(ascii::after_separators(head), given))
     return {Format::records, where + " with the times of a call and its return"};
   return {Format::jsonl, where};
 }
@@ -133,7 +128,7 @@ Result<Detected> detect_format(std::string_view head, std::string_view file, std
   const std::string_view start = after_comments(head);
   if (start.empty()) return Detected{Format::jsonl, "there is nothing in it"};
   if (start.starts_with('{')) {
-    const std::string_view inside = after_blanks(start.substr(1));
+    const std::string_view inside = ascii::after_separators(start.substr(1));
     if (inside.empty() || inside.front() == '"' || inside.front() == '}') return json(head, given);
     if (is_kv_event(start)) return Detected{Format::kv_log, "the first event gets, puts or appends a string key"};
     return Detected{Format::jepsen_edn, "it begins with an EDN map"};

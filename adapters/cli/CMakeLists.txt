@@ -11,7 +11,8 @@ endif()
 configure_file(version.hpp.in generated/version.hpp @ONLY)
 
 # What judging a file needs. Of the targets it knows the facts alone.
-faultline_room(cli_check EXPORTED LIGHT SOURCES_FROM . options check DEPENDS history checker workloads nemesis reports
+faultline_room(cli_check EXPORTED LIGHT SOURCES_FROM . options check TOGETHER cli+options+check
+               DEPENDS history checker workloads nemesis reports
                PRIVATE fmt::fmt tomlplusplus::tomlplusplus
                        $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> $<BUILD_INTERFACE:CLI11::CLI11> $<BUILD_INTERFACE:Boost::headers>)
 target_include_directories(faultline_cli_check PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated ../live)
@@ -27,9 +28,14 @@ elseif(FAULTLINE_TESTS)
   faultline_program(faultline-portable main/portable.cpp UNINSTALLED DEPENDS sim raft_sim protocols)
 endif()
 
+# What a live run needs.
 get_property(targets GLOBAL PROPERTY FAULTLINE_TARGETS)
-faultline_room(cli WAITS SOURCES_FROM run run_folder deterministic targets campaign campaign/ledger
-               DEPENDS sim raft_sim protocols live remote containers systems serve ${targets}
+faultline_room(cli_run WAITS SOURCES_FROM run run_folder deterministic targets TOGETHER run+run_folder+deterministic+targets
+               DEPENDS cli_check live remote containers systems ${targets}
+               PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
+
+# The other verbs: campaigns, and those that take a recorded run of either world.
+faultline_room(cli WAITS SOURCES_FROM recorded campaign campaign/ledger DEPENDS cli_run sim raft_sim protocols serve
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 foreach(file build seeded.patch init)
@@ -38,8 +44,10 @@ foreach(file build seeded.patch init)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS deterministic/guest/${file})
 endforeach()
 configure_file(deterministic/guest/files.hpp.in generated/guest_files.hpp @ONLY)
-target_include_directories(faultline_cli PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
+target_include_directories(faultline_cli_run PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 
 faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP}
                   FIRST ${FAULTLINE_FAST_ROOMS})
+faultline_program(faultline-run "main/run.cpp;main/heap.cpp" UNINSTALLED FIRST history checker workloads etcd_codec DEPENDS cli_run
+                  PRIVATE ${FAULTLINE_HEAP})
 faultline_program(faultline-check "main/check.cpp;main/heap.cpp" UNINSTALLED FIRST history checker DEPENDS cli_check PRIVATE ${FAULTLINE_HEAP})

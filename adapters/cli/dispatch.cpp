@@ -16,7 +16,7 @@ namespace faultline::cli {
 namespace {
 
 constexpr int usage_exit = 64;
-constexpr int harness_exit = 3;
+constexpr int exception_exit = 3;
 
 int usage(const std::string& text) {
   std::fputs((text + "\n").c_str(), stderr);
@@ -83,10 +83,10 @@ int run_program(int argc, char** argv, const Commands& commands) {
     return dispatch({argv + 1, argv + argc}, commands);
   } catch (const boost::system::system_error& error) {  // whose what() names a source file of the library
     std::fprintf(stderr, "faultline: error: %s\n", error.code().message().c_str());
-    return harness_exit;
+    return exception_exit;
   } catch (const std::exception& error) {
     std::fprintf(stderr, "faultline: error: %s\n", error.what());
-    return harness_exit;
+    return exception_exit;
   }
 }
 

@@ -4,6 +4,7 @@
 #include <unordered_map>
 
 #include "meter.hpp"
+#include "prepare.hpp"
 #include "register.hpp"
 
 namespace faultline {
@@ -76,10 +77,6 @@ void finish_cas(RegisterOperation& operation, bool failed) {
   } else {
     operation.kind = operation.open() ? RegisterKind::nothing : RegisterKind::read;
   }
-}
-
-bool says_precondition_failed(const Value& error) {
-  return (error.is_string() || error.is_keyword()) && error.as_text() == "precondition-failed";
 }
 
 // What has been compiled when the budget ended is of no use.
@@ -158,7 +155,7 @@ class HistoryCompiler {
   }
 
   [[nodiscard]] bool observed(EventIndex completed) const {
-    return rules_.failed_cas == FailedCas::observe || says_precondition_failed(history_.extra(completed).get("error"));
+    return rules_.failed_cas == FailedCas::observe || is_failed_precondition(history_.extra(completed).get("error"));
   }
 
   const History& history_;

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "ascii.hpp"
 #include "unicode.hpp"
 
 namespace faultline {
@@ -32,14 +33,12 @@ std::string_view front_characters(std::string_view text, std::size_t limit) {
   return text.substr(0, end);
 }
 
-bool is_blank(std::string_view text) { return text.find_first_not_of(" \t\r") == std::string_view::npos; }
-
 }  // namespace
 
 Error located(const Place& place, const Complaint& complaint) {
   std::string message =
       fmt::format("{}:{}:{}: error: {}", escape_controls(place.file), place.line_number, place.column, complaint.text);
-  if (!is_blank(place.line)) {
+  if (!ascii::is_blank(place.line)) {
     const std::uint64_t at = place.column - 1 - std::min(place.column - 1, place.line_offset);
     const std::size_t mark = std::min(static_cast<std::size_t>(at), place.line.size());
     std::size_t start = mark <= shown_before ? 0 : mark - shown_before;

@@ -125,7 +125,7 @@ void append_tagged(std::string& out, const Value& value) {
   }
 }
 
-void append_map(std::string& out, std::span<const Value::Entry> entries) {
+void append_edn_map(std::string& out, std::span<const Value::Entry> entries) {
   out += '{';
   bool first = true;
   for (const auto& [key, value] : entries) {
@@ -165,7 +165,7 @@ void append_edn(std::string& out, const Value& value) {
       }
       return;
     case Value::Kind::list: append_items(out, value.as_list(), "[", ']'); return;
-    case Value::Kind::map: append_map(out, value.as_map()); return;
+    case Value::Kind::map: append_edn_map(out, value.as_map()); return;
     case Value::Kind::tagged: append_tagged(out, value); return;
   }
 }

@@ -6,11 +6,11 @@
 #include <array>
 #include <utility>
 
+#include "bytes/ascii.hpp"
+
 namespace faultline {
 
 namespace {
-
-constexpr std::string_view blanks = " \t\r\n,";
 
 // Goes through JSON byte by byte, minding strings and nesting alone.
 class Nesting {
@@ -45,11 +45,6 @@ class Nesting {
   bool escaped_ = false;
 };
 
-std::string_view after_blanks(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
-  return text;
-}
-
 }  // namespace
 
 std::optional<std::size_t> wrapped_list(std::string_view head) {
@@ -57,7 +52,7 @@ std::optional<std::size_t> wrapped_list(std::string_view head) {
                                                    "log",     "items",  "data",       "results", "trace"};
   constexpr std::array<std::string_view, 9> of_events{"type",  "process", "client", "f",    "op",
                                                       "value", "input",   "call",   "start"};
-  const std::string_view start = after_blanks(head);
+  const std::string_view start = ascii::after_separators(head);
   if (!start.starts_with('{')) return std::nullopt;
   const std::size_t base = head.size() - start.size();
   Nesting nesting;
@@ -69,12 +64,12 @@ std::optional<std::size_t> wrapped_list(std::string_view head) {
     if (nesting.depth() == 1 && nesting.quoted() && !was_quoted) name_at = i + 1;
     if (nesting.depth() == 1 && was_quoted && !nesting.quoted()) {
       name = start.substr(name_at, i - name_at);
-      const bool is_name = after_blanks(start.substr(i + 1)).starts_with(':');
+      const bool is_name = ascii::after_separators(start.substr(i + 1)).starts_with(':');
       if (is_name && std::find(of_events.begin(), of_events.end(), name) != of_events.end()) return std::nullopt;
     }
     if (nesting.depth() == 2 && start[i] == '[' && !nesting.quoted() &&
         std::find(lists.begin(), lists.end(), name) != lists.end() &&
-        after_blanks(start.substr(i + 1)).starts_with('{')) {
+        ascii::after_separators(start.substr(i + 1)).starts_with('{')) {
       return base + i;
     }
   }
@@ -82,10 +77,11 @@ std::optional<std::size_t> wrapped_list(std::string_view head) {
 }
 
 bool has_json_items(std::string_view head) {
-  const std::string_view start = after_blanks(head);
+  const std::string_view start = ascii::after_separators(head);
   if (start.starts_with('[')) {
-    const std::string_view inside = after_blanks(start.substr(1));
-    return inside.starts_with('{') && (after_blanks(inside.substr(1)).starts_with('"') || inside.size() == 1);
+    const std::string_view inside = ascii::after_separators(start.substr(1));
+    return inside.starts_with('{') &&
+           (ascii::after_separators(inside.substr(1)).starts_with('"') || inside.size() == 1);
   }
   if (!start.starts_with('{')) return false;
   if (wrapped_list(head)) return true;
@@ -111,7 +107,7 @@ void JsonItems::consume(std::size_t bytes) {
 Result<bool> JsonItems::skip_blanks() {
   for (;;) {
     const std::string_view window = input_.window();
-    const std::size_t start = window.find_first_not_of(blanks);
+    const std::size_t start = window.find_first_not_of(ascii::separators);
     consume(std::min(start, window.size()));
     if (start != std::string_view::npos) return true;
     auto more = input_.more();

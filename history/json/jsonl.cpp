@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "bytes/ascii.hpp"
 #include "json.hpp"
 #include "json_items.hpp"
 #include "jsonl_fast.hpp"
@@ -38,8 +39,6 @@ class CleanedLine {
   std::size_t size_;
   std::uint64_t colours_ = 0;
 };
-
-bool is_blank(std::string_view line) { return line.find_first_not_of(" \t\r") == std::string_view::npos; }
 
 }  // namespace
 
@@ -79,12 +78,12 @@ Result<void> read_jsonl(ChunkReader& input, Recorder& recorder) {
     if (!next) return next.error();
     const InputLine line = next.value();
     if (line.number == 0) return {};
-    if (is_blank(line.text)) continue;
+    if (ascii::is_blank(line.text)) continue;
     auto parsed = json.event(line.text, static_cast<std::uint32_t>(line.number));
     if (std::holds_alternative<Complaint>(parsed) && may_need_cleaning(line.text)) {
       const CleanedLine cleaned(line.text);
       auto again = json.event(cleaned.text(), static_cast<std::uint32_t>(line.number));
-      const bool blank = is_blank(cleaned.text());
+      const bool blank = ascii::is_blank(cleaned.text());
       if (blank || std::holds_alternative<RawEvent>(again)) remark_colours(recorder, cleaned.colours());
       if (blank) continue;
       if (std::holds_alternative<RawEvent>(again)) parsed = std::move(again);

@@ -6,6 +6,7 @@
 #include <array>
 #include <span>
 
+#include "bytes/ascii.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -25,12 +26,6 @@ constexpr std::array lookalikes{
     Lookalikes{"result", " ret result results output out return returned returns response reply answer "},
     Lookalikes{"time", " ts timestamp time_ns time_us time_ms "},
 };
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
-}
 
 }  // namespace
 
@@ -54,7 +49,7 @@ bool FieldNames::tells(std::string_view field) const {
 }
 
 std::string_view looks_like(std::string_view name) {
-  const std::string small = lower(name);
+  const std::string small = ascii::lower(name);
   for (const Lookalikes& entry : lookalikes) {
     if (small == entry.field || entry.names.find(" " + small + " ") != std::string_view::npos) return entry.field;
   }

@@ -12,11 +12,12 @@
 #include <optional>
 #include <utility>
 
+#include "bytes/ascii.hpp"
+
 namespace faultline {
 
 namespace {
 
-constexpr std::int64_t billion = 1'000'000'000;
 constexpr std::string_view how_to_write_times =
     "times are nanoseconds since the run began, seconds with a fraction, or dates with a zone "
     "(2026-11-20T02:14:06.123+01:00), the same throughout a file";
@@ -100,12 +101,6 @@ std::optional<Zone> read_zone(Cursor text) {
   return Zone{true, west ? -seconds : seconds};
 }
 
-std::string_view without_blanks(std::string_view text) {
-  const std::size_t start = text.find_first_not_of(" \t");
-  if (start == std::string_view::npos) return {};
-  return text.substr(start, text.find_last_not_of(" \t") + 1 - start);
-}
-
 }  // namespace
 
 Moments::Found Moments::find_date(std::string_view text) {
@@ -156,7 +151,7 @@ Moments::Found Moments::find(const Value& time) {
   }
   const bool tagged = time.is_tagged() && time.tag() == "inst" && time.tagged_value().is_string();
   if (!time.is_string() && !tagged) return {};
-  const std::string_view text = without_blanks(tagged ? time.tagged_value().as_text() : time.as_text());
+  const std::string_view text = ascii::without_blanks(tagged ? time.tagged_value().as_text() : time.as_text());
   const Found number = find_number(text);
   return number.kind == Kind::undecided ? find_date(text) : number;
 }
@@ -188,7 +183,7 @@ std::variant<Instant, Complaint> Moments::since_first(Number number, const Value
 }
 
 std::variant<Instant, Complaint> Moments::read(const Value& time, std::size_t at) {
-  if (time.is_null() || (time.is_string() && without_blanks(time.as_text()).empty())) return no_time;
+  if (time.is_null() || (time.is_string() && ascii::without_blanks(time.as_text()).empty())) return no_time;
   const Found found = find(time);
   if (found.kind == Kind::undecided) {
     return Complaint{at, fmt::format("expected an integer >= 0 as time, found {}", shown(time)),

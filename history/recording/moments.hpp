@@ -19,6 +19,8 @@
 
 namespace faultline {
 
+inline constexpr std::int64_t billion = 1'000'000'000;
+
 class Moments {
  public:
   Moments() = default;

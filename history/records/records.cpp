@@ -11,6 +11,7 @@
 #include <queue>
 #include <unordered_map>
 
+#include "bytes/ascii.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -18,13 +19,6 @@ namespace faultline {
 namespace {
 
 constexpr std::int64_t never = std::numeric_limits<std::int64_t>::max();
-constexpr std::int64_t billion = 1'000'000'000;
-
-std::string lower(std::string_view text) {
-  std::string out;
-  for (const char c : text) out += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
-}
 
 struct ValueHash {
   std::size_t operator()(const Value& value) const { return static_cast<std::size_t>(value.hash()); }
@@ -45,7 +39,7 @@ std::string Records::spelling(std::string_view name) {
   const auto is_capital = [](char c) { return c >= 'A' && c <= 'Z'; };
   const bool camel_case =
       std::any_of(name.begin(), name.end(), is_small) && std::any_of(name.begin() + 1, name.end(), is_capital);
-  return camel_case ? std::string(name) : lower(name);
+  return camel_case ? std::string(name) : ascii::lower(name);
 }
 
 std::string_view Records::function(std::string_view name) {
@@ -62,7 +56,7 @@ std::optional<Record::End> Records::end_of(const Value& status) {
   if (status.is_boolean()) return status.as_boolean() ? Record::End::ok : Record::End::fail;
   if (!status.is_string() && !status.is_keyword()) return std::nullopt;
   std::string word = " ";
-  for (const char c : lower(status.as_text())) {
+  for (const char c : ascii::lower(status.as_text())) {
     if (c != ' ' && c != '_' && c != '-' && c != ':') word += c;
   }
   if (word.size() == 1) return Record::End::unsaid;

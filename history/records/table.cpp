@@ -6,6 +6,7 @@
 #include <array>
 #include <utility>
 
+#include "bytes/ascii.hpp"
 #include "record_columns.hpp"
 
 namespace faultline {
@@ -16,12 +17,6 @@ struct RowEnd {
   enum class Kind { complete, last, unfinished, unclosed } kind = Kind::unfinished;
   std::size_t size = 0;  // with the newline
 };
-
-std::string_view without_blanks(std::string_view text) {
-  const std::size_t start = text.find_first_not_of(" \t\r");
-  if (start == std::string_view::npos) return {};
-  return text.substr(start, text.find_last_not_of(" \t\r") + 1 - start);
-}
 
 // The end of a quoted cell that begins at `from`, behind its closing quote; npos if it is not closed.
 std::size_t past_quotes(std::string_view text, std::size_t from, bool& doubled) {
@@ -52,8 +47,8 @@ RowEnd cut_row(std::string_view text, char separator, bool last, std::vector<Cel
     while (end < text.size() && text[end] != separator && text[end] != '\n') ++end;
     if (end == text.size() && !last) return {};
     // What stands behind a closing quote makes it an ordinary character.
-    if (!cell.quoted || !without_blanks(text.substr(content, end - content)).empty()) {
-      cell = {.text = without_blanks(text.substr(start, end - start)), .at = start};
+    if (!cell.quoted || !ascii::without_blanks(text.substr(content, end - content)).empty()) {
+      cell = {.text = ascii::without_blanks(text.substr(start, end - start)), .at = start};
     }
     if (cells.size() <= TableReader::max_columns) cells.push_back(cell);  // one more tells that there are too many
     if (end == text.size()) return {RowEnd::Kind::last, end};

@@ -14,14 +14,14 @@ namespace {
 // --- questions -------------------------------------------------------------------------------------------------------
 
 // Every shape, those that cut off the leader more often: they are what moves a consensus protocol.
-constexpr std::array<Choice, 8> shapes{{{"primaries", 25},
-                                        {"isolate_one", 15},
-                                        {"minority", 10},
-                                        {"halves", 10},
-                                        {"random_halves", 10},
-                                        {"majorities_ring", 10},
-                                        {"bridge", 10},
-                                        {"one_way", 10}}};
+constexpr std::array<Choice, 8> shape_choices{{{"primaries", 25},
+                                               {"isolate_one", 15},
+                                               {"minority", 10},
+                                               {"halves", 10},
+                                               {"random_halves", 10},
+                                               {"majorities_ring", 10},
+                                               {"bridge", 10},
+                                               {"one_way", 10}}};
 constexpr std::array<Choice, 3> directed_shapes{{{"one_way", 50}, {"bridge", 25}, {"majorities_ring", 25}}};
 constexpr std::array<Choice, 5> one_way_of{
     {{"primaries", 35}, {"isolate_one", 25}, {"random_halves", 15}, {"majorities_ring", 15}, {"bridge", 10}}};
@@ -38,19 +38,20 @@ constexpr std::array<Choice, 5> crash_calls{
 constexpr std::array<Choice, 2> edge_words{{{"before", 1}, {"after", 1}}};
 constexpr std::array<Choice, 6> disk_kinds{
     {{"io_error", 2}, {"fsync_error", 2}, {"enospc", 1}, {"slow_disk", 2}, {"bit_flip", 1}, {"truncate", 1}}};
-constexpr std::array<Choice, 3> links_of{{{"target", 2}, {"pairs", 1}, {"all", 1}}};
+constexpr std::array<Choice, 3> link_choices{{{"target", 2}, {"pairs", 1}, {"all", 1}}};
 constexpr std::array<Choice, 2> clog_kinds{{{"clog", 1}, {"swizzle_clog", 1}}};
 constexpr std::array<Choice, 3> clock_words{{{"wall", 1}, {"mono", 0}, {"both", 0}}};
 constexpr std::array<Choice, 4> change_words{{{"jump", 3}, {"rate", 3}, {"strobe", 1}, {"freeze", 1}}};
 
-constexpr std::array<Question, 3> partition_questions{{{"shape", shapes}, {"of", one_way_of}, {"clients", rarely}}};
+constexpr std::array<Question, 3> partition_questions{
+    {{"shape", shape_choices}, {"of", one_way_of}, {"clients", rarely}}};
 constexpr std::array<Question, 3> directed_questions{
     {{"shape", directed_shapes}, {"of", one_way_of}, {"clients", perhaps}}};
 constexpr std::array<Question, 1> target_questions{{{"target", target_words}}};
 constexpr std::array<Question, 2> rolling_questions{{{"target", target_words}, {"size", sizes}}};
 constexpr std::array<Question, 4> clog_questions{
-    {{"kind", clog_kinds}, {"links", links_of}, {"target", target_words}, {"size", sizes}}};
-constexpr std::array<Question, 9> packet_questions{{{"links", links_of},
+    {{"kind", clog_kinds}, {"links", link_choices}, {"target", target_words}, {"size", sizes}}};
+constexpr std::array<Question, 9> packet_questions{{{"links", link_choices},
                                                     {"target", target_words},
                                                     {"delay", perhaps},
                                                     {"loss", perhaps},

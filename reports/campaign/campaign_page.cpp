@@ -18,7 +18,7 @@ using namespace reports;
 
 namespace {
 
-constexpr std::size_t most_findings = 200, most_drawn_campaigns = 60, most_probes = 100;
+constexpr std::size_t most_drawn_findings = 200, most_drawn_campaigns = 60, most_probes = 100;
 
 constexpr const char* campaign_rules = R"css(
 .matrix td,.matrix th{border:1px solid var(--line);padding:4px 8px;white-space:nowrap}
@@ -141,9 +141,10 @@ void write_findings(HtmlWriter& html, const CampaignReport& report, bool known) 
   open_section(html, fmt::format("{} ({})", known ? "Known failures" : "Failures", count));
   std::size_t shown = 0;
   for (const CampaignFinding& f : report.findings) {
-    if ((f.state == FindingState::known) == known && shown++ < most_findings) write_finding(html, f);
+    if ((f.state == FindingState::known) == known && shown++ < most_drawn_findings) write_finding(html, f);
   }
-  if (count > most_findings) html.element("p", {}, fmt::format("and {} more in campaign.json", count - most_findings));
+  if (count > most_drawn_findings)
+    html.element("p", {}, fmt::format("and {} more in campaign.json", count - most_drawn_findings));
   html.close("section").line_break();
 }
 

@@ -44,6 +44,18 @@ class Lint(unittest.TestCase):
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(finding, done.stdout)
 
+    def test_private_names_that_clash_only_in_a_batch_of_several_folders(self):
+        self.write('history/a.cpp', 'namespace { int limit = 1; }\n')
+        self.write('history/json/b.cpp', 'namespace { int bound = 2; }\n')
+        self.write('CMakeLists.txt', 'cmake_minimum_required(VERSION 3.25)\nproject(tiny CXX)\nset(CMAKE_UNITY_BUILD ON)\n'
+                                     'set(CMAKE_EXPORT_COMPILE_COMMANDS ON)\nadd_library(history history/a.cpp history/json/b.cpp)\n')
+        shutil.copy(ROOT / 'CMakePresets.json', self.root)
+        self.assertEqual(self.lint('batches').returncode, 0)
+        self.write('history/json/b.cpp', 'namespace { int limit = 2; }\n')
+        done = self.lint('batches')
+        self.assertEqual(done.returncode, 1)
+        self.assertIn('redefinition', done.stdout)
+
 
 if __name__ == '__main__':
     unittest.main()

@@ -25,7 +25,7 @@
 #include "campaign/ledger/shard.hpp"
 #include "console.hpp"
 #include "folder.hpp"
-#include "process.hpp"
+#include "run/process.hpp"
 #include "system.hpp"
 
 namespace faultline::cli {

@@ -12,11 +12,11 @@
 
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
-#include "campaign/process.hpp"
 #include "guest.hpp"
 #include "guest_files.hpp"
 #include "options/units.hpp"
 #include "reports/sha256.hpp"
+#include "run/process.hpp"
 #include "targets/described.hpp"
 #include "targets/targets.hpp"
 

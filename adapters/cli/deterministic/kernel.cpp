@@ -11,12 +11,12 @@
 #include <fmt/format.h>
 
 #include "adapters/live/local/spawn.hpp"
-#include "campaign/process.hpp"
 #include "files.hpp"
 #include "guest.hpp"
 #include "guest_files.hpp"
 #include "options/units.hpp"
 #include "reports/sha256.hpp"
+#include "run/process.hpp"
 
 namespace faultline::cli {
 

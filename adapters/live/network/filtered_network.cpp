@@ -17,7 +17,6 @@ namespace faultline::live {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-constexpr auto sounding_limit = std::chrono::seconds(5);  // it ends as soon as all have arrived
 
 sockaddr_in socket_address(const std::string& host, std::uint16_t port) {
   sockaddr_in address{};

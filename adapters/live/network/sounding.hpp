@@ -33,6 +33,9 @@ class Train {
   std::vector<Duration> took_;
 };
 
+// For a train that is expected to arrive whole: it ends as soon as it has.
+inline constexpr auto sounding_limit = std::chrono::seconds(5);
+
 struct SoundingSpec {
   std::int64_t count = 100;
   Duration pace{};                                  // from one probe to the next

@@ -17,7 +17,6 @@ namespace faultline::live::remote {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-constexpr auto sounding_limit = std::chrono::seconds(5);  // it ends as soon as all have arrived
 
 }  // namespace
 

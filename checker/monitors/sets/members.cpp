@@ -85,12 +85,12 @@ struct World {
 };
 
 // A world after some reads of the whole set that come before the operation that returns. `may_end`: it may come next.
-struct Way {
+struct MemberWay {
   World world;
   bool may_end;
 };
 
-enum class End : std::uint8_t { survived, died, unknown };
+enum class MemberEnd : std::uint8_t { survived, died, unknown };
 
 class MemberSearch {
  public:
@@ -114,21 +114,21 @@ class MemberSearch {
     worlds_.push_back(std::move(world));
   }
 
-  End run() {
+  MemberEnd run() {
     for (const RankedEvent& event : problem_.ranks.events()) {
       ++now_;
       died_at_ = problem_.items[event.item].completed;
-      if (!pulse_.beat()) return End::unknown;
+      if (!pulse_.beat()) return MemberEnd::unknown;
       if (!event.completes) {
-        if (!begin(event.item)) return End::unknown;
+        if (!begin(event.item)) return MemberEnd::unknown;
         continue;
       }
       complete(event.item);
-      if (pulse_.spent()) return End::unknown;
-      if (worlds_.empty()) return complete_ ? End::died : End::unknown;
+      if (pulse_.spent()) return MemberEnd::unknown;
+      if (worlds_.empty()) return complete_ ? MemberEnd::died : MemberEnd::unknown;
       if (free_.empty() && pool_.size() >= sweep_at_) sweep();
     }
-    return End::survived;
+    return MemberEnd::survived;
   }
 
   [[nodiscard]] EventIndex died_at() const { return died_at_; }
@@ -350,7 +350,7 @@ class MemberSearch {
   void complete_one(std::uint32_t item, std::uint32_t e, Does does, bool inside) {
     Element& element = elements_[e];
     const Slots bit = Slots{1} << slot_of_[item];
-    std::vector<Way> ways;
+    std::vector<MemberWay> ways;
     for (World& world : worlds_) ways.push_back({.world = std::move(world), .may_end = true});
     worlds_.clear();
     const auto end = [&](World world) { end_one(std::move(world), e, bit, does, inside, item); };
@@ -374,7 +374,7 @@ class MemberSearch {
         // One that shows what the operation makes, or sees, can come after it as well.
         const bool may_end = (marks_[e] == readers_[slot]) != inside;
         const auto known =
-            std::find_if(ways.begin(), ways.end(), [&](const Way& way) { return same(way.world, first); });
+            std::find_if(ways.begin(), ways.end(), [&](const MemberWay& way) { return same(way.world, first); });
         if (known == ways.end()) {
           ways.push_back({.world = std::move(first), .may_end = may_end});
         } else if (may_end && !known->may_end) {
@@ -580,15 +580,15 @@ std::optional<SearchResult> monitor_members(const Items& items, const std::vecto
   };
   for (const auto& [worlds, apart] : {Effort{16, false}, Effort{1, true}, Effort{256, false}}) {
     MemberSearch search(*problem, worlds, apart, pulse);
-    const End end = search.run();
+    const MemberEnd end = search.run();
     SearchResult result = pulse.result("set");
     if (pulse.spent()) return result;
-    if (end == End::died) {
+    if (end == MemberEnd::died) {
       result.kind = VerdictKind::invalid;
       result.died_at = search.died_at();
       return result;
     }
-    if (end != End::survived || apart) continue;
+    if (end != MemberEnd::survived || apart) continue;
     Layout layout(items.size());
     Rank gap = 0;
     for (const std::uint32_t item : search.order()) layout.put(item, gap = std::max(gap, ranks.invoked[item]));

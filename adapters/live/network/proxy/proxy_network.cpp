@@ -18,7 +18,6 @@ namespace {
 
 constexpr const char* loopback = "127.0.0.1";
 using Clock = std::chrono::steady_clock;
-constexpr auto sounding_limit = std::chrono::seconds(5);  // it ends as soon as all have arrived
 
 sockaddr_in loopback_address(std::uint16_t port) {
   sockaddr_in address{};

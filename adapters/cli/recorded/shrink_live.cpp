@@ -16,14 +16,14 @@
 #include <cmath>
 
 #include "campaign/ledger/matrix.hpp"
-#include "campaign/process.hpp"
 #include "commands.hpp"
 #include "deterministic/guest.hpp"
 #include "files.hpp"
 #include "options/units.hpp"
 #include "recurrence.hpp"
+#include "run/process.hpp"
+#include "run/schedule_file.hpp"
 #include "run_directory.hpp"
-#include "schedule_file.hpp"
 #include "spelling.hpp"
 
 namespace faultline::cli {

@@ -14,7 +14,7 @@
 #include "files.hpp"
 #include "options/units.hpp"
 #include "recurrence.hpp"
-#include "schedule_file.hpp"
+#include "run/schedule_file.hpp"
 #include "sim/repeat.hpp"
 #include "sim/seeds.hpp"
 #include "sim/simulated.hpp"
