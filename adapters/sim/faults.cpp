@@ -306,7 +306,8 @@ Result<Value> Application::operator()(const action::BitFlip& asked) {
     engine.nodes[node].is_rotten = engine.nodes[node].has_suffered = true;
     files.emplace_back(name(node), file->path);
     for (std::uint64_t i = 0; i < asked.bits; ++i, ++flipped) {
-      file->flip_bit(active.rng.below(file->bytes().size()), static_cast<unsigned>(active.rng.below(8)));
+      const auto bit = static_cast<unsigned>(active.rng.below(8));
+      file->flip_bit(active.rng.below(file->bytes().size()), bit);
     }
   }
   if (flipped == 0) return taken("flipped_bits", Fields());

@@ -75,8 +75,8 @@ void draw_package(const Package& package, const Weights* run_weights, const Cloc
   const Duration end = options.begin + options.duration;
   Rng first = own.fork("first");
   // However long the gaps: the first one leaves time for a fault.
-  Duration at = options.begin +
-                std::min(clockwork.gap(first) / 2, options.duration / static_cast<Duration::rep>(first.between(2, 8)));
+  const Duration latest = options.duration / static_cast<Duration::rep>(first.between(2, 8));
+  Duration at = options.begin + std::min(clockwork.gap(first) / 2, latest);
   for (std::uint64_t number = 0; at < end && number < options.limit; ++number) {
     Rng stream = own.fork(number);
     const Duration lasts = clockwork.dwell(stream), gap = clockwork.gap(stream);

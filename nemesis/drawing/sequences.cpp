@@ -151,7 +151,8 @@ void Sequence::churn() {
       const Duration lasts = absence == "short" ? tenths(4, 15) : absence == "medium" ? tenths(10, 30) : tenths(15, 60);
       // Half of the runs take the next leader away only when the former one is back.
       if (is_relay) {
-        add_on({.what = trigger.what, .after = trigger.after + lasts + soon()}, tenths(10, 30), leader_cut_off());
+        const Duration away = tenths(10, 30);
+        add_on({.what = trigger.what, .after = trigger.after + lasts + soon()}, away, leader_cut_off());
         ++nth;
       }
       add_on(std::move(trigger), lasts, loss_of(node, only_cuts ? "cut" : pick(ways, rng_)));
@@ -171,8 +172,10 @@ void Sequence::lease() {
               {{"clock", "mono"}, {"change", "rate"}, {"rate", (rng_.chance(0.5) ? 1000 - by : 1000 + by) / 1000.0}}));
     }
     if (!drift || rng_.chance(0.3)) {
-      const std::string by = (rng_.chance(0.7) ? "-" : "") + exact(tenths(5, 50));
-      add(sometime(), tenths(20, 100), on_node("clock", node, {{"clock", "wall"}, {"change", "jump"}, {"by", by}}));
+      const std::string size = exact(tenths(5, 50));
+      const std::string by = (rng_.chance(0.7) ? "-" : "") + size;
+      const Duration lasts = tenths(20, 100);
+      add(sometime(), lasts, on_node("clock", node, {{"clock", "wall"}, {"change", "jump"}, {"by", by}}));
     }
     for (std::uint64_t nth = 1; nth <= 4; ++nth) {
       const RoleTrigger leads{"leader", node, nth};
@@ -180,8 +183,9 @@ void Sequence::lease() {
       add_on({.what = leads, .after = after}, lasts, cut_off(node, false, false));
       // What was a timeout ago is now, says the wall.
       if (!rng_.chance(0.5)) continue;
+      const std::string by = "-" + exact(tenths(5, 50));
       add_on({.what = leads, .after = after + soon() / 2}, lasts,
-             on_node("clock", node, {{"clock", "wall"}, {"change", "jump"}, {"by", "-" + exact(tenths(5, 50))}}));
+             on_node("clock", node, {{"clock", "wall"}, {"change", "jump"}, {"by", by}}));
     }
   }
 }
@@ -206,7 +210,8 @@ void Sequence::bounce() {
       if (at_the_cut) add_on({.what = leads, .after = then}, tenths(10, 40), cut_off(leader, false, false));
       for (const NodeName& between : nodes()) {
         if (between == leader || between == apart) continue;
-        add_on({.what = leads, .after = then + soon() / 20}, tenths(1, 3), on_node("kill", between));
+        const Duration down = tenths(1, 3);
+        add_on({.what = leads, .after = then + soon() / 20}, down, on_node("kill", between));
       }
     }
   }
@@ -286,7 +291,8 @@ void Sequence::tails() {
                on_node("clock", leader, {{"clock", "mono"}, {"change", "rate"}, {"rate", rate}}));
       }
       const std::set<NodeName> others = with_others(leader, std::max<std::size_t>(few, 2), side);
-      add_on({.what = RoleTrigger{"leader", leader, nth + 1}, .after = soon() / 20}, tenths(10, 40), cut_apart(others));
+      const Duration apart = tenths(10, 40);
+      add_on({.what = RoleTrigger{"leader", leader, nth + 1}, .after = soon() / 20}, apart, cut_apart(others));
     }
   }
 }

@@ -50,7 +50,8 @@ void draw_test(const Target& target, SimRun& run, Duration timeout, const Draw& 
   // Many clients, or some that give up early, leave a leader that is cut off a long tail of what it could not commit.
   draw.fill(run.concurrency, "concurrency", [&](Rng& rng) {
     constexpr std::array<std::size_t, 6> each{1, 1, 1, 2, 3, 6};
-    return *run.nodes * rng.pick(each) + rng.below(*run.nodes + 1);
+    const std::size_t of_each = rng.pick(each);
+    return *run.nodes * of_each + rng.below(*run.nodes + 1);
   });
   draw.fill(run.keys, "keys", [](Rng& rng) { return log_uniform(rng, 1, 8); });
   const auto draw_duration = [&](Rng& rng) { return timeout * static_cast<int>(30 + rng.below(31)); };
