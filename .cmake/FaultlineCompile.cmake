@@ -87,8 +87,8 @@ endfunction()
 
 # One batch for each folder of the target's sources. The sources APART, relative to `root`, make a second batch in their folder.
 #
-# Larger batches are quicker to build, and slower to build again. So the folders of each a+b in TOGETHER are one batch only where no tests
-# are built: for users. Their private names must differ as in one folder, which `tests/lint batches` sees to.
+# Larger batches are quicker to build, and slower to build again. So the folders of each a+b in TOGETHER are one batch, which faultline_room
+# asks for only where no tests are built. Their private names must differ as in one folder, which `tests/lint batches` sees to.
 function(faultline_batch target root)
   cmake_parse_arguments(BATCH "" "" "APART;TOGETHER" ${ARGN})
   if(NOT FAULTLINE_BATCHES)
@@ -106,7 +106,7 @@ function(faultline_batch target root)
     endif()
     foreach(group IN LISTS BATCH_TOGETHER)
       string(REPLACE "+" ";" members ${group})
-      if(batch IN_LIST members AND NOT FAULTLINE_TESTS)
+      if(batch IN_LIST members)
         list(GET members 0 batch)
       endif()
     endforeach()
