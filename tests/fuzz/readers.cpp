@@ -28,8 +28,8 @@ std::string for_the_general_parser(std::string_view bytes) {
 std::string without_place(const Error& error) {
   const std::string first = error.message.substr(0, error.message.find('\n'));
   const std::size_t complaint = first.find(": error: ");
-  const std::size_t column = first.find(" column ", complaint);
-  return first.substr(0, first.find(':', 2)) + first.substr(complaint, column - complaint);
+  const std::size_t end = std::min(first.find(" column ", complaint), first.find(", found '{", complaint));
+  return first.substr(0, first.find(':', 2)) + first.substr(complaint, end - complaint);
 }
 
 std::vector<Remark> without_sizes(std::vector<Remark> remarks) {

@@ -43,7 +43,7 @@ def certify(folder, name, subject, extensions, days='2'):
 
 def make_certificates(folder):
     openssl(folder, 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', 'ca.key',
-            '-out', 'ca.crt', '-days', '2', '-subj', '/CN=etcd-ca')
+            '-out', 'ca.crt', '-days', '2', '-subj', '/CN=etcd-ca', '-addext', 'keyUsage=critical,keyCertSign')
     certify(folder, 'server', '/CN=node1', 'subjectAltName=DNS:localhost\nextendedKeyUsage=serverAuth,clientAuth\n')
     certify(folder, 'client', '/O=faultline', 'extendedKeyUsage=clientAuth\n')
     certify(folder, 'named', '/CN=healthcheck', 'extendedKeyUsage=clientAuth\n')
