@@ -59,7 +59,8 @@ struct SyncErrorRule {  // the nth sync from now fails, once
   std::uint64_t nth = 1;
   std::string file;
 };
-// Files may grow, or fill their holes, by so many bytes together; what does not fit is written short, then ENOSPC.
+// Files may grow, or fill their holes, by so many bytes together. Growth that does not fit is written short, then ENOSPC; a write
+// into holes that do not fit is refused whole.
 struct SpaceRule {
   std::uint64_t bytes = 0;
 };
