@@ -134,9 +134,11 @@ std::uint64_t control_groups_leave(const std::filesystem::path& root) {
   return left;
 }
 
-std::uint64_t memory_left() {
-  const std::uint64_t machine = field("/proc/meminfo", "MemAvailable:").value_or(unlimited / 1024) * 1024;
-  return std::min({machine, control_groups_leave(), process_leaves()});
+std::uint64_t machine_leaves(const std::filesystem::path& root) {
+  const std::optional<std::uint64_t> kibibytes = field(root / "proc/meminfo", "MemAvailable:");
+  return kibibytes ? *kibibytes * 1024 : unlimited;
 }
+
+std::uint64_t memory_left() { return std::min({machine_leaves(), control_groups_leave(), process_leaves()}); }
 
 }  // namespace faultline::cli

@@ -12,8 +12,11 @@ namespace faultline::cli {
 // UINT64_MAX: nothing limits it.
 std::uint64_t memory_left();
 
+// What the kernel says is available; UINT64_MAX where it does not say, as on macOS. `root` stands for the root folder, for tests.
+std::uint64_t machine_leaves(const std::filesystem::path& root = "/");
+
 // What the control groups of this process leave, of version 1 and 2, each with all groups above it. What they hold of
-// files that can be read again counts as free. `root` stands for the root folder, for tests.
+// files that can be read again counts as free.
 std::uint64_t control_groups_leave(const std::filesystem::path& root = "/");
 
 inline constexpr std::string_view out_of_memory = "the process was given no more memory";

@@ -72,5 +72,13 @@ TEST_F(ControlGroups, AContainersGroupIsTheTopOfWhatItSees) {
 
 TEST_F(ControlGroups, NoneIsNoLimit) { EXPECT_EQ(control_groups_leave(root_), UINT64_MAX); }
 
+using MachineMemory = ControlGroups;
+
+TEST_F(MachineMemory, IsWhatTheKernelSaysAndNoLimitWhereItSaysNothing) {
+  EXPECT_EQ(machine_leaves(root_), UINT64_MAX);
+  write("proc/meminfo", "MemTotal:  900 kB\nMemAvailable:  300 kB\n");
+  EXPECT_EQ(machine_leaves(root_), 300U * 1024);
+}
+
 }  // namespace
 }  // namespace faultline::cli
