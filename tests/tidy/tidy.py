@@ -171,6 +171,8 @@ def check_shape(files, findings):
             findings.append(f'{path}:1: a header opens with prose: what it is, who owns it, threads, units, errors')
         if path.endswith('.hpp') and '#pragma once' not in text:
             findings.append(f'{path}:1: no #pragma once')
+        if 'fmt::join' in text and '<fmt/ranges.h>' not in text:
+            findings.append(f'{path}:1: include <fmt/ranges.h>: since fmt 11 only that has fmt::join')
         if re.search(r'[ \t]+$', text, flags=re.M):
             number = next(i for i, line in enumerate(text.split('\n'), 1) if line != line.rstrip())
             findings.append(f'{path}:{number}: trailing white space')

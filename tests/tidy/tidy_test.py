@@ -47,6 +47,9 @@ class Tidy(unittest.TestCase):
     def test_a_private_header_of_another_room_is_found(self):
         self.expect('history/x.cpp', '#include "checker/private.hpp"\n', 'history may not include checker')
 
+    def test_what_only_an_old_fmt_compiles_is_found(self):
+        self.expect('history/x.cpp', '#include <fmt/format.h>\nauto joined = fmt::join(names, ", ");\n', 'include <fmt/ranges.h>')
+
     def test_a_library_in_a_public_header_is_found(self):
         self.expect('checker/faultline/x.hpp', '// Prose.\n#pragma once\n#include <fmt/format.h>\n', 'only the standard library')
 

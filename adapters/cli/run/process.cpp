@@ -6,7 +6,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -15,6 +14,8 @@
 #include <cstdlib>
 #include <cstring>
 #include <utility>
+
+#include "adapters/live/local/pidfd.hpp"
 
 namespace faultline::cli {
 
@@ -99,7 +100,7 @@ Result<Child> Child::start(const ChildCommand& command) {
     return Error::environment(fmt::format("cannot start a process: {}", std::strerror(problem)),
                               "lower budget.parallel");
   ::setpgid(pid, pid);  // as the child does itself, whoever comes first
-  const auto pidfd = static_cast<int>(::syscall(SYS_pidfd_open, pid, 0));
+  const int pidfd = live::open_pidfd(pid);
   return Child(pid, pidfd);
 }
 

@@ -1,6 +1,6 @@
-// A run of a campaign is a process of its own: it may crash, swell or hang, and the campaign goes on.
+// A child process, such as a run of a campaign: it may crash, swell or hang, and its parent goes on.
 //
-// A child has its own process group, so that Ctrl-C reaches it only through the campaign, and is told when the campaign dies, even of
+// A child has its own process group, so that Ctrl-C reaches it only through the parent, and is told when the parent dies, even of
 // kill -9: a live run then ends in order (SIGTERM: its daemons, namespaces and rules go), a simulated one at once. Its stdout and stderr
 // are files. One thread, the one that started it, must outlive it.
 #pragma once

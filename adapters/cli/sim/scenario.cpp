@@ -5,6 +5,7 @@
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <array>
 #include <charconv>

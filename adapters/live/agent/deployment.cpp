@@ -175,9 +175,9 @@ Result<void> Deployment::start(const Launch&) {
 int Deployment::signal_all(int number) const {
   int error = 0;
   for (const ProcessIdentity& process : find()) {
-    const Descriptor pinned(::pidfd_open(process.pid, 0));
+    const Descriptor pinned(open_pidfd(process.pid));
     if (!pinned || !is_alive(process)) continue;
-    if (::pidfd_send_signal(pinned.get(), number, nullptr, 0) != 0 && errno != ESRCH) error = errno;
+    if (signal_pidfd(pinned.get(), number) != 0 && errno != ESRCH) error = errno;
   }
   return error;
 }

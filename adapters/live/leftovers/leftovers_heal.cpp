@@ -162,9 +162,9 @@ std::optional<Claims> read_claims(const fs::path& file) {
 
 // Kills that very process: the pidfd pins it before its identity is compared, so a recycled pid is never hit. An errno, or 0.
 int kill_process(const ProcessIdentity& process) {
-  const Descriptor pinned(::pidfd_open(process.pid, 0));
+  const Descriptor pinned(open_pidfd(process.pid));
   if (!is_alive(process)) return 0;
-  const int done = pinned ? ::pidfd_send_signal(pinned.get(), SIGKILL, nullptr, 0) : ::kill(process.pid, SIGKILL);
+  const int done = pinned ? signal_pidfd(pinned.get(), SIGKILL) : ::kill(process.pid, SIGKILL);
   return done == 0 || errno == ESRCH ? 0 : errno;
 }
 
@@ -252,10 +252,10 @@ class Healer {
 
   void resume(const Claims::Process& process) {
     if (!is_alive(process.identity)) return;
-    const Descriptor pinned(::pidfd_open(process.identity.pid, 0));
+    const Descriptor pinned(open_pidfd(process.identity.pid));
     if (!pinned || !is_alive(process.identity)) return;
     if (thread_states(process.identity.pid).find('T') == std::string::npos) return;
-    if (::pidfd_send_signal(pinned.get(), SIGCONT, nullptr, 0) != 0)
+    if (signal_pidfd(pinned.get(), SIGCONT) != 0)
       return failed("cannot resume " + label(process.identity, process.name) + ": " + errno_text(errno));
     done("resumed " + label(process.identity, process.name));
   }

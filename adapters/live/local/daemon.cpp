@@ -120,8 +120,7 @@ int Daemon::Run::signal_group(int number) {
   for (const pid_t member : family()) {
     if (::getpgid(member) != identity.pid) ::kill(member, number);
   }
-  const bool leader =
-      pinned ? ::pidfd_send_signal(pinned.get(), number, nullptr, 0) == 0 : ::kill(identity.pid, number) == 0;
+  const bool leader = pinned ? signal_pidfd(pinned.get(), number) == 0 : ::kill(identity.pid, number) == 0;
   const int error = leader ? 0 : errno;
   ::kill(-identity.pid, number);
   return error;
@@ -136,7 +135,7 @@ void Daemon::Run::supervise(const SpawnSpec& plan) {
       start = spawned.error();
     } else {
       child = std::move(spawned).value();
-      pinned = Descriptor(::pidfd_open(child->pid(), 0));
+      pinned = Descriptor(open_pidfd(child->pid()));
       identity.pid = child->pid();
       state = State::running;
     }

@@ -1,5 +1,6 @@
 // The network of remote nodes.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <iterator>

@@ -2,6 +2,7 @@
 #include <netdb.h>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <faultline/text.hpp>
 
 #include "history/base/phrases.hpp"
