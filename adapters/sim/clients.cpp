@@ -202,7 +202,7 @@ void ClientSurroundings::wake_at(Instant at) {
   item.kind = Item::Kind::client_wake;
   item.peer = client_;
   item.id = slot.alarm;
-  engine_.queue.push(std::max(engine_.now, at.time_since_epoch().count()), std::move(item));
+  engine_.queue.push(std::max<std::int64_t>(engine_.now, at.time_since_epoch().count()), std::move(item));
 }
 
 Rng ClientSurroundings::fork(std::string_view name) const {

@@ -105,7 +105,7 @@ bool Engine::cross_faults(Link& link, Item& item, Ticks& arrival, bool& out_of_o
     if (rules.reorder > 0 && fault->rng.chance(rules.reorder)) {
       // Late enough to be passed, often by several.
       const Ticks late =
-          std::max({rules.delay.count() + rules.jitter.count(), options.network.delay.count(), Ticks{1}});
+          std::max<std::int64_t>({rules.delay.count() + rules.jitter.count(), options.network.delay.count(), Ticks{1}});
       arrival += static_cast<Ticks>(1 + fault->rng.below(8)) * late;
       out_of_order = true;
       ++link.counters.reordered;

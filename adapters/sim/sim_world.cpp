@@ -35,7 +35,7 @@ void SimWorld::dispatch(const Event& invocation) {
 
 std::optional<Event> SimWorld::next_completion(Instant until) {
   Engine& engine = *engine_;
-  const Ticks limit = std::max(engine.now, until.time_since_epoch().count());
+  const Ticks limit = std::max<std::int64_t>(engine.now, until.time_since_epoch().count());
   for (;;) {
     if (!engine.completions.empty()) {
       Event completion = std::move(engine.completions.front());

@@ -27,11 +27,13 @@ class Value {
   using Entry = std::pair<Value, Value>;
 
   Value() noexcept = default;
-  Value(std::nullptr_t) noexcept {}                                             // NOLINT: implicit
-  Value(bool b) noexcept : kind_(Kind::boolean) { bits_.boolean = b; }          // NOLINT: implicit
-  Value(int i) noexcept : Value(static_cast<std::int64_t>(i)) {}                // NOLINT: implicit
-  Value(std::int64_t i) noexcept : kind_(Kind::integer) { bits_.integer = i; }  // NOLINT: implicit
-  Value(double d) noexcept : kind_(Kind::real) {                                // NOLINT: implicit
+  Value(std::nullptr_t) noexcept {}                                     // NOLINT: implicit
+  Value(bool b) noexcept : kind_(Kind::boolean) { bits_.boolean = b; }  // NOLINT: implicit
+  Value(int i) noexcept : Value(static_cast<std::int64_t>(i)) {}        // NOLINT: implicit
+  // Systems differ in which of the two is int64_t, and which counts the ticks of a clock.
+  Value(long i) noexcept : kind_(Kind::integer) { bits_.integer = i; }       // NOLINT: implicit
+  Value(long long i) noexcept : kind_(Kind::integer) { bits_.integer = i; }  // NOLINT: implicit
+  Value(double d) noexcept : kind_(Kind::real) {                             // NOLINT: implicit
     bits_.real = d == d ? d : std::numeric_limits<double>::quiet_NaN();
   }
   Value(const char* s) : Value(string(s)) {}         // NOLINT: implicit

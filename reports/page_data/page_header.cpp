@@ -232,8 +232,8 @@ PageClock::PageClock(const History& history, std::int64_t unit) : unit_(unit), t
       timed_ = history.operation_of(e) == none;
       continue;
     }
-    first_ = std::min(first_, history.time(e).time_since_epoch().count());
-    last = std::max(last, history.time(e).time_since_epoch().count());
+    first_ = std::min<std::int64_t>(first_, history.time(e).time_since_epoch().count());
+    last = std::max<std::int64_t>(last, history.time(e).time_since_epoch().count());
   }
   timed_ = timed_ && last > first_;
   if (!timed_) first_ = 0;

@@ -41,8 +41,8 @@ class Overview {
     for (EventIndex e = 0; e < history_.size() && timed_; ++e) {
       if (history_.time(e) == no_time) continue;
       const auto t = history_.time(e).time_since_epoch().count();
-      first_ = seen_ ? std::min(first_, t) : t;
-      last_ = seen_ ? std::max(last_, t) : t;
+      first_ = seen_ ? std::min<std::int64_t>(first_, t) : t;
+      last_ = seen_ ? std::max<std::int64_t>(last_, t) : t;
       seen_ = true;
     }
     timed_ = timed_ && last_ > first_;
