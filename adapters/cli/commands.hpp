@@ -15,6 +15,8 @@
 
 namespace faultline::cli {
 
+inline constexpr int invalid_exit = 1, unknown_exit = 2, harness_exit = 3, usage_exit = 64, interrupted_exit = 130;
+
 // By verb.
 using Commands = std::map<std::string_view, std::function<int(const Settings&, Console&)>>;
 // All of main(): the exit code.

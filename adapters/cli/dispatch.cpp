@@ -16,9 +16,6 @@
 namespace faultline::cli {
 namespace {
 
-constexpr int usage_exit = 64;
-constexpr int exception_exit = 3;
-
 int usage(const std::string& text) {
   std::fputs((text + "\n").c_str(), stderr);
   return usage_exit;
@@ -84,10 +81,10 @@ int run_program(int argc, char** argv, const Commands& commands) {
     return dispatch({argv + 1, argv + argc}, commands);
   } catch (const boost::system::system_error& error) {  // whose what() names a source file of the library
     std::fprintf(stderr, "faultline: error: %s\n", error.code().message().c_str());
-    return exception_exit;
+    return harness_exit;
   } catch (const std::exception& error) {
     std::fprintf(stderr, "faultline: error: %s\n", error.what());
-    return exception_exit;
+    return harness_exit;
   }
 }
 

@@ -14,11 +14,9 @@ namespace faultline::cli {
 
 namespace {
 
-constexpr int invalid_exit = 1, unknown_exit = 2, harness_exit = 3, interrupted_exit = 130;
-
 // The worst in the order violation > harness failure > unknown > valid; an interrupt shows unless a violation was found.
 int worse(int a, int b) {
-  constexpr int order[] = {0, unknown_exit, interrupted_exit, harness_exit, 64, invalid_exit};
+  constexpr int order[] = {0, unknown_exit, interrupted_exit, harness_exit, usage_exit, invalid_exit};
   const auto rank = [&](int code) { return std::find(std::begin(order), std::end(order), code) - std::begin(order); };
   return rank(a) >= rank(b) ? a : b;
 }
