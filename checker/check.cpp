@@ -478,19 +478,12 @@ Result<Verdict> check(const History& history, const AnyModel& given, const Check
   const AnyModel model = fitted(given, history, options);
   auto engine = make_engine(model, options.engine);
   if (!engine) return engine.error();
-  return std::visit(
-      [&](const auto& concrete) {
-        const ModelRules rules{.model = concrete.name,
-                               .catalogued = true,
-                               .functions = concrete.functions(),
-                               .observer = [&](const Call& call) { return concrete.observer(call); }};
-        ModelView view = view_of(concrete, std::string(kind_of(concrete)), options.initial);
-        ColumnEngine columns = column_engine(concrete, history, options);
-        return Check(history, rules, std::move(view), at_first(concrete), std::move(engine).value(), std::move(columns),
-                     options)
-            .run();
-      },
-      model);
+  const ModelRules rules = rules_of(model);
+  ModelView view = view_of(model, std::string(kind_of(model)), options.initial);
+  ColumnEngine columns =
+      with_concrete(model, [&](const auto& concrete) { return column_engine(concrete, history, options); });
+  return Check(history, rules, std::move(view), at_first(model), std::move(engine).value(), std::move(columns), options)
+      .run();
 }
 
 Result<Verdict> check(const History& history, const CustomModel& model, const CheckOptions& options) {

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 
+#include "models/concrete.hpp"
 #include "monitors/monitor.hpp"
 #include "monitors/sets/members.hpp"
 #include "monitors/tallies.hpp"
@@ -159,7 +160,7 @@ std::span<const std::string_view> engine_names() { return all_engines; }
 Result<Engine> make_engine(const AnyModel& model, std::string_view name) {
   if (std::find(all_engines.begin(), all_engines.end(), name) == all_engines.end()) return unknown_engine(name);
   return Engine([model, name = std::string(name)](const Items& items, const Budget& budget) {
-    return std::visit([&](const auto& concrete) { return decide(concrete, name, items, budget); }, model);
+    return with_concrete(model, [&](const auto& concrete) { return decide(concrete, name, items, budget); });
   });
 }
 

@@ -10,6 +10,8 @@
 #include <algorithm>
 #include <numeric>
 
+#include "models/concrete.hpp"
+
 namespace faultline {
 
 namespace {
@@ -444,6 +446,13 @@ Result<Prepared> prepare(const History& history, const ModelRules& rules, const 
         {.key = made.key(key), .items = made.items(key), .operations = made.operations(key).size()});
   }
   return prepared;
+}
+
+ModelRules rules_of(const AnyModel& model) {
+  return {.model = with_concrete(model, [](const auto& concrete) { return std::string_view(concrete.name); }),
+          .catalogued = true,
+          .functions = known_functions(model),
+          .observer = [&model](const Call& call) { return observes(model, call); }};
 }
 
 }  // namespace faultline

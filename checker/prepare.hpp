@@ -29,6 +29,9 @@ struct ModelRules {
   std::function<bool(const Call& call)> observer;   // never changes the state; empty: unknown
 };
 
+// Of a model of the catalogue, which must outlive them.
+ModelRules rules_of(const AnyModel& model);
+
 class Preparation {
  public:
   // Sorts operations by key and judges their shapes. The error is bad_input and names the line: a function the model

@@ -23,6 +23,7 @@
 
 #include <faultline/tested.hpp>
 
+#include "models/concrete.hpp"
 #include "prepare.hpp"
 
 namespace faultline {
@@ -31,13 +32,16 @@ namespace faultline {
 enum class FirstStep : std::uint8_t { impossible, changes_nothing, changes };
 using AtFirst = std::function<FirstStep(const Call& call)>;
 
-template <Model M>
+// Of a Model or of AnyModel.
+template <class M>
 AtFirst at_first(const M& model) {
   return [model](const Call& call) {
-    const typename M::State first = model.init();
-    const auto next = model.step(first, call);
-    if (!next) return FirstStep::impossible;
-    return model.equal(*next, first) ? FirstStep::changes_nothing : FirstStep::changes;
+    return with_concrete(model, [&](const auto& concrete) {
+      const auto first = concrete.init();
+      const auto next = concrete.step(first, call);
+      if (!next) return FirstStep::impossible;
+      return concrete.equal(*next, first) ? FirstStep::changes_nothing : FirstStep::changes;
+    });
   };
 }
 

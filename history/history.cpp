@@ -44,6 +44,13 @@ std::optional<std::size_t> place_of(const Value& value) {
 }
 }  // namespace
 
+History::History() = default;
+History::History(const History& other) = default;
+History::History(History&& other) noexcept = default;
+History& History::operator=(const History& other) = default;
+History& History::operator=(History&& other) noexcept = default;
+History::~History() = default;
+
 std::string_view to_string(EventType type) {
   switch (type) {
     case EventType::invoke: return "invoke";

@@ -5,7 +5,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 #include <set>
 
 #include "bytes/unicode.hpp"
@@ -116,7 +115,7 @@ class Writer {
   }
 
   void edn(EventIndex i, const Event& event) {
-    fmt::format_to(std::back_inserter(out()), "{{:index {}", i);
+    out() += fmt::format("{{:index {}", i);
     if (event.time >= Instant{}) edn_field("time", Value(event.time.time_since_epoch().count()));
     edn_field("type", Value::keyword(to_string(event.type)));
     edn_field("process", process_of(event));
@@ -195,8 +194,8 @@ class Writer {
     if (event.time != no_time) warn("times are not written");
     for (const auto& [name, field] : ordered_extras(event))
       warn(fmt::format("the field {} is not written", Value(name).to_string()));
-    fmt::format_to(std::back_inserter(out()), "{{:process {}, :type :{}, :f :{}, :key {}, :value {}}}\n",
-                   to_edn(process_of(event)), to_string(event.type), event.f, to_edn(event.key), to_edn(event.value));
+    out() += fmt::format("{{:process {}, :type :{}, :f :{}, :key {}, :value {}}}\n", to_edn(process_of(event)),
+                         to_string(event.type), event.f, to_edn(event.key), to_edn(event.value));
     return {};
   }
 

@@ -7,6 +7,9 @@
 #include <string>
 #include <vector>
 
+#include <faultline/space.hpp>
+
+#include "models/concrete.hpp"
 #include "proof/brute_force.hpp"
 
 namespace faultline {
@@ -29,15 +32,6 @@ struct ModelView {
 namespace detail {
 
 template <class M>
-std::string describe_state(const M& model, const typename M::State& state) {
-  if constexpr (requires {
-                  { model.describe(state) } -> std::convertible_to<std::string>;
-                })
-    return model.describe(state);
-  return "?";
-}
-
-template <class M>
 typename M::State state_after(const M& model, const Items& items, const Order& order) {
   typename M::State state = model.init();
   for (const std::uint32_t i : order) {
@@ -48,43 +42,52 @@ typename M::State state_after(const M& model, const Items& items, const Order& o
   return state;
 }
 
+template <class M>
+std::vector<std::string> states_along(const M& model, const Items& items, const Order& order) {
+  typename M::State state = model.init();
+  std::vector<std::string> states{detail::describe(model, state)};
+  for (const std::uint32_t i : order) {
+    auto next = model.step(state, items[i].call);
+    FL_ASSERT(next);
+    state = std::move(*next);
+    states.push_back(detail::describe(model, state));
+  }
+  return states;
+}
+
+template <class M>
+std::optional<std::string> refusal_after(const M& model, const Items& items, const Order& order, const Call& call) {
+  const typename M::State state = state_after(model, items, order);
+  if (model.step(state, call)) return std::nullopt;
+  if constexpr (Explaining<M>) return model.explain(state, call);
+  return std::string();
+}
+
+template <class M>
+bool is_observer(const M& model, const Call& call) {
+  if constexpr (Observing<M>) return model.observer(call);
+  return false;
+}
+
 }  // namespace detail
 
-// Keeps a copy of the model.
-template <Model M>
+// Of a Model or of AnyModel. Keeps a copy of it.
+template <class M>
 ModelView view_of(const M& model, std::string name, Value initial) {
   ModelView view;
   view.name = std::move(name);
   view.initial = std::move(initial);
   view.search = [model](const Items& items, std::uint64_t max_steps) {
-    return brute_force_with_memo(model, items, max_steps);
+    return with_concrete(model, [&](const auto& m) { return brute_force_with_memo(m, items, max_steps); });
   };
   view.states = [model](const Items& items, const Order& order) {
-    typename M::State state = model.init();
-    std::vector<std::string> states{detail::describe_state(model, state)};
-    for (const std::uint32_t i : order) {
-      auto next = model.step(state, items[i].call);
-      FL_ASSERT(next);
-      state = std::move(*next);
-      states.push_back(detail::describe_state(model, state));
-    }
-    return states;
+    return with_concrete(model, [&](const auto& m) { return detail::states_along(m, items, order); });
   };
-  view.refusal = [model](const Items& items, const Order& order, const Call& call) -> std::optional<std::string> {
-    const typename M::State state = detail::state_after(model, items, order);
-    if (model.step(state, call)) return std::nullopt;
-    if constexpr (requires {
-                    { model.explain(state, call) } -> std::convertible_to<std::string>;
-                  })
-      return model.explain(state, call);
-    return std::string();
+  view.refusal = [model](const Items& items, const Order& order, const Call& call) {
+    return with_concrete(model, [&](const auto& m) { return detail::refusal_after(m, items, order, call); });
   };
   view.observer = [model](const Call& call) {
-    if constexpr (requires {
-                    { model.observer(call) } -> std::convertible_to<bool>;
-                  })
-      return model.observer(call);
-    return false;
+    return with_concrete(model, [&](const auto& m) { return detail::is_observer(m, call); });
   };
   return view;
 }

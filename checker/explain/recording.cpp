@@ -10,6 +10,7 @@
 #include "alike.hpp"
 #include "engines.hpp"
 #include "facts.hpp"
+#include "models/concrete.hpp"
 
 namespace faultline {
 
@@ -71,8 +72,7 @@ bool tells_of_a_lost_answer(std::string_view text) {
 std::span<const FunctionSpec> functions_of(std::string_view name) {
   const auto model = make_model(name);
   if (!model.ok()) return {};  // one of one's own: nothing is known of its arguments
-  return std::visit([](const auto& concrete) { return std::span<const FunctionSpec>(concrete.functions()); },
-                    model.value());
+  return known_functions(model.value());
 }
 
 // Models see these under other words, as plain calls.

@@ -106,21 +106,18 @@ struct BoundedBag {
 }  // namespace
 
 PlainModel make_bounded(const AnyModel& queue, std::uint64_t capacity) {
-  return std::visit(
-      [&](const auto& concrete) -> PlainModel {
-        using M = std::decay_t<decltype(concrete)>;
-        if constexpr (std::is_same_v<M, UnorderedQueue>) {
-          return plain(M::name, BoundedBag{concrete.initial, capacity});
-        } else if constexpr (std::is_same_v<M, FifoQueue> || std::is_same_v<M, Stack> ||
-                             std::is_same_v<M, PriorityQueue>) {
-          M with_nil = concrete;
-          with_nil.holds_nil = true;
-          return plain(M::name, Bounded<M>{with_nil, capacity});
-        } else {
-          FL_ASSERT(false && "only queues and stacks have a capacity");
-        }
-      },
-      queue);
+  return with_concrete(queue, [&](const auto& concrete) -> PlainModel {
+    using M = std::decay_t<decltype(concrete)>;
+    if constexpr (std::is_same_v<M, UnorderedQueue>) {
+      return plain(M::name, BoundedBag{concrete.initial, capacity});
+    } else if constexpr (std::is_same_v<M, FifoQueue> || std::is_same_v<M, Stack> || std::is_same_v<M, PriorityQueue>) {
+      M with_nil = concrete;
+      with_nil.holds_nil = true;
+      return plain(M::name, Bounded<M>{with_nil, capacity});
+    } else {
+      FL_ASSERT(false && "only queues and stacks have a capacity");
+    }
+  });
 }
 
 }  // namespace faultline

@@ -148,7 +148,7 @@ std::string joined(std::span<const std::string_view> words) { return fmt::format
 std::span<const FunctionSpec> functions_of(std::string_view model) {
   auto made = make_model(model);
   FL_ASSERT(made.ok());
-  return std::visit([](const auto& concrete) { return concrete.functions(); }, made.value());
+  return known_functions(made.value());
 }
 
 Bag bag_of(std::span<const Value> values, bool once) {

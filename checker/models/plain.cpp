@@ -106,7 +106,7 @@ AnyModel fitted(const AnyModel& model, const History& history, const CheckOption
     turned.least_first = true;
     return fit(turned, history, options);
   }
-  return std::visit([&](const auto& concrete) { return fit(concrete, history, options); }, model);
+  return with_concrete(model, [&](const auto& concrete) { return fit(concrete, history, options); });
 }
 
 bool speaks_in_columns(const History& history, Returns returns) {
@@ -114,14 +114,17 @@ bool speaks_in_columns(const History& history, Returns returns) {
 }
 
 AnyModel fitted_to_any(const AnyModel& model) {
-  return std::visit(
-      [](const auto& concrete) -> AnyModel {
-        using M = std::decay_t<decltype(concrete)>;
-        if constexpr (std::is_same_v<M, Kv>) return make_store(Value::string(concrete.initial));
-        if constexpr (is_container<M>) return holding_nil(concrete);
-        return concrete;
-      },
-      model);
+  return with_concrete(model, [](const auto& concrete) -> AnyModel {
+    using M = std::decay_t<decltype(concrete)>;
+    if constexpr (std::is_same_v<M, Kv>) return make_store(Value::string(concrete.initial));
+    if constexpr (is_container<M>) return holding_nil(concrete);
+    return concrete;
+  });
+}
+
+std::string_view kind_of(const AnyModel& model) {
+  if (std::holds_alternative<PlainModel>(model)) return {};
+  return with_concrete(model, [](const auto& concrete) { return std::string_view(concrete.name); });
 }
 
 }  // namespace faultline

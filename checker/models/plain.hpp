@@ -14,6 +14,8 @@
 #include <faultline/checker.hpp>
 #include <faultline/models.hpp>
 
+#include "concrete.hpp"
+
 namespace faultline {
 
 struct PlainModel::Rules {
@@ -39,7 +41,7 @@ auto with_any_model(std::string_view name, const ModelOptions& options, Callable
     -> Result<std::invoke_result_t<Callable, const Register&>> {
   auto model = make_model(name, options);
   if (!model) return model.error();
-  return std::visit([&](const auto& concrete) { return callable(concrete); }, model.value());
+  return with_concrete(model.value(), callable);
 }
 
 namespace detail {
@@ -135,10 +137,6 @@ Value by(Instant time, const Value& value);
 bool speaks_in_columns(const History& history, Returns returns);
 
 // The name under which rules about objects of its kind are known; of a plain model none.
-template <class M>
-std::string_view kind_of(const M& model) {
-  if constexpr (std::is_same_v<M, PlainModel>) return {};
-  return model.name;
-}
+std::string_view kind_of(const AnyModel& model);
 
 }  // namespace faultline

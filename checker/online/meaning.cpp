@@ -10,15 +10,7 @@ Result<std::optional<Item>> Meaning::of(const Event& invocation, const Event* co
   if (completion != nullptr) {
     if (auto appended = both.append(*completion); !appended) return appended.error();
   }
-  auto prepared = std::visit(
-      [&](const auto& model) {
-        const ModelRules rules{
-            .model = model.name, .catalogued = true, .functions = model.functions(), .observer = [&](const Call& call) {
-              return model.observer(call);
-            }};
-        return prepare(both, rules, options_);
-      },
-      model_);
+  auto prepared = prepare(both, rules_of(model_), options_);
   if (!prepared) return prepared.error();
   FL_ASSERT(prepared.value().keys.size() == 1);
   Items& items = prepared.value().keys.front().items;

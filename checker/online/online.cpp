@@ -17,19 +17,17 @@ using online::SpaceFrontier;
 using online::Watcher;
 
 Watcher watcher_for(const AnyModel& model) {
-  return std::visit(
-      [](const auto& concrete) -> Watcher {
-        using M = std::decay_t<decltype(concrete)>;
-        if constexpr (std::is_same_v<M, Register> || std::is_same_v<M, CasRegister>) {
-          return Watcher(std::in_place_type<OnlineRegister>, concrete.initial);
-        } else {
-          const auto clone = [](const Space& space) -> std::unique_ptr<Space> {
-            return std::make_unique<ModelSpace<M>>(static_cast<const ModelSpace<M>&>(space));
-          };
-          return Watcher(std::in_place_type<SpaceFrontier>, std::make_unique<ModelSpace<M>>(concrete), clone);
-        }
-      },
-      model);
+  return with_concrete(model, [](const auto& concrete) -> Watcher {
+    using M = std::decay_t<decltype(concrete)>;
+    if constexpr (std::is_same_v<M, Register> || std::is_same_v<M, CasRegister>) {
+      return Watcher(std::in_place_type<OnlineRegister>, concrete.initial);
+    } else {
+      const auto clone = [](const Space& space) {
+        return new_space<ModelSpace<M>>(static_cast<const ModelSpace<M>&>(space));
+      };
+      return Watcher(std::in_place_type<SpaceFrontier>, new_space<ModelSpace<M>>(concrete), clone);
+    }
+  });
 }
 
 }  // namespace

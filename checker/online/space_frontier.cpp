@@ -36,8 +36,7 @@ bool no_more(const Spent& a, const Spent& b) {
 
 }  // namespace
 
-SpaceFrontier::SpaceFrontier(std::unique_ptr<Space> space, Clone clone)
-    : space_(std::move(space)), clone_(std::move(clone)) {
+SpaceFrontier::SpaceFrontier(std::unique_ptr<Space> space, Clone clone) : space_(std::move(space)), clone_(clone) {
   configs_.push_back({.placed = {}, .state = space_->initial(), .spent = {}});
 }
 

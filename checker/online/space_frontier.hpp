@@ -14,7 +14,6 @@
 // Not thread-safe; one owner.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <memory>
 #include <unordered_map>
@@ -30,7 +29,7 @@ class SpaceFrontier {
  public:
   using Handle = std::uint32_t;
   // Another space with the same states under the same numbers.
-  using Clone = std::function<std::unique_ptr<Space>(const Space&)>;
+  using Clone = std::unique_ptr<Space> (*)(const Space&);
 
   SpaceFrontier(std::unique_ptr<Space> space, Clone clone);
   SpaceFrontier(const SpaceFrontier& other);

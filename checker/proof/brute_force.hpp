@@ -178,11 +178,12 @@ class BruteForce {
   }
 
   bool first_visit(const State& state) {
-    std::vector<State>& seen = visited_[placed_];
-    for (const auto& other : seen) {
-      if (model_.equal(other, state)) return false;
+    std::vector<std::size_t>& seen = visited_[placed_];
+    for (const std::size_t other : seen) {
+      if (model_.equal(states_[other], state)) return false;
     }
-    seen.push_back(state);
+    seen.push_back(states_.size());
+    states_.push_back(state);
     return true;
   }
 
@@ -197,7 +198,8 @@ class BruteForce {
   std::size_t completed_left_ = 0;
   std::size_t fewest_left_ = SIZE_MAX;
   bool out_of_steps_ = false;
-  std::map<std::vector<bool>, std::vector<State>> visited_;
+  std::map<std::vector<bool>, std::vector<std::size_t>> visited_;  // indices into states_
+  std::vector<State> states_;
   BruteForceResult result_;
 };
 

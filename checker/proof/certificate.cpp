@@ -148,22 +148,22 @@ std::string value_json(const Value& value) {
 }
 
 void append_numbers(std::string& out, std::string_view field, const std::vector<OperationIndex>& operations) {
-  fmt::format_to(std::back_inserter(out), ",\"{}\":[", field);
+  out += fmt::format(",\"{}\":[", field);
   for (std::size_t i = 0; i < operations.size(); ++i) {
-    fmt::format_to(std::back_inserter(out), "{}{}", i == 0 ? "" : ",", operations[i]);
+    if (i > 0) out += ',';
+    out += fmt::format_int(operations[i]).c_str();
   }
   out += ']';
 }
 
 void append_key(std::string& out, const KeyProof& proof) {
-  fmt::format_to(std::back_inserter(out), "{{\"key\":{},\"verdict\":\"{}\"", value_json(proof.key),
-                 to_string(proof.kind));
+  out += fmt::format("{{\"key\":{},\"verdict\":\"{}\"", value_json(proof.key), to_string(proof.kind));
   if (proof.kind == VerdictKind::invalid) {
     append_numbers(out, "core", proof.core);
     append_numbers(out, "context", proof.context);
   }
   if (proof.kind != VerdictKind::unknown) append_numbers(out, "order", proof.order);
-  if (proof.since != none) fmt::format_to(std::back_inserter(out), ",\"since\":{}", proof.since);
+  if (proof.since != none) out += fmt::format(",\"since\":{}", proof.since);
   out += '}';
 }
 

@@ -19,21 +19,26 @@ bool counts_out([[maybe_unused]] const M& model, [[maybe_unused]] const Items& i
 }
 
 template <class M>
-JudgedModel judged(const M& model, const Value& initial) {
-  return {.kind = kind_of(model),
-          .functions = model.functions(),
-          .begin = [model]() -> Replay {
-            return [model, state = model.init()](const Call& call) mutable -> std::optional<std::string> {
-              auto next = model.step(state, call);
-              if (!next) return model.explain(state, call);
-              state = std::move(*next);
-              return std::nullopt;
-            };
-          },
-          .observer = [model](const Call& call) { return model.observer(call); },
-          .search = [model](const Items& items, std::uint64_t max_steps,
-                            const Stop& stop) { return brute_force_with_memo(model, items, max_steps, stop); },
-          .proves_itself = [model, initial](const Items& items) { return counts_out(model, items, initial); }};
+Replay begun(const M& model) {
+  return [model, state = model.init()](const Call& call) mutable -> std::optional<std::string> {
+    auto next = model.step(state, call);
+    if (!next) return model.explain(state, call);
+    state = std::move(*next);
+    return std::nullopt;
+  };
+}
+
+JudgedModel judged(const AnyModel& model, const Value& initial) {
+  JudgedModel judged{.kind = kind_of(model), .functions = known_functions(model)};
+  judged.begin = [model] { return with_concrete(model, [](const auto& m) { return begun(m); }); };
+  judged.observer = [model](const Call& call) { return observes(model, call); };
+  judged.search = [model](const Items& items, std::uint64_t max_steps, const Stop& stop) {
+    return with_concrete(model, [&](const auto& m) { return brute_force_with_memo(m, items, max_steps, stop); });
+  };
+  judged.proves_itself = [model, initial](const Items& items) {
+    return with_concrete(model, [&](const auto& m) { return counts_out(m, items, initial); });
+  };
+  return judged;
 }
 
 }  // namespace
@@ -43,8 +48,7 @@ Result<JudgedModel> judged_model(const Certificate& certificate, const History& 
       certificate.model,
       {.initial = certificate.initial, .least_first = certificate.least_first, .capacity = certificate.capacity});
   if (!named) return named.error();
-  return std::visit([&](const auto& model) { return judged(model, certificate.initial); },
-                    fitted(named.value(), history, {.returns = certificate.returns}));
+  return judged(fitted(named.value(), history, {.returns = certificate.returns}), certificate.initial);
 }
 
 }  // namespace faultline

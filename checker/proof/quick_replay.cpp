@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <deque>
+#include <forward_list>
 #include <optional>
 #include <queue>
 #include <string>
@@ -469,7 +470,7 @@ class QuickReplay {
     if (!follow(course)) return false;
     if (course.order.empty()) return true;
     if (done_ == nullptr) {
-      put_away(courses_.emplace_back(std::move(course)));
+      put_away(courses_.emplace_front(std::move(course)));
     } else {
       Course& place = *std::exchange(done_, done_->next);
       place = std::move(course);
@@ -544,7 +545,7 @@ class QuickReplay {
   std::vector<Does> does_;  // by function id
   std::vector<bool> placed_;
   std::vector<bool> begun_;  // by key id
-  std::deque<Course> courses_;
+  std::forward_list<Course> courses_;
   std::vector<Course*> waiting_;  // by stretch: those whose next operation is there
   Course* done_ = nullptr;
   OperationIndex until_ = 0;

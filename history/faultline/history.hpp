@@ -33,6 +33,14 @@ using FunctionId = std::uint16_t;
 
 class History {
  public:
+  // As the compiler would make them, but once: they are long.
+  History();
+  History(const History& other);
+  History(History&& other) noexcept;
+  History& operator=(const History& other);
+  History& operator=(History&& other) noexcept;
+  ~History();
+
   // --- recording by hand
   // ------------------------------------------------------------------------------------------------- REQUIRES: the
   // process has no open operation. The handle is the operation's index.

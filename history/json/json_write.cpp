@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <array>
 #include <cmath>
-#include <iterator>
 
 #include "bytes/unicode.hpp"
 #include "json.hpp"
@@ -80,7 +79,7 @@ void append_json_string(std::string& out, std::string_view text) {
       case '\t': out += "\\t"; break;
       default:
         if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-          fmt::format_to(std::back_inserter(out), "\\u{:04x}", static_cast<unsigned>(c));
+          out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
         } else {
           out += c;
         }
@@ -130,12 +129,12 @@ std::string native_line(EventIndex index, const Event& event) {
 
 void append_native_line(std::string& out, EventIndex index, const Event& event) {
   const Value& other_process = event.extra.get("process");  // a name
-  auto sink = std::back_inserter(out);
-  fmt::format_to(sink, "{{\"index\":{}", index);
-  if (event.time >= Instant{}) fmt::format_to(sink, ",\"time\":{}", event.time.time_since_epoch().count());
-  fmt::format_to(sink, ",\"type\":\"{}\",\"process\":", to_string(event.type));
+  out.append("{\"index\":").append(fmt::format_int(index).c_str());
+  if (event.time >= Instant{})
+    out.append(",\"time\":").append(fmt::format_int(event.time.time_since_epoch().count()).c_str());
+  out.append(",\"type\":\"").append(to_string(event.type)).append("\",\"process\":");
   if (other_process.is_null()) {
-    fmt::format_to(sink, "{}", event.process);
+    out += fmt::format_int(event.process).c_str();
   } else {
     append_json(out, other_process);
   }

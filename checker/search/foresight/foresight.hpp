@@ -12,6 +12,7 @@
 #include <faultline/models.hpp>
 #include <faultline/space.hpp>
 
+#include "models/concrete.hpp"
 #include "problem.hpp"
 #include "search/pace.hpp"
 
@@ -137,11 +138,11 @@ class ListSpace final : public ModelSpace<AppendList> {
 
 template <Model M>
 std::unique_ptr<Space> make_space(const M& model, const Items& items, const Budget& budget) {
-  if constexpr (std::is_same_v<M, Kv>) return std::make_unique<KvSpace>(model, items, budget);
-  if constexpr (std::is_same_v<M, FifoQueue>) return std::make_unique<FifoSpace>(model, items, budget);
-  if constexpr (std::is_same_v<M, Stack>) return std::make_unique<StackSpace>(model, items, budget);
-  if constexpr (std::is_same_v<M, AppendList>) return std::make_unique<ListSpace>(model, items, budget);
-  return std::make_unique<ModelSpace<M>>(model);
+  if constexpr (std::is_same_v<M, Kv>) return new_space<KvSpace>(model, items, budget);
+  if constexpr (std::is_same_v<M, FifoQueue>) return new_space<FifoSpace>(model, items, budget);
+  if constexpr (std::is_same_v<M, Stack>) return new_space<StackSpace>(model, items, budget);
+  if constexpr (std::is_same_v<M, AppendList>) return new_space<ListSpace>(model, items, budget);
+  return new_space<ModelSpace<M>>(model);
 }
 
 }  // namespace faultline::search
