@@ -39,7 +39,7 @@ function(faultline_room name)
   add_library(${target} STATIC ${sources})
   target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:faultline_flags> ${ROOM_PRIVATE})
   # What is well optimised gains little by larger batches, and its flattened functions would swallow their new neighbours.
-  if(FAULTLINE_TESTS OR NOT (ROOM_LIGHT OR ROOM_WAITS OR CMAKE_BUILD_TYPE MATCHES "^(Debug)?$"))
+  if(FAULTLINE_TESTS OR (FAULTLINE_OPTIMISED AND NOT (ROOM_LIGHT OR ROOM_WAITS)))
     set(ROOM_TOGETHER "")
   endif()
   faultline_batch(${target} "${dir}" APART ${ROOM_APART} TOGETHER ${ROOM_TOGETHER})

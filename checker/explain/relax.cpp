@@ -8,6 +8,8 @@
 #include <optional>
 #include <set>
 
+#include "models/words.hpp"
+
 namespace faultline {
 
 namespace {
@@ -15,9 +17,7 @@ namespace {
 const Value& cas_from(const Call& call) { return call.input.as_list()[0]; }
 const Value& cas_to(const Call& call) { return call.input.as_list()[1]; }
 
-std::span<const Value> elements_of(const Value& value) {
-  return value.is_tagged() ? value.tagged_value().as_list() : value.as_list();
-}
+using models::elements_of;
 
 Call without_result(const Call& call) {
   return {.f = call.f, .input = call.input, .output = {}, .result_known = false};

@@ -8,8 +8,10 @@ namespace faultline {
 namespace registers {
 
 SearchResult search(const Timeline& timeline, const Budget& budget, const SearchOptions& options) {
+#ifdef __OPTIMIZE__  // narrower masks are for speed alone
   if (timeline.slots() <= 64) return Contest<Mask<1>>(timeline, budget, options).run();
   if (timeline.slots() <= 128) return Contest<Mask<2>>(timeline, budget, options).run();
+#endif
   if (timeline.slots() <= 256) return Contest<Mask<4>>(timeline, budget, options).run();
   return Contest<WideMask>(timeline, budget, options).run();
 }

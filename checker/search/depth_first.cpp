@@ -290,8 +290,10 @@ class DepthFirst final : public Engine {
 
 std::unique_ptr<Engine> make_depth_first(const Items& items, const CallTable& calls, Space& space, const Budget& budget,
                                          std::size_t width) {
+#ifdef __OPTIMIZE__  // narrower masks are for speed alone
   if (width <= 64) return std::make_unique<DepthFirst<FixedMask<1>>>(items, calls, space, budget);
   if (width <= 128) return std::make_unique<DepthFirst<FixedMask<2>>>(items, calls, space, budget);
+#endif
   if (width <= 256) return std::make_unique<DepthFirst<FixedMask<4>>>(items, calls, space, budget);
   return std::make_unique<DepthFirst<WideMask>>(items, calls, space, budget);
 }

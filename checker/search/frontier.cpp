@@ -277,8 +277,10 @@ class Frontier final : public Engine {
 
 std::unique_ptr<Engine> make_frontier(const Items& items, const CallTable& calls, Space& space, const Budget& budget,
                                       std::size_t width) {
+#ifdef __OPTIMIZE__  // narrower masks are for speed alone
   if (width <= 64) return std::make_unique<Frontier<FixedMask<1>>>(items, calls, space, budget);
   if (width <= 128) return std::make_unique<Frontier<FixedMask<2>>>(items, calls, space, budget);
+#endif
   if (width <= 256) return std::make_unique<Frontier<FixedMask<4>>>(items, calls, space, budget);
   return std::make_unique<Frontier<WideMask>>(items, calls, space, budget);
 }

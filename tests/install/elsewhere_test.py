@@ -23,5 +23,6 @@ class Elsewhere(AsAUser):
     def test_another_project_builds_only_the_libraries_that_it_links(self):
         without = ' '.join(f'-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON' for name in ('Boost', 'OpenSSL', 'libssh', 'GTest', 'CLI11'))
         self.sh(f'cmake -S {ROOT}/tests/install/consumer -B b -G Ninja -DFROM_GIT=x -DFETCHCONTENT_SOURCE_DIR_FAULTLINE={ROOT} {without}')
-        built = self.sh("ninja -C b -t commands all | grep -o 'libfaultline_[a-z_]*' | sort -u").split()
-        self.assertEqual(built, ['libfaultline_base', 'libfaultline_checker', 'libfaultline_history'])
+        self.expect('ninja -C b -j 2; b/consumer', 0, 'invalid .*read')
+        built = self.sh("find b -name '*.a' -printf '%f\\n' | sort").split()
+        self.assertEqual(built, ['libfaultline_base.a', 'libfaultline_checker.a', 'libfaultline_history.a'])

@@ -21,16 +21,16 @@ constexpr Words queue_words{"enqueue", "enqueued", "dequeue", "dequeued"};
 constexpr Words stack_words{"push", "pushed", "pop", "popped"};
 
 // What all premises look at.
-struct Container {
+struct Turnover {
   const Facts& facts;
   const Words& words;
   std::vector<Value> beginning;
   FactList core, insertions, removals;
 
-  Container(const Facts& f, const Value& initial, const Words& w)
+  Turnover(const Facts& f, const Value& initial, const Words& w)
       : facts(f),
         words(w),
-        beginning(elements_of(initial)),
+        beginning(elements_or_none(initial)),
         core(f.core()),
         insertions(effects(f, w.insert)),
         removals(effects(f, w.remove)) {
@@ -63,7 +63,7 @@ struct Container {
 
 // It found nothing, though something was surely inside. Where nil may be an element, a removal that returned nil may have
 // taken one.
-std::optional<Naming> found_nothing(const Container& c, const Fact& removal) {
+std::optional<Naming> found_nothing(const Turnover& c, const Fact& removal) {
   if (c.at_first({}) > 0 || !c.insertions_of({}).empty()) return std::nullopt;
   for (const Fact* insertion : c.core) {
     if (insertion->call.f != c.words.insert || !before(*insertion, removal)) continue;
@@ -91,7 +91,7 @@ std::optional<Naming> found_nothing(const Container& c, const Fact& removal) {
 }
 
 // When it had returned, the value had been taken more often than it was there at first and can have been inserted.
-std::optional<Naming> taken_too_often(const Container& c, const Fact& removal) {
+std::optional<Naming> taken_too_often(const Turnover& c, const Fact& removal) {
   const Value& value = removal.call.output;
   const std::size_t first = c.at_first(value);
   std::size_t there = first, taken = 0;
@@ -115,7 +115,7 @@ std::optional<Naming> taken_too_often(const Container& c, const Fact& removal) {
   return name(c.facts, "duplicate", removal, other, sentence);
 }
 
-std::optional<Naming> classify_content(const Container& c) {
+std::optional<Naming> classify_content(const Turnover& c) {
   for (const Fact* removal : c.core) {
     if (removal->call.f != c.words.remove) continue;
     const Value& value = removal->call.output;
@@ -138,7 +138,7 @@ struct Taken {
   const Fact* removal;
   FactList sources;
 };
-std::vector<Taken> taken(const Container& c) {
+std::vector<Taken> taken(const Turnover& c) {
   std::vector<Taken> all;
   for (const Fact* removal : c.core) {
     if (removal->call.f != c.words.remove || removal->call.output.is_null()) continue;
@@ -150,13 +150,13 @@ std::vector<Taken> taken(const Container& c) {
 }  // namespace
 
 std::optional<Naming> classify_unordered_queue(const Facts& facts, const Value& initial) {
-  return classify_content(Container(facts, initial, queue_words));
+  return classify_content(Turnover(facts, initial, queue_words));
 }
 
 // Besides what can be wrong with any container: something was inside before whatever enqueued the value, and nobody can
 // have taken it by the time the value was dequeued.
 std::optional<Naming> classify_fifo_queue(const Facts& facts, const Value& initial) {
-  const Container c(facts, initial, queue_words);
+  const Turnover c(facts, initial, queue_words);
   if (auto naming = classify_content(c)) return naming;
   for (const auto& [removal, sources] : taken(c)) {
     const std::string start = fmt::format("{} returned {}", capital(facts.act(*removal)), shown(removal->call.output));
@@ -182,7 +182,7 @@ std::optional<Naming> classify_fifo_queue(const Facts& facts, const Value& initi
 // Besides what can be wrong with any container: something was pushed after the value, which was pushed once, and before it
 // was popped, and nobody can have popped that in between.
 std::optional<Naming> classify_stack(const Facts& facts, const Value& initial) {
-  const Container c(facts, initial, stack_words);
+  const Turnover c(facts, initial, stack_words);
   if (auto naming = classify_content(c)) return naming;
   for (const Fact* pop : c.core) {
     if (pop->call.f != "pop" || pop->call.output.is_null()) continue;
@@ -220,7 +220,7 @@ int direction(const ModelView& model) {
 
 // Besides what can be wrong with any container: something that goes first was surely inside during the dequeue.
 std::optional<Naming> classify_priority_queue(const Facts& facts, const ModelView& model) {
-  const Container c(facts, model.initial, queue_words);
+  const Turnover c(facts, model.initial, queue_words);
   if (auto naming = classify_content(c)) return naming;
   const int first = direction(model);
   if (first == 0) return std::nullopt;

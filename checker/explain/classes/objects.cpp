@@ -103,7 +103,7 @@ std::optional<Naming> set_inversion(const Facts& facts) {
   for (const Fact* newer : core) {
     for (const Fact* older : core) {
       if (newer->call.f != "read" || older->call.f != "read" || !before(*newer, *older)) continue;
-      const auto many = elements_of(newer->call.output), few = elements_of(older->call.output);
+      const auto many = elements_or_none(newer->call.output), few = elements_or_none(older->call.output);
       const bool part = std::all_of(few.begin(), few.end(), [&](const Value& value) { return contains(many, value); });
       if (part && few.size() < many.size()) return inversion(facts, *newer, *older);
     }
@@ -145,7 +145,7 @@ struct Look {
   bool asks;  // for one element
 
   explicit Look(const Fact& f) : fact(f), asks(f.call.f == "contains") {
-    if (!asks) seen = elements_of(f.call.output);
+    if (!asks) seen = elements_or_none(f.call.output);
     if (asks && f.call.output == Value(true)) seen.push_back(f.call.input);
   }
   [[nodiscard]] bool misses(const Value& element) const {
@@ -233,7 +233,7 @@ std::optional<Naming> fractured(const Facts& facts) {
 }  // namespace
 
 std::optional<Naming> classify_set(const Facts& facts, const Value& initial) {
-  const std::vector<Value> beginning = elements_of(initial);
+  const std::vector<Value> beginning = elements_or_none(initial);
   for (const Fact* read : facts.core()) {
     if (read->call.f != "read" && read->call.f != "contains") continue;
     const Look look(*read);
@@ -344,7 +344,7 @@ std::optional<Naming> classify_counter(const Facts& facts, const Value& initial)
 
 // Two operations got the same id, or one that was given out before the history began.
 std::optional<Naming> classify_unique_ids(const Facts& facts, const Value& initial) {
-  const std::vector<Value> beginning = elements_of(initial);
+  const std::vector<Value> beginning = elements_or_none(initial);
   std::map<Value, const Fact*> holders;
   for (const Fact* fact : facts.core()) {
     const Value& id = fact->call.output;
@@ -365,7 +365,7 @@ std::optional<Naming> classify_unique_ids(const Facts& facts, const Value& initi
 
 namespace {
 
-std::string list_text(const Fact& read) { return shown(Value::list(elements_of(read.call.output))); }
+std::string list_text(const Fact& read) { return shown(Value::list(elements_or_none(read.call.output))); }
 
 // A read before a read that returns a shorter list (nothing is ever removed), or two reads that disagree on a place.
 std::optional<Naming> disagreement(const Facts& facts) {
@@ -373,7 +373,7 @@ std::optional<Naming> disagreement(const Facts& facts) {
   for (const Fact* newer : core) {
     for (const Fact* older : core) {
       if (newer == older || newer->call.f != "read" || older->call.f != "read") continue;
-      const auto many = elements_of(newer->call.output), few = elements_of(older->call.output);
+      const auto many = elements_or_none(newer->call.output), few = elements_or_none(older->call.output);
       if (few.size() > many.size()) continue;
       const bool part = std::equal(few.begin(), few.end(), many.begin());
       if (part && few.size() < many.size() && before(*newer, *older)) return inversion(facts, *newer, *older);
@@ -389,11 +389,11 @@ std::optional<Naming> disagreement(const Facts& facts) {
 }  // namespace
 
 std::optional<Naming> classify_append_list(const Facts& facts, const Value& initial) {
-  const std::vector<Value> beginning = elements_of(initial);
+  const std::vector<Value> beginning = elements_or_none(initial);
   const auto core = facts.core();
   for (const Fact* read : core) {
     if (read->call.f != "read") continue;
-    const std::vector<Value> seen = elements_of(read->call.output);
+    const std::vector<Value> seen = elements_or_none(read->call.output);
     for (const Value& value : seen) {
       const auto there = std::count(beginning.begin(), beginning.end(), value);
       if (there == 0) {

@@ -22,7 +22,7 @@ FactList effects(const Facts& facts, std::string_view f, const Value& argument) 
   return found;
 }
 
-std::vector<Value> elements_of(const Value& value) {
+std::vector<Value> elements_or_none(const Value& value) {
   if (value.is_null()) return {};
   const auto items = value.is_tagged() ? value.tagged_value().as_list() : value.as_list();
   return {items.begin(), items.end()};

@@ -20,7 +20,7 @@ FactList effects(const Facts& facts, std::string_view f);
 FactList effects(const Facts& facts, std::string_view f, const Value& argument);
 
 // Of an initial value or a result: a list, a tagged set, or nil for none.
-std::vector<Value> elements_of(const Value& value);
+std::vector<Value> elements_or_none(const Value& value);
 bool contains(const std::vector<Value>& values, const Value& value);
 
 // "once", "twice", "3 times"
