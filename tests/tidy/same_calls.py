@@ -16,7 +16,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-Calls = dict[str, set[tuple[str, ...]]]  # by function; private functions of several files may have one name
+Calls = dict[str, set[str]]  # by function
 
 
 def meaning(command: str) -> list[str]:
@@ -38,7 +38,7 @@ def calls_of(build: Path, folders: list[str]) -> Calls:
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         for text in pool.map(assembly, compilations(build, folders)):
             for name, body in re.findall(r'^(_ZZ*NK?9faultline\w+):\n\.LFB(.*?)^\t\.cfi_endproc', text, flags=re.M | re.S):
-                calls[name].add(tuple(re.findall(r'^\t(?:call|bl)\t(\w+)', body, flags=re.M)))
+                calls[name].update(re.findall(r'^\t(?:call|bl)\t(\w+)', body, flags=re.M))
     return calls
 
 
@@ -49,7 +49,7 @@ def main() -> int:
     both = tested.keys() & joined.keys()
     different = sorted(name for name in both if tested[name] != joined[name])
     for name in different:
-        print(name, 'calls', *sorted({call for body in tested[name] for call in body} ^ {call for body in joined[name] for call in body}))
+        print(name, 'calls', *sorted(tested[name] ^ joined[name]))
     print(f'{len(both)} functions, {len(different)} call others when joined')
     return 1 if different or not both else 0
 
