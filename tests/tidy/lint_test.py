@@ -44,6 +44,13 @@ class Lint(unittest.TestCase):
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(finding, done.stdout)
 
+    def test_types_of_python_outside_the_tests(self):
+        for name, code in (('tests/tool.py', 0), ('adapters/tool.py', 1)):
+            self.write(name, 'count: int = "one"\n')
+            done = self.lint('python')
+            self.assertEqual(done.returncode, code, done.stdout)
+        self.assertIn('Incompatible types', done.stdout)
+
     def test_private_names_that_clash_only_in_a_batch_of_several_folders(self):
         self.write('history/a.cpp', 'namespace { int limit = 1; }\n')
         self.write('history/json/b.cpp', 'namespace { int bound = 2; }\n')

@@ -8,7 +8,7 @@ def connect() -> socket.socket:
     return socket.create_connection((sys.argv[1], int(sys.argv[2])), timeout=2)
 
 
-def perform(f: str, key: str, value: object) -> dict:
+def perform(f: str, key: str, value: object) -> dict[str, object]:
     # FILL IN: how your system is asked.
     if f == 'read':
         request = f'read {key}'

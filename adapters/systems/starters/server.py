@@ -63,7 +63,8 @@ class Handler(socketserver.StreamRequestHandler):
             self.wfile.write(answer(line).encode() + b'\n')
 
     def handle_http(self, method: str, path: str) -> None:
-        headers = dict(line.lower().split(b':', 1) for line in iter(self.rfile.readline, b'\r\n'))
+        fields = (line.lower().partition(b':') for line in iter(self.rfile.readline, b'\r\n'))
+        headers = {name: value for name, _, value in fields}
         body = self.rfile.read(int(headers.get(b'content-length', 0))).decode()
         said = answer(' '.join([{'GET': 'read', 'PUT': 'write', 'POST': 'cas'}[method], path.split('/')[-1], body]))
         status = {'ok null': 404, 'no precondition-failed': 409, 'no unavailable': 503, '': 504}.get(said, 200)
