@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Shows that joining batches changes the meaning of no name: every function calls what it calls in the batches that are tested.
+"""Shows that in joined batches every function calls what it calls in those that are tested. Constants are not compared.
 
 usage: same_calls.py TESTED JOINED FOLDER...     two configured builds, and folders of the source such as `checker`
 
