@@ -34,10 +34,11 @@ class AsAUser(unittest.TestCase):
         self.addCleanup(self.expect_nothing_left)
 
     def processes(self):
+        """Those whose environment names the folder. Podman passes little but HOME to helpers that clean up after it has returned."""
         found = []
         for path in pathlib.Path('/proc').glob('[0-9]*/environ'):
             try:
-                if f'FAULTLINE_STATE={self.folder}/'.encode() in path.read_bytes():
+                if f'={self.folder}'.encode() in path.read_bytes():
                     found.append(path.with_name('cmdline').read_text())
             except OSError:
                 pass
