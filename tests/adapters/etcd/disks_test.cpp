@@ -27,6 +27,7 @@ bool disks_fail() {
 }
 
 bool images_work() {
+  const Folder for_its_journal;
   const auto works = live::disk_images_work();
   if (!works) std::printf("%s: images of disks do not work here\n", works.error().to_string().c_str());
   return works.ok();
