@@ -2,13 +2,13 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 foreach(case killed interrupted told remembered shards full_disk versions)
   add_test(NAME campaigns.${case} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/campaign_test.py $<TARGET_FILE:faultline> ${case})
-  set_tests_properties(campaigns.${case} PROPERTIES TIMEOUT 600 PROCESSORS 2)
+  set_tests_properties(campaigns.${case} PROPERTIES TIMEOUT 600 PROCESSORS 2 SKIP_RETURN_CODE 77)
 endforeach()
 # The system's Python: that has python3-yaml.
 foreach(template github action gitlab slurm kubernetes)
   add_test(NAME campaigns.template_${template}
            COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/templates_test.py $<TARGET_FILE:faultline> ${PROJECT_SOURCE_DIR} ${template})
-  set_tests_properties(campaigns.template_${template} PROPERTIES TIMEOUT 600 PROCESSORS 2)
+  set_tests_properties(campaigns.template_${template} PROPERTIES TIMEOUT 600 PROCESSORS 2 SKIP_RETURN_CODE 77)
 endforeach()
 # The files of the tree are read and multiplied; what they would run is too much for here.
 foreach(campaign smoke nightly)

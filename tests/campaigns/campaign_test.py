@@ -223,8 +223,8 @@ def full_disk(bench):
     if os.environ.get('FAULTLINE_TEST_NAMESPACE') != 'yes':
         done = subprocess.run(['unshare', '-rm', 'true'], stderr=subprocess.PIPE, check=False)
         if done.returncode != 0:
-            print('no mount namespace can be made here: passed over')
-            return
+            print('skipped: no mount namespace can be made here')
+            sys.exit(77)
         subprocess.run(['unshare', '-rm', sys.executable, __file__, bench.binary, 'full_disk'],
                        env={**os.environ, 'FAULTLINE_TEST_NAMESPACE': 'yes'}, check=True)
         return

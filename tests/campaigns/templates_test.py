@@ -5,7 +5,7 @@ usage: templates_test.py FAULTLINE SOURCE github|action|gitlab|slurm|kubernetes
 
 GitHub and GitLab: see runners.py.
 SLURM: a cluster of one node is started. Kubernetes: every field is checked against those of batch/v1,
-and the containers' commands are run with the environment of an indexed Job. What is not installed is said and passed over.
+and the containers' commands are run with the environment of an indexed Job. Exits with 77 (skipped) where SLURM cannot run.
 """
 import os
 import pathlib
@@ -117,8 +117,9 @@ def gitlab(bench):
 def slurm(bench):
     why = slurm_cluster.missing()
     if why:
-        print(f'no SLURM here: {why}; passed over')
-        return
+        print(f'skipped: no SLURM here: {why}')
+        shutil.rmtree(bench.folder)
+        sys.exit(77)
     folder = bench.folder / 'cluster'
     folder.mkdir(mode=0o700)
     cluster = None

@@ -1,25 +1,15 @@
 // Recorded histories with known verdicts, where they are present: every file under every engine, with its certificate verified.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
-
 #include <faultline/certificate.hpp>
 #include <faultline/checker.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/tested.hpp>
 
+#include "tests/support/corpus.hpp"
+
 namespace faultline::test {
 namespace {
-
-std::filesystem::path corpus() {
-  const char* folder = std::getenv("FAULTLINE_SHARED");
-  const std::filesystem::path shared =
-      folder != nullptr ? folder : std::filesystem::path(FL_SOURCE_DIR) / ".." / "shared";
-  return shared / "histories";
-}
 
 struct Recorded {
   std::string file, model, expected;
@@ -28,14 +18,8 @@ struct Recorded {
 };
 
 std::vector<Recorded> manifest() {
-  std::ifstream file(corpus() / "manifest.json");
-  std::stringstream text;
-  text << file.rdbuf();
-  const auto parsed = parse_json(text.str());
-  if (!file.good() && text.str().empty()) return {};
-  EXPECT_TRUE(parsed.ok()) << parsed.error().to_string();
   std::vector<Recorded> all;
-  for (const Value& entry : parsed.value().as_list()) {
+  for (const Value& entry : corpus_entries()) {
     const auto field = [&](std::string_view name) { return std::string(entry.get(name).as_text()); };
     Recorded recorded{.file = field("file"), .model = field("model"), .expected = field("expected"), .options = {}};
     recorded.format = *parse_format(field("format"));
@@ -53,7 +37,7 @@ std::vector<Recorded> manifest() {
 }
 
 void judge(const Recorded& recorded, std::string_view engine) {
-  const auto read = read_history_file((corpus() / recorded.file).string(), {.format = recorded.format});
+  const auto read = read_history_file((corpus_directory() / recorded.file).string(), {.format = recorded.format});
   ASSERT_TRUE(read.ok()) << read.error().to_string();
   CheckOptions options = recorded.options;
   options.engine = engine;
@@ -85,9 +69,8 @@ void judge(const Recorded& recorded, std::string_view engine) {
 class Corpus : public testing::TestWithParam<std::string_view> {};
 
 TEST_P(Corpus, EveryFileGetsItsVerdictAndItsCertificateIsConfirmed) {
-  const std::vector<Recorded> all = manifest();
-  if (all.empty()) std::printf("%s: not present\n", corpus().c_str());
-  for (const Recorded& recorded : all) {
+  FL_SKIP_UNLESS(corpus_present());
+  for (const Recorded& recorded : manifest()) {
     SCOPED_TRACE(recorded.file);
     judge(recorded, GetParam());
     if (HasFatalFailure()) return;

@@ -10,6 +10,9 @@
 #include <limits>
 #include <vector>
 
+// Defined where AddressSanitizer is linked, whose heap mallinfo2() does not see.
+extern "C" [[gnu::weak]] std::size_t __sanitizer_get_current_allocated_bytes();
+
 namespace faultline {
 namespace {
 
@@ -79,6 +82,7 @@ TEST(Numbering, FindsEachThingAgainWhateverItsHash) {
 
 // Bytes in use by the heap; 0 where it does not tell.
 std::size_t heap_in_use() {
+  if (__sanitizer_get_current_allocated_bytes != nullptr) return __sanitizer_get_current_allocated_bytes();
   const struct mallinfo2 heap = mallinfo2();
   return heap.uordblks + heap.hblkhd;
 }

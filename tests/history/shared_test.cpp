@@ -1,35 +1,14 @@
-// Real histories with known facts, read from FAULTLINE_SHARED (default: ../shared beside the source). They are not part
-// of the project, so these tests say so and pass where they are absent.
+// The corpus of recorded histories, through every reader and writer.
 #include <faultline/formats.hpp>
 
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <filesystem>
-#include <fstream>
-#include <iostream>
-#include <iterator>
+
+#include "tests/support/corpus.hpp"
 
 namespace faultline {
 namespace {
-
-std::filesystem::path shared_histories() {
-  const char* named = std::getenv("FAULTLINE_SHARED");
-  const std::filesystem::path shared =
-      named != nullptr ? named : std::filesystem::path(FL_SOURCE_DIR) / ".." / "shared";
-  return shared / "histories";
-}
-
-std::optional<Value> manifest() {
-  std::ifstream file(shared_histories() / "manifest.json");
-  if (!file) {
-    std::cout << "not present: " << shared_histories() << '\n';
-    return std::nullopt;
-  }
-  const auto parsed = parse_json(std::string(std::istreambuf_iterator<char>(file), {}));
-  EXPECT_TRUE(parsed.ok());
-  return parsed.ok() ? std::optional(parsed.value()) : std::nullopt;
-}
 
 bool same_events(const History& a, const History& b) {
   if (a.size() != b.size()) return false;
@@ -43,10 +22,9 @@ bool same_events(const History& a, const History& b) {
 }
 
 TEST(SharedHistories, ReadAsDeclaredAndByContentWithTheManifestsOperations) {
-  const auto entries = manifest();
-  if (!entries) return;
-  for (const Value& entry : entries->as_list()) {
-    const std::string path = shared_histories() / entry.get("file").as_text();
+  FL_SKIP_UNLESS(corpus_present());
+  for (const Value& entry : corpus_entries()) {
+    const std::string path = corpus_directory() / entry.get("file").as_text();
     const Format format = *parse_format(entry.get("format").as_text());
     const auto declared = read_history_file(path, {.format = format});
     ASSERT_TRUE(declared.ok()) << declared.error().to_string();
@@ -66,10 +44,9 @@ TEST(SharedHistories, ReadAsDeclaredAndByContentWithTheManifestsOperations) {
 }
 
 TEST(SharedHistories, ComeBackUnchangedFromTheNativeFormatAndFromEdn) {
-  const auto entries = manifest();
-  if (!entries) return;
-  for (const Value& entry : entries->as_list()) {
-    const std::string path = shared_histories() / entry.get("file").as_text();
+  FL_SKIP_UNLESS(corpus_present());
+  for (const Value& entry : corpus_entries()) {
+    const std::string path = corpus_directory() / entry.get("file").as_text();
     if (std::filesystem::file_size(path) > 200'000) continue;
     const auto read = read_history_file(path);
     ASSERT_TRUE(read.ok()) << read.error().to_string();

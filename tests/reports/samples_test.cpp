@@ -29,8 +29,9 @@ TEST(Samples, EveryKindYieldsACompletePage) {
 
 TEST(Samples, SoDoHistoriesOfAnySize) {
   for (const std::size_t operations : {10, 10'000}) write(samples::sized(operations));
-  if (std::getenv("FL_SAMPLES") == nullptr) return;
-  for (const std::size_t operations : {100'000, 1'000'000}) write(samples::sized(operations));
+  if (std::getenv("FL_SAMPLES") != nullptr) {
+    for (const std::size_t operations : {100'000, 1'000'000}) write(samples::sized(operations));
+  }
 }
 
 TEST(LostData, IsOnlyCalledSoIfNobodySeesItAgain) {

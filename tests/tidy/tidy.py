@@ -178,6 +178,15 @@ def check_shape(files, findings):
             findings.append(f'{path}:{number}: trailing white space')
 
 
+def check_early_returns(files, findings):
+    """A test that returns before its assertions counts as passed."""
+    for path, text in files.items():
+        for test in re.finditer(r'^TEST(?:_[FP])?\([^{]*\{\n(?:(?: .*)?\n)*', text, flags=re.M):
+            for found in re.finditer(r'^  if \((?!.*Failure\(\)).*\)(?: |\n    | \{\n(?:    .*\n)*?    )return;', test.group(), flags=re.M):
+                number = text.count('\n', 0, test.start() + found.start()) + 1
+                findings.append(f'{path}:{number}: the test returns early and passes; use FL_SKIP_UNLESS or GTEST_SKIP')
+
+
 def check_folders(files, findings):
     counts = collections.Counter(path.rpartition('/')[0] for path in files if not path.startswith('tests/'))
     findings.extend(f'{folder}: {count} files beside each other; give them folders' for folder, count in counts.items() if count > FULLEST_FOLDER)
@@ -192,6 +201,7 @@ def main():
     check_includes(files, findings)
     check_purity(files, findings)
     check_shape(files, findings)
+    check_early_returns(files, findings)
     for finding in findings:
         print(finding)
     print(f'{len(files)} files, {len(findings)} findings')

@@ -38,6 +38,11 @@ class Tidy(unittest.TestCase):
     def test_a_clean_tree_has_no_findings(self):
         self.assertEqual(findings({})[0], 0)
 
+    def test_a_test_that_returns_early_is_found(self):
+        for guard in ('if (!root()) return;', 'if (!root()) {\n    puts("no root");\n    return;\n  }'):
+            self.expect('tests/x.cpp', f'TEST(A, B) {{\n  {guard}\n  EXPECT_TRUE(works());\n}}\n', ':2: the test returns early')
+        self.assertEqual(findings({'tests/x.cpp': 'TEST(A, B) {\n  if (HasFailure()) return;\n}\n'})[0], 0)
+
     def test_an_arrow_that_points_upwards_is_found(self):
         self.expect('history/x.cpp', '#include <faultline/checker.hpp>\n', 'history may not include checker')
 

@@ -20,17 +20,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-bool disks_fail() {
-  const auto works = live::disk_faults_work();
-  if (!works) std::printf("%s: disks cannot be made to fail here\n", works.error().to_string().c_str());
-  return works.ok();
-}
-
-bool images_work() {
+Result<void> images_work() {
   const Folder for_its_journal;
-  const auto works = live::disk_images_work();
-  if (!works) std::printf("%s: images of disks do not work here\n", works.error().to_string().c_str());
-  return works.ok();
+  return live::disk_images_work();
 }
 
 Fault on(std::vector<NodeName> nodes, const char* kind, std::vector<Value::Entry> parameters) {
@@ -178,7 +170,8 @@ std::vector<Effect> run_on_disks(live::DiskOptions disks, const std::vector<Tria
 const std::vector<NodeName> all_nodes = {"n1", "n2", "n3"};
 
 TEST(EtcdDisks, APowerLossOfAllTakesWhatWasNotSyncedAndEtcdComesBack) {
-  if (!etcd_is_present() || !disks_fail()) return;
+  FL_SKIP_UNLESS(etcd_installed());
+  FL_SKIP_UNLESS(live::disk_faults_work());
   const auto did = run_on_disks({.supervised = true, .seed = 3}, {{on(all_nodes, "kill", {{"disk", "lose_unsynced"}})},
                                                                   {on({"n2"}, "kill", {{"disk", "torn"}})},
                                                                   {on(all_nodes, "kill", {{"disk", "reordered"}})}});
@@ -192,7 +185,8 @@ TEST(EtcdDisks, APowerLossOfAllTakesWhatWasNotSyncedAndEtcdComesBack) {
 }
 
 TEST(EtcdDisks, EveryFaultBitesEtcdComesBackAndItsHistoryIsLinearizable) {
-  if (!etcd_is_present() || !disks_fail()) return;
+  FL_SKIP_UNLESS(etcd_installed());
+  FL_SKIP_UNLESS(live::disk_faults_work());
   constexpr auto ends = Bites::when_a_daemon_ends;
   const auto did = run_on_disks(
       {.supervised = true, .seed = 3},
@@ -213,7 +207,8 @@ TEST(EtcdDisks, EveryFaultBitesEtcdComesBackAndItsHistoryIsLinearizable) {
 }
 
 TEST(EtcdDisks, FileSystemsThatLosePowerLeaveWhatEtcdHasSynced) {
-  if (!etcd_is_present() || !images_work()) return;
+  FL_SKIP_UNLESS(etcd_installed());
+  FL_SKIP_UNLESS(images_work());
   const auto did = run_on_disks({.images = true, .seed = 3}, {{on(all_nodes, "kill", {{"disk", "lose_unsynced"}})},
                                                               {on({"n3"}, "kill", {{"disk", "lose_unsynced"}})}});
   ASSERT_EQ(did.size(), 2U);
@@ -244,13 +239,15 @@ std::int64_t pages_lost_without_sync(live::DiskOptions disks) {
 }
 
 TEST(EtcdDisks, APowerLossTakesFromEtcdWhatItDoesNotSync) {
-  if (!etcd_is_present()) return;
-  if (disks_fail()) {
-    EXPECT_GT(pages_lost_without_sync({.supervised = true, .seed = 3}), 0);
-  }
-  if (images_work()) {
-    EXPECT_GT(pages_lost_without_sync({.images = true, .seed = 3}), 0);
-  }
+  FL_SKIP_UNLESS(etcd_installed());
+  FL_SKIP_UNLESS(live::disk_faults_work());
+  EXPECT_GT(pages_lost_without_sync({.supervised = true, .seed = 3}), 0);
+}
+
+TEST(EtcdDisks, APowerLossOfItsFileSystemTakesFromEtcdWhatItDoesNotSync) {
+  FL_SKIP_UNLESS(etcd_installed());
+  FL_SKIP_UNLESS(images_work());
+  EXPECT_GT(pages_lost_without_sync({.images = true, .seed = 3}), 0);
 }
 
 // One supervised node that is up, and torn down at the end.
@@ -286,7 +283,8 @@ struct OneNode {
 
 // The database is mapped for reading while it is written by calls: what is undone beneath it must be what the next process reads.
 TEST(EtcdDisks, ADatabaseThatIsMappedForReadingKeepsEveryAcknowledgedWrite) {
-  if (!etcd_is_present() || !disks_fail()) return;
+  FL_SKIP_UNLESS(etcd_installed());
+  FL_SKIP_UNLESS(live::disk_faults_work());
   const OneNode node;
   for (const char* disk : {"lose_unsynced", "torn", "reordered"}) {
     node.perform_at_last("write", disk);
@@ -300,7 +298,8 @@ TEST(EtcdDisks, ADatabaseThatIsMappedForReadingKeepsEveryAcknowledgedWrite) {
 
 // Small writes go into space that was allocated before.
 TEST(EtcdDisks, AFullDiskStopsLargeWritesAndEtcdComesBackWithItsData) {
-  if (!etcd_is_present() || !disks_fail()) return;
+  FL_SKIP_UNLESS(etcd_installed());
+  FL_SKIP_UNLESS(live::disk_faults_work());
   const OneNode node;
   node.perform_at_last("write", "kept");
   const Fault full = on({"n1"}, "enospc", {{"bytes", "4KiB"}});

@@ -47,26 +47,29 @@ Verdict verdict_of(std::string_view name, bool jump) {
 }
 
 TEST(HoldingRun, LocksAreValidWithoutFaults) {
-  if (!etcd_is_present()) return;
+  FL_SKIP_UNLESS(etcd_installed());
   const Verdict verdict = verdict_of("lock", false);
   EXPECT_EQ(verdict.kind, VerdictKind::valid) << verdict.reason;
 }
 
 TEST(HoldingRun, AJumpOfTheLeadersClocksGivesABareLockTwoHolders) {
-  if (!etcd_is_present() || !live::clock_faults_work().ok()) return;
+  FL_SKIP_UNLESS(etcd_installed());
+  FL_SKIP_UNLESS(live::clock_faults_work());
   const Verdict verdict = verdict_of("lock", true);
   ASSERT_EQ(verdict.kind, VerdictKind::invalid);
   EXPECT_EQ(verdict.anomalies.at(0).name, "two-holders") << verdict.reason;
 }
 
 TEST(HoldingRun, TheSameJumpDoesAFencedLockNoHarm) {
-  if (!etcd_is_present() || !live::clock_faults_work().ok()) return;
+  FL_SKIP_UNLESS(etcd_installed());
+  FL_SKIP_UNLESS(live::clock_faults_work());
   const Verdict verdict = verdict_of("fenced-lock", true);
   EXPECT_EQ(verdict.kind, VerdictKind::valid) << verdict.reason;
 }
 
 TEST(HoldingRun, TheSameJumpEndsLeasesTooEarly) {
-  if (!etcd_is_present() || !live::clock_faults_work().ok()) return;
+  FL_SKIP_UNLESS(etcd_installed());
+  FL_SKIP_UNLESS(live::clock_faults_work());
   const Verdict verdict = verdict_of("lease", true);
   ASSERT_EQ(verdict.kind, VerdictKind::invalid);
   EXPECT_EQ(verdict.anomalies.at(0).name, "expired-early") << verdict.reason;

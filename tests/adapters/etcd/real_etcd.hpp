@@ -18,13 +18,9 @@
 
 #include <gtest/gtest.h>
 
-namespace faultline::etcd {
+#include "tests/support/requirements.hpp"
 
-inline bool etcd_is_present() {
-  if (::access("/usr/bin/etcd", X_OK) == 0) return true;
-  std::puts("etcd not present");
-  return false;
-}
+namespace faultline::etcd {
 
 // A fresh folder, also the harness's state directory, so that parallel tests do not see each other's journals.
 class Folder {

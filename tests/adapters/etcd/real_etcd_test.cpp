@@ -147,7 +147,7 @@ void a_dead_and_a_paused_node(live::Target& target) {
 }
 
 TEST(RealEtcd, OneNodePerformsEveryOperationAndSurvivesKillAndPause) {
-  if (!etcd_is_present()) return;
+  FL_SKIP_UNLESS(etcd_installed());
   const Folder folder;
   live::TargetOptions options = one_node(folder);
   options.operation_timeout = 5s;
@@ -190,11 +190,8 @@ Fault isolate(const std::vector<NodeName>& nodes, const NodeName& one) {
 }
 
 TEST_P(ThreeNodes, TakePartitionKillAndPauseAndLeaveNothingBehind) {
-  if (!etcd_is_present()) return;
-  if (GetParam() == live::NetworkKind::namespaces && !live::namespaces_work().ok()) {
-    std::puts("network namespaces not present");
-    return;
-  }
+  FL_SKIP_UNLESS(etcd_installed());
+  if (GetParam() == live::NetworkKind::namespaces) FL_SKIP_UNLESS(live::namespaces_work());
   const Folder folder;
   live::TargetOptions options{.nodes = 3,
                               .run_directory = folder.run(),
@@ -287,7 +284,7 @@ TEST(EtcdTarget, AMissingBinaryIsNamedWithThePackageThatHasIt) {
 }
 
 TEST(EtcdTarget, ADaemonThatDiesAtStartIsNamedWithItsLogAndLastWords) {
-  if (!etcd_is_present()) return;
+  FL_SKIP_UNLESS(etcd_installed());
   const Folder folder;
   live::TargetOptions options = one_node(folder);
   options.heartbeat_interval = 100ms;
@@ -352,7 +349,7 @@ std::string client_url(const Folder& folder) {
 }
 
 TEST(EndpointsTarget, TestsARunningClusterWithoutFaultsAndRemovesItsKeys) {
-  if (!etcd_is_present()) return;
+  FL_SKIP_UNLESS(etcd_installed());
   const Folder folder;
   const Up up(make_etcd_target(one_node(folder)));
   ASSERT_TRUE(up.is_up);

@@ -26,7 +26,7 @@ Plan partitions_while_registers_are_read_and_written() {
 }
 
 TEST(Run, ARegisterWorkloadUnderPartitionsIsRecordedWithWhoAnsweredAndIsLinearizable) {
-  if (!etcd_is_present()) return;
+  FL_SKIP_UNLESS(etcd_installed());
   const Folder folder;
   const auto target = make_etcd_target({.nodes = 3, .run_directory = folder.run(), .operation_timeout = 1s});
   const auto up = target->set_up();

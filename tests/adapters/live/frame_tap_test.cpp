@@ -147,11 +147,8 @@ struct LineFramer final : Framer {
 };
 
 TEST(FrameTap, NothingFollowsTheAwaitedFrameOfARealConnectionUntilItMay) {
-  if (!is_root()) return;
-  if (const auto works = packet_faults_work(); !works) {
-    std::printf("%s: packets cannot be queued here\n", works.error().to_string().c_str());
-    return;
-  }
+  FL_SKIP_UNLESS(running_as_root());
+  FL_SKIP_UNLESS(packet_faults_work());
   Folder folder;
   auto options = gossip_options(folder.path(), NetworkKind::namespaces);
   options.run_id = fresh_run_id();

@@ -214,7 +214,7 @@ TEST(Leftovers, AFolderThatExistsIsRefusedAndForgotten) {
 }
 
 TEST(Leftovers, NamespacesGoAlsoHalfMadeOnes) {
-  if (!test::is_root()) return;
+  FL_SKIP_UNLESS(running_as_root());
   const Folder folder;
   const std::string run = fresh_run_id();
   in_dying_harness([&] {
@@ -331,7 +331,7 @@ void kill_harness_at_random_moments(const std::string& network, std::uint64_t se
 }
 
 TEST(Leftovers, NothingRemainsOfAHarnessKilledAtRandomMomentsWithNamespaces) {
-  if (!test::is_root()) return;
+  FL_SKIP_UNLESS(running_as_root());
   kill_harness_at_random_moments("namespaces", 1, 12);
 }
 

@@ -309,7 +309,7 @@ TEST(LiveWorld, EndsInTimeWhileTheNemesisHangs) {
 }
 
 TEST(LiveWorld, BringsItsThreadBackToItsOwnNetwork) {
-  if (!test::is_root()) return;
+  FL_SKIP_UNLESS(running_as_root());
   const test::Folder folder;
   LocalCluster cluster(test::gossip_options(folder / "run", NetworkKind::namespaces, {"n1"}));
   ASSERT_TRUE(cluster.set_up().ok());

@@ -65,7 +65,8 @@ void expect_nothing_to_remain(NetworkKind kind) {
 }
 
 TEST(LocalCluster, NothingRemainsAfterTearDownWithNamespaces) {
-  if (test::is_root()) expect_nothing_to_remain(NetworkKind::namespaces);
+  FL_SKIP_UNLESS(running_as_root());
+  expect_nothing_to_remain(NetworkKind::namespaces);
 }
 
 TEST(LocalCluster, NothingRemainsAfterTearDownWithTheProxy) { expect_nothing_to_remain(NetworkKind::proxy); }

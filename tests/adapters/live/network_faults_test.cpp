@@ -23,14 +23,11 @@ struct Carrier {
   NetworkKind kind;
   PacketMechanism mechanism = PacketMechanism::automatic;
 
-  // Says so where it does not.
-  [[nodiscard]] bool works() const {
-    if (kind == NetworkKind::proxy) return true;
-    if (!test::is_root()) return false;
-    auto works = packet_faults_work();
-    if (works && mechanism == PacketMechanism::netem) works = netem_works();
-    if (!works) std::printf("%s\n", works.error().to_string().c_str());
-    return works.ok();
+  [[nodiscard]] Result<void> works() const {
+    if (kind == NetworkKind::proxy) return {};
+    if (auto root = running_as_root(); !root) return root;
+    if (auto queues = packet_faults_work(); !queues) return queues;
+    return mechanism == PacketMechanism::netem ? netem_works() : Result<void>();
   }
   // NOLINTNEXTLINE: the name is what the library looks for.
   friend void PrintTo(const Carrier& carrier, std::ostream* out) { *out << carrier.name; }
@@ -98,14 +95,14 @@ struct Wires {
 class PacketFaults : public testing::TestWithParam<Carrier> {
  protected:
   void SetUp() override {
-    if (GetParam().works()) wires = std::make_unique<Wires>(GetParam());
+    FL_SKIP_UNLESS(GetParam().works());
+    wires = std::make_unique<Wires>(GetParam());
   }
   [[nodiscard]] bool is_proxy() const { return GetParam().kind == NetworkKind::proxy; }
   std::unique_ptr<Wires> wires;
 };
 
 TEST_P(PacketFaults, DelayIsAddedInOneDirectionOfOneLink) {
-  if (!wires) return;
   wires->suffer({.delay = milliseconds(500)});
   const Sounding slow = wires->sound(20, milliseconds(1));
   EXPECT_EQ(slow.arrived, 20);
@@ -121,7 +118,6 @@ TEST_P(PacketFaults, DelayIsAddedInOneDirectionOfOneLink) {
 }
 
 TEST_P(PacketFaults, JitterSpreadsTheDelayAndKeepsTheOrder) {
-  if (!wires) return;
   wires->suffer({.jitter = milliseconds(200)});
   const Sounding spread = wires->sound(50, milliseconds(2));
   EXPECT_EQ(spread.arrived, 50);
@@ -131,7 +127,6 @@ TEST_P(PacketFaults, JitterSpreadsTheDelayAndKeepsTheOrder) {
 }
 
 TEST_P(PacketFaults, LossLosesAboutAsManyAsAsked) {
-  if (!wires) return;
   wires->suffer({.loss = 0.4});
   const Sounding lossy = wires->sound_until_lost("lost_packets");
   EXPECT_LT(lossy.arrived, 160);
@@ -141,7 +136,6 @@ TEST_P(PacketFaults, LossLosesAboutAsManyAsAsked) {
 }
 
 TEST_P(PacketFaults, CopiesArriveTwice) {
-  if (!wires) return;
   wires->suffer({.duplicate = 0.5});
   const Sounding doubled = wires->sound(100, milliseconds(1));
   EXPECT_EQ(doubled.arrived, 100);
@@ -151,7 +145,6 @@ TEST_P(PacketFaults, CopiesArriveTwice) {
 }
 
 TEST_P(PacketFaults, ReorderedPacketsAreOvertaken) {
-  if (!wires) return;
   wires->suffer({.reorder = 0.2});
   const Sounding mixed = wires->sound(200, milliseconds(1));
   EXPECT_EQ(mixed.arrived, 200);
@@ -161,7 +154,6 @@ TEST_P(PacketFaults, ReorderedPacketsAreOvertaken) {
 }
 
 TEST_P(PacketFaults, CorruptionDamagesFramesAndBelowTcpLosesPackets) {
-  if (!wires) return;
   wires->suffer({.corrupt = 0.3});
   const Sounding damaged = wires->sound_until_lost("corrupted_packets");  // nobody takes a damaged probe for a good one
   const std::int64_t flipped = damaged.sent - damaged.arrived;
@@ -171,7 +163,6 @@ TEST_P(PacketFaults, CorruptionDamagesFramesAndBelowTcpLosesPackets) {
 }
 
 TEST_P(PacketFaults, ARateSlowsATrainDown) {
-  if (!wires) return;
   // 100 probes of 72 to 100 bytes with headers, at 10 kB/s: from 0.7 s on.
   wires->suffer({.rate = 10000});
   const Sounding slowed = wires->sound(100, {});
@@ -183,7 +174,6 @@ TEST_P(PacketFaults, ARateSlowsATrainDown) {
 }
 
 TEST_P(PacketFaults, AClogHoldsAndDeliversOnceInOrder) {
-  if (!wires) return;
   // A loaded machine may take longer than a clog to send into it: then it gets a longer one.
   bool was_in_time = false;
   for (std::int64_t length = 700; !was_in_time && length < 100'000; length *= 5) {
@@ -203,7 +193,6 @@ TEST_P(PacketFaults, AClogHoldsAndDeliversOnceInOrder) {
 }
 
 TEST_P(PacketFaults, WhatIsHeldArrivesWhenTheFaultIsHealed) {
-  if (!wires) return;
   wires->suffer(LinkFaults{.packets = {}, .clogs = {{}}});
   std::thread healer([&] {
     EXPECT_TRUE(test::eventually([&] { return wires->count("held_packets") >= 50; }));
@@ -258,11 +247,10 @@ struct GossipCluster {
 
 class ClusterTraffic : public testing::TestWithParam<Carrier> {
  protected:
-  [[nodiscard]] static bool works() { return GetParam().works(); }
+  void SetUp() override { FL_SKIP_UNLESS(GetParam().works()); }
 };
 
 TEST_P(ClusterTraffic, APacketFaultDelaysWhatANodeHearsAndCounts) {
-  if (!works()) return;
   GossipCluster run(GetParam());
   const Fault slow = with("packet", {}, {{"delay", "400ms"}, {"links", links({{"n1", "n2"}})}});
   const auto applied = run.cluster.apply(slow);
@@ -281,7 +269,6 @@ TEST_P(ClusterTraffic, APacketFaultDelaysWhatANodeHearsAndCounts) {
 }
 
 TEST_P(ClusterTraffic, AClogHoldsAllLinksOfItsNodes) {
-  if (!works()) return;
   GossipCluster run(GetParam());
   const Fault clog = with("clog", {"n1"});
   const auto applied = run.cluster.apply(clog);
@@ -299,7 +286,6 @@ TEST_P(ClusterTraffic, AClogHoldsAllLinksOfItsNodes) {
 }
 
 TEST_P(ClusterTraffic, ASwizzleClogBeginsAndEndsByItself) {
-  if (!works()) return;
   GossipCluster run(GetParam());
   // A loaded machine may take longer than a window to look at what happens in it: then it gets a longer one.
   bool was_in_time = false;
@@ -349,7 +335,6 @@ std::string ask_by(const ClientRoute& route) {
 }
 
 TEST_P(ClusterTraffic, APartitionCutsTheClientsItNamesFromTheNodesItNames) {
-  if (!works()) return;
   GossipCluster run(GetParam(), true);
   const LocalCluster& cluster = run.cluster;
   for (const std::size_t worker : {0U, 3U, 260U}) EXPECT_NE(ask_by(cluster.client_route("n1", worker)), "");
@@ -396,7 +381,7 @@ TEST(TrafficFaults, RefusesWhatItCannotDo) {
 
 // As an ordinary user, who has the proxy: a whole frame doubled, a fault of a cluster, a client cut off.
 TEST(TrafficFaults, WorkForAUserWithoutRights) {
-  if (!test::is_root()) return;  // then every other test has shown it
+  FL_SKIP_UNLESS(running_as_root());
   const Folder folder;
   std::filesystem::permissions(folder.path(), std::filesystem::perms::all);
   for (const auto& [from, to] : {std::pair(std::filesystem::path("/proc/self/exe"), "test"),

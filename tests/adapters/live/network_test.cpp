@@ -88,19 +88,21 @@ void expect_overlapping_cuts_to_add_up(NetworkKind kind) {
 }
 
 TEST(NamespaceNetwork, ACutBitesAndHeals) {
-  if (test::is_root()) expect_a_cut_to_bite_and_heal(NetworkKind::namespaces, "dropped_packets");
+  FL_SKIP_UNLESS(running_as_root());
+  expect_a_cut_to_bite_and_heal(NetworkKind::namespaces, "dropped_packets");
 }
 
 TEST(ProxyNetwork, ACutBitesAndHeals) { expect_a_cut_to_bite_and_heal(NetworkKind::proxy, "held_bytes"); }
 
 TEST(NamespaceNetwork, OverlappingCutsAddUp) {
-  if (test::is_root()) expect_overlapping_cuts_to_add_up(NetworkKind::namespaces);
+  FL_SKIP_UNLESS(running_as_root());
+  expect_overlapping_cuts_to_add_up(NetworkKind::namespaces);
 }
 
 TEST(ProxyNetwork, OverlappingCutsAddUp) { expect_overlapping_cuts_to_add_up(NetworkKind::proxy); }
 
 TEST(NamespaceNetwork, AOneWayCutDropsOneDirectionOfPackets) {
-  if (!test::is_root()) return;
+  FL_SKIP_UNLESS(running_as_root());
   Gossip gossip(NetworkKind::namespaces);
   ASSERT_TRUE(gossip.cluster.apply(partition({{"n2", {"n1"}}})).ok());
   EXPECT_TRUE(gossip.is_deaf("n2", "datagram.n1"));
@@ -161,7 +163,7 @@ TEST(Proxy, AttributesConnectionsOfChildrenToTheirNode) {
 }
 
 TEST(ProxyNetwork, WorksForAUserWithoutRights) {
-  if (!test::is_root()) return;  // then every other test has shown it
+  FL_SKIP_UNLESS(running_as_root());
   const Folder folder;
   fs::permissions(folder.path(), fs::perms::all);
   for (const auto& [from, to] :
@@ -179,7 +181,7 @@ TEST(ProxyNetwork, WorksForAUserWithoutRights) {
 }
 
 TEST(NamespaceNetwork, TheHarnessStaysReachableWhateverIsDropped) {
-  if (!test::is_root()) return;
+  FL_SKIP_UNLESS(running_as_root());
   Gossip gossip(NetworkKind::namespaces);
   Grudge everything;
   for (const auto& node : gossip.cluster.nodes()) everything[node] = {"n1", "n2", "n3"};
@@ -188,7 +190,7 @@ TEST(NamespaceNetwork, TheHarnessStaysReachableWhateverIsDropped) {
 }
 
 TEST(NamespaceNetwork, TwoRunsUseTheSameAddressesAndDoNotMeet) {
-  if (!test::is_root()) return;
+  FL_SKIP_UNLESS(running_as_root());
   Folder folder;
   LocalCluster one(test::gossip_options(folder / "one", NetworkKind::namespaces, {"a1", "a2"}));
   LocalCluster two(test::gossip_options(folder / "two", NetworkKind::namespaces, {"b1", "b2"}));
@@ -203,7 +205,7 @@ TEST(NamespaceNetwork, TwoRunsUseTheSameAddressesAndDoNotMeet) {
 }
 
 TEST(NamespaceNetwork, LeavesNothingBehindAfterAHalfDoneSetUp) {
-  if (!test::is_root()) return;
+  FL_SKIP_UNLESS(running_as_root());
   Folder folder;
   const std::string run = fresh_run_id();
   ASSERT_TRUE(create_namespace("fl-" + run + "-n2").ok()) << "in the way of the network's own";
@@ -370,16 +372,18 @@ void expect_filter_to_tell_clients_apart(FilterTool tool) {
 }
 
 TEST(PacketFilter, BothToolsTellClientsApartByTheirPorts) {
-  if (!test::is_root()) return;
+  FL_SKIP_UNLESS(running_as_root());
   for (const FilterTool tool : {FilterTool::nft, FilterTool::iptables}) expect_filter_to_tell_clients_apart(tool);
 }
 
 TEST(PacketFilter, NftDropsAndCounts) {
-  if (test::is_root()) expect_filter_to_drop_and_count(FilterTool::nft);
+  FL_SKIP_UNLESS(running_as_root());
+  expect_filter_to_drop_and_count(FilterTool::nft);
 }
 
 TEST(PacketFilter, IptablesDropsAndCounts) {
-  if (test::is_root()) expect_filter_to_drop_and_count(FilterTool::iptables);
+  FL_SKIP_UNLESS(running_as_root());
+  expect_filter_to_drop_and_count(FilterTool::iptables);
 }
 
 }  // namespace

@@ -107,13 +107,11 @@ TEST(PacketNetem, AListingThatIsNotUnderstoodIsAnError) {
 // --- where the kernel has it ---------------------------------------------------------------------------------------------
 
 // Says so where it does not; elsewhere it must say how to get it.
-bool works() {
-  if (!test::is_root()) return false;
-  const auto works = packet_faults_work() ? netem_works() : packet_faults_work();
-  if (works) return true;
-  std::printf("%s\n", works.error().to_string().c_str());
-  EXPECT_FALSE(works.error().remedy.empty());
-  return false;
+Result<void> works() {
+  if (auto root = running_as_root(); !root) return root;
+  auto works = packet_faults_work() ? netem_works() : packet_faults_work();
+  EXPECT_TRUE(works.ok() || !works.error().remedy.empty());
+  return works;
 }
 
 struct Nodes {
@@ -156,7 +154,7 @@ struct Nodes {
 };
 
 TEST(PacketNetem, TakesTheLinksItCanAndHandsThemOverWhenMoreIsAsked) {
-  if (!works()) return;
+  FL_SKIP_UNLESS(works());
   Nodes nodes(PacketMechanism::automatic);
   EXPECT_NE(nodes.network->describe().find("by the kernel (netem)"), std::string::npos) << nodes.network->describe();
   nodes.suffer({.delay = milliseconds(300)});
@@ -176,7 +174,7 @@ TEST(PacketNetem, TakesTheLinksItCanAndHandsThemOverWhenMoreIsAsked) {
 }
 
 TEST(PacketNetem, WhatItHoldsArrivesInOrderBeforeTheLinkIsHealed) {
-  if (!works()) return;
+  FL_SKIP_UNLESS(works());
   Nodes nodes(PacketMechanism::netem);
   nodes.suffer({.delay = milliseconds(1500)});
   Sounding held;
@@ -191,7 +189,7 @@ TEST(PacketNetem, WhatItHoldsArrivesInOrderBeforeTheLinkIsHealed) {
 }
 
 TEST(PacketNetem, ALinkThatIsClearAndEmptyLosesItsNetemWithTheNextFault) {
-  if (!works()) return;
+  FL_SKIP_UNLESS(works());
   Nodes nodes(PacketMechanism::netem);
   nodes.suffer({.delay = milliseconds(1)});
   ASSERT_TRUE(nodes.network->shape({}).ok());
@@ -204,7 +202,7 @@ TEST(PacketNetem, ALinkThatIsClearAndEmptyLosesItsNetemWithTheNextFault) {
 }
 
 TEST(PacketNetem, ForcedToTheQueueNoNetemIsMade) {
-  if (!works()) return;
+  FL_SKIP_UNLESS(works());
   Nodes nodes(PacketMechanism::nfqueue);
   nodes.suffer({.delay = milliseconds(100)});
   EXPECT_EQ(nodes.netems(), 0U);
@@ -258,7 +256,7 @@ std::size_t longest_frame(const Nodes& nodes) {
 }
 
 TEST(PacketNetem, AStreamMeetsItSegmentBySegmentAndNoLongerThanItLasts) {
-  if (!works()) return;
+  FL_SKIP_UNLESS(works());
   Nodes nodes(PacketMechanism::netem);
   constexpr std::size_t frame = 1514;
   EXPECT_GT(longest_frame(nodes), frame);
@@ -269,7 +267,9 @@ TEST(PacketNetem, AStreamMeetsItSegmentBySegmentAndNoLongerThanItLasts) {
 }
 
 TEST(PacketNetem, WhereItIsMissingItIsRefusedIfAskedForAndElseSaid) {
-  if (!test::is_root() || !packet_faults_work() || netem_works()) return;
+  FL_SKIP_UNLESS(running_as_root());
+  FL_SKIP_UNLESS(packet_faults_work());
+  if (netem_works()) GTEST_SKIP() << "this test needs a kernel without netem";
   const auto asked = make_network({.nodes = {"n1", "n2"},
                                    .run_id = fresh_run_id(),
                                    .needs = {.packets = true, .mechanism = PacketMechanism::netem}});

@@ -23,6 +23,7 @@
 
 #include "adapters/live/local/procfs.hpp"
 #include "history/base/descriptor.hpp"
+#include "tests/support/requirements.hpp"
 
 namespace faultline::live::test {
 
@@ -58,13 +59,6 @@ class Folder {
   fs::path path_;
   std::string temporary_before_;
 };
-
-// Says so if a test that needs root passes over.
-inline bool is_root() {
-  if (::geteuid() == 0) return true;
-  std::printf("not root: network namespaces cannot be tested here\n");
-  return false;
-}
 
 inline std::string read_file(const fs::path& path) {
   std::ifstream in(path, std::ios::binary);

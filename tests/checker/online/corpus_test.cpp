@@ -1,23 +1,15 @@
 // Recorded histories with known verdicts, where they are present: watched online they get the same.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
+#include <cstdio>
 
 #include <faultline/formats.hpp>
 #include <faultline/online.hpp>
 
+#include "tests/support/corpus.hpp"
+
 namespace faultline::test {
 namespace {
-
-std::filesystem::path corpus() {
-  const char* folder = std::getenv("FAULTLINE_SHARED");
-  const std::filesystem::path shared =
-      folder != nullptr ? folder : std::filesystem::path(FL_SOURCE_DIR) / ".." / "shared";
-  return shared / "histories";
-}
 
 struct Tally {
   std::size_t files = 0, invalid = 0, given_up = 0, relaxed = 0;
@@ -26,7 +18,7 @@ struct Tally {
 void watch(const Value& entry, Tally& tally) {
   const std::string format(entry.get("format").as_text());
   const auto read =
-      read_history_file((corpus() / entry.get("file").as_text()).string(), {.format = *parse_format(format)});
+      read_history_file((corpus_directory() / entry.get("file").as_text()).string(), {.format = *parse_format(format)});
   ASSERT_TRUE(read.ok()) << read.error().to_string();
   const History& history = read.value().history;
   // EDN prints nil for "not known".
@@ -54,17 +46,9 @@ void watch(const Value& entry, Tally& tally) {
 }
 
 TEST(OnlineCorpus, EveryFileGetsTheVerdictOfTheCheckAfterwards) {
-  std::ifstream file(corpus() / "manifest.json");
-  if (!file) {
-    std::printf("%s: not present\n", corpus().c_str());
-    return;
-  }
-  std::stringstream text;
-  text << file.rdbuf();
-  const auto manifest = parse_json(text.str());
-  ASSERT_TRUE(manifest.ok()) << manifest.error().to_string();
+  FL_SKIP_UNLESS(corpus_present());
   Tally tally;
-  for (const Value& entry : manifest.value().as_list()) {
+  for (const Value& entry : corpus_entries()) {
     SCOPED_TRACE(std::string(entry.get("file").as_text()));
     watch(entry, tally);
   }

@@ -2,24 +2,17 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
-#include <filesystem>
-#include <fstream>
 #include <iostream>
-#include <sstream>
 
 #include <faultline/formats.hpp>
 
 #include "checker/models/plain.hpp"
 #include "checker/search/generic.hpp"
 #include "support.hpp"
+#include "tests/support/corpus.hpp"
 
 namespace faultline {
 namespace {
-
-std::filesystem::path shared_histories() {
-  const char* shared = std::getenv("FAULTLINE_SHARED");
-  return std::filesystem::path(shared != nullptr ? shared : FL_SOURCE_DIR "/../shared") / "histories";
-}
 
 CheckOptions options_of(const Value& entry) {
   CheckOptions options;
@@ -64,19 +57,11 @@ void explain_and_prove(const M& model, const History& history, const CheckOption
 }
 
 TEST(Corpus, EveryInvalidHistoryIsExplainedAndItsProofVerifies) {
-  std::ifstream file(shared_histories() / "manifest.json");
-  if (!file) {
-    std::cout << "not present: " << shared_histories() << "\n";
-    return;
-  }
-  std::stringstream text;
-  text << file.rdbuf();
-  const auto manifest = parse_json(text.str());
-  ASSERT_TRUE(manifest.ok());
+  FL_SKIP_UNLESS(corpus_present());
   int explained = 0;
-  for (const Value& entry : manifest.value().as_list()) {
+  for (const Value& entry : corpus_entries()) {
     if (entry.get("expected") != Value("invalid")) continue;
-    const std::string path = (shared_histories() / entry.get("file").as_text()).string();
+    const std::string path = (corpus_directory() / entry.get("file").as_text()).string();
     SCOPED_TRACE(path);
     const auto read = read_history_file(path);
     ASSERT_TRUE(read.ok()) << read.error().to_string();

@@ -3,26 +3,17 @@
 
 #include <gtest/gtest.h>
 
-#include <cstdlib>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
-
 #include "engines.hpp"
+#include "tests/support/corpus.hpp"
 
 namespace faultline {
 namespace {
-
-std::filesystem::path histories() {
-  const char* set = std::getenv("FAULTLINE_SHARED");
-  return std::filesystem::path(set != nullptr ? set : FL_SOURCE_DIR "/../shared") / "histories";
-}
 
 void judge(const Value& entry) {
   const std::string name(entry.get("file").as_text());
   const auto format = parse_format(entry.get("format").as_text());
   ASSERT_TRUE(format) << name;
-  const auto read = read_history_file((histories() / name).string(), {.format = *format});
+  const auto read = read_history_file((corpus_directory() / name).string(), {.format = *format});
   ASSERT_TRUE(read.ok()) << read.error().to_string();
   bool observe = false;
   if (const Value& options = entry.get("options"); options.is_list()) {
@@ -43,16 +34,9 @@ void judge(const Value& entry) {
 }
 
 TEST(RecordedRegisters, GetTheirVerdictFromEveryEngine) {
-  std::ifstream file(histories() / "manifest.json");
-  if (!file) {
-    std::cout << histories() << " not present\n";
-    return;
-  }
-  const std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
-  const auto manifest = parse_json(text);
-  ASSERT_TRUE(manifest.ok());
+  FL_SKIP_UNLESS(corpus_present());
   std::size_t judged = 0;
-  for (const Value& entry : manifest.value().as_list()) {
+  for (const Value& entry : corpus_entries()) {
     const auto model = entry.get("model").as_text();
     if (model != "register" && model != "cas-register") continue;
     judge(entry);

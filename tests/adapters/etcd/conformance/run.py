@@ -98,7 +98,7 @@ def main():
     parser.add_argument('--fuzz', metavar='FROM..TO')
     arguments = parser.parse_args()
     if (arguments.fuzz or not arguments.against) and not has_recorded_etcd():
-        print(f'the replies were recorded from {ETCD}, which is not installed')
+        print(f'skipped: the replies were recorded from {ETCD}, which is not installed')
         return SKIPPED
     start = time.monotonic()
     # The slow ones first: they wait for clusters without a quorum.

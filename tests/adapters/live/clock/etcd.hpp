@@ -79,8 +79,6 @@ class Post {
 
 class Etcd {
  public:
-  static bool is_installed() { return ::access("/usr/bin/etcd", X_OK) == 0; }
-
   Etcd() {
     char name[] = "/tmp/fl-clock-etcd-XXXXXX";
     folder_ = ::mkdtemp(name);

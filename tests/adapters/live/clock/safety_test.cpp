@@ -15,6 +15,7 @@
 #include "adapters/live/clock/x86_64/patch.hpp"
 #include "etcd.hpp"
 #include "support.hpp"
+#include "tests/support/requirements.hpp"
 
 namespace faultline::live {
 namespace {
@@ -89,10 +90,7 @@ TEST(ClockFault, RefusesAProcessThatAnotherToolHasPatched) {
 }
 
 TEST(ClockFault, RefusesAProcessInATimeNamespaceOfItsOwn) {
-  if (::geteuid() != 0) {
-    std::printf("not root: a time namespace cannot be made here\n");
-    return;
-  }
+  FL_SKIP_UNLESS(running_as_root());
   Target target({"0"}, [](const std::function<void()>& execute) {
     constexpr int new_time = 0x80;  // CLONE_NEWTIME; takes effect at exec
     if (::unshare(new_time) == 0) execute();
@@ -102,10 +100,7 @@ TEST(ClockFault, RefusesAProcessInATimeNamespaceOfItsOwn) {
 }
 
 TEST(ClockFault, RefusesAProcessOfAnotherUser) {
-  if (::geteuid() != 0) {
-    std::printf("not root: there is no other user here\n");
-    return;
-  }
+  FL_SKIP_UNLESS(running_as_root());
   Target target;
   target.expect_ready();
   EXPECT_TRUE(in_child([&] {
@@ -268,10 +263,7 @@ TEST(ClockFault, APatcherKilledAtAnyMomentLeavesAProcessThatRunsOn) {
 
 // Go: static, no stack to borrow, entries cached, threads preempted by signals.
 TEST(ClockFault, ABusyEtcdIsPatchedAndRestoredUnharmed) {
-  if (!test::Etcd::is_installed()) {
-    std::printf("etcd is not present\n");
-    return;
-  }
+  FL_SKIP_UNLESS(etcd_installed());
   test::Etcd etcd;
   ASSERT_TRUE(etcd.becomes_ready());
   ClockFault fault = attached(etcd.pid());

@@ -77,7 +77,7 @@ TEST(Vdso, EitherHashTellsHowManySymbolsThereAre) {
   auto* new_hash = find_dynamic(image, DT_GNU_HASH);
   const auto both = parse_vdso(image);
   ASSERT_TRUE(both.ok());
-  if (new_hash == nullptr || old_hash == nullptr) return;
+  if (new_hash == nullptr || old_hash == nullptr) GTEST_SKIP() << "the vDSO of this kernel has only one hash table";
   old_hash->d_tag = DT_DEBUG;
   const auto gnu_only = parse_vdso(image);
   ASSERT_TRUE(gnu_only.ok()) << gnu_only.error().message;

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "support.hpp"
+#include "tests/support/requirements.hpp"
 
 namespace faultline::live::test {
 namespace {
@@ -81,10 +82,7 @@ int kept(const char* appendfsync, DiskLoss loss) {
 }
 
 TEST(DiskRedis, LosesAcknowledgedWritesWithoutSyncAndNoneWithIt) {
-  if (::access(program, X_OK) != 0) {
-    std::puts("not present: redis-server");
-    return;
-  }
+  FL_SKIP_UNLESS(program_installed(program, "redis-server"));
   EXPECT_EQ(kept("no", DiskLoss::lose_unsynced), 0);
   EXPECT_EQ(kept("always", DiskLoss::lose_unsynced), writes);
   EXPECT_EQ(kept("always", DiskLoss::torn), writes);

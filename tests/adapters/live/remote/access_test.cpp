@@ -19,7 +19,7 @@ LinkOptions link_options(const InventoryNode& node, const Nodes& nodes) {
 }
 
 TEST(RemoteAccess, AKeyOfTheSshAgentLetsInWithoutAFile) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1"});
   const std::string socket = (nodes.folder() / "agent").string();
   Daemon agent({.name = "ssh-agent",
@@ -47,11 +47,8 @@ TEST(RemoteAccess, AKeyOfTheSshAgentLetsInWithoutAFile) {
 }
 
 TEST(RemoteAccess, WithSudoTheAgentWorksAsRoot) {
-  if (!test::can_host_nodes()) return;
-  if (!find_program("sudo").ok()) {
-    std::printf("no sudo here (apt install sudo)\n");
-    return;
-  }
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(find_program("sudo"));
   Nodes nodes({"n1"});
   InventoryNode node = nodes.parsed("sudo = true").nodes.front();
   ASSERT_TRUE(node.sudo);

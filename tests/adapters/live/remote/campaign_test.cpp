@@ -28,10 +28,10 @@ constexpr const char* packet_faults = R"(,
 {"id":11,"at":"14500ms","for":"500ms","fault":{"kind":"clog","nodes":["n2"]}})";
 
 TEST(RemoteCampaign, TheSameScheduleIsValidHereAndOverSshAndEachOfItsFaultsBitesInBoth) {
-  if (!test::can_host_nodes()) return;
-  if (!test::can_break_disks()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(disk_faults_work());
   Nodes nodes;
-  const bool queues = test::can_queue_packets();
+  const bool queues = packet_faults_work().ok();
   std::string text = schedule;
   text.replace(text.find("PACKETS"), std::string("PACKETS").size(), queues ? packet_faults : "");
   std::ofstream(nodes.folder() / "faults.json") << text;
@@ -68,7 +68,9 @@ TEST(RemoteCampaign, TheSameScheduleIsValidHereAndOverSshAndEachOfItsFaultsBites
 }
 
 TEST(RemoteManual, ItsCommandsWork) {
-  if (!test::can_host_nodes() || !test::can_break_disks() || !test::can_queue_packets()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(disk_faults_work());
+  FL_SKIP_UNLESS(packet_faults_work());
   Nodes nodes;
   int commands = 0;
   for (const std::string& line : split(live::test::read_file(FL_SOURCE_DIR "/adapters/live/remote/README.md"), '\n')) {
@@ -85,7 +87,7 @@ TEST(RemoteManual, ItsCommandsWork) {
 
 // One run of it, or all with FL_WHOLE in the environment.
 TEST(RemoteCampaign, TheSmokeCampaignPassesWithRaftdByDescriptionHereAndOverSsh) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes;
   const auto replaced = [](std::string text, const std::string& old, const std::string& by) {
     return text.replace(text.find(old), old.size(), by);

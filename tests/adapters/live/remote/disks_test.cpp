@@ -145,7 +145,8 @@ void processors_are_slow(Writers& writers) {
 }
 
 TEST(RemoteDisks, EachFaultOfDisksAndProcessorsBitesAndHealsOverSshAndNothingRemains) {
-  if (!test::can_host_nodes() || !test::can_break_disks()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(disk_faults_work());
   Nodes nodes;
   {
     Writers writers(nodes);
@@ -165,7 +166,8 @@ TEST(RemoteDisks, EachFaultOfDisksAndProcessorsBitesAndHealsOverSshAndNothingRem
 }
 
 TEST(RemoteDisks, ADeploymentThatStaysInTheForegroundLosesWhatItDidNotSyncAndKeepsItsFolder) {
-  if (!test::can_host_nodes() || !test::can_break_disks()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(disk_faults_work());
   Nodes nodes({"n1"});
   const fs::path data = nodes.folder() / "own" / "data";
   fs::create_directories(data);
@@ -194,7 +196,7 @@ TEST(RemoteDisks, ADeploymentThatStaysInTheForegroundLosesWhatItDidNotSyncAndKee
 }
 
 TEST(RemoteDisks, ADaemonThatIsFoundByItsPidFileIsRefusedBeforeTheRun) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1"});
   const Inventory inventory = nodes.parsed("", "[targets.gossip]\nstart = \"true\"\npid-file = \"/nowhere\"\n");
   LocalCluster cluster(test::writers_on(nodes, inventory));

@@ -56,7 +56,7 @@ bool reaches(const LocalCluster& cluster, const NodeName& node, std::size_t work
 }
 
 TEST(RemoteClients, OneClientIsCutOffFromOneNodeAndNobodyElseAndIsHeardAgain) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes;
   {
     auto options = test::gossip_on(nodes, nodes.parsed());
@@ -91,7 +91,7 @@ TEST(RemoteClients, OneClientIsCutOffFromOneNodeAndNobodyElseAndIsHeardAgain) {
 }
 
 TEST(RemoteClients, ClientsWithoutPortsOfTheirOwnAreNotCutOff) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1"});
   LocalCluster cluster(test::gossip_on(nodes, nodes.parsed()));
   ASSERT_TRUE(is_ok(cluster.set_up()));
@@ -106,7 +106,7 @@ TEST(RemoteClients, ClientsWithoutPortsOfTheirOwnAreNotCutOff) {
 }
 
 TEST(RemoteClients, PortsThatAreTranslatedOnTheWayAreNoticedBeforeTheRun) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1"});
   // In the namespace of the harness, which goes with the nodes.
   const auto translated = run_checked({"nft", "-f", "-"},
@@ -114,10 +114,7 @@ TEST(RemoteClients, PortsThatAreTranslatedOnTheWayAreNoticedBeforeTheRun) {
                                       "priority 100; }\nadd rule ip translate out tcp sport 10000-32767 masquerade to "
                                       ":40000-50000\n",
                                       "");
-  if (!translated) {
-    std::printf("%s: addresses cannot be translated here\n", translated.error().to_string().c_str());
-    return;
-  }
+  FL_SKIP_UNLESS(translated);
   auto options = test::gossip_on(nodes, nodes.parsed());
   options.needs.client_links = true;
   LocalCluster cluster(std::move(options));
@@ -138,7 +135,8 @@ Decision on_call(std::uint64_t id, const std::string& kind, CallTrigger call) {
 }
 
 TEST(RemoteCalls, TheAwaitedCallWaitsOnItsNodeUntilTheFaultIsThereAndNotLongerThanItMay) {
-  if (!test::can_host_nodes() || !test::can_break_disks()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(disk_faults_work());
   Nodes nodes({"n1"});
   LocalCluster cluster(test::writers_on(nodes, nodes.parsed()));
   ASSERT_TRUE(is_ok(cluster.set_up()));
@@ -172,7 +170,8 @@ TEST(RemoteCalls, TheAwaitedCallWaitsOnItsNodeUntilTheFaultIsThereAndNotLongerTh
 
 // Whoever leads sends appends to the two others; what waits for the others' appends waits in vain.
 TEST(RemoteFrames, ThoseOfRaftAreSeenByTheNodesTheyReachAndTheirFaultsBite) {
-  if (!test::can_host_nodes() || !test::can_queue_packets()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(packet_faults_work());
   Nodes nodes;
   std::string decisions;
   int id = 0;
@@ -204,7 +203,7 @@ TEST(RemoteFrames, ThoseOfRaftAreSeenByTheNodesTheyReachAndTheirFaultsBite) {
 }
 
 TEST(RemoteFrames, ThoseOfADaemonThatIsStartedByACommandOfItsOwnAreRefused) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1"});
   auto options =
       test::gossip_on(nodes, nodes.parsed("", "[targets.gossip]\nstart = \"true\"\npid-file = \"/nowhere\"\n"));
@@ -250,7 +249,8 @@ std::map<std::string, int> run_events(const Nodes& nodes, const std::string& tar
 }
 
 TEST(RemoteEvents, TheSameEventsHappenHereAndOverSshAndTheirFaultsBiteInBoth) {
-  if (!test::can_host_nodes() || !test::can_break_disks()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(disk_faults_work());
   Nodes nodes;
   const auto here = run_events(nodes, "raft", "wal/*", false);
   EXPECT_EQ(here.size(), 4U);
@@ -262,7 +262,9 @@ TEST(RemoteEvents, TheSameEventsHappenHereAndOverSshAndTheirFaultsBiteInBoth) {
 }
 
 TEST(RemoteEvents, AnUnmodifiedEtcdMeetsThemToo) {
-  if (!test::can_host_nodes() || !test::can_break_disks() || ::access("/usr/bin/etcd", X_OK) != 0) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(disk_faults_work());
+  FL_SKIP_UNLESS(etcd_installed());
   Nodes nodes;
   EXPECT_EQ(run_events(nodes, "etcd", "*.wal", true).size(), 4U);
 }

@@ -34,7 +34,7 @@ std::string failing_set_up(const Nodes& nodes, const Inventory& inventory) {
 }
 
 TEST(RemoteFailure, AWrongOrUnknownHostKeyIsRefusedWithTheRemedy) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1", "n2"});
   // n2's key is given to n1, and n2 has none.
   std::ofstream(nodes.folder() / "known_hosts")
@@ -49,7 +49,7 @@ TEST(RemoteFailure, AWrongOrUnknownHostKeyIsRefusedWithTheRemedy) {
 }
 
 TEST(RemoteFailure, ARefusedKeyNamesNodeUserAndKey) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1", "n2"});
   ASSERT_TRUE(
       run_checked({"ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", (nodes.folder() / "other").string()}, "", "")
@@ -71,7 +71,7 @@ TEST(RemoteFailure, ARefusedKeyNamesNodeUserAndKey) {
 }
 
 TEST(RemoteFailure, AMissingBinaryNamesTheNode) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1", "n2"});
   auto options = test::gossip_on(nodes, nodes.parsed());
   const auto spec = options.node_spec;
@@ -86,12 +86,10 @@ TEST(RemoteFailure, AMissingBinaryNamesTheNode) {
 }
 
 TEST(RemoteFailure, AFullDiskNamesTheNode) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1", "n2"});
-  if (::mount("faultline-test", nodes.state("n2").c_str(), "tmpfs", 0, "size=256k") != 0) {
-    std::printf("cannot mount a small disk here\n");
-    return;
-  }
+  if (::mount("faultline-test", nodes.state("n2").c_str(), "tmpfs", 0, "size=256k") != 0)
+    GTEST_SKIP() << "a tmpfs cannot be mounted here";
   const std::string full = failing_set_up(nodes, nodes.parsed());
   EXPECT_TRUE(holds(full, "node n2")) << full;
   EXPECT_TRUE(holds(full, "its disk is full")) << full;
@@ -100,7 +98,7 @@ TEST(RemoteFailure, AFullDiskNamesTheNode) {
 }
 
 TEST(RemoteFailure, ANodeThatVanishesIsLostTheOthersHealAndItHealsItself) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes;
   const Inventory inventory = nodes.parsed("time-to-live = \"4s\"");
   LocalCluster cluster(test::gossip_on(nodes, inventory));

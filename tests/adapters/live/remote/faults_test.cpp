@@ -71,7 +71,7 @@ void bends_clocks(LocalCluster& cluster) {
 }
 
 TEST(Remote, TheFaultsOfALocalClusterBiteAndHealOverSshAndNothingRemains) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes;
   {
     LocalCluster cluster(test::gossip_on(nodes, nodes.parsed()));
@@ -108,7 +108,7 @@ TEST(Remote, TheFaultsOfALocalClusterBiteAndHealOverSshAndNothingRemains) {
 }
 
 TEST(Remote, ADaemonThatDiesByItselfIsNoticedAndStartedAgain) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1", "n2"});
   LocalCluster cluster(test::gossip_on(nodes, nodes.parsed()));
   const auto up = cluster.set_up();

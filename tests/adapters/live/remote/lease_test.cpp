@@ -26,7 +26,7 @@ LinkOptions link_options(const Nodes& nodes, const NodeName& name, Duration time
 }
 
 TEST(RemoteLink, ARequestWhoseReplyIsLostActsOnce) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1"});
   NodeLink link(link_options(nodes, "n1", std::chrono::seconds(30)));
   ASSERT_TRUE(is_ok(link.connect()));
@@ -50,7 +50,7 @@ TEST(RemoteLink, ARequestWhoseReplyIsLostActsOnce) {
 }
 
 TEST(RemoteLink, ANodeThatHasHealedItselfIsLostAndSaysWhy) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1"});
   NodeLink link(link_options(nodes, "n1", std::chrono::seconds(30)));
   ASSERT_TRUE(is_ok(link.connect()));
@@ -66,7 +66,7 @@ TEST(RemoteLink, ANodeThatHasHealedItselfIsLostAndSaysWhy) {
 }
 
 TEST(RemoteLink, CommandsSayTheirStatusAndGetTheirInput) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1"});
   auto session = ssh::Session::connect(nodes.parsed().nodes.front().ssh);
   ASSERT_TRUE(is_ok(session));
@@ -87,7 +87,7 @@ TEST(RemoteLink, CommandsSayTheirStatusAndGetTheirInput) {
 }
 
 TEST(RemoteLink, AnUploadThatIsNotWhatItsNameSaysIsReplaced) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1"});
   {
     NodeLink link(link_options(nodes, "n1", std::chrono::seconds(30)));
@@ -103,7 +103,7 @@ TEST(RemoteLink, AnUploadThatIsNotWhatItsNameSaysIsReplaced) {
 }
 
 TEST(RemoteLease, ANodeHealsWhatLapsesAndTheNextStartReportsIt) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes;
   const Inventory inventory = nodes.parsed("time-to-live = \"10s\"");
   const pid_t harness = ::fork();
@@ -182,7 +182,7 @@ std::vector<std::string> cgroups_of(const std::string& run) {
 // A harness in a process of its own, killed when it has broken everything. `keepers_too`: those on the nodes as well.
 void kill_amid_faults(bool keepers_too) {
   Nodes nodes;
-  const bool packets = test::can_queue_packets();
+  const bool packets = packet_faults_work().ok();
   const std::string data = (nodes.folder() / "data").string();
   const Inventory inventory = nodes.parsed(keepers_too ? "time-to-live = \"10m\"" : "time-to-live = \"10s\"",
                                            "[targets.gossip]\ndata-directory = \"" + data + "/{node}\"\n");
@@ -235,15 +235,19 @@ void kill_amid_faults(bool keepers_too) {
 }
 
 TEST(RemoteLease, DisksPacketsAndProcessorsAreHealedWhenTheLeaseOfADeadHarnessLapses) {
-  if (test::can_host_nodes() && test::can_break_disks()) kill_amid_faults(false);
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(disk_faults_work());
+  kill_amid_faults(false);
 }
 
 TEST(RemoteLease, DisksPacketsAndProcessorsAreHealedByTheJournalsWhenHarnessAndKeepersAreKilled) {
-  if (test::can_host_nodes() && test::can_break_disks()) kill_amid_faults(true);
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(disk_faults_work());
+  kill_amid_faults(true);
 }
 
 TEST(RemoteLease, WhatADeadHarnessLeftIsHealedByItsJournalBeforeTheLeaseLapses) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1", "n2"});
   const Inventory inventory = nodes.parsed("time-to-live = \"10m\"");
   const pid_t harness = ::fork();

@@ -9,8 +9,6 @@
 #include <algorithm>
 #include <cstdio>
 
-#include <faultline/live/disk.hpp>
-
 namespace faultline::live::remote::test {
 namespace {
 
@@ -23,29 +21,10 @@ constexpr const char* sshd = "/usr/sbin/sshd";
 
 }  // namespace
 
-bool can_host_nodes() {
-  if (!live::test::is_root()) return false;
-  if (::access(sshd, X_OK) != 0) {
-    std::printf("no sshd here (apt install openssh-server): remote nodes cannot be tested\n");
-    return false;
-  }
-  if (const auto works = namespaces_work(); !works) {
-    std::printf("%s: remote nodes cannot be tested\n", works.error().to_string().c_str());
-    return false;
-  }
-  return true;
-}
-
-bool can_break_disks() {
-  const auto works = disk_faults_work();
-  if (!works) std::printf("%s: disks cannot be made to fail here\n", works.error().to_string().c_str());
-  return works.ok();
-}
-
-bool can_queue_packets() {
-  const auto works = packet_faults_work();
-  if (!works) std::printf("%s: packets cannot be queued here\n", works.error().to_string().c_str());
-  return works.ok();
+Result<void> can_host_nodes() {
+  if (auto root = running_as_root(); !root) return root;
+  if (auto installed = program_installed(sshd, "openssh-server"); !installed) return installed;
+  return namespaces_work();
 }
 
 Nodes::Nodes(std::vector<NodeName> names) : names_(std::move(names)) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <faultline/live/daemon.hpp>
+#include <faultline/live/disk.hpp>
 #include <faultline/live/leftovers.hpp>
 #include <faultline/live/network.hpp>
 #include <faultline/live/remote.hpp>
@@ -31,8 +32,8 @@ testing::AssertionResult is_ok(const Outcome& outcome) {
   return testing::AssertionFailure() << outcome.error().to_string();
 }
 
-// Says so if this machine cannot host the nodes.
-bool can_host_nodes();
+// The error says why this machine cannot host the nodes.
+Result<void> can_host_nodes();
 
 class Nodes {
  public:
@@ -83,9 +84,6 @@ LocalClusterOptions gossip_on(const Nodes& nodes, const Inventory& inventory,
 // each start, `closed`.
 LocalClusterOptions writers_on(const Nodes& nodes, const Inventory& inventory,
                                std::vector<std::string>* notes = nullptr);
-// Whether this machine lets disks be supervised, and packets be queued; says so if not.
-bool can_break_disks();
-bool can_queue_packets();
 
 // How often each fault of a run was applied. Expects that it was `valid`, and that each was performed and did what it is for: within
 // `seconds`, or if the machine was too busy for that, within six times as many.

@@ -31,7 +31,8 @@ std::int64_t suffer(LocalCluster& cluster, const Fault& fault, const std::string
 }
 
 TEST(RemotePackets, EachFaultOfPacketsBitesAndHealsOverSshAndNothingRemains) {
-  if (!test::can_host_nodes() || !test::can_queue_packets()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(packet_faults_work());
   Nodes nodes;
   {
     auto options = test::gossip_on(nodes, nodes.parsed());

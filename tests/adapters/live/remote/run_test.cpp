@@ -70,7 +70,7 @@ void expect_valid(const Nodes& nodes, const CommandResult& done, const std::vect
 }
 
 TEST(RemoteRun, RaftStaysLinearizableUnderFaultsOverSshWithAnUploadedBinary) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes;
   const fs::path inventory = nodes.write_inventory("", nodes.raft_table());
   const auto done = nodes.faultline(run_words(nodes, inventory, "raft", "partition,kill,pause,clock,wipe", "12s"));
@@ -78,11 +78,8 @@ TEST(RemoteRun, RaftStaysLinearizableUnderFaultsOverSshWithAnUploadedBinary) {
 }
 
 TEST(RemoteRun, EtcdStaysLinearizableUnderFaultsOverSsh) {
-  if (!test::can_host_nodes()) return;
-  if (!find_program("etcd").ok()) {
-    std::printf("etcd is not installed here\n");
-    return;
-  }
+  FL_SKIP_UNLESS(test::can_host_nodes());
+  FL_SKIP_UNLESS(etcd_installed());
   Nodes nodes;
   const auto done =
       nodes.faultline(run_words(nodes, nodes.write_inventory(), "etcd", "partition,kill,pause,clock", "10s"));
@@ -107,7 +104,7 @@ log-files = ["FOLDER/{node}.pid"]
 )";
 
 TEST(RemoteRun, AnyDeploymentIsDrivenByItsOwnCommandsAndNoSecretIsKept) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes;
   std::string tables = deployment;
   for (const auto& [from, to] :
@@ -133,7 +130,7 @@ TEST(RemoteRun, AnyDeploymentIsDrivenByItsOwnCommandsAndNoSecretIsKept) {
 }
 
 TEST(RemoteRun, ANodeThatVanishesInTheMiddleEndsTheRunWithThreeAndTheHistoryIsKept) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes;
   const fs::path inventory = nodes.write_inventory("time-to-live = \"15s\"", nodes.raft_table());
   std::chrono::steady_clock::time_point vanished;
@@ -160,7 +157,7 @@ TEST(RemoteRun, ANodeThatVanishesInTheMiddleEndsTheRunWithThreeAndTheHistoryIsKe
 }
 
 TEST(RemoteRun, ANodeWhoseSshdAndKeeperDieEndsTheRunAndTheOthersAreHealed) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes;
   const fs::path inventory = nodes.write_inventory("", nodes.raft_table());
   std::chrono::steady_clock::time_point vanished;
@@ -189,7 +186,7 @@ TEST(RemoteRun, ANodeWhoseSshdAndKeeperDieEndsTheRunAndTheOthersAreHealed) {
 }
 
 TEST(RemoteRun, DoctorSaysWhatEachNodeCanDo) {
-  if (!test::can_host_nodes()) return;
+  FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes({"n1", "n2"});
   const fs::path inventory = nodes.write_inventory("settable-clock = true");
   fs::remove(nodes.folder() / "n2-host.pub");
@@ -207,8 +204,8 @@ TEST(RemoteRun, DoctorSaysWhatEachNodeCanDo) {
   const auto expect_line = [&](bool works, const std::string& ability) {
     EXPECT_TRUE(mentions(done.output, (works ? "ok        n1 " : "degraded  n1 ") + ability)) << done.output;
   };
-  expect_line(test::can_queue_packets(), "packets ");
-  expect_line(test::can_break_disks(), "disks ");
+  expect_line(packet_faults_work().ok(), "packets ");
+  expect_line(disk_faults_work().ok(), "disks ");
   EXPECT_TRUE(mentions(done.output, " n1 pressure ")) << done.output;
   EXPECT_TRUE(mentions(done.output, "missing   n2 ssh ")) << done.output;
   EXPECT_TRUE(mentions(done.output, "unknown host key")) << done.output;

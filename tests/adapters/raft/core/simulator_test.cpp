@@ -40,7 +40,7 @@ TEST(Simulator, InvariantsHoldUnderAllFaultsAndTheGroupServesOnceTheyEnd) {
       "rejoined\n",
       sum.committed, sum.crashes, sum.reads, sum.lease_reads, sum.follower_reads, sum.changes, sum.transfers,
       sum.rejoined);
-  if (last - first < 50) return;
+  if (last - first < 50) GTEST_SKIP() << "the invariants held, but FL_SEEDS names too few seeds to reach every path";
   EXPECT_GT(sum.reads, 0U);  // nothing is shown by faults that never came
   EXPECT_GT(sum.lease_reads, 0U);
   EXPECT_GT(sum.follower_reads, 0U);

@@ -22,18 +22,13 @@
 #include <faultline/live/local_cluster.hpp>
 
 #include "adapters/raft/control/row.hpp"
+#include "tests/support/requirements.hpp"
 
 namespace faultline::raft {
 namespace {
 
 namespace fs = std::filesystem;
 using namespace std::chrono_literals;
-
-bool images_work() {
-  const auto works = live::disk_images_work();
-  if (!works) std::printf("no file systems of nodes' own here: %s\n", works.error().to_string().c_str());
-  return works.ok();
-}
 
 // With a state directory and a place for temporary files of its own.
 class Folder {
@@ -129,20 +124,20 @@ bool survives(bool fsync, std::int64_t& lost, const std::function<void()>& meanw
 }
 
 TEST(DiskImages, ASyncedWriteStays) {
-  if (!images_work()) return;
+  FL_SKIP_UNLESS(live::disk_images_work());
   std::int64_t lost = 0;
   EXPECT_TRUE(survives(true, lost));
 }
 
 TEST(DiskImages, AnUnsyncedWriteIsLostAndCounted) {
-  if (!images_work()) return;
+  FL_SKIP_UNLESS(live::disk_images_work());
   std::int64_t lost = 0;
   EXPECT_FALSE(survives(false, lost));
   EXPECT_GT(lost, 0);
 }
 
 TEST(DiskImages, PowerGoesAndComesBackThoughAnotherMountNamespaceHoldsTheFileSystems) {
-  if (!images_work()) return;
+  FL_SKIP_UNLESS(live::disk_images_work());
   std::promise<void> made;
   std::promise<void> over;
   std::jthread holder;
@@ -159,7 +154,7 @@ TEST(DiskImages, PowerGoesAndComesBackThoughAnotherMountNamespaceHoldsTheFileSys
 }
 
 TEST(DiskImages, NothingStaysMountedOfAHarnessThatWasKilled) {
-  if (!images_work()) return;
+  FL_SKIP_UNLESS(live::disk_images_work());
   const Folder folder;
   const pid_t harness = ::fork();
   if (harness == 0) {
