@@ -11,7 +11,14 @@ target_link_libraries(mutants_drive PRIVATE faultline::raft_sim faultline_flags 
 faultline_optimise(mutants_judge g system)
 faultline_optimise(mutants_drive g system)
 add_test(NAME mutants.histories COMMAND Python3::Interpreter ${runner} histories ${cache} --program $<TARGET_FILE:mutants_judge>)
-# Each planted bug by its own script, in parts that run beside other tests. A part compiles some sources anew for each of its bugs.
+# The bugs planted in the checker, the verifier and the client, and the changes that must not matter.
+file(GLOB controls CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} [CN]*.patch)
+foreach(patch IN LISTS controls)
+  get_filename_component(name ${patch} NAME_WE)
+  add_test(NAME mutants.control.${name} COMMAND Python3::Interpreter ${runner} controls ${name} ${cache} --seeds 20)
+  set_tests_properties(mutants.control.${name} PROPERTIES TIMEOUT 900 PROCESSORS 2)
+endforeach()
+# Each planted bug of the Raft by its own script, in parts that run beside other tests. A part compiles some sources anew for each of its bugs.
 foreach(part RANGE 1 3)
   add_test(NAME mutants.scripts.${part}
            COMMAND Python3::Interpreter ${runner} scripts ${cache} --jobs 1 --part ${part}/3)

@@ -5,7 +5,7 @@ them in front of that build's archives: of what an archive has, too, the linker 
 the build's own, and 45 mutants cost about fifty objects. An object is known by its command and everything it includes from the tree;
 two runs may share one cache.
 
-A quick build beside the preset dev compiles single sources instead. The rest of their batch comes from the archive and calls the new functions, because GCC
+A quick build beside a build of the tests compiles single sources instead. The rest of their batch comes from the archive and calls the new functions, because GCC
 neither inlines nor binds what another object may replace (-fPIC). If it did, the bug would survive its script, and that test would fail."""
 
 import concurrent.futures
