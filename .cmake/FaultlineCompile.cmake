@@ -10,17 +10,13 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -fno-semantic-interposition")
 set(CMAKE_CXX_FLAGS_DEV "-O1 -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS")
 find_package(Threads REQUIRED)
-set(FAULTLINE_OPTIMISED ON)
-if(CMAKE_BUILD_TYPE MATCHES "^(Debug)?$")
-  set(FAULTLINE_OPTIMISED OFF)
-endif()
 
 # -fPIC for programs, too, so that they can share precompiled headers with libraries. GCC spends a tenth of its time collecting its own
 # garbage unless it may hold a gigabyte.
 add_compile_options(-fPIC -pipe $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
 
 # Unoptimised, GCC spends its time on small functions of the standard library, and on marking where each variable's life ends.
-if(NOT FAULTLINE_OPTIMISED AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
+if(CMAKE_BUILD_TYPE MATCHES "^(Debug)?$" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 12)
   add_compile_options(-ffold-simple-inlines -fno-lifetime-dse -fstack-reuse=none)
 endif()
 
@@ -39,9 +35,6 @@ if(FAULTLINE_TESTS OR FAULTLINE_BENCH)
     -Wimplicit-fallthrough -Wno-missing-field-initializers -Werror
     $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict -Wno-maybe-uninitialized -Wno-mismatched-new-delete -Wno-subobject-linkage -Wduplicated-cond
                              -Wlogical-op>)
-  if(NOT FAULTLINE_TESTS)
-    target_compile_options(faultline_flags INTERFACE -Wno-shadow)  # of what is private to another folder of the batch
-  endif()
 else()
   target_compile_options(faultline_flags INTERFACE -w)
 endif()
@@ -78,8 +71,8 @@ function(faultline_optimise target level headers)
     list(APPEND option -fno-sanitize=all $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>)
   endif()
   target_compile_options(${target} PRIVATE ${option})
-  # A compiler cache cannot look into precompiled headers, and the few batches of unoptimised libraries would only wait for them.
-  if(CMAKE_CXX_COMPILER_LAUNCHER OR (FAULTLINE_PARTS STREQUAL "libraries" AND NOT FAULTLINE_OPTIMISED))
+  # A compiler cache cannot look into precompiled headers.
+  if(CMAKE_CXX_COMPILER_LAUNCHER)
     return()
   endif()
   set(shared faultline_headers_${headers}_${level})
@@ -95,12 +88,8 @@ function(faultline_optimise target level headers)
 endfunction()
 
 # One batch for each folder of the target's sources. The sources APART, relative to `root`, make a second batch in their folder.
-#
-# Larger batches are quicker to build, and slower to build again. So the folders of each a+b in TOGETHER are one batch, which faultline_room
-# asks for only where no tests are built. Their private names must differ as in one folder, which `tests/lint batches` sees to.
-# After joining other folders, run tests/tidy/same_calls.py: it finds a name that still compiles but means something else.
 function(faultline_batch target root)
-  cmake_parse_arguments(BATCH "" "" "APART;TOGETHER" ${ARGN})
+  cmake_parse_arguments(BATCH "" "" "APART" ${ARGN})
   if(NOT FAULTLINE_BATCHES)
     return()
   endif()
@@ -114,12 +103,6 @@ function(faultline_batch target root)
     if(name IN_LIST BATCH_APART)
       string(APPEND batch "_apart")
     endif()
-    foreach(group IN LISTS BATCH_TOGETHER)
-      string(REPLACE "+" ";" members ${group})
-      if(batch IN_LIST members)
-        list(GET members 0 batch)
-      endif()
-    endforeach()
     set_source_files_properties("${source}" PROPERTIES UNITY_GROUP ${batch})
   endforeach()
 endfunction()

@@ -3,7 +3,6 @@
 #   faultline_room(checker DEPENDS history)             library faultline::checker from ./*.cpp, public face ./faultline/
 #   faultline_room(base DIR base SOURCES_FROM . extra)  sources from the named folders, relative to DIR
 #   faultline_room(cli APART a.cpp b.cpp)               these make a second batch of their folder, see FaultlineCompile.cmake
-#   faultline_room(reports TOGETHER html+text)          these folders make one batch in a user's build
 #   faultline_room(redis TARGET DEPENDS live)           a system under test, which the command line links
 #   faultline_program(faultline main.cpp DEPENDS cli)   an executable from one file; its room is a library, so that tests reach it
 #   faultline_tests(history DEPENDS history)            one GoogleTest binary from tests/<folder>/*.cpp
@@ -21,7 +20,7 @@ get_filename_component(FAULTLINE_ROOT "${CMAKE_CURRENT_LIST_DIR}" DIRECTORY)
 set_property(GLOBAL PROPERTY FAULTLINE_EXPORTED "")
 
 function(faultline_room name)
-  cmake_parse_arguments(ROOM "EXPORTED;TARGET;HOT;LIGHT;WAITS" "DIR;EXCEPT" "SOURCES_FROM;DEPENDS;PRIVATE;APART;TOGETHER" ${ARGN})
+  cmake_parse_arguments(ROOM "EXPORTED;TARGET;HOT;LIGHT;WAITS" "DIR;EXCEPT" "SOURCES_FROM;DEPENDS;PRIVATE;APART" ${ARGN})
   get_filename_component(dir "./${ROOM_DIR}" ABSOLUTE)
   if(NOT ROOM_SOURCES_FROM)
     set(ROOM_SOURCES_FROM ".")
@@ -38,11 +37,7 @@ function(faultline_room name)
   set(target "faultline_${name}")
   add_library(${target} STATIC ${sources})
   target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:faultline_flags> ${ROOM_PRIVATE})
-  # What is well optimised gains little by larger batches, and its flattened functions would swallow their new neighbours.
-  if(FAULTLINE_TESTS OR (FAULTLINE_OPTIMISED AND NOT (ROOM_LIGHT OR ROOM_WAITS)))
-    set(ROOM_TOGETHER "")
-  endif()
-  faultline_batch(${target} "${dir}" APART ${ROOM_APART} TOGETHER ${ROOM_TOGETHER})
+  faultline_batch(${target} "${dir}" APART ${ROOM_APART})
   if(ROOM_WAITS OR (ROOM_LIGHT AND CMAKE_BUILD_TYPE STREQUAL "Dev"))
     faultline_optimise(${target} g system)
   elseif(ROOM_LIGHT)

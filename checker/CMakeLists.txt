@@ -6,7 +6,5 @@ find_package(nlohmann_json REQUIRED)
 faultline_room(checker EXPORTED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
                                              monitors/sets proof explain explain/classes online txn txn/verifier weak
                APART engines.cpp proof/brute_force.cpp proof/judged_model.cpp register/search.cpp
-               TOGETHER checker+checker_apart+models+search+foresight+online+register
-                        monitors+containers+counters+sets+txn+weak+explain+classes+register_apart proof+proof_apart+verifier
                DEPENDS history
                PRIVATE fmt::fmt Threads::Threads $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

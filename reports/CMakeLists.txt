@@ -1,7 +1,7 @@
 find_package(fmt REQUIRED)
 find_package(ZLIB REQUIRED)
 faultline_room(reports EXPORTED LIGHT SOURCES_FROM . run text html pictures page_data campaign
-               TOGETHER reports+run+text+html+pictures+page_data+campaign DEPENDS checker PRIVATE fmt::fmt ZLIB::ZLIB)
+               DEPENDS checker PRIVATE fmt::fmt ZLIB::ZLIB)
 
 # The built shell is part of the tree, so that no build needs node; see web/README.md for how it is made.
 set(shell_source "${CMAKE_CURRENT_BINARY_DIR}/shell.cpp")

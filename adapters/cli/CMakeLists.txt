@@ -11,7 +11,7 @@ endif()
 configure_file(version.hpp.in generated/version.hpp @ONLY)
 
 # What judging a file needs. Of the targets it knows the facts alone.
-faultline_room(cli_check EXPORTED LIGHT SOURCES_FROM . options check TOGETHER cli+options+check
+faultline_room(cli_check EXPORTED LIGHT SOURCES_FROM . options check
                DEPENDS history checker workloads nemesis reports
                PRIVATE fmt::fmt tomlplusplus::tomlplusplus
                        $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> $<BUILD_INTERFACE:CLI11::CLI11> $<BUILD_INTERFACE:Boost::headers>)
@@ -30,7 +30,7 @@ endif()
 
 # What a live run needs.
 get_property(targets GLOBAL PROPERTY FAULTLINE_TARGETS)
-faultline_room(cli_run WAITS SOURCES_FROM run run_folder deterministic targets TOGETHER run+run_folder+deterministic+targets
+faultline_room(cli_run WAITS SOURCES_FROM run run_folder deterministic targets
                DEPENDS cli_check live remote containers systems ${targets}
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 

@@ -51,31 +51,6 @@ class Lint(unittest.TestCase):
             self.assertEqual(done.returncode, code, done.stdout)
         self.assertIn('Incompatible types', done.stdout)
 
-    def test_private_names_that_clash_only_in_a_batch_of_several_folders(self):
-        self.write('history/a.cpp', 'namespace { int limit = 1; }\n')
-        self.write('history/json/b.cpp', 'namespace { int bound = 2; }\n')
-        self.write('CMakeLists.txt', 'cmake_minimum_required(VERSION 3.25)\nproject(tiny CXX)\nset(CMAKE_UNITY_BUILD ON)\n'
-                                     'set(CMAKE_EXPORT_COMPILE_COMMANDS ON)\nadd_library(history history/a.cpp history/json/b.cpp)\n')
-        shutil.copy(ROOT / 'CMakePresets.json', self.root)
-        self.assertEqual(self.lint('batches').returncode, 0)
-        self.write('history/json/b.cpp', 'namespace { int limit = 2; }\n')
-        done = self.lint('batches')
-        self.assertEqual(done.returncode, 1)
-        self.assertIn('redefinition', done.stdout)
-
-    def test_a_private_function_that_takes_the_calls_of_another_file_in_its_batch(self):
-        self.write('b.cpp', 'namespace faultline { static int limit(long) { return 1; } int ask() { return limit(0); } }\n')
-        for build, batches in (('tested', ['a', 'b']), ('joined', ['ab'])):
-            units = [self.write(f'{build}/history/Unity/{batch}.cxx', ''.join(f'#include "{self.root}/{name}.cpp"\n' for name in batch))
-                     for batch in batches]
-            self.write(f'{build}/compile_commands.json', json.dumps([{'file': str(unit), 'command': 'c++'} for unit in units]))
-        for name, code, words in (('bound', 0, ' 0 call others'), ('limit', 1, ' 1 call others')):
-            self.write('a.cpp', f'namespace faultline {{ static int {name}(int) {{ return 2; }} }}\n')
-            done = subprocess.run([ROOT / 'tests/tidy/same_calls.py', 'tested', 'joined', 'history'], cwd=self.root, capture_output=True,
-                                  text=True, check=False)
-            self.assertEqual(done.returncode, code, done.stderr)
-            self.assertIn(words, done.stdout)
-
 
 if __name__ == '__main__':
     unittest.main()
