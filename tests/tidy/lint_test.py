@@ -30,8 +30,8 @@ class Lint(unittest.TestCase):
         path.write_text(text)
         return path
 
-    def lint(self, language):
-        return subprocess.run([self.root / 'tests/lint', '--since', 'HEAD', language], capture_output=True, text=True, check=False)
+    def lint(self, language, since='HEAD'):
+        return subprocess.run([self.root / 'tests/lint', '--since', since, language], capture_output=True, text=True, check=False)
 
     def test_each_language(self):
         for language, name, text, finding in (('cpp', 'history/a.hpp', '// Changed.\n' + HALF, 'bugprone-integer-division'),
@@ -43,6 +43,20 @@ class Lint(unittest.TestCase):
                 done = self.lint(language)
                 self.assertEqual(done.returncode, 1)
                 self.assertIn(finding, done.stdout)
+
+    def test_every_file_is_checked_where_the_base_commit_is_missing(self):
+        self.assertIn('bugprone-integer-division', self.lint('cpp', since='0123abc').stdout)
+        shutil.rmtree(self.root / '.git')
+        self.assertEqual(self.lint('cpp').returncode, 1)
+
+    def test_files_that_the_build_does_not_compile_are_checked(self):
+        for name in ('tests/bench/speed.cpp', 'history/unused.hpp', 'adapters/starter.cc'):
+            for text, code in (('int one() { return 1; }\n', 0), (HALF, 1), ('#include "missing.hpp"\n', 1)):
+                with self.subTest(name=name, text=text):
+                    path = self.write(name, text)
+                    done = self.lint('cpp')
+                    path.unlink()
+                    self.assertEqual(done.returncode, code, done.stdout)
 
     def test_types_of_python_outside_the_tests(self):
         for name, code in (('tests/tool.py', 0), ('adapters/tool.py', 1)):
