@@ -4,7 +4,7 @@ project(faultline VERSION 0.1.0 LANGUAGES CXX
 
 option(FAULTLINE_TESTS "Build the tests" OFF)
 option(FAULTLINE_BENCH "Build the benchmarks" OFF)
-option(FAULTLINE_SANITIZE "Build with AddressSanitizer and UndefinedBehaviorSanitizer" OFF)
+set(FAULTLINE_SANITIZE OFF CACHE STRING "AddressSanitizer and UndefinedBehaviorSanitizer: OFF; core, for parsers and the checker; ON; or thorough")
 
 set(parts libraries)
 if(PROJECT_IS_TOP_LEVEL)

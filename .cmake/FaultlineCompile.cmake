@@ -42,6 +42,7 @@ endif()
 if(FAULTLINE_SANITIZE)
   add_compile_options(-fsanitize=address,undefined -fno-sanitize-recover=all)
   add_link_options(-fsanitize=address,undefined)
+  add_compile_definitions(FL_LINKS_SANITIZERS)
   # The checks that are left out double the time to compile, and a trap or AddressSanitizer shows most of what they find. Line numbers in
   # its reports, beside the names of functions, cost a tenth more. The preset `thorough` has both.
   if(FAULTLINE_SANITIZE STREQUAL "thorough")
@@ -56,6 +57,15 @@ if(FAULTLINE_MOLD AND CMAKE_BUILD_TYPE STREQUAL "Dev")
   add_link_options(-fuse-ld=mold)
 endif()
 
+# ccache needs these settings to cache what is compiled behind precompiled headers. CCACHE_DISABLE=1 switches it off.
+if(FAULTLINE_TESTS AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  find_program(ccache_program ccache NO_CACHE)
+  if(ccache_program)
+    set(FAULTLINE_USES_CCACHE ON)
+    set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros CCACHE_DEPEND=1 ${ccache_program})
+  endif()
+endif()
+
 option(FAULTLINE_BATCHES "Compile the sources of a folder as one" ON)
 
 set(FAULTLINE_HEADERS_standard <algorithm> <array> <atomic> <charconv> <chrono> <cmath> <deque> <functional> <map> <memory> <optional>
@@ -64,18 +74,23 @@ set(FAULTLINE_HEADERS_system ${FAULTLINE_HEADERS_standard} <filesystem> <fstream
 set(FAULTLINE_HEADERS_tests ${FAULTLINE_HEADERS_standard} <filesystem> <fstream> <mutex> <thread> <gtest/gtest.h>)
 
 # Optimises the target at `level` (3, 2, 1 or g) and lets it share the precompiled FAULTLINE_HEADERS_<headers> with others of that level.
+#
+# Sanitizers double the time to compile. FAULTLINE_SANITIZE says which targets have them: `core`, those that are marked SANITIZED;
+# ON, all but the code of the tests, whose oracles they would slow down; `thorough`, all.
 function(faultline_optimise target level headers)
+  cmake_parse_arguments(TARGET "SANITIZED" "" "" ${ARGN})
   set(option $<$<CONFIG:Release,Dev>:-O${level}>)
-  # The code of the tests themselves has sanitizers in the preset `thorough` alone: they double its time to compile, and slow its oracles.
-  if(headers STREQUAL "tests" AND NOT FAULTLINE_SANITIZE STREQUAL "thorough")
+  set(shared faultline_headers_${headers}_${level})
+  if((FAULTLINE_SANITIZE STREQUAL "core" AND NOT TARGET_SANITIZED)
+     OR (headers STREQUAL "tests" AND NOT FAULTLINE_SANITIZE STREQUAL "thorough"))
     list(APPEND option -fno-sanitize=all $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>)
+    string(APPEND shared _plain)
   endif()
   target_compile_options(${target} PRIVATE ${option})
-  # A compiler cache cannot look into precompiled headers.
-  if(CMAKE_CXX_COMPILER_LAUNCHER)
+  # A user's own compiler cache may not handle precompiled headers.
+  if(CMAKE_CXX_COMPILER_LAUNCHER AND NOT FAULTLINE_USES_CCACHE)
     return()
   endif()
-  set(shared faultline_headers_${headers}_${level})
   if(NOT TARGET ${shared})
     file(CONFIGURE OUTPUT "${CMAKE_BINARY_DIR}/empty.cpp" CONTENT "")
     add_library(${shared} OBJECT EXCLUDE_FROM_ALL "${CMAKE_BINARY_DIR}/empty.cpp")

@@ -4,6 +4,7 @@
 #   faultline_room(base DIR base SOURCES_FROM . extra)  sources from the named folders, relative to DIR
 #   faultline_room(cli APART a.cpp b.cpp)               these make a second batch of their folder, see FaultlineCompile.cmake
 #   faultline_room(redis TARGET DEPENDS live)           a system under test, which the command line links
+#   faultline_room(history SANITIZED)                   a parser or the checker: it has sanitizers in the default tier of tests, too
 #   faultline_program(faultline main.cpp DEPENDS cli)   an executable from one file; its room is a library, so that tests reach it
 #   faultline_tests(history DEPENDS history)            one GoogleTest binary from tests/<folder>/*.cpp
 #
@@ -20,7 +21,7 @@ get_filename_component(FAULTLINE_ROOT "${CMAKE_CURRENT_LIST_DIR}" DIRECTORY)
 set_property(GLOBAL PROPERTY FAULTLINE_EXPORTED "")
 
 function(faultline_room name)
-  cmake_parse_arguments(ROOM "EXPORTED;TARGET;HOT;LIGHT;WAITS" "DIR;EXCEPT" "SOURCES_FROM;DEPENDS;PRIVATE;APART" ${ARGN})
+  cmake_parse_arguments(ROOM "EXPORTED;TARGET;HOT;LIGHT;WAITS;SANITIZED" "DIR;EXCEPT" "SOURCES_FROM;DEPENDS;PRIVATE;APART" ${ARGN})
   get_filename_component(dir "./${ROOM_DIR}" ABSOLUTE)
   if(NOT ROOM_SOURCES_FROM)
     set(ROOM_SOURCES_FROM ".")
@@ -38,16 +39,20 @@ function(faultline_room name)
   add_library(${target} STATIC ${sources})
   target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:faultline_flags> ${ROOM_PRIVATE})
   faultline_batch(${target} "${dir}" APART ${ROOM_APART})
+  set(sanitized "")
+  if(ROOM_SANITIZED)
+    set(sanitized SANITIZED)
+  endif()
   if(ROOM_WAITS OR (ROOM_LIGHT AND CMAKE_BUILD_TYPE STREQUAL "Dev"))
-    faultline_optimise(${target} g system)
+    faultline_optimise(${target} g system ${sanitized})
   elseif(ROOM_LIGHT)
-    faultline_optimise(${target} 1 system)
+    faultline_optimise(${target} 1 system ${sanitized})
   elseif(CMAKE_BUILD_TYPE STREQUAL "Dev")
-    faultline_optimise(${target} 1 standard)
+    faultline_optimise(${target} 1 standard ${sanitized})
   elseif(ROOM_HOT)
-    faultline_optimise(${target} 3 standard)
+    faultline_optimise(${target} 3 standard ${sanitized})
   else()
-    faultline_optimise(${target} 2 standard)
+    faultline_optimise(${target} 2 standard ${sanitized})
   endif()
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
   add_library(faultline::${name} ALIAS ${target})
@@ -122,9 +127,15 @@ function(faultline_tests name)
                        PROPERTIES TIMEOUT ${TESTS_TIMEOUT} PROCESSORS ${slots} ${TESTS_PROPERTIES})
 endfunction()
 
-# Each method test_… of these files NAME_test.py is a test; see tests/support/as_a_user.py.
+# Each method test_… of these files NAME_test.py is a test; see tests/support/as_a_user.py. PROGRAM names another faultline than this
+# build's, ENVIRONMENT more variables, and FIXTURE what has to run first.
 function(faultline_user_tests prefix)
-  foreach(name IN LISTS ARGN)
+  cmake_parse_arguments(TESTS "" "PROGRAM;FIXTURE" "ENVIRONMENT" ${ARGN})
+  if(NOT TESTS_PROGRAM)
+    set(TESTS_PROGRAM ${CMAKE_BINARY_DIR}/bin/faultline)
+  endif()
+  list(APPEND TESTS_ENVIRONMENT FAULTLINE=${TESTS_PROGRAM} PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support)
+  foreach(name IN LISTS TESTS_UNPARSED_ARGUMENTS)
     set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${name}_test.py)
     file(STRINGS ${name}_test.py methods REGEX "^    def test_")
     list(TRANSFORM methods REPLACE "^    def test_([a-z0-9_]+).*" "\\1")
@@ -132,7 +143,7 @@ function(faultline_user_tests prefix)
       add_test(NAME ${prefix}.${name}.${method} COMMAND Python3::Interpreter -B -m unittest -v -k *.test_${method} ${name}_test
                WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
       set_tests_properties(${prefix}.${name}.${method} PROPERTIES TIMEOUT 900 SKIP_REGULAR_EXPRESSION "OK \\(skipped="
-                           ENVIRONMENT "FAULTLINE=${CMAKE_BINARY_DIR}/bin/faultline;PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support")
+                           ENVIRONMENT "${TESTS_ENVIRONMENT}" FIXTURES_REQUIRED "${TESTS_FIXTURE}")
     endforeach()
   endforeach()
 endfunction()

@@ -3,7 +3,7 @@
 # txn/: transactions, with a verifier of their own; weak/: levels below linearizability.
 # Verifiers share no batch with what they verify.
 find_package(nlohmann_json REQUIRED)
-faultline_room(checker EXPORTED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
+faultline_room(checker EXPORTED SANITIZED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
                                              monitors/sets proof explain explain/classes online txn txn/verifier weak
                APART engines.cpp proof/brute_force.cpp proof/judged_model.cpp register/search.cpp
                DEPENDS history

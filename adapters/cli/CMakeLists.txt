@@ -11,7 +11,7 @@ endif()
 configure_file(version.hpp.in generated/version.hpp @ONLY)
 
 # What judging a file needs. Of the targets it knows the facts alone.
-faultline_room(cli_check EXPORTED LIGHT SOURCES_FROM . options check
+faultline_room(cli_check EXPORTED LIGHT SANITIZED SOURCES_FROM . options check
                DEPENDS history checker workloads nemesis reports
                PRIVATE fmt::fmt tomlplusplus::tomlplusplus
                        $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> $<BUILD_INTERFACE:CLI11::CLI11> $<BUILD_INTERFACE:Boost::headers>)

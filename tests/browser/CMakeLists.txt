@@ -13,6 +13,12 @@ add_test(NAME browser.pages COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/pages_test.sh" 
 set_tests_properties(browser.pages PROPERTIES FIXTURES_REQUIRED node_modules SKIP_RETURN_CODE ${skipped} TIMEOUT 900 PROCESSORS 2
                      COST 120)
 
+add_test(NAME browser.a_stale_read_is_explained
+         COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/pages_test.sh" "$<TARGET_FILE:reports_test>" "${web}" "${CMAKE_BINARY_DIR}/browser-one"
+                 "$<TARGET_FILE:faultline>" stale-read)
+set_tests_properties(browser.a_stale_read_is_explained PROPERTIES FIXTURES_REQUIRED node_modules SKIP_RETURN_CODE ${skipped} TIMEOUT 300
+                     PROCESSORS 2)
+
 add_test(NAME browser.site COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/site_test.sh" "$<TARGET_FILE:faultline>" "${web}"
                                    "${PROJECT_SOURCE_DIR}/tests/adapters/cli/old-run" "${CMAKE_BINARY_DIR}/browser-site")
 set_tests_properties(browser.site PROPERTIES FIXTURES_REQUIRED node_modules SKIP_RETURN_CODE ${skipped} TIMEOUT 900 PROCESSORS 2)

@@ -1,4 +1,4 @@
-// answers_test.mjs FAULTLINE PAGES SCREENSHOTS: for each kind of outcome, the first screen says what happened, since when, why, and what to type.
+// answers_test.mjs FAULTLINE PAGES SCREENSHOTS [OUTCOME]: for each kind of outcome, the first screen says what happened, since when, why, and what to type.
 // All words of each page are in golden/; FL_REWRITE=1 rewrites those.
 import assert from 'node:assert/strict';
 import {spawnSync} from 'node:child_process';
@@ -7,7 +7,7 @@ import {join} from 'node:path';
 import {test} from 'node:test';
 import {axe, launch, open} from './chromium.mjs';
 
-const [faultline, pages, screenshots] = process.argv.slice(2);
+const [faultline, pages, screenshots, only] = process.argv.slice(2);
 const answers = {
   'stale-read': [/read r7 = 3 from n1/, /11.6 s into the run/, /partition n1 \| n2 n3/],
   'lost-write': [/Acknowledged write 16 is gone after n1 lost power/, /into the run/, /3 pages/],
@@ -39,7 +39,7 @@ const firstScreen = page => page.evaluate(() => {
 });
 
 const browser = await launch();
-for (const [name, patterns] of Object.entries(answers)) {
+for (const [name, patterns] of only ? [[only, answers[only]]] : Object.entries(answers)) {
   await test(name, async () => {
     // As Jenkins serves it.
     const bare = await open(browser, pathOf(name), {script: false});

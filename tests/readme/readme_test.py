@@ -67,7 +67,7 @@ def run_all(folder, environment, text, cluster):
     failed = 0
     for command in commands(text):
         bare = command.split('   #')[0].rstrip()
-        if bare == RUNS_THIS_TEST:
+        if bare.startswith(RUNS_THIS_TEST):
             continue
         stated = re.search(r'# exit (\d+)', command)
         expected = int(stated.group(1)) if stated else 0

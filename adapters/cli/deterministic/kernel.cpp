@@ -23,7 +23,7 @@ namespace faultline::cli {
 namespace fs = std::filesystem;
 
 Result<void> can_be_deterministic() {
-#if defined(__SANITIZE_ADDRESS__)
+#if defined(__SANITIZE_ADDRESS__) || defined(FL_LINKS_SANITIZERS)
   return Error::environment("--deterministic: programs with AddressSanitizer do not run in the guest",
                             "use a build without it");
 #elif defined(__x86_64__)

@@ -1,1 +1,1 @@
-faultline_room(raft_gateway HOT DEPENDS raft_kv)
+faultline_room(raft_gateway HOT SANITIZED DEPENDS raft_kv)

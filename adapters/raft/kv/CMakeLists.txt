@@ -1,1 +1,1 @@
-faultline_room(raft_kv HOT DEPENDS raft_core)
+faultline_room(raft_kv HOT SANITIZED DEPENDS raft_core)

@@ -2,4 +2,4 @@
 if(FAULTLINE_PARTS STREQUAL "portable")
   set(without EXCEPT posix_disk.cpp)
 endif()
-faultline_room(raft_storage HOT ${without} DEPENDS raft_core PRIVATE fmt::fmt)
+faultline_room(raft_storage HOT SANITIZED ${without} DEPENDS raft_core PRIVATE fmt::fmt)

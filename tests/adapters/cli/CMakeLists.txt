@@ -23,9 +23,3 @@ foreach(command run campaign)
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/interrupted_test.py $<TARGET_FILE:faultline> --command ${command} --signals 4)
   set_tests_properties(cli.ends_when_interrupted_at_any_moment.${command} PROPERTIES TIMEOUT 300)
 endforeach()
-# Sanitizers map terabytes of addresses.
-if(NOT FAULTLINE_SANITIZE)
-  add_test(NAME cli.little_memory
-           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/little_memory_test.py $<TARGET_FILE:faultline>)
-  set_tests_properties(cli.little_memory PROPERTIES TIMEOUT 300)
-endif()

@@ -1,56 +1,13 @@
-"""Runs in the guest. They need FAULTLINE_KERNEL and a build without sanitizers: tests/bench/deterministic. SEEDS=200 widens the first."""
-import json
-import os
-import unittest
-
+"""The options that --deterministic refuses. tests/release/deterministic_test.py has the runs in the guest."""
 from as_a_user import AsAUser
-
-needs_guest = unittest.skipUnless('FAULTLINE_KERNEL' in os.environ, 'needs the guest')
-RUN = 'faultline run --deterministic --rate 30/s --concurrency 6 --keys 2 --operation-timeout 1s'
-SAME = 'the same to the last byte'
 
 
 class Deterministic(AsAUser):
-    def setUp(self):
-        super().setUp()
-        self.environment['FAULTLINE_KERNEL'] = os.environ.get('FAULTLINE_KERNEL', '')
-
     def test_what_reaches_outside_is_refused(self):
-        self.expect(f'{RUN} --mark marks', 64, 'nothing outside takes part')
-        self.expect(f'{RUN} --nemesis power --set nemesis.power.mechanism=image', 64, 'no block devices')
+        self.expect('faultline run --deterministic --mark marks', 64, 'nothing outside takes part')
+        self.expect('faultline run --deterministic --nemesis power --set nemesis.power.mechanism=image', 64, 'no block devices')
 
-    @needs_guest
-    def test_a_seed_repeats_under_every_fault(self):
-        self.sh('faultline init mykv --client python')
-        hashes = []
-        for seed in range(int(os.environ.get('SEEDS', '1'))):
-            for system in '--target raft', '--target etcd', '--system mykv':
-                self.sh(f'{RUN} {system} --seed {seed} --time-limit 6s --nemesis partition,packet,clog,pause,clock,pressure,power', None)
-                self.assertIn(self.code, (0, 1, 2), self.said)
-                hashes.append(json.loads(self.read('runs/latest/verdict.json'))['versions']['hash'])
-                self.expect('faultline replay runs/latest', self.code, SAME)
-        self.assertEqual(len(set(hashes)), len(hashes))
-
-    @needs_guest
-    def test_a_failure_of_an_ordinary_user_repeats_and_shrinks_and_a_difference_is_told(self):
-        if os.getuid() == 0:
-            self.folder.chmod(0o777)
-            self.prefix = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups']
-        cut = self.schedule((0.2, 3, {'kind': 'partition', 'parameters': {'shape': 'primaries'}}))
-        self.sh(f'cp $(type -P raftd) .; {RUN} --binary ./raftd --reads local --seed 1 --time-limit 3s {cut}', 1)
-        self.assertIn('is cut off', json.loads(self.read('runs/latest/verdict.json'))['story'][0])
-        self.expect('faultline replay runs/latest', 1, SAME)
-        self.expect('faultline shrink runs/latest --faults --candidates 1', 1, 'counts as passing after 1')
-        self.edit('runs/latest/run.toml', 'seed = 1', 'seed = 2')
-        self.expect('echo >>raftd; faultline replay runs/latest', 3, 'not the recorded run: what differs is file .*raftd')
-
-    @needs_guest
-    def test_a_program_that_spins_is_named(self):
-        self.write('s.toml', 'node.start = ["python3", "-c", "while True: pass"]\nclient.run = ["cat"]\n')
-        self.expect(f'{RUN} --system s.toml --nemesis none', 3, 'python3 spins')
-
-    @needs_guest
-    def test_a_campaign_says_its_speed(self):
-        self.write('c.toml', 'name = "c"\ntargets.e = { target = "etcd", nodes = 1, time-limit = "1s", rate = "30/s" }\n'
-                             'matrix = { target = "e", workload = "register", nemesis = "none", seeds = "1..2" }\n')
-        self.expect('faultline campaign c.toml --deterministic --parallel 2', 0, '2 of them live.*virtual seconds of workload per second')
+    def test_a_build_with_sanitizers_says_that_it_cannot_boot_the_guest(self):
+        if 'libasan' not in self.sh('ldd $(type -P faultline)'):
+            self.skipTest('this build has no sanitizers')
+        self.expect('faultline run --deterministic', 3, 'AddressSanitizer')

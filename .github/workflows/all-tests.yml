@@ -1,0 +1,30 @@
+# Every night: all tests, under sanitizers, and the optimised build. They need root, namespaces, loop devices and ptrace.
+name: all tests
+on:
+  schedule:
+    - cron: "43 1 * * *"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  all:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: debian:12
+      # --init reaps the daemons that the tests kill; /dev shows new loop devices.
+      options: --privileged --init --volume /dev:/dev
+    steps:
+      - name: Install git, so that the checkout has the history that the linter compares with
+        run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - run: ./tests/run --all
+        env:
+          CI: "true"
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with:
+          name: results
+          path: build/sanitized/junit.xml

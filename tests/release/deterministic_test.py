@@ -1,0 +1,49 @@
+"""Runs in the guest, whose kernel FAULTLINE_KERNEL names. SEEDS=200 widens the first test: see tests/bench/deterministic."""
+import json
+import os
+import unittest
+
+from as_a_user import AsAUser
+
+KERNEL = os.environ['FAULTLINE_KERNEL']
+RUN = 'faultline run --deterministic --rate 30/s --concurrency 6 --keys 2 --operation-timeout 1s'
+SAME = 'the same to the last byte'
+
+
+@unittest.skipUnless(os.path.exists(KERNEL), "the guest's kernel was not built")
+class Deterministic(AsAUser):
+    def setUp(self):
+        super().setUp()
+        self.environment['FAULTLINE_KERNEL'] = KERNEL
+
+    def test_a_seed_repeats_under_every_fault(self):
+        self.sh('faultline init mykv --client python')
+        hashes = []
+        for seed in range(int(os.environ.get('SEEDS', '1'))):
+            for system in '--target raft', '--target etcd', '--system mykv':
+                self.sh(f'{RUN} {system} --seed {seed} --time-limit 6s --nemesis partition,packet,clog,pause,clock,pressure,power', None)
+                self.assertIn(self.code, (0, 1, 2), self.said)
+                hashes.append(json.loads(self.read('runs/latest/verdict.json'))['versions']['hash'])
+                self.expect('faultline replay runs/latest', self.code, SAME)
+        self.assertEqual(len(set(hashes)), len(hashes))
+
+    def test_a_failure_of_an_ordinary_user_repeats_and_shrinks_and_a_difference_is_told(self):
+        if os.getuid() == 0:
+            self.folder.chmod(0o777)
+            self.prefix = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups']
+        cut = self.schedule((0.2, 3, {'kind': 'partition', 'parameters': {'shape': 'primaries'}}))
+        self.sh(f'cp $(type -P raftd) .; {RUN} --binary ./raftd --reads local --seed 1 --time-limit 3s {cut}', 1)
+        self.assertIn('is cut off', json.loads(self.read('runs/latest/verdict.json'))['story'][0])
+        self.expect('faultline replay runs/latest', 1, SAME)
+        self.expect('faultline shrink runs/latest --faults --candidates 1', 1, 'counts as passing after 1')
+        self.edit('runs/latest/run.toml', 'seed = 1', 'seed = 2')
+        self.expect('echo >>raftd; faultline replay runs/latest', 3, 'not the recorded run: what differs is file .*raftd')
+
+    def test_a_program_that_spins_is_named(self):
+        self.write('s.toml', 'node.start = ["python3", "-c", "while True: pass"]\nclient.run = ["cat"]\n')
+        self.expect(f'{RUN} --system s.toml --nemesis none', 3, 'python3 spins')
+
+    def test_a_campaign_says_its_speed(self):
+        self.write('c.toml', 'name = "c"\ntargets.e = { target = "etcd", nodes = 1, time-limit = "1s", rate = "30/s" }\n'
+                             'matrix = { target = "e", workload = "register", nemesis = "none", seeds = "1..2" }\n')
+        self.expect('faultline campaign c.toml --deterministic --parallel 2', 0, '2 of them live.*virtual seconds of workload per second')

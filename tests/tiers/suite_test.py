@@ -1,0 +1,88 @@
+"""tests/run on a tiny project of the same shape, with the real cmake, ctest and git."""
+import os
+import re
+import shutil
+
+from as_a_user import ROOT, AsAUser
+
+PROJECT = r'''
+cmake_minimum_required(VERSION 3.25)
+project(tiny NONE)
+enable_testing()
+foreach(name quick.one quick.two remote.one remote.two pages.one)
+  add_test(NAME ${name} COMMAND sh -c "touch ${CMAKE_SOURCE_DIR}/build/ran-${name}; . ${CMAKE_SOURCE_DIR}/body")
+  set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77 ENVIRONMENT NAME=${name})
+endforeach()
+'''
+TABLE = '''
+common = ["support"]
+slow.remote = { tests = ["remote.*"], paths = ["live/remote"], packages = ["ssh"] }
+slow.pages = { tests = ["pages.one"], paths = ["web"] }
+accepted-skip = [{ tests = "quick.t*", reason = "no corpus" }]
+'''
+QUICK = ['quick.one', 'quick.two']
+
+
+class Suite(AsAUser):
+    def setUp(self):
+        super().setUp()
+        for name, text in {'CMakeLists.txt': PROJECT, 'tests/tiers/tiers.toml': TABLE, '.gitignore': 'build\n', 'body': '',
+                           '.ci/install': '#!/bin/sh\nmkdir -p build; echo "$@" >build/installed\n',
+                           'live/remote/a': '', 'live/remote2/a': '', 'web/a': '', 'support/a': ''}.items():
+            self.write(name, text)
+        for name in ('tests/run', 'tests/tiers/suite.py', '.ci/run', '.ci/jobs', 'CMakePresets.json'):
+            shutil.copy(ROOT / name, self.folder / name)
+        self.sh('chmod +x .ci/install; git init -q; git config user.name test; git config user.email test@localhost; '
+                'git add .; git commit -qm Begin')
+
+    def ran(self, command):
+        self.sh(f'rm -f build/ran-*; {command}')
+        return sorted(path.name.removeprefix('ran-') for path in self.folder.glob('build/ran-*'))
+
+    def test_the_default_tier_leaves_out_slow_tests_and_their_packages(self):
+        self.assertEqual(self.ran('.ci/run'), QUICK)
+        self.assertEqual(self.read('build/installed'), 'test\n')
+        self.assertEqual(self.ran('tests/run -E one'), ['quick.two'])
+        self.expect('tests/run -R remote', 1, 'No tests were found')
+
+    def test_all_runs_every_test_in_the_sanitized_build(self):
+        self.assertEqual(self.ran('tests/run --all'), ['pages.one', *QUICK, 'remote.one', 'remote.two'])
+        self.assertEqual(self.read('build/installed'), 'test ssh\n')
+        self.assertRegex(self.read('build/sanitized/CMakeCache.txt'), re.compile('^FAULTLINE_SANITIZE:.*=ON$', re.M))
+
+    def test_changed_adds_the_slow_tests_of_directories_that_differ(self):
+        self.assertEqual(self.ran('echo >live/remote2/a; tests/run --changed'), QUICK)
+        self.assertEqual(self.ran('touch "web/new é"; tests/run --changed'), ['pages.one', *QUICK])
+        self.assertEqual(self.ran('git add .; git commit -qm Pages; tests/run --changed'), QUICK)
+        self.assertEqual(self.ran('tests/run --changed HEAD~ -R one'), ['pages.one', 'quick.one'])
+        self.assertEqual(self.ran('git mv live/remote/a live/a; tests/run --changed'), [*QUICK, 'remote.one', 'remote.two'])
+        self.assertEqual(self.read('build/installed'), 'test ssh\n')
+        self.assertEqual(len(self.ran('git reset -q --hard; echo >support/a; tests/run --changed')), 5)
+
+    def test_changed_compares_with_the_upstream_branch_by_default(self):
+        self.sh('git checkout -q --track -b topic; echo >web/a; git commit -qam Pages')
+        self.assertEqual(self.ran('tests/run --changed'), ['pages.one', *QUICK])
+
+    def test_bad_usage_is_refused_before_anything_is_built(self):
+        self.expect('tests/run --changed nowhere', 64, 'nowhere is not a commit')
+        self.expect('tests/run --changed web', 64, 'web is not a commit')
+        self.expect('tests/run --all --changed', 64, 'not allowed with')
+        self.assertFalse((self.folder / 'build/dev').exists())
+
+    def test_the_output_of_a_failure_is_repeated_at_the_end(self):
+        self.write('body', '[ $NAME = quick.two ] || { printf "the \\033[1mcause \\377\\n"; exit 1; }')
+        self.expect('tests/run 2>&1', 1, 'FAILED quick.one the .*cause.* 1 passed, 0 skipped, 1 failed$')
+
+    def test_a_skip_is_reported_with_its_reason(self):
+        for printed in (r'a.cpp:1: Skipped\nno root\n', "test_a (a.A.test_a) ... skipped 'no root'", 'skipped: no root'):
+            self.write('body', f'[ $NAME = quick.two ] || {{ printf "{printed}"; exit 77; }}')
+            self.expect('tests/run', 0, 'skipped quick.one: no root 1 passed, 1 skipped, 0 failed$')
+
+    def test_as_root_in_ci_only_listed_skips_pass_and_the_table_must_be_current(self):
+        if os.geteuid() != 0:
+            self.skipTest('this test needs root')
+        for name, reason, code in (('quick.two', 'no corpus', 0), ('quick.two', 'no etcd', 1), ('quick.one', 'no corpus', 1)):
+            self.write('body', f'[ $NAME != {name} ] || {{ echo "skipped: {reason}"; exit 77; }}')
+            self.expect('.ci/run', code, f'{"UNEXPECTED SKIP" if code else "skipped"} {name}: {reason}')
+        self.edit('CMakeLists.txt', 'pages.one', 'pages.renamed')
+        self.expect('rm -r web; .ci/run', 1, 'do not exist: pages.one, web')
