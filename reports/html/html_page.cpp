@@ -9,12 +9,12 @@
 #include <string>
 
 #include "facts.hpp"
+#include "history/base/sha256.hpp"
 #include "html_parts.hpp"
 #include "html_writer.hpp"
 #include "isolation.hpp"
 #include "page_data/page_data.hpp"
 #include "palette.hpp"
-#include "sha256.hpp"
 #include "shell.hpp"
 #include "story.hpp"
 #include "style_sheet.hpp"

@@ -3,8 +3,8 @@
 
 #include <faultline/report.hpp>
 
+#include "history/base/sha256.hpp"
 #include "html_writer.hpp"
-#include "sha256.hpp"
 #include "shell.hpp"
 #include "style_sheet.hpp"
 

@@ -7,7 +7,7 @@
 #include <array>
 #include <span>
 
-#include "sha256.hpp"
+#include "history/base/sha256.hpp"
 
 namespace faultline::reports {
 

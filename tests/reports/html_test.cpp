@@ -1,7 +1,7 @@
 // The page as a document: well-formed, accessible in structure, consistent with verdict.json, and closed to everything outside.
+#include "history/base/sha256.hpp"
 #include "markup.hpp"
 #include "reports/html/style_sheet.hpp"
-#include "reports/sha256.hpp"
 #include "reports/story.hpp"
 #include "samples.hpp"
 
@@ -80,7 +80,7 @@ TEST(Html, LoadsNothingAndItsPolicyNamesTheStyleSheet) {
     ASSERT_EQ(scripts.size(), 2U) << page.name;
     EXPECT_EQ(attribute(*scripts[0], "type"), "application/octet-stream;base64") << page.name;
     EXPECT_TRUE(scripts[1]->attributes.empty()) << page.name;
-    const auto hash = [](const std::string& text) { return "'sha256-" + reports::base64(reports::sha256(text)) + "'"; };
+    const auto hash = [](const std::string& text) { return "'sha256-" + base64(sha256(text)) + "'"; };
     const std::string expected = "default-src 'none'; script-src " + hash(scripts[1]->text) + "; style-src " +
                                  hash(styles[0]->text) +
                                  "; img-src data:; base-uri 'none'; form-action 'none'; require-trusted-types-for "

@@ -1,10 +1,10 @@
 // The small parts: hashes, colours, words, the time axis, fault bands, endings.
+#include "history/base/sha256.hpp"
 #include "reports/html/palette.hpp"
 #include "reports/pictures/time_axis.hpp"
 #include "reports/pictures/timeline.hpp"
 #include "reports/run/experience.hpp"
 #include "reports/run/faults.hpp"
-#include "reports/sha256.hpp"
 #include "reports/story.hpp"
 #include "reports/words.hpp"
 #include "samples.hpp"

@@ -26,11 +26,10 @@ ROOMS = {
     'adapters/live/disk': (('history/base', 'nemesis/faultline/action.hpp'), False),
     'adapters/live': (('history', 'workloads', 'nemesis', 'adapters/live/clock', 'adapters/live/disk'), False),
     'adapters/live/ssh': (('history/base',), False),
-    'adapters/live/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk',
-                             'reports/sha256.hpp'), False),
+    'adapters/live/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk'), False),
     'adapters/live/remote': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/ssh',
                               'adapters/live/agent/wire/clock_json.hpp', 'adapters/live/agent/wire/disk_json.hpp',
-                              'adapters/live/agent/wire/traffic_json.hpp', 'adapters/live/agent/wire/hex.hpp', 'reports/sha256.hpp'), False),
+                              'adapters/live/agent/wire/traffic_json.hpp', 'adapters/live/agent/wire/hex.hpp'), False),
     'adapters/live/containers': (('history', 'nemesis', 'adapters/live'), False),
     # Of etcd it uses the HTTP connection, with its TLS, and the fence of locks.
     'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/etcd'), False),

@@ -16,9 +16,9 @@
 #include <cstdlib>
 #include <fstream>
 
+#include "history/base/sha256.hpp"
 #include "memory_left.hpp"
 #include "options/units.hpp"
-#include "reports/sha256.hpp"
 #include "spelling.hpp"
 
 extern char** environ;
@@ -117,10 +117,10 @@ std::vector<std::pair<std::string, std::string>> hashes_of(const std::filesystem
                            "minimal.jsonl", "certificate.json"}) {
     std::ifstream file(directory / name, std::ios::binary);
     if (!file) continue;
-    reports::Sha256 hash;
+    Sha256 hash;
     while (file.read(chunk.data(), static_cast<std::streamsize>(chunk.size())) || file.gcount() > 0)
       hash.add(std::string_view(chunk).substr(0, static_cast<std::size_t>(file.gcount())));
-    hashes.emplace_back(name, reports::hexadecimal(hash.finish()));
+    hashes.emplace_back(name, hexadecimal(hash.finish()));
   }
   return hashes;
 }

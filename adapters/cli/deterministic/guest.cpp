@@ -14,8 +14,8 @@
 #include "adapters/live/local/spawn.hpp"
 #include "guest.hpp"
 #include "guest_files.hpp"
+#include "history/base/sha256.hpp"
 #include "options/units.hpp"
-#include "reports/sha256.hpp"
 #include "run/process.hpp"
 #include "targets/described.hpp"
 #include "targets/targets.hpp"
@@ -28,7 +28,7 @@ namespace fs = std::filesystem;
 constexpr std::uint64_t guest_memory = 2ULL << 30;
 constexpr std::string_view usual_path = "/usr/sbin:/usr/bin:/sbin:/bin";
 
-std::string digest_of(std::string_view bytes) { return reports::hexadecimal(reports::sha256(bytes)).substr(0, 16); }
+std::string digest_of(std::string_view bytes) { return hexadecimal(sha256(bytes)).substr(0, 16); }
 
 // As seeded.patch writes it whenever a program gets the processor.
 struct Pulse {

@@ -14,8 +14,8 @@
 #include "files.hpp"
 #include "guest.hpp"
 #include "guest_files.hpp"
+#include "history/base/sha256.hpp"
 #include "options/units.hpp"
-#include "reports/sha256.hpp"
 #include "run/process.hpp"
 
 namespace faultline::cli {
@@ -52,8 +52,7 @@ fs::path kernel_path() {
   const char *named = std::getenv("FAULTLINE_KERNEL"), *cache = std::getenv("XDG_CACHE_HOME"),
              *home = std::getenv("HOME");
   if (named != nullptr) return fs::absolute(named);
-  const std::string recipe =
-      reports::hexadecimal(reports::sha256(std::string(guest_files::build) + guest_files::patch)).substr(0, 12);
+  const std::string recipe = hexadecimal(sha256(std::string(guest_files::build) + guest_files::patch)).substr(0, 12);
   return fs::absolute(cache != nullptr && *cache == '/' ? fs::path(cache)
                                                         : fs::path(home != nullptr ? home : ".") / ".cache") /
          "faultline" / ("kernel-" + recipe) / "linux";

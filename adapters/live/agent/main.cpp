@@ -20,8 +20,8 @@
 #include <string>
 #include <string_view>
 
+#include "history/base/sha256.hpp"
 #include "relay.hpp"
-#include "reports/sha256.hpp"
 #include "sweep.hpp"
 
 namespace faultline::live::agent {
@@ -39,7 +39,7 @@ int checksum(const fs::path& file) {
   std::ifstream in(file, std::ios::binary);
   if (!in) return fail(Error::environment("cannot read " + file.string()));
   const std::string bytes{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
-  for (const auto byte : reports::sha256(bytes)) fmt::print("{:02x}", byte);
+  for (const auto byte : sha256(bytes)) fmt::print("{:02x}", byte);
   fmt::print("\n");
   return 0;
 }

@@ -1,1 +1,1 @@
-faultline_room(remote WAITS DEPENDS live ssh PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus faultline_reports)
+faultline_room(remote WAITS DEPENDS live ssh PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)

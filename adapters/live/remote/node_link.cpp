@@ -13,7 +13,7 @@
 #include "adapters/live/agent/wire/hex.hpp"
 #include "adapters/live/local/procfs.hpp"
 #include "history/base/phrases.hpp"
-#include "reports/sha256.hpp"
+#include "history/base/sha256.hpp"
 
 namespace faultline::live::remote {
 namespace {
@@ -63,7 +63,7 @@ Result<AgentProgram> agent_at(const fs::path& file) {
   }
   AgentProgram agent{.file = file, .checksum = {}};
   constexpr std::string_view digits = "0123456789abcdef";
-  for (const auto byte : reports::sha256(bytes)) {
+  for (const auto byte : sha256(bytes)) {
     agent.checksum += digits[byte >> 4];
     agent.checksum += digits[byte & 15];
   }

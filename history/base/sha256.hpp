@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-namespace faultline::reports {
+namespace faultline {
 
 // Of bytes that come in pieces.
 class Sha256 {
@@ -26,4 +26,4 @@ std::array<std::uint8_t, 32> sha256(std::string_view bytes);
 std::string hexadecimal(std::span<const std::uint8_t> bytes);
 std::string base64(std::span<const std::uint8_t> bytes);
 
-}  // namespace faultline::reports
+}  // namespace faultline

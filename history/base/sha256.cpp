@@ -4,7 +4,7 @@
 #include <bit>
 #include <cstddef>
 
-namespace faultline::reports {
+namespace faultline {
 
 namespace {
 
@@ -110,4 +110,4 @@ std::string base64(std::span<const std::uint8_t> bytes) {
   return out;
 }
 
-}  // namespace faultline::reports
+}  // namespace faultline
