@@ -63,19 +63,27 @@ Generator transactions_of(TransactionShape shape, Rng rng, const WorkloadOptions
       });
 }
 
-Generator final_transactions(const History& history) {
+std::vector<Invocation> transactions_that_read(std::span<const Value> keys) {
   constexpr std::size_t keys_at_once = 16;
+  std::vector<Invocation> reads;
+  for (std::size_t first = 0; first < keys.size(); first += keys_at_once) {
+    std::vector<Value> steps;
+    for (const Value& key : keys.subspan(first, std::min(keys_at_once, keys.size() - first)))
+      steps.push_back(read_step(key));
+    reads.push_back({"txn", Value::list(std::move(steps)), {}});
+  }
+  return reads;
+}
+
+Generator final_transactions(const History& history) {
   std::set<Value> seen;
-  std::vector<std::vector<Value>> groups;
+  std::vector<Value> keys;
   for (auto o = static_cast<OperationIndex>(history.operation_count()); o-- > 0;) {
     for (const Value& step : history.value(history.invoked(o)).as_list()) {
-      if (!seen.insert(step.as_list()[1]).second) continue;
-      if (groups.empty() || groups.back().size() == keys_at_once) groups.emplace_back();
-      groups.back().push_back(read_step(step.as_list()[1]));
+      if (seen.insert(step.as_list()[1]).second) keys.push_back(step.as_list()[1]);
     }
   }
-  std::vector<Invocation> reads;
-  for (auto& steps : groups) reads.push_back({"txn", Value::list(std::move(steps)), {}});
+  const std::vector<Invocation> reads = transactions_that_read(keys);
   return reads.empty() ? operations({}) : sequence({each_worker(operations({reads.front()})), operations(reads)});
 }
 

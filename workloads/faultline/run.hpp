@@ -5,12 +5,13 @@
 // concurrency. Nothing is invented: whatever is still outstanding at the end stays open in the history.
 //
 // Every run ends the same way: no more operations → heal, and wait for its completion, which must carry no error → wait
-// for the operations still outstanding (at most drain_limit) → final reads. Time comes from World::now() alone; one
+// for the operations still outstanding (at most drain_limit) → recovery check, if planned → final reads. Time comes from World::now() alone; one
 // thread; nothing is thrown.
 #pragma once
 
 #include <faultline/generator.hpp>
 #include <faultline/history.hpp>
+#include <faultline/recovery.hpp>
 #include <faultline/result.hpp>
 #include <faultline/world.hpp>
 
@@ -20,11 +21,22 @@
 
 namespace faultline {
 
+// See recovery.hpp. What the check finds is recorded as a SystemEvent.
+struct RecoveryPlan {
+  WorkloadInfo workload;
+  std::vector<std::string> nodes;  // worker w talks to nodes[w % nodes.size()]
+  Availability before;             // from probe_service()
+  Duration limit = std::chrono::seconds(30);
+  bool is_durable = true;  // false: lost appends are excused
+};
+
 struct Plan {
   Generator main;  // clients and nemesis; see by_role()
   Generator heal;  // for the nemesis alone, e.g. Invocation{"heal-all"}; runs even after a stop
   // For the clients, after healing, from what was recorded so far; not after Stop::finish. Null: none.
   std::function<Generator(const History&)> final;
+  // With it, the final reads are also repeated until every written key has been read.
+  std::optional<RecoveryPlan> recovery = {};
 };
 
 enum class Stop : std::uint8_t {
@@ -34,7 +46,7 @@ enum class Stop : std::uint8_t {
   abandon  // return at once with what was recorded; whoever owns the world heals it
 };
 
-enum class Phase : std::uint8_t { main, heal, drain, final_reads, done };
+enum class Phase : std::uint8_t { main, heal, drain, final_reads, done, recovery };
 std::string_view to_string(Phase phase);
 
 struct RunOptions {
@@ -66,8 +78,13 @@ struct RunResult {
   std::size_t outstanding = 0;  // operations whose completion never came
   Instant main_ended{};         // when the generator was exhausted, its time was up or it was stopped
   Instant healed = never;       // when the completion of the heal phase came
+  bool heal_failed = false;     // that is what `failure` is about
 };
 
 [[nodiscard]] RunResult run(Plan plan, World& world, const RunOptions& options);
+
+// What the cluster serves before the faults, for RecoveryPlan::before. It ends once every node has served, soon after the
+// first has, or after ten seconds. Operations may be outstanding then, so the run itself needs another World.
+[[nodiscard]] Availability probe_service(const RecoveryPlan& recovery, World& world, const RunOptions& options);
 
 }  // namespace faultline

@@ -1,0 +1,168 @@
+// The end of a run after healing: the recovery check and the final reads.
+#include <algorithm>
+
+#include <faultline/durability.hpp>
+
+#include "loop.hpp"
+#include "transactions.hpp"
+
+namespace faultline {
+namespace {
+
+using detail::Loop;
+using EventKind = SystemEvent::Kind;
+
+// So that no value is written twice, the probes before the faults count from 0 and those after them from here.
+constexpr std::int64_t first_value_after_faults = 1'000'000;
+// A client program may have to start first.
+constexpr Duration time_for_new_clients = std::chrono::seconds(10);
+
+bool may_continue(const Loop& loop) { return !loop.finished() && loop.stopped() < Stop::finish; }
+
+// With fewer workers than nodes, some nodes have no client.
+std::vector<std::string> nodes_with_clients(const RecoveryPlan& recovery, const RunOptions& options) {
+  return {recovery.nodes.begin(),
+          recovery.nodes.begin() + std::min<std::ptrdiff_t>(std::ssize(recovery.nodes), options.concurrency)};
+}
+
+// The nodes that have to serve again, with an empty name for one that is excused from restarting. None if the cluster
+// is already known not to have recovered, or if so many are excused that no majority is left.
+std::vector<std::string> nodes_to_probe(const History& history, const RecoveryPlan& recovery,
+                                        const RunOptions& options) {
+  std::vector<std::string> nodes = nodes_with_clients(recovery, options);
+  std::size_t excused = 0;
+  for (const SystemEvent& event : system_events(history)) {
+    if (event.kind == EventKind::exited || event.kind == EventKind::logged) continue;
+    if (event.excuse.empty()) return {};
+    for (const std::string& node : event.nodes) std::ranges::replace(nodes, node, std::string());
+    ++excused;
+  }
+  const bool has_majority = 2 * excused < recovery.nodes.size();
+  const bool has_client = std::ranges::any_of(nodes, [](const std::string& node) { return !node.empty(); });
+  return has_majority && has_client ? nodes : std::vector<std::string>();
+}
+
+// Why the run's clients were not served. The cluster is blamed only if it does not serve new clients either.
+SystemEvent explain_failed_recovery(Loop& loop, const std::vector<std::string>& nodes, const RecoveryPlan& recovery,
+                                    const RunOptions& options) {
+  loop.drain(loop.all(), options.drain_limit);
+  loop.retire_processes();
+  ServiceProbe probe(recovery.workload, nodes, 2 * first_value_after_faults);
+  Patience patience(loop.now(), std::min(recovery.limit, time_for_new_clients));
+  loop.probe(probe, patience, [&] { return probe.shows(recovery.before); });
+  if (probe.shows(recovery.before)) {
+    return {.kind = EventKind::inconclusive,
+            .what = fmt::format(
+                "The cluster did not serve the run's clients within {} after healing, and then served new ones; "
+                "check that the client reconnects, or raise recovers-within.",
+                to_text(recovery.limit))};
+  }
+  SystemEvent stall = probe.stall(recovery.before);
+  stall.waited = recovery.limit;
+  return stall;
+}
+
+// The workers of the nodes that were probed; none unless the cluster has recovered.
+WorkerSet check_recovery(Loop& loop, const RecoveryPlan& recovery, const RunOptions& options) {
+  const std::vector<std::string> nodes = nodes_to_probe(loop.history(), recovery, options);
+  if (nodes.empty()) return {};
+  loop.enter(Phase::recovery);
+  ServiceProbe probe(recovery.workload, nodes, first_value_after_faults);
+  const Instant began = loop.now();
+  Patience patience(began, recovery.limit);
+  loop.probe(probe, patience, [&] { return probe.shows(recovery.before); });
+  const bool has_recovered = probe.shows(recovery.before);
+  if (!has_recovered && may_continue(loop)) {
+    SystemEvent event =
+        patience.is_starved()
+            ? SystemEvent{.kind = EventKind::inconclusive,
+                          .what = "The cluster did not recover, but this machine was starved of CPU time."}
+            : explain_failed_recovery(loop, nodes, recovery, options);
+    event.time = began;
+    if (may_continue(loop)) loop.note(std::move(event));
+  }
+  loop.drain(loop.all(), options.drain_limit);
+  WorkerSet readers;
+  for (Worker worker = 0; has_recovered && worker < options.concurrency; ++worker) {
+    if (!nodes[static_cast<std::size_t>(worker) % recovery.nodes.size()].empty()) readers.insert(worker);
+  }
+  return readers;
+}
+
+// Repeats the reads of keys that have no final read yet, as long as some succeed within the limit of the final reads.
+void read_remaining_keys(Loop& loop, const RecoveryPlan& recovery, const WorkerSet& readers, EventIndex since,
+                         const RunOptions& options) {
+  constexpr Duration rest = std::chrono::milliseconds(100);
+  UnreadKeys unread = unread_keys(recovery.workload, loop.history(), since);
+  Instant deadline = later(loop.now(), options.final_limit);
+  while (unread.count > 0 && may_continue(loop) && loop.now() < deadline) {
+    loop.generate(on_workers(readers, operations(std::move(unread.reads))), deadline, Stop::finish);
+    loop.drain(loop.all(), options.drain_limit);
+    const std::size_t before = unread.count;
+    unread = unread_keys(recovery.workload, loop.history(), since);
+    if (unread.count < before) {
+      deadline = later(loop.now(), options.final_limit);
+    } else {
+      loop.generate(sleep(rest), deadline, Stop::finish);
+    }
+  }
+  if (unread.count == 0 || !may_continue(loop)) return;
+  loop.note(
+      {.kind = EventKind::inconclusive,
+       .what = fmt::format("{} of {} written keys could not be read at the end, although the cluster serves; check "
+                           "that the client reconnects.",
+                           unread.count, unread.written)});
+}
+
+// An append that is missing may only be stale: its key is read through every node for a while before it counts as lost.
+void look_for_lost_appends(Loop& loop, const RecoveryPlan& recovery, const WorkerSet& readers,
+                           const RunOptions& options) {
+  constexpr Duration rest = std::chrono::milliseconds(500);
+  constexpr int most_rounds = 10;
+  LostAppends lost = lost_appends(loop.history());
+  for (int round = 0; round < most_rounds && lost.count > 0 && may_continue(loop); ++round) {
+    const Generator reads = on_workers(readers, each_worker(operations(transactions_that_read(lost.keys))));
+    loop.generate(sequence({sleep(rest), reads}), later(loop.now(), options.final_limit), Stop::finish);
+    loop.drain(loop.all(), options.drain_limit);
+    lost = lost_appends(loop.history());
+  }
+  if (lost.count == 0 || !may_continue(loop)) return;
+  if (!recovery.is_durable) lost.event.excuse = "the description says durable = false";
+  loop.note(std::move(lost.event));
+}
+
+}  // namespace
+
+void detail::read_finally(Loop& loop, const Plan& plan, const RunOptions& options) {
+  if (!may_continue(loop) || !plan.final) return;
+  loop.enter(Phase::final_reads);
+  loop.generate(on_clients(plan.final(loop.history())), later(loop.now(), options.final_limit), Stop::finish);
+  loop.drain(loop.all(), options.drain_limit);
+}
+
+void detail::end_with_recovery(Loop& loop, const Plan& plan, const RunOptions& options) {
+  if (!may_continue(loop)) return;
+  const WorkerSet readers = check_recovery(loop, *plan.recovery, options);
+  const auto since = static_cast<EventIndex>(loop.history().size());
+  read_finally(loop, plan, options);
+  if (!plan.final || readers.empty()) return;
+  read_remaining_keys(loop, *plan.recovery, readers, since, options);
+  if (plan.recovery->workload.objects == Objects::transactions)
+    look_for_lost_appends(loop, *plan.recovery, readers, options);
+}
+
+Availability probe_service(const RecoveryPlan& recovery, World& world, const RunOptions& options) {
+  // Nodes that have not served this long after the first are taken for followers that refuse clients.
+  constexpr Duration wait_for_the_others = std::chrono::seconds(2);
+  Loop loop(world, options);
+  ServiceProbe probe(recovery.workload, nodes_with_clients(recovery, options), 0);
+  Patience patience(loop.now(), std::min(recovery.limit, time_for_new_clients));
+  Instant enough = never;
+  loop.probe(probe, patience, [&] {
+    if (enough == never && probe.seen() != Availability()) enough = loop.now() + wait_for_the_others;
+    return probe.shows(probe.most()) || loop.now() >= enough;
+  });
+  return probe.seen();
+}
+
+}  // namespace faultline

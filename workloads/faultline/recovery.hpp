@@ -1,0 +1,87 @@
+// The recovery check: does the cluster serve after healing as it did before the faults?
+//
+// Probes are reads and writes of the workload's own kind, on keys that the workload does not use. They go through the
+// run's clients and are not recorded in the history. The same probes run before the first fault, so a system whose
+// followers refuse clients needs no configuration: afterwards every node must serve where every node did, and otherwise
+// at least one. Pure; one thread.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <faultline/system_event.hpp>
+#include <faultline/workload.hpp>
+
+namespace faultline {
+
+// Through how many of the probed nodes a kind of operation succeeded.
+struct Availability {
+  enum class Level : std::uint8_t { nowhere, somewhere, everywhere };
+  Level reads = Level::nowhere, writes = Level::nowhere;
+
+  friend bool operator==(const Availability&, const Availability&) = default;
+};
+
+// A time limit that is four times as long if the machine was starved: if this thread lost a tenth of it by waking late.
+class Patience {
+ public:
+  Patience(Instant start, Duration limit) : start_(start), limit_(limit) {}
+
+  void slept(Duration wanted, Duration actual);
+  [[nodiscard]] bool is_starved() const { return lost_ > limit_ / 10; }
+  [[nodiscard]] bool is_over(Instant now) const { return (now - start_) / (is_starved() ? 4 : 1) >= limit_; }
+
+ private:
+  Instant start_;
+  Duration limit_, lost_{};
+};
+
+// Asks each node until a read and a write have succeeded through it.
+class ServiceProbe {
+ public:
+  // Worker w talks to nodes[w]; a node with an empty name is not asked. The values written count up from `first_value`.
+  ServiceProbe(const WorkloadInfo& workload, const std::vector<std::string>& nodes, std::int64_t first_value);
+
+  [[nodiscard]] Worker workers() const { return static_cast<Worker>(nodes_.size()); }
+  // What the worker does now, if anything. REQUIRES: it is free.
+  std::optional<Invocation> next(Worker worker, Instant now);
+  void completed(Worker worker, const Event& completion, Instant now);
+
+  [[nodiscard]] Availability seen() const;
+  // Whether at least this much was seen.
+  [[nodiscard]] bool shows(const Availability& wanted) const;
+  [[nodiscard]] bool holds_a_lock() const;
+  // The most that this workload's probes can show: a lock cannot be read.
+  [[nodiscard]] Availability most() const;
+  // What is missing of `wanted`. REQUIRES: something is.
+  [[nodiscard]] SystemEvent stall(const Availability& wanted) const;
+
+ private:
+  struct Attempts {
+    bool succeeded = false;
+    std::string error = "no answer";
+  };
+  struct Node {
+    std::string name;
+    Attempts reads = {}, writes = {};
+    bool is_writing = false;
+    Instant rests_until = {};
+    std::optional<Invocation> release = {};
+  };
+
+  [[nodiscard]] Availability::Level level_of(Attempts Node::* kind) const;
+
+  WorkloadInfo workload_;
+  std::vector<Node> nodes_;
+  std::int64_t last_value_;
+};
+
+// The keys that were written, or may have been, and that no read invoked at or after `since` has returned.
+struct UnreadKeys {
+  std::vector<Invocation> reads;  // that cover them
+  std::size_t count = 0, written = 0;
+};
+UnreadKeys unread_keys(const WorkloadInfo& workload, const History& history, EventIndex since);
+
+}  // namespace faultline

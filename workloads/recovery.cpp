@@ -1,0 +1,167 @@
+#include <faultline/recovery.hpp>
+
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+
+#include "transactions.hpp"
+
+namespace faultline {
+namespace {
+
+constexpr Duration rest_after_refusal = std::chrono::milliseconds(100);
+constexpr std::int64_t probe_ttl_ms = 2000;
+constexpr std::int64_t first_probe_number = 2'000'000'000;  // of keys in transactions; it fits a 32-bit column
+
+// The first function of a workload reads, or for locks acquires, a key that nobody has used.
+std::string first_function(const WorkloadInfo& workload) {
+  return std::string(workload.functions.substr(0, workload.functions.find('|')));
+}
+
+Invocation one_step(const char* kind, Worker worker, Value value) {
+  return {"txn", Value::list({Value::list({kind, first_probe_number + worker, std::move(value)})}), {}};
+}
+
+Invocation read_probe(const WorkloadInfo& workload, Worker worker) {
+  if (workload.objects == Objects::transactions) return one_step("r", worker, {});
+  if (workload.objects == Objects::accounts) return {"read", {}, {}};
+  return {first_function(workload), {}, fmt::format("probe{}", worker)};
+}
+
+// `unique` differs between the probes of a run.
+Invocation write_probe(const WorkloadInfo& workload, Worker worker, std::int64_t unique) {
+  const std::string key = fmt::format("probe{}", worker), fresh_key = fmt::format("{}-{}", key, unique);
+  switch (workload.objects) {
+    case Objects::values:
+      return first_function(workload) == "get" ? Invocation{"put", fmt::format("{},", unique), key}
+                                               : Invocation{"write", unique, key};
+    case Objects::sets: return {"add", unique, key};
+    case Objects::queues: return {"enqueue", unique, key};
+    case Objects::locks: return {"acquire", probe_ttl_ms, fresh_key};
+    case Objects::leases: return {"grant", probe_ttl_ms, fresh_key};
+    case Objects::transactions: return one_step(workload.name == "append" ? "append" : "w", worker, unique);
+    case Objects::accounts:  // the total stays what it is
+      return {"transfer",
+              Value::map({{"from", unique % bank_accounts}, {"to", (unique + 1) % bank_accounts}, {"amount", 1}}),
+              {}};
+  }
+  FL_ASSERT(false && "unknown objects");
+}
+
+}  // namespace
+
+void Patience::slept(Duration wanted, Duration actual) {
+  constexpr Duration usual_delay = std::chrono::milliseconds(200);
+  if (actual > wanted + usual_delay) lost_ += actual - wanted;
+}
+
+ServiceProbe::ServiceProbe(const WorkloadInfo& workload, const std::vector<std::string>& nodes,
+                           std::int64_t first_value)
+    : workload_(workload), last_value_(first_value) {
+  for (const std::string& name : nodes) nodes_.push_back({.name = name});
+}
+
+std::optional<Invocation> ServiceProbe::next(Worker worker, Instant now) {
+  Node& node = nodes_.at(static_cast<std::size_t>(worker));
+  if (node.release) return node.release;
+  const bool has_read = node.reads.succeeded || most().reads == Availability::Level::nowhere;
+  if (node.name.empty() || now < node.rests_until || (has_read && node.writes.succeeded)) return std::nullopt;
+  node.is_writing = has_read || (!node.writes.succeeded && !node.is_writing);
+  return node.is_writing ? write_probe(workload_, worker, ++last_value_) : read_probe(workload_, worker);
+}
+
+void ServiceProbe::completed(Worker worker, const Event& completion, Instant now) {
+  Node& node = nodes_.at(static_cast<std::size_t>(worker));
+  if (std::exchange(node.release, std::nullopt)) return;  // if it failed, the lease ends the lock
+  Attempts& attempts = node.is_writing ? node.writes : node.reads;
+  attempts.succeeded = completion.type == EventType::ok;
+  if (attempts.succeeded) {
+    if (completion.f == "acquire") node.release = Invocation{"release", completion.value, completion.key};
+    return;
+  }
+  const Value& error = completion.error();
+  attempts.error = clip(error.is_string() ? error.as_text() : to_string(completion.type), 200);
+  attempts.error.erase(attempts.error.find_last_not_of(" \r\n") + 1);
+  node.rests_until = now + rest_after_refusal;
+}
+
+Availability::Level ServiceProbe::level_of(Attempts Node::* kind) const {
+  const auto serves = [kind](const Node& node) { return (node.*kind).succeeded; };
+  if (std::ranges::none_of(nodes_, serves)) return Availability::Level::nowhere;
+  const bool all = std::ranges::all_of(nodes_, [&](const Node& node) { return node.name.empty() || serves(node); });
+  return all ? Availability::Level::everywhere : Availability::Level::somewhere;
+}
+
+Availability ServiceProbe::seen() const { return {level_of(&Node::reads), level_of(&Node::writes)}; }
+
+Availability ServiceProbe::most() const {
+  return {workload_.objects == Objects::locks ? Availability::Level::nowhere : Availability::Level::everywhere,
+          Availability::Level::everywhere};
+}
+
+bool ServiceProbe::shows(const Availability& wanted) const {
+  return seen().reads >= wanted.reads && seen().writes >= wanted.writes;
+}
+
+bool ServiceProbe::holds_a_lock() const {
+  return std::ranges::any_of(nodes_, [](const Node& node) { return node.release.has_value(); });
+}
+
+SystemEvent ServiceProbe::stall(const Availability& wanted) const {
+  const Availability now = seen();
+  const bool lacks_reads = now.reads < wanted.reads, lacks_writes = now.writes < wanted.writes;
+  FL_ASSERT(lacks_reads || lacks_writes);
+  // What no node serves is the graver part, and is reported alone.
+  const bool no_reads = lacks_reads && now.reads == Availability::Level::nowhere;
+  const bool no_writes = lacks_writes && now.writes == Availability::Level::nowhere;
+  SystemEvent event{.kind = SystemEvent::Kind::stalled, .whole_cluster = no_reads || no_writes};
+  const bool reads = event.whole_cluster ? no_reads : lacks_reads,
+             writes = event.whole_cluster ? no_writes : lacks_writes;
+  event.what = reads && writes ? "reads or writes" : reads ? "reads" : "writes";
+  for (const Node& node : nodes_) {
+    if (node.name.empty()) continue;
+    const auto answer = [](const Attempts& attempts) { return attempts.succeeded ? "ok" : attempts.error; };
+    if (wanted.writes != Availability::Level::nowhere)
+      event.log.push_back(node.name + " write: " + answer(node.writes));
+    if (wanted.reads != Availability::Level::nowhere) event.log.push_back(node.name + " read: " + answer(node.reads));
+    const Attempts& failed = writes && !node.writes.succeeded ? node.writes : node.reads;
+    if (failed.succeeded || (&failed == &node.reads && !reads)) continue;
+    if (event.nodes.empty()) event.line = failed.error;
+    event.nodes.push_back(node.name);
+  }
+  return event;
+}
+
+UnreadKeys unread_keys(const WorkloadInfo& workload, const History& history, EventIndex since) {
+  // Reading a queue changes it, and what locks and leases hold expires.
+  if (are_held(workload.objects) || workload.objects == Objects::queues) return {};
+  const std::string read = first_function(workload);
+  std::set<Value> written, seen;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const EventIndex invoked = history.invoked(o);
+    const auto note = [&](bool is_read, const Value& key) {
+      if (!is_read && history.outcome(o) != Outcome::fail) written.insert(key);
+      if (is_read && invoked >= since && history.outcome(o) == Outcome::ok) seen.insert(key);
+    };
+    if (workload.objects != Objects::transactions) {
+      note(history.functions()[history.function(invoked)] == read, history.key(invoked));
+      continue;
+    }
+    for (const Value& step : history.value(invoked).as_list())
+      note(step.as_list()[0].as_text() == "r", step.as_list()[1]);
+  }
+  std::vector<Value> keys;
+  std::ranges::set_difference(written, seen, std::back_inserter(keys));
+  UnreadKeys unread{.reads = {}, .count = keys.size(), .written = written.size()};
+  if (workload.objects == Objects::transactions) {
+    unread.reads = transactions_that_read(keys);
+  } else {
+    for (const Value& key : keys) unread.reads.push_back({read, {}, key});
+  }
+  return unread;
+}
+
+}  // namespace faultline
