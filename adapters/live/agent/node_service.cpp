@@ -16,6 +16,7 @@
 #include "history/base/descriptor.hpp"
 #include "tenancy.hpp"
 #include "wire/clock_json.hpp"
+#include "wire/hex.hpp"
 
 namespace faultline::live::agent {
 namespace {
@@ -101,6 +102,11 @@ Result<Json> NodeService::dispatch(const std::string& what, const Json& request)
   if (what == "log_tail")
     return Json{{"text", daemon_->log_tail(request.at("lines").get<std::size_t>()) +
                              word_of_full_disk(daemon_->spec().log_file)}};
+  if (what == "read_log") {
+    const LogChunk chunk =
+        daemon_->read_log(request.at("offset").get<std::uint64_t>(), request.at("to_end").get<bool>());
+    return Json{{"hex", to_hex(chunk.text)}, {"end", chunk.end}, {"more", chunk.has_more}};
+  }
   if (what == "kill")
     done = daemon_->kill();
   else if (what == "pause")

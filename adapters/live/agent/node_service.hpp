@@ -16,6 +16,7 @@
 //   kill pause resume state                        {"state","pid","start_time","boot_id","end","unasked","bent"}
 //   stop      grace_ns                             the state
 //   log_tail  lines                                {"text"}
+//   read_log  offset to_end                        {"hex","end","more"}: see NodeDaemon::read_log()
 //   filter drop dropped shape echo sound           see PacketService
 //   disk      what …                               see DiskService
 //   press     speed                                {"how"}: the daemon gets so much of a processor, also after a restart

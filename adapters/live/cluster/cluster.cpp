@@ -9,6 +9,7 @@
 
 #include "handler.hpp"
 #include "local/this_machine.hpp"
+#include "supervision/supervisor.hpp"
 
 namespace faultline::live {
 
@@ -72,6 +73,7 @@ Result<void> Cluster::set_up() {
     if (!node) return node.error();
     nodes.push_back(std::move(node).value());
   }
+  if (supervisor) supervisor->follow_logs();
   if (!options.first_node.empty() && std::ranges::count(options.nodes, options.first_node) == 0)
     return Error::bad_input("there is no node " + options.first_node + " to start first",
                             fmt::format("there are: {}", fmt::join(options.nodes, ", ")));
@@ -84,7 +86,9 @@ Result<void> Cluster::set_up() {
     if (started && is_first(node)) started = wait_until_ready({node});
     if (!started) return started;
   }
-  return wait_until_ready(members());
+  auto ready = wait_until_ready(members());
+  if (ready && supervisor) supervisor->begin();
+  return ready;
 }
 
 Result<void> Cluster::prepare_start(std::size_t node) {
@@ -114,6 +118,7 @@ void Cluster::wait_until_listening(std::size_t node) const {
 }
 
 Result<void> Cluster::start_daemon(std::size_t node) {
+  if (supervisor) supervisor->before_start(node);
   if (auto prepared = prepare_start(node); !prepared) return prepared;
   ClusterNode& at = nodes[node];
   DaemonSpec spec = at.daemon->spec();
@@ -137,12 +142,21 @@ Result<void> Cluster::start_daemon(std::size_t node) {
   if (at.disk) at.disk->forked();
   for (const auto& fault : active) fault->daemon_started(node);
   if (!started) return node_error(node, started.error().to_string());
+  if (supervisor) supervisor->started(node);
   const bool was_new = std::exchange(at.is_new, false);
-  if (auto joined = network->daemon_started(places[node].name, at.pid()); !joined) return joined;
+  if (auto joined = network->daemon_started(places[node].name, at.pid()); !joined) {
+    // A daemon that has ended already has no network to join, and the wait for its readiness reports its end.
+    return !was_new && at.daemon->ended_unasked() ? Result<void>() : joined;
+  }
   if (!options.listens || (was_new && changes.empty())) return {};
   wait_until_listening(node);
   for (const ClockChange& change : changes) (void)at.clock->change(at.pid(), change).ok();  // else its clocks are right
   return {};
+}
+
+Result<void> Cluster::stop_daemon(std::size_t node, Duration grace) {
+  if (supervisor) supervisor->dismiss(node);
+  return nodes[node].daemon->stop(grace);
 }
 
 Result<Fields> Cluster::start_those_down(const Indices& which) {
@@ -157,6 +171,7 @@ Result<Fields> Cluster::start_those_down(const Indices& which) {
 }
 
 Result<void> Cluster::tear_down() {
+  if (supervisor) supervisor->end();
   roles_.reset();
   note_exits();
   // A frozen daemon might not stop when it is asked to. If this fails, it is killed.
@@ -249,7 +264,6 @@ Error Cluster::node_error(std::size_t node, const std::string& what) const {
       is_taken ? "let each node bind the addresses that it is given, with SO_REUSEADDR" : "read the log of the node");
 }
 
-// Runs the work for each of these nodes at once, in threads that are in the client network, and waits for all.
 void Cluster::visit(const Indices& which, const std::function<void(std::size_t)>& work) const {
   std::vector<std::jthread> threads;
   for (const std::size_t node : which) {
@@ -287,7 +301,9 @@ Result<void> Cluster::wait_until_ready(const Indices& which) const {
   std::vector<Result<void>> outcomes(nodes.size(), Error::environment("cannot enter the client network"));
   visit(which, [&](std::size_t node) { outcomes[node] = wait_for_node(node, until); });
   Failures failures;
-  for (const std::size_t node : which) failures.check(outcomes[node]);
+  for (const std::size_t node : which) {
+    if (failures.check(outcomes[node]) && supervisor) supervisor->became_ready(node);
+  }
   return failures.any() ? failures.error() : Result<void>();
 }
 

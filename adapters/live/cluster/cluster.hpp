@@ -15,6 +15,7 @@
 namespace faultline::live {
 
 class FaultHandler;
+class Supervisor;
 
 using Indices = std::vector<std::size_t>;
 using State = NodeDaemon::State;
@@ -38,8 +39,8 @@ struct ClusterNode {
   [[nodiscard]] State state() const { return daemon->state(); }
   [[nodiscard]] pid_t pid() const { return daemon->identity().pid; }
   [[nodiscard]] bool has_bent_clock() const { return state() != State::down && clock->bends(pid()); }
-  // A daemon that ends because its disk fails does what it should, and is no finding.
-  [[nodiscard]] bool is_excused() const { return has_suffered || has_forgotten; }
+  // A daemon that ends because its disk fails does what it should, and is no finding. After a power loss it must recover.
+  [[nodiscard]] bool is_excused() const { return has_suffered; }
   // REQUIRES: it does not run.
   [[nodiscard]] std::string why_idle() const {
     return state() == State::paused ? "is paused" : "is down (" + daemon->end() + ")";
@@ -61,7 +62,11 @@ struct Cluster {
   Result<void> start_daemon(std::size_t node);
   // Those of these members that ended and are not held down by a fault: {"n1":4711}.
   Result<Fields> start_those_down(const Indices& which);
+  // By SIGTERM, and SIGKILL after the grace.
+  Result<void> stop_daemon(std::size_t node, Duration grace);
   Result<void> wait_until_ready(const Indices& which) const;
+  // Runs the work for each of these nodes at once, in threads that are in the client network, and waits for all.
+  void visit(const Indices& which, const std::function<void(std::size_t)>& work) const;
   void note_exits();
   // With the last lines of its log.
   [[nodiscard]] Error node_error(std::size_t node, const std::string& what) const;
@@ -104,7 +109,8 @@ struct Cluster {
   std::vector<std::unique_ptr<FaultHandler>> active;  // applied and not healed yet, oldest first
   std::size_t version = 0;                            // that all members run once everything is healed
   std::vector<std::string> unexpected_exits;
-  std::vector<NodeName> stubborn;  // killed in the end, as SIGTERM did not stop them
+  std::vector<NodeName> stubborn;          // killed in the end, as SIGTERM did not stop them
+  std::unique_ptr<Supervisor> supervisor;  // null: none was asked for; set before set_up()
 
  private:
   Result<void> build();
@@ -112,11 +118,11 @@ struct Cluster {
   void wait_until_listening(std::size_t node) const;
   [[nodiscard]] std::string where_it_listens(std::size_t node) const;
   Result<ClusterNode> make_node(const NodePlace& place) const;
-  void visit(const Indices& which, const std::function<void(std::size_t)>& work) const;
   Result<void> wait_for_node(std::size_t node, Steady::time_point until) const;
   Result<void> ask_members(const MembershipControl::Step& step, std::size_t node, Steady::time_point until) const;
   Result<void> restore_founders();
   Result<void> bring_back_forgetful();
+  Result<void> wait_for_members();
   void heal_disks(Failures& failures);
   Result<void> stop_old_versions();
   Fields settle_clocks(Failures& failures);

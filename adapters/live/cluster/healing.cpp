@@ -4,6 +4,7 @@
 
 #include "handler.hpp"
 #include "skew.hpp"
+#include "supervision/supervisor.hpp"
 
 namespace faultline::live {
 
@@ -56,7 +57,6 @@ void Cluster::heal_disks(Failures& failures) {
   for (const std::size_t node : members()) {
     if (nodes[node].disk) failures.check(nodes[node].disk->probe(), places[node].name);
   }
-  for (ClusterNode& node : nodes) node.has_suffered = node.has_rotten;
 }
 
 // For heal_all(), which starts what is down: those of another version than the rest stop.
@@ -65,7 +65,7 @@ Result<void> Cluster::stop_old_versions() {
     if (places[node].version == version) continue;
     places[node].version = version;
     if (nodes[node].state() == State::down) continue;
-    if (auto stopped = nodes[node].daemon->stop(options.stop_grace); !stopped) return stopped;
+    if (auto stopped = stop_daemon(node, options.stop_grace); !stopped) return stopped;
   }
   return {};
 }
@@ -104,6 +104,17 @@ Fields Cluster::settle_clocks(Failures& failures) {
   return settled;
 }
 
+Result<void> Cluster::wait_for_members() {
+  if (supervisor) {
+    const auto down = supervisor->bring_back_members();
+    if (!down) return down.error();
+    return down.value().empty() ? Result<void>() : bring_back_forgetful();
+  }
+  if (auto ready = wait_until_ready(members()); ready || !options.membership) return ready;
+  if (auto back = bring_back_forgetful(); !back) return back;
+  return wait_until_ready(members());
+}
+
 Result<Value> Cluster::heal_all() {
   constexpr auto probe_limit = std::chrono::seconds(10);
   note_exits();
@@ -124,17 +135,18 @@ Result<Value> Cluster::heal_all() {
   const Fields clocks = settle_clocks(failures);
   const auto probed = network->probe(probe_limit);
   failures.check(probed);
-  if (!failures.any()) {
-    auto ready = wait_until_ready(members());
-    if (!ready && failures.check(bring_back_forgetful())) ready = wait_until_ready(members());
-    failures.check(ready);
-  }
+  if (!failures.any()) failures.check(wait_for_members());
   if (!failures.any()) failures.check(restore_founders());
-  if (!failures.any() && options.serves) visit({0}, [&](std::size_t) { failures.check(options.serves()); });
+  // A supervised run has a recovery check instead.
+  if (!failures.any() && options.serves && !supervisor)
+    visit({0}, [&](std::size_t) { failures.check(options.serves()); });
+  for (ClusterNode& node : nodes) node.has_suffered = node.has_rotten;
   if (failures.any()) return failures.error("read the logs of the nodes");
 
   std::vector<Value> running;
-  for (const std::size_t node : members()) running.emplace_back(places[node].name);
+  for (const std::size_t node : members()) {
+    if (nodes[node].state() != State::down) running.emplace_back(places[node].name);
+  }
   Fields value{{"reachable_pairs", probed.value().get("reachable_pairs")},
                {"running", Value::list(std::move(running))}};
   if (const Value& links = probed.value().get("sounded_links"); links != Value(0)) value["sounded_links"] = links;

@@ -7,6 +7,7 @@
 #include "faults/network.hpp"
 #include "faults/restarts.hpp"
 #include "faults/rot.hpp"
+#include "supervision/supervisor.hpp"
 
 namespace faultline::live {
 
@@ -43,7 +44,10 @@ std::span<const NodePlace> LocalCluster::places() const { return cluster_->place
 const NodePlace& LocalCluster::place(const NodeName& node) const { return cluster_->places[cluster_->index_of(node)]; }
 NodeAddresses LocalCluster::addresses(const NodeName& node) const { return cluster_->network->addresses(node); }
 bool LocalCluster::is_stopping() const { return cluster_->stopping; }
-std::optional<Error> LocalCluster::lost() const { return cluster_->machines->lost(); }
+std::optional<Error> LocalCluster::lost() const {
+  if (auto machine = cluster_->machines->lost()) return machine;
+  return cluster_->supervisor ? cluster_->supervisor->harness_error() : std::nullopt;
+}
 Result<void> LocalCluster::can_watch(const EventTrigger& trigger) const { return cluster_->can_watch(trigger); }
 
 ClientRoute LocalCluster::client_route(const NodeName& node, std::size_t worker) const {
@@ -54,6 +58,23 @@ ClientRoute LocalCluster::client_route(const NodeName& node, std::size_t worker)
 Result<void> LocalCluster::supports(const Fault& fault) const {
   const auto handler = handler_of(*cluster_, fault);
   return handler ? Result<void>() : handler.error();
+}
+
+void LocalCluster::supervise(Duration recovery_limit) {
+  cluster_->supervisor = std::make_unique<Supervisor>(*cluster_, recovery_limit);
+}
+
+void LocalCluster::observe_now() {
+  const std::lock_guard lock(cluster_->mutex);
+  for (std::size_t node = 0; cluster_->supervisor && node < cluster_->nodes.size(); ++node)
+    cluster_->supervisor->observe(node);
+}
+
+std::vector<SystemEvent> LocalCluster::take_events(Instant now) {
+  if (!cluster_->supervisor) return {};
+  std::vector<SystemEvent> events = cluster_->supervisor->take();
+  for (SystemEvent& event : events) event.time = std::max(Instant(), now - (steady_now() - event.time));
+  return events;
 }
 
 Result<void> LocalCluster::set_up() {

@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "cluster.hpp"
+#include "supervision/supervisor.hpp"
 
 namespace faultline::live {
 
@@ -18,10 +19,11 @@ constexpr auto attempt_pause = std::chrono::milliseconds(50);
 }  // namespace
 
 Result<void> Cluster::empty_data(std::size_t node) {
+  if (supervisor) supervisor->dismiss(node);
   if (auto emptied = machines->empty_data(places[node]); !emptied) return emptied;
   if (nodes[node].disk) nodes[node].disk->forget();
   nodes[node].is_new = true;
-  nodes[node].has_rotten = nodes[node].has_forgotten = false;
+  nodes[node].has_suffered = nodes[node].has_rotten = nodes[node].has_forgotten = false;
   return {};
 }
 
@@ -55,6 +57,7 @@ Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size
 }
 
 Result<void> Cluster::take_out(std::size_t node) {
+  if (supervisor) supervisor->dismiss(node);
   nodes[node].standing = Standing::in_doubt;
   nodes[node].noted_exit = nodes[node].pid();  // a daemon that ends because it was removed is no finding
   const auto removed = ask_members(options.membership->remove, node, Steady::now() + step_limit);

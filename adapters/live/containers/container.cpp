@@ -30,6 +30,11 @@ Result<void> Container::start(const Launch&) {
     seen = runtime_.inspect(id_);
   }
   const auto process = seen ? first_process(seen.value()) : seen.error();
+  // One that ends at once after a restart has crashed, which is no failure to start it.
+  if (!process && seen && identity().pid != 0 && !is_alive(identity())) {
+    is_paused_ = is_asked_to_end_ = false;
+    return {};
+  }
   if (!process) return process.error();
   const std::lock_guard lock(mutex_);
   process_ = process.value();
@@ -87,8 +92,16 @@ std::string Container::end() const {
 }
 
 std::string Container::log_tail(std::size_t lines) const {
-  runtime_.save_log(id_, since_, spec_.log_file);
-  return tail_of(spec_.log_file, lines);
+  const std::lock_guard lock(log_mutex_);
+  runtime_.save_log(id_, since_, log_file_);
+  return tail_of(log_file_, lines);
+}
+
+LogChunk Container::read_log(std::uint64_t offset, bool to_end) const {
+  const std::lock_guard lock(log_mutex_);
+  if (LogChunk saved = lines_from(log_file_, offset, to_end); saved.has_more) return saved;
+  runtime_.save_log(id_, since_, log_file_);
+  return lines_from(log_file_, offset, to_end);
 }
 
 }  // namespace faultline::live::containers

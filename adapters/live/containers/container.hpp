@@ -32,6 +32,7 @@ class Container final : public NodeDaemon {
   [[nodiscard]] const DaemonSpec& spec() const override { return spec_; }
   void set_spec(DaemonSpec spec) override { spec_ = std::move(spec); }
   [[nodiscard]] std::string log_tail(std::size_t lines) const override;
+  [[nodiscard]] LogChunk read_log(std::uint64_t offset, bool to_end) const override;
 
  private:
   Result<void> end_by(std::vector<std::string> words);
@@ -41,6 +42,8 @@ class Container final : public NodeDaemon {
   const std::string id_;
   const std::int64_t since_;
   DaemonSpec spec_;
+  const std::filesystem::path log_file_ = spec_.log_file;
+  mutable std::mutex log_mutex_;  // guards that file, which each look at the log writes anew
   std::atomic<bool> is_paused_{false}, is_asked_to_end_{true};
   mutable std::mutex mutex_;  // guards process_
   ProcessIdentity process_;

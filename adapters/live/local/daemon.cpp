@@ -379,6 +379,23 @@ void Daemon::set_spec(DaemonSpec spec) {
   spec_ = std::move(spec);
 }
 
+LogChunk lines_from(const std::filesystem::path& file, std::uint64_t offset, bool to_end) {
+  constexpr std::uintmax_t most = 256 << 10;
+  std::error_code missing;
+  const std::uintmax_t size = std::filesystem::file_size(file, missing);
+  if (missing || size <= offset) return {.text = {}, .end = offset};
+  std::string text(std::min(size - offset, most), '\0');
+  std::ifstream in(file, std::ios::binary);
+  in.seekg(static_cast<std::streamoff>(offset)).read(text.data(), static_cast<std::streamsize>(text.size()));
+  text.resize(static_cast<std::size_t>(in.gcount()));
+  const bool has_more = size - offset > most;
+  const std::size_t whole = text.rfind('\n') + 1;
+  // A line that is longer than a chunk is cut.
+  if (has_more ? whole > 0 : !to_end) text.resize(whole);
+  const std::uint64_t end = offset + text.size();
+  return {.text = std::move(text), .end = end, .has_more = has_more};
+}
+
 std::string tail_of(const std::filesystem::path& file, std::size_t lines) {
   constexpr std::streamoff most = 4096;
   std::ifstream in(file, std::ios::binary | std::ios::ate);

@@ -1,6 +1,7 @@
 // The parts of RemoteMachines: daemons, clocks, disks and network of nodes behind NodeLinks.
 #pragma once
 
+#include <atomic>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -28,7 +29,7 @@ struct RemoteNode {
   std::string other_address;  // of IPv6, if its name has both
   std::atomic<bool> is_cut = false, is_shaped = false;
   std::string log_file;
-  bool declared = false;                           // its daemon was started once
+  std::atomic<bool> declared = false;              // its daemon was started once
   std::vector<ClockChange> changes;                // of the next start
   std::map<std::string, std::string> environment;  // of every command
   // Of the daemon, as it was last heard.
@@ -85,6 +86,7 @@ class RemoteDaemon final : public NodeDaemon {
   [[nodiscard]] const DaemonSpec& spec() const override { return spec_; }
   void set_spec(DaemonSpec spec) override { spec_ = std::move(spec); }
   [[nodiscard]] std::string log_tail(std::size_t lines) const override;
+  [[nodiscard]] LogChunk read_log(std::uint64_t offset, bool to_end) const override;
 
  private:
   Result<void> change(Json request) const;

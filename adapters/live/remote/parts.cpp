@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "adapters/live/agent/wire/clock_json.hpp"
+#include "adapters/live/agent/wire/hex.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "machines.hpp"
 
@@ -131,6 +132,16 @@ std::string RemoteDaemon::log_tail(std::size_t lines) const {
   if (!node_.declared) return {};
   const auto reply = node_.link.ask({{"do", "log_tail"}, {"lines", lines}});
   return reply ? masked(reply.value().value("text", ""), node_.link.node().secrets) : std::string();
+}
+
+LogChunk RemoteDaemon::read_log(std::uint64_t offset, bool to_end) const {
+  if (!node_.declared) return {.text = {}, .end = offset};
+  const auto reply = node_.link.ask({{"do", "read_log"}, {"offset", offset}, {"to_end", to_end}});
+  auto text = reply ? agent::from_hex(reply.value().value("hex", "")) : std::nullopt;
+  if (!text) return {.text = {}, .end = offset};
+  return {.text = masked(std::move(*text), node_.link.node().secrets),
+          .end = reply.value().value("end", offset),
+          .has_more = reply.value().value("more", false)};
 }
 
 Result<Json> RemoteClock::ask(Json request) const {

@@ -27,7 +27,7 @@ class RoundHandler : public FaultHandler {
 
   // The node is ready when this returns.
   Result<void> restart(std::size_t at, std::size_t version) {
-    if (auto stopped = node(at).daemon->stop(asked_.grace.value_or(cluster_.options.stop_grace)); !stopped)
+    if (auto stopped = cluster_.stop_daemon(at, asked_.grace.value_or(cluster_.options.stop_grace)); !stopped)
       return stopped;
     const auto until = Steady::now() + asked_.down;
     while (Steady::now() < until && !cluster_.stopping) std::this_thread::sleep_for(std::chrono::milliseconds(10));

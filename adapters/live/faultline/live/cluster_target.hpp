@@ -50,6 +50,9 @@ class ClusterTarget : public Target {
   }
   [[nodiscard]] std::map<std::string, std::string> unavailable_faults() const override;
   [[nodiscard]] std::optional<Error> lost() const override { return cluster_->lost(); }
+  void supervise(Duration recovery_limit) override { cluster_->supervise(recovery_limit); }
+  void observe_now() override { cluster_->observe_now(); }
+  std::vector<SystemEvent> take_events(Instant now) override { return cluster_->take_events(now); }
   Result<void> tear_down() override { return cluster_->tear_down(); }
 
  protected:

@@ -25,6 +25,9 @@ namespace faultline::live {
 // The last lines of a file, at most `lines` and 4 KiB, control characters made harmless.
 std::string tail_of(const std::filesystem::path& file, std::size_t lines);
 
+// See NodeDaemon::read_log(); at most 256 KiB.
+LogChunk lines_from(const std::filesystem::path& file, std::uint64_t offset, bool to_end);
+
 // A daemon with this variable, whose value no other daemon has, may have children that leave its process group. Its signals go to its
 // descendants as well, and to whatever has inherited the variable.
 inline constexpr const char* family_variable = "FAULTLINE_DAEMON";
@@ -61,6 +64,9 @@ class Daemon final : public NodeDaemon {
   // For the next start. REQUIRES: state() is down.
   void set_spec(DaemonSpec spec) override;
   [[nodiscard]] std::string log_tail(std::size_t lines = 10) const override { return tail_of(spec_.log_file, lines); }
+  [[nodiscard]] LogChunk read_log(std::uint64_t offset, bool to_end) const override {
+    return lines_from(log_file_, offset, to_end);
+  }
 
  private:
   struct Run;
@@ -68,6 +74,7 @@ class Daemon final : public NodeDaemon {
 
   mutable std::mutex mutex_;
   DaemonSpec spec_;
+  const std::filesystem::path log_file_ = spec_.log_file;  // read without the lock
   Leftovers* leftovers_;
   std::shared_ptr<Run> run_;
 };

@@ -25,9 +25,11 @@
 #include <faultline/live/disk.hpp>
 #include <faultline/live/events.hpp>
 #include <faultline/live/leftovers.hpp>
+#include <faultline/live/log_patterns.hpp>
 #include <faultline/live/machines.hpp>
 #include <faultline/live/network.hpp>
 #include <faultline/rng.hpp>
+#include <faultline/system_event.hpp>
 #include <faultline/time.hpp>
 
 namespace faultline::live {
@@ -110,6 +112,7 @@ struct LocalClusterOptions {
   std::function<bool(const NodePlace& node)> listens;
   // Waits, once all nodes are ready after heal_all(), until clients are served.
   std::function<Result<void>()> serves;
+  LogPatterns log_patterns{};  // for supervise()
 };
 
 // Whether DiskOptions::images works here, by trying; the error says what is missing.
@@ -123,6 +126,11 @@ class LocalCluster final : public FaultPort, public EventPort {
   ~LocalCluster() override;  // tears down
   LocalCluster(const LocalCluster&) = delete;
   LocalCluster& operator=(const LocalCluster&) = delete;
+
+  // See Target for these three.
+  void supervise(Duration recovery_limit);
+  void observe_now();
+  std::vector<SystemEvent> take_events(Instant now);
 
   // Opens the leftovers journal, builds the network, starts every daemon and waits until each is ready. The error names the node, its
   // log file and the last lines of it. What was built is removed by tear_down().
@@ -147,7 +155,7 @@ class LocalCluster final : public FaultPort, public EventPort {
   [[nodiscard]] ClientRoute client_route(const NodeName& node, std::size_t worker) const;
   // How the nodes are connected: a sentence for Target::describe().
   [[nodiscard]] std::string network_description() const;
-  // See Machines::lost().
+  // See Target::lost().
   [[nodiscard]] std::optional<Error> lost() const;
   // Daemons that ended without being asked to: "n2: killed by signal 6 (SIGABRT), log …". A finding about the system under test.
   [[nodiscard]] std::vector<std::string> unexpected_exits();

@@ -40,6 +40,13 @@ struct DaemonSpec {
   std::string user;  // empty: the one who starts it
 };
 
+// A part of a log.
+struct LogChunk {
+  std::string text;
+  std::uint64_t end = 0;  // the offset behind it
+  bool has_more = false;
+};
+
 // One daemon of a node. See Daemon for what each call promises.
 struct NodeDaemon {
   enum class State { down, running, paused };
@@ -61,6 +68,11 @@ struct NodeDaemon {
   [[nodiscard]] virtual const DaemonSpec& spec() const = 0;
   virtual void set_spec(DaemonSpec spec) = 0;
   [[nodiscard]] virtual std::string log_tail(std::size_t lines) const = 0;
+  // Whole lines of its log from that offset on; with `to_end` also a last one without its end. Nothing if the log cannot be
+  // read now.
+  [[nodiscard]] virtual LogChunk read_log(std::uint64_t offset, bool /*to_end*/) const {
+    return {.text = {}, .end = offset};
+  }
 };
 
 // The clocks of a node's daemon, across its restarts. See NodeClock.

@@ -16,6 +16,7 @@
 #include <faultline/live/client.hpp>
 #include <faultline/live/events.hpp>
 #include <faultline/live/network.hpp>
+#include <faultline/system_event.hpp>
 
 namespace faultline::live {
 
@@ -39,8 +40,15 @@ struct Target {
   [[nodiscard]] virtual std::map<std::string, std::string> describe() const = 0;
   // Faults this target cannot take in this place, each with the reason; shown before the run starts.
   [[nodiscard]] virtual std::map<std::string, std::string> unavailable_faults() const = 0;
-  // Why the run cannot go on, whatever is healed: a machine is gone. Never waits. REQUIRES: between set_up() and tear_down().
+  // Why the run cannot go on, whatever is healed: a machine is gone, or its disk is full. Never waits. REQUIRES: between set_up() and tear_down().
   [[nodiscard]] virtual std::optional<Error> lost() const { return std::nullopt; }
+  // Before set_up(): from then on crashes and fatal log lines are recorded, crashed daemons are restarted, and a node that does
+  // not come back within the limit is an event instead of an error of heal_all(). Daemons that somebody else runs are not seen.
+  virtual void supervise(Duration /*recovery_limit*/) {}
+  // Looks at every daemon and log once more. Waits for a fault that is being applied.
+  virtual void observe_now() {}
+  // What was recorded since the last call, on the clock on which it is `now`. Never waits.
+  virtual std::vector<SystemEvent> take_events(Instant /*now*/) { return {}; }
   // Stops daemons, removes namespaces, rules and scratch folders; logs stay. Idempotent; also after a half-done set_up.
   virtual Result<void> tear_down() = 0;
 };

@@ -1,0 +1,33 @@
+// LogPatterns: which lines of a node's log are fatal.
+//
+// The default patterns match the forms that runtimes print for assertions, panics and sanitizer reports, never a single
+// word: lines at level ERROR are normal under faults. Patterns are Perl regular expressions, searched anywhere in a line.
+// Immutable; any thread.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <faultline/result.hpp>
+
+namespace faultline::live {
+
+class LogPatterns {
+ public:
+  // `fatal` adds to the defaults; a line that matches one of `harmless` is never fatal. REQUIRES: each passes check().
+  explicit LogPatterns(const std::vector<std::string>& fatal = {}, const std::vector<std::string>& harmless = {});
+  // Bad input: the pattern is malformed, or matches every line.
+  static Result<void> check(const std::string& pattern);
+
+  [[nodiscard]] bool is_fatal(std::string_view line) const;
+  // Whether the line speaks of an error. Good enough to choose what to quote, not to report a finding.
+  [[nodiscard]] bool reads_like_an_error(std::string_view line) const;
+
+ private:
+  struct Compiled;
+  std::shared_ptr<const Compiled> compiled_;
+};
+
+}  // namespace faultline::live

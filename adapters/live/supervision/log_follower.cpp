@@ -1,0 +1,42 @@
+#include "log_follower.hpp"
+
+namespace faultline::live {
+
+bool sleep_unless_stopped(const std::stop_token& stop, Duration time) {
+  std::mutex mutex;
+  std::unique_lock lock(mutex);
+  std::condition_variable_any().wait_for(lock, stop, time, [] { return false; });
+  return !stop.stop_requested();
+}
+
+LogFollower::LogFollower(const NodeDaemon& daemon, LogPatterns patterns, const std::filesystem::path& local_file)
+    : daemon_(daemon), is_local_(!local_file.empty()), scanner_(std::move(patterns)) {
+  if (is_local_) arrivals_.open(local_file.string() + ".arrivals");  // without it, lines keep their own timestamps
+  thread_ = std::jthread([this](const std::stop_token& stop) { follow(stop); });
+}
+
+void LogFollower::catch_up(bool has_ended) {
+  constexpr int most_chunks = 256;  // a daemon may write faster than this reads
+  const std::lock_guard lock(read_mutex_);
+  for (int chunks = 0; chunks < most_chunks; ++chunks) {
+    const LogChunk chunk = daemon_.read_log(offset_, has_ended);
+    if (chunk.end == offset_) return;
+    offset_ = chunk.end;
+    if (is_local_)
+      arrivals_ << offset_ << ' ' << Duration(std::chrono::system_clock::now().time_since_epoch()).count() << std::endl;
+    with_scanner([&](LogScanner& scanner) { scanner.add(chunk.text, steady_now()); });
+    if (!chunk.has_more) return;
+  }
+}
+
+// A container's log is fetched whole by a program each time: the pause grows with what a read costs.
+void LogFollower::follow(const std::stop_token& stop) {
+  const Duration least_pause = std::chrono::milliseconds(is_local_ ? 20 : 500);
+  for (Duration pause = least_pause; sleep_unless_stopped(stop, pause);) {
+    const Instant began = steady_now();
+    catch_up(/*has_ended=*/false);
+    pause = is_local_ ? least_pause : std::max(least_pause, 20 * (steady_now() - began));
+  }
+}
+
+}  // namespace faultline::live

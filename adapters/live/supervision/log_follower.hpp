@@ -1,0 +1,50 @@
+// LogFollower: reads the log of one node's daemon while it is written, in a thread of its own.
+//
+// For a log on this machine it also writes `<log>.arrivals`, from which the report takes the time of each line: a line
+// "END NANOSECONDS" says that the bytes before END had arrived by that time since 1970.
+// Thread rules: any thread; a lock inside.
+#pragma once
+
+#include <condition_variable>
+#include <fstream>
+#include <mutex>
+#include <thread>
+
+#include <faultline/live/machines.hpp>
+#include <faultline/live/traffic.hpp>
+
+#include "log_scanner.hpp"
+
+namespace faultline::live {
+
+class LogFollower {
+ public:
+  // `daemon` must outlive it. `local_file`: its log, if that is a file of this machine; else empty.
+  LogFollower(const NodeDaemon& daemon, LogPatterns patterns, const std::filesystem::path& local_file);
+
+  // Reads what is left now; of a daemon that has ended also a last line without its end.
+  void catch_up(bool has_ended);
+  // Calls the function with the scanner, under the lock.
+  template <class Use>
+  auto with_scanner(Use use) {
+    const std::lock_guard lock(scanner_mutex_);
+    return use(scanner_);
+  }
+
+ private:
+  void follow(const std::stop_token& stop);
+
+  const NodeDaemon& daemon_;
+  const bool is_local_;
+  std::mutex read_mutex_;  // guards offset_ and arrivals_; a read may wait for another machine
+  std::uint64_t offset_ = 0;
+  std::ofstream arrivals_;
+  std::mutex scanner_mutex_;
+  LogScanner scanner_;
+  std::jthread thread_;  // last, so that it ends first
+};
+
+// Sleeps until the time is over or a stop is requested; false after a stop.
+bool sleep_unless_stopped(const std::stop_token& stop, Duration time);
+
+}  // namespace faultline::live

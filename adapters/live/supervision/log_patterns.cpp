@@ -1,0 +1,82 @@
+#include <faultline/live/log_patterns.hpp>
+
+#include <boost/regex.hpp>
+
+#include <algorithm>
+
+namespace faultline::live {
+namespace {
+
+// What a supervisor, journald or Compose may put before a line that a runtime prints at its start.
+#define FL_LINE_START R"(^(?:[-\d/:.,TZ+ ]*|\[[^\]]*\] *|\S+ +\| |.{0,80}\[\d+\]: ))"
+
+// Each form has a word that is looked for first: a regular expression on every line would cost a busy log a core.
+constexpr std::pair<std::string_view, const char*> default_fatal_forms[] = {
+    {"Assertion", R"(: Assertion [`'"].*['"] failed|(?:^|: )Assertion failed[:.])"},  // glibc; musl and the BSDs
+    {"Check failed", R"((?:^F\d{4} .*\]|\]) Check failed: )"},                        // glog, Abseil
+    {"=== ", R"(=== (?:ASSERTION FAILED|\w+ BUG REPORT START))"},                     // Redis, Valkey
+    {"terminate called", FL_LINE_START "terminate called "},
+    {"stack smashing", R"(\*\*\* stack smashing detected \*\*\*)"},
+    {"panic: ", FL_LINE_START "panic: "},  // Go
+    {"fatal error: ", FL_LINE_START "fatal error: "},
+    {"DATA RACE", FL_LINE_START "WARNING: DATA RACE"},
+    {"panicked at", R"(thread '.*'(?: \(\d+\))? panicked at )"},  // Rust
+    {"Exception in thread", R"(Exception in thread "[^"]*" )"},   // the JVM; Python does not quote the name
+    {"OutOfMemoryError", R"((?:^|[\s:])java\.lang\.OutOfMemoryError(?::|$))"},
+    {"fatal error has been", "# A fatal error has been detected by the Java Runtime"},
+    {"Sanitizer", R"((?:ERROR|WARNING): \w+Sanitizer: )"},
+    {"runtime error: ", R"(\S:\d+:\d+: runtime error: )"},  // UndefinedBehaviorSanitizer
+};
+
+#undef FL_LINE_START
+
+// A pattern that backtracks too much on a line does not match it.
+bool search(const boost::regex& pattern, std::string_view line) {
+  try {
+    return boost::regex_search(line.data(), line.data() + line.size(), pattern);
+  } catch (const std::runtime_error&) {
+    return false;
+  }
+}
+
+bool search_any(const std::vector<boost::regex>& patterns, std::string_view line) {
+  return std::ranges::any_of(patterns, [line](const boost::regex& pattern) { return search(pattern, line); });
+}
+
+}  // namespace
+
+struct LogPatterns::Compiled {
+  std::vector<std::pair<std::string_view, boost::regex>> defaults;
+  std::vector<boost::regex> fatal, harmless;
+  boost::regex error{R"(error|fatal|panic|exception|fail|cannot|corrupt)", boost::regex::icase};
+};
+
+LogPatterns::LogPatterns(const std::vector<std::string>& fatal, const std::vector<std::string>& harmless) {
+  auto compiled = std::make_shared<Compiled>();
+  for (const auto& [word, form] : default_fatal_forms) compiled->defaults.emplace_back(word, boost::regex(form));
+  for (const std::string& pattern : fatal) compiled->fatal.emplace_back(pattern);
+  for (const std::string& pattern : harmless) compiled->harmless.emplace_back(pattern);
+  compiled_ = std::move(compiled);
+}
+
+Result<void> LogPatterns::check(const std::string& pattern) {
+  try {
+    if (search(boost::regex(pattern), "")) return Error::bad_input("this pattern matches every line");
+    return {};
+  } catch (const boost::regex_error& error) {
+    const std::string_view why = error.what();
+    return Error::bad_input("this is no regular expression: " + std::string(why.substr(0, why.find("  "))));
+  }
+}
+
+bool LogPatterns::is_fatal(std::string_view line) const {
+  const auto has_form = [line](const auto& form) {
+    return line.find(form.first) != std::string_view::npos && search(form.second, line);
+  };
+  return (std::ranges::any_of(compiled_->defaults, has_form) || search_any(compiled_->fatal, line)) &&
+         !search_any(compiled_->harmless, line);
+}
+
+bool LogPatterns::reads_like_an_error(std::string_view line) const { return search(compiled_->error, line); }
+
+}  // namespace faultline::live

@@ -1,0 +1,49 @@
+// LogScanner: follows the text of one node's log, finds its fatal lines and remembers its last words. Pure; one thread.
+//
+// Memory is bounded whatever the log holds.
+#pragma once
+
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <faultline/live/log_patterns.hpp>
+#include <faultline/time.hpp>
+
+namespace faultline::live {
+
+// One line of a log, and those around it.
+struct LogExcerpt {
+  std::string line;
+  std::vector<std::string> lines;
+  Instant arrived = no_time;
+};
+
+class LogScanner {
+ public:
+  explicit LogScanner(LogPatterns patterns) : patterns_(std::move(patterns)) {}
+
+  // REQUIRES: `text` ends with a whole line.
+  void add(std::string_view text, Instant now);
+  // The daemon starts again: what it wrote until now is not its last words.
+  void restart();
+
+  // The fatal lines that had arrived by then and were not taken yet.
+  std::vector<LogExcerpt> take_fatal(Instant until);
+  // Since the last start.
+  [[nodiscard]] const std::optional<LogExcerpt>& last_fatal() const { return last_fatal_; }
+  // The last fatal line; else the last that reads like an error, or the very last, within the end of the log.
+  [[nodiscard]] LogExcerpt last_words() const;
+
+ private:
+  void add_line(std::string line, Instant now);
+
+  LogPatterns patterns_;
+  std::deque<std::string> recent_;
+  std::vector<LogExcerpt> pending_;
+  std::optional<LogExcerpt> last_fatal_;
+  std::size_t reported_ = 0;  // since the last start
+};
+
+}  // namespace faultline::live

@@ -1,0 +1,106 @@
+// The end of healing under a Supervisor: a member that does not come back is a finding, not an error of the harness.
+#include <faultline/recovery.hpp>
+
+#include <algorithm>
+
+#include "supervisor.hpp"
+
+namespace faultline::live {
+
+// Returns those that have had their tries.
+Result<Indices> Supervisor::start_members_that_are_down() {
+  Indices given_up;
+  for (const std::size_t node : cluster_.members()) {
+    if (cluster_.nodes[node].state() != State::down) continue;
+    if (!nodes_[node].has_exited) observe(node);
+    if (auto error = harness_error()) return *error;
+    if (nodes_[node].failed_starts >= most_failed_starts) {
+      given_up.push_back(node);
+    } else if (auto started = cluster_.start_daemon(node); !started) {
+      return started.error();
+    }
+  }
+  return given_up;
+}
+
+Result<Indices> Supervisor::bring_back_members() {
+  constexpr Duration pause = std::chrono::milliseconds(20);
+  const Indices members = cluster_.members();
+  // Starts that failed under faults do not count, and what was ready before them is asked again.
+  for (const std::size_t node : members) nodes_[node].failed_starts = 0;
+  std::vector<unsigned> ready_start(nodes_.size(), 0);
+  std::vector<std::string> answers(nodes_.size());
+  Indices given_up, unready;
+  Patience patience(steady_now(), recovery_limit_);
+  for (bool is_over = false; !is_over;) {
+    if (cluster_.stopping) return Error::environment("the run was ended before its nodes were ready");
+    auto down = start_members_that_are_down();
+    if (!down) return down;
+    given_up = std::move(down).value();
+    const auto is_settled = [&](std::size_t node) {
+      return ready_start[node] == nodes_[node].starts || std::ranges::count(given_up, node) > 0;
+    };
+    std::erase_if(unready = members, is_settled);
+    cluster_.visit(unready, [&](std::size_t node) {
+      const auto ready = cluster_.options.ready(cluster_.places[node], cluster_.options.attempt_limit);
+      ready ? void(ready_start[node] = nodes_[node].starts) : void(answers[node] = ready.error().message);
+    });
+    for (const std::size_t node : unready) {
+      if (is_settled(node)) became_ready(node);
+    }
+    std::erase_if(unready, is_settled);
+    // Without a majority the others cannot be expected to be ready.
+    if (2 * given_up.size() >= members.size()) unready.clear();
+    const Instant before = steady_now();
+    is_over = unready.empty() || patience.is_over(before);
+    if (!is_over) std::this_thread::sleep_for(pause);
+    patience.slept(pause, steady_now() - before);
+  }
+  for (const std::size_t node : given_up) record_restart_failure(node, cluster_.nodes[node].daemon->end());
+  if (!unready.empty() && patience.is_starved()) {
+    record({.kind = SystemEvent::Kind::inconclusive,
+            .time = steady_now(),
+            .what = "Some nodes did not become ready again, but this machine was starved of CPU time."});
+  } else if (!unready.empty()) {
+    record_unready(unready, answers);
+  }
+  return given_up;
+}
+
+void Supervisor::record_restart_failure(std::size_t node, std::string how) {
+  observe(node);
+  LogExcerpt words = nodes_[node].log->with_scanner([](LogScanner& scanner) { return scanner.last_words(); });
+  record({.kind = SystemEvent::Kind::restart_failed,
+          .nodes = {cluster_.places[node].name},
+          .time = steady_now(),
+          .what = std::move(how),
+          .line = std::move(words.line),
+          .log = std::move(words.lines),
+          .excuse = excuse_of(node)});
+}
+
+// A node that has not been ready since its start, beside others that are, has failed to restart. Otherwise it is the
+// cluster that has stalled.
+void Supervisor::record_unready(const Indices& unready, const std::vector<std::string>& answers) {
+  const Indices members = cluster_.members();
+  const bool is_everyone =
+      members.size() > 1 && std::ranges::all_of(members, [&](std::size_t node) {
+        return std::ranges::count(unready, node) > 0 || cluster_.nodes[node].state() == State::down;
+      });
+  SystemEvent stall{.kind = SystemEvent::Kind::stalled,
+                    .time = steady_now(),
+                    .what = "the readiness probe",
+                    .whole_cluster = is_everyone,
+                    .waited = recovery_limit_};
+  for (const std::size_t node : unready) {
+    if (!is_everyone && (!nodes_[node].is_ready || !excuse_of(node).empty())) {
+      record_restart_failure(node, "not ready within " + to_text(recovery_limit_) + " (recovers-within)");
+      continue;
+    }
+    if (stall.nodes.empty()) stall.line = answers[node];
+    stall.log.push_back(stall.nodes.emplace_back(cluster_.places[node].name) + " ready: " + answers[node]);
+  }
+  if (!stall.nodes.empty()) record(std::move(stall));
+}
+
+}  // namespace faultline::live

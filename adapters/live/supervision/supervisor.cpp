@@ -1,0 +1,198 @@
+#include "supervisor.hpp"
+
+#include <algorithm>
+
+#include "local/procfs.hpp"
+
+namespace faultline::live {
+namespace {
+
+using std::chrono::milliseconds;
+
+constexpr Duration restart_delay = milliseconds(500);
+constexpr Duration time_for_a_stack_trace = milliseconds(200);  // to follow its fatal line
+constexpr unsigned most_restarts = 20;  // of one node; after that only the end of a fault starts it
+
+// How many processes the kernel has killed for memory, on the whole machine.
+std::optional<std::uint64_t> count_oom_kills() {
+  constexpr std::string_view name = "\noom_kill ";
+  const std::string counters = read_proc("/proc/vmstat");
+  const std::size_t at = counters.find(name);
+  if (at == std::string::npos) return std::nullopt;
+  return std::strtoull(counters.c_str() + at + name.size(), nullptr, 10);
+}
+
+}  // namespace
+
+void Supervisor::follow_logs() {
+  const bool are_local = cluster_.machines->can(Ability::open_logs, {}).ok();
+  for (std::size_t node = 0; node < cluster_.nodes.size(); ++node) {
+    const std::filesystem::path file = are_local ? cluster_.places[node].log_file : "";
+    nodes_.push_back(
+        {.log = std::make_unique<LogFollower>(*cluster_.nodes[node].daemon, cluster_.options.log_patterns, file)});
+  }
+}
+
+void Supervisor::begin() {
+  oom_kills_ = count_oom_kills();
+  thread_ = std::jthread([this](const std::stop_token& stop) { watch(stop); });
+}
+
+void Supervisor::end() {
+  thread_ = {};
+  nodes_.clear();
+}
+
+void Supervisor::watch(const std::stop_token& stop) {
+  // As the nemesis does, from whose thread daemons are restarted otherwise.
+  if (auto entered = cluster_.network->enter(); !entered) return blame_harness(entered.error());
+  const Duration pause = milliseconds(cluster_.machines->can(Ability::open_logs, {}) ? 50 : 250);
+  for (unsigned round = 0; sleep_unless_stopped(stop, pause); ++round) {
+    const std::unique_lock lock(cluster_.mutex, std::try_to_lock);
+    if (!lock || cluster_.stopping) continue;
+    if (round % 10 == 0) is_short_of_memory();
+    for (std::size_t node = 0; node < nodes_.size(); ++node) look_after(node);
+  }
+}
+
+void Supervisor::look_after(std::size_t node) {
+  Watched& watched = nodes_[node];
+  if (watched.readiness.valid() && watched.readiness.wait_for(Duration::zero()) == std::future_status::ready &&
+      watched.readiness.get() == watched.starts)
+    became_ready(node);
+  if (!watched.is_dismissed && !watched.has_exited && cluster_.nodes[node].daemon->ended_unasked()) observe(node);
+  record_fatal_lines(node, steady_now() - time_for_a_stack_trace);
+  if (watched.restart_at != no_time && steady_now() >= watched.restart_at) {
+    watched.restart_at = no_time;
+    ++watched.restarts;
+    (void)cluster_.start_those_down({node}).ok();  // healing tries again, and reports the error
+  }
+  // Without the lock, so that no fault waits for the answer.
+  if (!watched.is_ready && !watched.is_dismissed && !watched.readiness.valid() &&
+      cluster_.nodes[node].state() == State::running) {
+    watched.readiness = std::async(std::launch::async, [this, place = cluster_.places[node], start = watched.starts] {
+      return cluster_.options.ready(place, cluster_.options.attempt_limit) ? start : 0;
+    });
+  }
+}
+
+void Supervisor::observe(std::size_t node) {
+  Watched& watched = nodes_[node];
+  if (watched.starts == 0) return;
+  const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
+  // In this order, so that the log of a daemon that has ended is whole.
+  const bool has_ended = daemon.state() == State::down;
+  watched.log->catch_up(has_ended);
+  record_fatal_lines(node, Instant::max());
+  if (has_ended && !watched.is_dismissed && !watched.has_exited && daemon.ended_unasked()) record_exit(node);
+}
+
+void Supervisor::before_start(std::size_t node) {
+  dismiss(node);
+  nodes_[node].log->with_scanner([](LogScanner& scanner) { scanner.restart(); });
+}
+
+void Supervisor::started(std::size_t node) {
+  Watched& watched = nodes_[node];
+  ++watched.starts;
+  watched.is_dismissed = watched.is_ready = watched.has_exited = false;
+  watched.has_joined = watched.has_joined && !cluster_.nodes[node].is_new;
+  watched.restart_at = no_time;
+}
+
+void Supervisor::became_ready(std::size_t node) {
+  if (nodes_[node].has_exited) return;
+  nodes_[node].is_ready = nodes_[node].has_joined = true;
+  nodes_[node].failed_starts = 0;
+}
+
+void Supervisor::dismiss(std::size_t node) {
+  observe(node);
+  nodes_[node].is_dismissed = true;
+}
+
+std::string Supervisor::excuse_of(std::size_t node) const {
+  const ClusterNode& at = cluster_.nodes[node];
+  return at.has_rotten ? "its files were corrupted" : at.has_suffered ? "its disk was made to fail" : "";
+}
+
+void Supervisor::record_fatal_lines(std::size_t node, Instant until) {
+  const auto take = [until](LogScanner& scanner) { return scanner.take_fatal(until); };
+  for (LogExcerpt& fatal : nodes_[node].log->with_scanner(take)) {
+    if (nodes_[node].is_dismissed) continue;
+    if (auto cause = excuse_of(node).empty() ? harness_cause(node, fatal) : std::nullopt) return blame_harness(*cause);
+    record({.kind = SystemEvent::Kind::logged,
+            .nodes = {cluster_.places[node].name},
+            .time = fatal.arrived,
+            .line = std::move(fatal.line),
+            .log = std::move(fatal.lines),
+            .excuse = excuse_of(node)});
+  }
+}
+
+void Supervisor::record_exit(std::size_t node) {
+  Watched& watched = nodes_[node];
+  watched.has_exited = true;
+  watched.failed_starts += watched.is_ready ? 0 : 1;
+  const auto [words, is_fatal] = watched.log->with_scanner(
+      [](LogScanner& scanner) { return std::pair(scanner.last_words(), scanner.last_fatal().has_value()); });
+  std::string excuse = excuse_of(node);
+  // Whether a new member can reach its peers depends on the faults, and many systems exit if it cannot.
+  if (excuse.empty() && !is_fatal && !watched.has_joined && cluster_.places[node].joins)
+    excuse = "it had not joined yet";
+  auto cause = excuse.empty() ? harness_cause(node, words) : std::nullopt;
+  if (!cause && !is_fatal && excuse.empty() && is_short_of_memory())
+    cause =
+        Error::environment("node " + cluster_.places[node].name + " ended while the kernel killed processes for memory",
+                           "free memory, or run fewer tests at once");
+  if (cause) return blame_harness(*cause);
+  if (excuse.empty() && watched.restarts < most_restarts && watched.failed_starts < most_failed_starts)
+    watched.restart_at = steady_now() + restart_delay;
+  record({.kind = SystemEvent::Kind::exited,
+          .nodes = {cluster_.places[node].name},
+          .time = steady_now(),
+          .what = cluster_.nodes[node].daemon->end(),
+          .line = is_fatal ? words.line : "",
+          .log = words.lines,
+          .excuse = std::move(excuse),
+          .while_starting = !watched.is_ready});
+}
+
+// These are the C library's messages for ENOSPC and EADDRINUSE. On another machine the log is the only evidence of them.
+std::optional<Error> Supervisor::harness_cause(std::size_t node, const LogExcerpt& words) {
+  for (const std::string& line : {words.line, words.lines.empty() ? std::string() : words.lines.back()}) {
+    const bool is_port_taken = !nodes_[node].is_ready && line.find("ddress already in use") != std::string::npos;
+    if (is_port_taken || line.find("o space left on device") != std::string::npos)
+      return cluster_.node_error(node, "it logged: " + line);
+  }
+  return std::nullopt;
+}
+
+// Whether the kernel of this machine has killed a process for memory just now.
+bool Supervisor::is_short_of_memory() {
+  const auto count = count_oom_kills();
+  if (std::exchange(oom_kills_, count) != count) last_oom_kill_ = steady_now();
+  return last_oom_kill_ != no_time && steady_now() - last_oom_kill_ < std::chrono::seconds(3);
+}
+
+void Supervisor::record(SystemEvent event) {
+  const std::lock_guard lock(mutex_);
+  events_.push_back(std::move(event));
+}
+
+void Supervisor::blame_harness(Error error) {
+  const std::lock_guard lock(mutex_);
+  if (!harness_error_) harness_error_ = std::move(error);
+}
+
+std::vector<SystemEvent> Supervisor::take() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(events_, {});
+}
+
+std::optional<Error> Supervisor::harness_error() const {
+  const std::lock_guard lock(mutex_);
+  return harness_error_;
+}
+
+}  // namespace faultline::live

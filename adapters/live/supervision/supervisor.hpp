@@ -1,0 +1,80 @@
+// Supervisor: watches the daemons of a Cluster during a run. It records exits and fatal log lines as SystemEvents, and
+// restarts what has crashed. Private to adapters/live.
+//
+// Thread rules: take() and harness_error() from any thread; everything else under the cluster's lock, which the
+// supervisor's own thread takes whenever it is free. Times are those of steady_now().
+#pragma once
+
+#include <future>
+
+#include <faultline/system_event.hpp>
+
+#include "cluster/cluster.hpp"
+#include "log_follower.hpp"
+
+namespace faultline::live {
+
+class Supervisor {
+ public:
+  Supervisor(Cluster& cluster, Duration recovery_limit) : cluster_(cluster), recovery_limit_(recovery_limit) {}
+
+  // REQUIRES: the cluster's nodes are made, and none has been started.
+  void follow_logs();
+  // REQUIRES: all members are ready.
+  void begin();
+  // Before the daemons are stopped for good.
+  void end();
+
+  // Records what has happened to the node until now, with the excuses that hold now.
+  void observe(std::size_t node);
+  void before_start(std::size_t node);
+  void started(std::size_t node);
+  void became_ready(std::size_t node);
+  // What the daemon does from now until its next start is no finding: it is being stopped, or leaves the cluster.
+  void dismiss(std::size_t node);
+
+  // With all faults healed: starts the members that are down and waits until they are ready. Records those that do not
+  // come back, and returns those of them that are down. The error is the harness's.
+  Result<Indices> bring_back_members();
+
+  std::vector<SystemEvent> take();
+  // A daemon has ended for a reason that is not the system's: a full disk, a port in use, no memory.
+  [[nodiscard]] std::optional<Error> harness_error() const;
+
+ private:
+  static constexpr unsigned most_failed_starts = 2;  // in a row
+
+  struct Watched {
+    std::unique_ptr<LogFollower> log;
+    bool is_dismissed = true, is_ready = false, has_exited = false, has_joined = false;
+    unsigned starts = 0, failed_starts = 0, restarts = 0;
+    Instant restart_at = no_time;
+    std::future<unsigned> readiness = {};  // the start that was seen to be ready; 0: not yet
+  };
+
+  void watch(const std::stop_token& stop);
+  void look_after(std::size_t node);
+  void record_fatal_lines(std::size_t node, Instant until);
+  void record_exit(std::size_t node);
+  void record(SystemEvent event);
+  void blame_harness(Error error);
+  [[nodiscard]] std::string excuse_of(std::size_t node) const;
+  [[nodiscard]] std::optional<Error> harness_cause(std::size_t node, const LogExcerpt& words);
+  bool is_short_of_memory();
+
+  Result<Indices> start_members_that_are_down();
+  void record_restart_failure(std::size_t node, std::string how);
+  void record_unready(const Indices& unready, const std::vector<std::string>& answers);
+
+  Cluster& cluster_;
+  const Duration recovery_limit_;
+  std::vector<Watched> nodes_;
+  std::optional<std::uint64_t> oom_kills_;
+  Instant last_oom_kill_ = no_time;
+  mutable std::mutex mutex_;  // guards the next two
+  std::vector<SystemEvent> events_;
+  std::optional<Error> harness_error_;
+  std::jthread thread_;
+};
+
+}  // namespace faultline::live
