@@ -67,15 +67,36 @@ std::string operations_text(const ReportInput& input, const Anomaly* anomaly) {
   return fmt::format("{} of {}", anomaly->core.size(), total);
 }
 
+void add_origin(std::vector<Fact>& list, const ReportInput& input) {
+  add(list, "excused", joined(excused_failures(*input.history), " · "));
+  if (input.run) add(list, "seed", fmt::format("{}", input.run->seed));
+  add(list, "started", outside(input.utc));
+  add(list, "faultline", lookup(input.tool, "version"));
+}
+
+std::vector<Fact> node_facts(const ReportInput& input, const Finding& finding) {
+  std::vector<Fact> list;
+  add(list, "class", outside(finding.detector) + (finding.count > 1 ? ", " + counted(finding.count, "time") : ""));
+  add(list, finding.nodes.size() > 1 ? "nodes" : "node", outside(joined(finding.nodes, ", ")));
+  add(list, "when", moment_text(input, finding.time));
+  add(list, "fault before",
+      finding.fault_before.empty() && finding.detector != "lost-write" ? "none" : finding.fault_before);
+  add(list, "basis", "observed, not proved");
+  add(list, "history", history_words(input) + ", " + counted(input.history->operation_count(), "operation"));
+  add_origin(list, input);
+  return list;
+}
+
 }  // namespace
 
 std::vector<Fact> facts(const ReportInput& input) {
+  if (const Finding* finding = leading_node_finding(input)) return node_facts(input, *finding);
   std::vector<Fact> list;
   const std::vector<Finding> found =
       effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
-  const Anomaly* anomaly = found.empty() ? nullptr : found.front().first;
+  const Anomaly* anomaly = found.empty() ? nullptr : found.front().anomaly;
   if (!found.empty()) {
-    add(list, "class", went_unnoticed(input) ? "" : class_text(found.front().name));
+    add(list, "class", went_unnoticed(input) ? "" : class_text(found.front().detector));
     add(list, "key", found.front().key.is_null() ? "" : show_key(found.front().key, 40));
   }
   add(list, "operations", operations_text(input, anomaly));
@@ -94,10 +115,7 @@ std::vector<Fact> facts(const ReportInput& input) {
     add(list, "still holds", levels_text(*isolation_of(input), "holds"));
   went_unnoticed(input) ? add(list, "history", "clients noticed nothing") : add(list, "search", search_text(input));
   add(list, "longest legal prefix", undecided_prefix(input));
-  if (input.run) add(list, "seed", fmt::format("{}", input.run->seed));
-  add(list, "started", outside(input.utc));
-  const std::string version = lookup(input.tool, "version");
-  add(list, "faultline", version);
+  add_origin(list, input);
   return list;
 }
 

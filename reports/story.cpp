@@ -1,12 +1,15 @@
 #include "story.hpp"
 
 #include <faultline/consistency.hpp>
+#include <faultline/system_event.hpp>
 #include <faultline/tested.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <iterator>
+#include <map>
+#include <set>
 
 #include "isolation.hpp"
 #include "run/experience.hpp"
@@ -30,6 +33,15 @@ bool is_empty(const ReportInput& input) {
   if (has_no_clients(input)) return false;
   if (input.verdict && !input.verdict->unfinished.empty()) return false;
   return input.history->operation_count() == 0;
+}
+
+// Why the run could not find out whether the system recovered, or what it kept; else empty.
+std::string inconclusive_sentence(const ReportInput& input) {
+  for (const SystemEvent& event : system_events(*input.history)) {
+    if (event.kind == SystemEvent::Kind::inconclusive)
+      return event.what.empty() ? "The run is inconclusive." : spoken(event.what);
+  }
+  return {};
 }
 
 std::string capitalised(std::string text) {
@@ -101,6 +113,7 @@ std::string missing_faults(const ReportInput& input) {
 std::string worthless_sentence(const ReportInput& input) {
   if (is_empty(input)) return "Nothing to judge: the history holds no client operations.";
   if (untested(*input.verdict)) return spoken(input.verdict->reason);
+  if (std::string why = inconclusive_sentence(input); !why.empty() && key_counts(input).unknown == 0) return why;
   if (!input.hardly_answered.empty() && key_counts(input).unknown == 0)
     return "Hardly anything was tested: " + without_full_stop(spoken(input.hardly_answered)) + ".";
   if (!input.vacuous.empty() && key_counts(input).unknown == 0) {
@@ -157,8 +170,8 @@ VerdictKind effective_verdict(const ReportInput& input) {
   if (input.ending == Ending::not_checked_yet || !input.verdict) return VerdictKind::unknown;
   if (is_wrong(input)) return VerdictKind::invalid;
   // Of an interrupted run the rest is missing: what was recorded may be in order, the run is not.
-  const bool proves_nothing =
-      input.ending != Ending::judged || is_empty(input) || !input.vacuous.empty() || !input.hardly_answered.empty();
+  const bool proves_nothing = input.ending != Ending::judged || is_empty(input) || !input.vacuous.empty() ||
+                              !input.hardly_answered.empty() || !inconclusive_sentence(input).empty();
   return proves_nothing ? VerdictKind::unknown : input.verdict->kind;
 }
 
@@ -182,10 +195,63 @@ std::string_view tone_class(Tone tone) {
   FL_ASSERT(false && "unknown tone");
 }
 
-bool went_unnoticed(const ReportInput& input) { return input.run && is_wrong(input) && !is_invalid(input); }
+bool went_unnoticed(const ReportInput& input) {
+  return (input.run && is_wrong(input) && !is_invalid(input)) || leading_node_finding(input) != nullptr;
+}
+
+const Finding* leading_node_finding(const ReportInput& input) {
+  return is_wrong(input) && !is_invalid(input) && input.observed.front().is_of_nodes() ? &input.observed.front()
+                                                                                       : nullptr;
+}
+
+std::string node_headline(const Finding& finding) {
+  constexpr std::pair<std::string_view, const char*> headlines[] = {{"crashed", "✗ Node crashed"},
+                                                                    {"no-restart", "✗ Node did not restart"},
+                                                                    {"logged", "✗ Fatal error in a log"},
+                                                                    {"lost-write", "✗ Writes were lost"},
+                                                                    {"stalled", "✗ Did not recover"}};
+  const auto found = std::ranges::find(headlines, finding.detector, [](const auto& row) { return row.first; });
+  return found != std::end(headlines) ? found->second : "✗ " + capitalised(outside(finding.detector));
+}
+
+std::string evidence_title(const Finding& finding) {
+  if (finding.detector == "stalled") return "Last answer to each probe";
+  if (finding.detector == "lost-write") return "The first lost appends";
+  return finding.nodes.empty() ? "Log" : "Log of " + outside(finding.nodes.front(), 80);
+}
+
+std::string history_words(const ReportInput& input) {
+  if (!input.verdict || input.verdict->kind == VerdictKind::unknown) return "undecided";
+  std::string words = promise(input, input.verdict->kind == VerdictKind::valid);
+  words[0] = static_cast<char>(words[0] - 'A' + 'a');
+  return words;
+}
+
+std::vector<std::string> excused_failures(const History& history) {
+  constexpr std::size_t most = 20;
+  std::map<std::pair<std::string, std::string>, std::pair<std::size_t, bool>> by_node;  // exits; whether it stayed down
+  std::vector<std::string> sentences;
+  for (const SystemEvent& event : system_events(history)) {
+    if (event.kind == SystemEvent::Kind::lost_writes && !event.excuse.empty() && sentences.empty())
+      sentences.push_back(outside(event.what) + "; " + outside(event.excuse));
+    if (event.excuse.empty() || event.nodes.empty()) continue;
+    auto& [exits, stayed_down] = by_node[{event.nodes.front(), event.excuse}];
+    exits += event.kind == SystemEvent::Kind::exited ? 1 : 0;
+    stayed_down = stayed_down || event.kind == SystemEvent::Kind::restart_failed;
+  }
+  for (const auto& [who, what] : by_node) {
+    if (sentences.size() == most) break;
+    const std::string did = what.first > 0
+                                ? "exited " + counted(what.first, "time") + (what.second ? " and did not restart" : "")
+                            : what.second ? "did not restart"
+                                          : "logged a fatal error";
+    sentences.push_back(fmt::format("{} {}; {}", outside(who.first, 80), did, outside(who.second)));
+  }
+  return sentences;
+}
 
 std::string caveat(const ReportInput& input) {
-  if (!is_wrong(input)) return {};
+  if (!is_wrong(input) || leading_node_finding(input) != nullptr) return {};
   if (!input.expected.empty()) return "Expected by theory: " + spoken(input.expected) + ".";
   if (!input.run || (input.run->reads != "serializable" && input.run->reads != "local")) return {};
   return "Reads were " + input.run->reads +
@@ -211,6 +277,7 @@ std::string_view glyph(Tone tone) {
 }
 
 std::string property(const ReportInput& input) {
+  if (leading_node_finding(input) != nullptr) return "nodes";
   if (!is_invalid(input) && is_wrong(input))
     return input.observed.front().detector == "L" ? "convergence" : "invariant";
   const bool converges = is_invalid(input) && !input.verdict->anomalies.empty() &&
@@ -239,8 +306,7 @@ KeyCounts key_counts(const ReportInput& input) {
 std::vector<Finding> findings(const ReportInput& input) {
   std::vector<Finding> found;
   const auto add_observed = [&] {
-    for (const Observation& seen : input.observed)
-      found.push_back({seen.detector, spoken(seen.sentence), {}, nullptr, 1});
+    for (const Finding& seen : input.observed) found.emplace_back(seen).sentence = spoken(seen.sentence);
   };
   if (!is_invalid(input)) {
     if (is_wrong(input)) add_observed();
@@ -248,9 +314,10 @@ std::vector<Finding> findings(const ReportInput& input) {
   }
   for (const Anomaly& anomaly : input.verdict->anomalies) {
     const auto same =
-        std::find_if(found.begin(), found.end(), [&](const Finding& f) { return f.name == anomaly.name; });
+        std::find_if(found.begin(), found.end(), [&](const Finding& f) { return f.detector == anomaly.name; });
     if (same == found.end()) {
-      found.push_back({anomaly.name, spoken(anomaly.sentence), anomaly.key, &anomaly, 1});
+      found.push_back(
+          {.detector = anomaly.name, .sentence = spoken(anomaly.sentence), .key = anomaly.key, .anomaly = &anomaly});
     } else {
       ++same->count;
     }
@@ -260,7 +327,10 @@ std::vector<Finding> findings(const ReportInput& input) {
     const auto invalid = static_cast<std::size_t>(
         std::count_if(keys.begin(), keys.end(), [](const KeyVerdict& k) { return k.kind == VerdictKind::invalid; }));
     const Value key = invalid > 0 && keys.front().kind == VerdictKind::invalid ? keys.front().key : Value();
-    found.push_back({"no-legal-order", spoken(input.verdict->reason), key, nullptr, std::max<std::size_t>(invalid, 1)});
+    found.push_back({.detector = "no-legal-order",
+                     .sentence = spoken(input.verdict->reason),
+                     .count = std::max<std::size_t>(invalid, 1),
+                     .key = key});
   }
   add_observed();
   return found;
@@ -363,6 +433,10 @@ std::vector<Command> commands(const ReportInput& input) {
   const bool shrunk = is_invalid(input) && !input.verdict->anomalies.empty() && !minimal_file(input).empty();
   if (shrunk) {
     list.push_back({on("check", minimal_file(input)) + model + options, "exit 1"});
+  } else if (leading_node_finding(input) != nullptr) {
+    if (input.run && !input.run->nemesis.empty())
+      list.push_back({on("shrink", input.run->directory) + " --faults", "finds the faults that it needs"});
+    list.push_back({on("check", history_file(input)) + model + options, "exit 1"});
   } else if (!went_unnoticed(input) && (!input.run || !unjudged)) {
     list.push_back({on("check", history_file(input)) + model + options,
                     unjudged ? ""
@@ -400,6 +474,7 @@ std::string headline(const ReportInput& input) {
     case VerdictKind::valid: return mark + promise(input, true);
     case VerdictKind::unknown: return mark + (input.ending == Ending::interrupted ? "Interrupted" : "Unknown");
     case VerdictKind::invalid:
+      if (const Finding* finding = leading_node_finding(input)) return node_headline(*finding);
       return mark + (property(input) == "convergence" ? "Did not converge"
                      : property(input) == "invariant" ? capitalised(class_text(input.observed.front().detector))
                                                       : promise(input, false));

@@ -19,6 +19,16 @@ std::string_view tone_class(Tone tone);  // also its colour in the palette
 
 // Something went wrong inside the system, and the history does not show it.
 bool went_unnoticed(const ReportInput& input);
+// The finding of the nodes that the report is about; null if it is about something else.
+const Finding* leading_node_finding(const ReportInput& input);
+// "✗ Node crashed". REQUIRES: it is of the nodes.
+std::string node_headline(const Finding& finding);
+// "Log of n2". REQUIRES: it is of the nodes.
+std::string evidence_title(const Finding& finding);
+// What the check of the history alone says: "linearizable", "undecided".
+std::string history_words(const ReportInput& input);
+// A sentence for each excuse: which nodes ended or did not restart, and why that is no finding.
+std::vector<std::string> excused_failures(const History& history);
 // Why a violation may be no bug; else empty.
 std::string caveat(const ReportInput& input);
 // "not linearizable; sequentially consistent"; empty if nobody has asked.
@@ -27,7 +37,7 @@ std::string still_holding(const ReportInput& input);
 // The verdict that counts once the ending and the faults' effects are taken into account.
 VerdictKind effective_verdict(const ReportInput& input);
 
-// "linearizability", "consistency", "isolation", "invariant" or "convergence": what the verdict is about.
+// "linearizability", "consistency", "isolation", "invariant", "convergence" or "nodes": what the verdict is about.
 std::string property(const ReportInput& input);
 
 // What is said of a key: valid only in a history that shows something.
@@ -38,15 +48,7 @@ struct KeyCounts {
 };
 KeyCounts key_counts(const ReportInput& input);
 
-// All anomalies of one class; the first of them tells it.
-struct Finding {
-  std::string name;  // the class
-  std::string sentence;
-  Value key;
-  const Anomaly* first = nullptr;  // null if an invalid key was not explained
-  std::size_t count = 0;           // anomalies of this class
-};
-// Most telling first. Empty unless the verdict is invalid.
+// One for each class of anomalies, the most telling first, then those that were observed. Empty unless the verdict is invalid.
 std::vector<Finding> findings(const ReportInput& input);
 
 // How much of the history says something about the system under faults.

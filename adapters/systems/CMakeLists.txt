@@ -1,5 +1,5 @@
 faultline_room(systems_clients LIGHT SANITIZED SOURCES_FROM clients DEPENDS systems_description etcd PRIVATE fmt::fmt simdjson::simdjson)
-faultline_room(systems_description WAITS SANITIZED SOURCES_FROM description DEPENDS workloads PRIVATE fmt::fmt tomlplusplus::tomlplusplus)
+faultline_room(systems_description WAITS SANITIZED SOURCES_FROM description DEPENDS live PRIVATE fmt::fmt tomlplusplus::tomlplusplus)
 faultline_room(systems WAITS DEPENDS systems_clients PRIVATE fmt::fmt)
 
 # The starters are part of the program, so that a copy of it alone can write them.

@@ -238,6 +238,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     cluster.before_start = std::bind_front(&StartedTarget::before_start, this);
     cluster.ready = [this](const NodePlace& node, Duration limit) { return ask(system_.node.ready, node, limit); };
     cluster.listens = [this](const NodePlace& node) { return ask({}, node, std::chrono::milliseconds(100)).ok(); };
+    cluster.log_patterns = live::LogPatterns(described.fatal, described.harmless);
     cluster.serves = [this] { return serves(); };
     if (described.leader)
       cluster.leads = [this](const NodePlace& node, Duration limit) {

@@ -96,7 +96,7 @@ void write_finding(HtmlWriter& html, const CampaignFinding& f) {
       .text(rate_text(f))
       .text(" · under ")
       .value(spoken(mixes))
-      .text(" · smallest scenario: ");
+      .text(f.is_of_nodes ? " · pattern: " : " · smallest scenario: ");
   html.value(spoken(f.shape + (f.shrunk.empty() ? "" : " (" + f.shrunk + ")")))
       .text(" · signature ")
       .value(f.id)

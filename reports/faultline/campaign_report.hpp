@@ -47,6 +47,7 @@ struct CampaignFinding {
   std::string page;                         // relative path of its smallest run's report; empty if not kept
   std::string first_failing;                // the first version that fails; empty if none were named
   std::vector<std::string> run_ids;         // in order, at most 20
+  bool is_of_nodes = false;                 // its shape is the signature of a Finding
 };
 
 struct CampaignCanary {

@@ -9,11 +9,13 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include <faultline/finding.hpp>
 #include <faultline/history.hpp>
 #include <faultline/verdict.hpp>
 
@@ -67,6 +69,15 @@ struct LogClock {
 // an offset like +01:00, at the beginning of the line or in a JSON field "ts" or "time"; or nanoseconds since 1970 in a JSON field
 // "wall". A line without a time belongs to the one before it; one with whole seconds stands at the earliest moment it may mean.
 NodeLog parse_node_log(std::string node, std::string file, std::string_view bytes, const LogClock& clock);
+// The bytes of a log before `end` had arrived by then, in nanoseconds since 1970 on the clock of the harness.
+struct LogArrival {
+  std::uint64_t end = 0;
+  std::int64_t time = 0;
+};
+// Every line stands at its arrival, or at its own timestamp if that is just before. Lines behind the last arrival are read as
+// above. REQUIRES: `arrivals` are in order, and count from the beginning of `bytes`.
+NodeLog parse_node_log(std::string node, std::string file, std::string_view bytes, const LogClock& clock,
+                       std::span<const LogArrival> arrivals);
 
 struct RunInfo {          // absent for `check`
   std::string directory;  // as given to the user: "runs/register/20261120T021406Z"
@@ -103,11 +114,8 @@ struct OnlineInfo {
   std::string reason;             // why the first of them was
 };
 
-// What a watcher inside the system saw, beside the history: an invariant that did not hold, a healed group that did not converge.
-struct Observation {
-  std::string detector;  // "I:SMS", "L"
-  std::string sentence;
-};
+// The earlier name of a Finding that is not of the history.
+using Observation = Finding;
 
 // Nodes, and what went on between them around some steps of a story.
 struct SpaceTime {
@@ -145,8 +153,9 @@ struct ReportInput {
   std::vector<std::string> unwritten;
   std::optional<RunInfo> run;
   std::optional<OnlineInfo> online;  // of a run that was watched
-  std::vector<Observation>
-      observed;                    // of a simulated run, worst first; any of them is a violation, whatever the verdict
+  // Findings beside those of the verdict: node_findings() of a live run, the detectors' of a simulated one. The first counts
+  // most; any of them is a violation, whatever the verdict.
+  std::vector<Finding> observed;
   std::vector<std::string> story;  // how it came to that, as numbered sentences; of a simulated run
   std::string source;              // the history's file as the user named it
   std::string model_options;       // extra flags of the check command to repeat: "--failed-cas observe"

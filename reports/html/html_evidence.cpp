@@ -47,8 +47,8 @@ std::vector<Mark> marks_of(const ReportInput& input, const std::string& sentence
   std::vector<Mark> marks;
   const std::vector<Finding> found =
       effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
-  if (found.empty() || found.front().first == nullptr) return marks;
-  const Anomaly& anomaly = *found.front().first;
+  if (found.empty() || found.front().anomaly == nullptr) return marks;
+  const Anomaly& anomaly = *found.front().anomaly;
   if (anomaly.gap) mark_phrase(marks, sentence, to_text(*anomaly.gap), true);
   const std::size_t known = input.history->operation_count();
   for (const OperationIndex o : {anomaly.culprit, anomaly.contradicted}) {

@@ -31,7 +31,7 @@ std::string page_title(const ReportInput& input) {
   if (effective_verdict(input) == VerdictKind::invalid) {
     const Finding finding = findings(input).front();
     if (!finding.key.is_null()) title += " · " + show_key(finding.key, 40);
-    if (!went_unnoticed(input)) title += " · " + outside(finding.name, 40);
+    if (!went_unnoticed(input)) title += " · " + outside(finding.detector, 40);
   }
   if (input.run) title += " · " + outside(input.run->workload, 40) + " on " + outside(input.run->target, 40);
   return title + " · Faultline";
@@ -54,7 +54,9 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
     write_coverage(html, input);
     html.close("div");
   }
+  write_node_evidence(html, input);
   write_reproduce(html, input);
+  write_node_findings(html, input);
   write_story(html, input);
   if (const Isolation* isolation = isolation_of(input)) write_levels(html, *isolation);
   write_others(html, input);

@@ -26,6 +26,9 @@ void write_evidence(HtmlWriter& html, const History& history, const Anomaly& ano
                     bool with_primer);
 // Of a valid verdict, if its certificate was asked for: the beginning of the order that was found for one key, drawn and listed.
 void write_legal_order(HtmlWriter& html, const ReportInput& input);
+// The log or the probes of the finding that the page is about, if that is one of the nodes; and the other such findings.
+void write_node_evidence(HtmlWriter& html, const ReportInput& input);
+void write_node_findings(HtmlWriter& html, const ReportInput& input);
 // What was exercised: where the counterexample would be. Nothing for an empty history.
 void write_coverage(HtmlWriter& html, const ReportInput& input);
 // What happened, sentence by sentence; nothing if nobody told.

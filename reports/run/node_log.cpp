@@ -164,6 +164,13 @@ class TrueTime {
 }  // namespace
 
 NodeLog parse_node_log(std::string node, std::string file, std::string_view bytes, const LogClock& clock) {
+  return parse_node_log(std::move(node), std::move(file), bytes, clock, {});
+}
+
+NodeLog parse_node_log(std::string node, std::string file, std::string_view bytes, const LogClock& clock,
+                       std::span<const LogArrival> arrivals) {
+  constexpr Duration usual_delay = std::chrono::milliseconds(250);
+  const std::size_t size = bytes.size();
   TrueTime true_time(node, clock.offsets);
   NodeLog log{.node = std::move(node), .file = std::move(file), .lines = {}};
   std::optional<Duration> now;
@@ -176,6 +183,11 @@ NodeLog parse_node_log(std::string node, std::string file, std::string_view byte
       // Whole seconds say when at the earliest: within that second a line stands no sooner than the one before it.
       const bool coarse = *time % second == 0 && now && *now > stamped && *now < stamped + Duration(second);
       if (!coarse) now = stamped;
+    }
+    while (!arrivals.empty() && arrivals.front().end < size - bytes.size()) arrivals = arrivals.subspan(1);
+    if (!arrivals.empty()) {
+      const Duration arrived(arrivals.front().time - clock.began);
+      if (!now || *now > arrived || *now < arrived - usual_delay) now = arrived;
     }
     if (now && !line.empty()) log.lines.push_back({*now, std::string(line)});
   }

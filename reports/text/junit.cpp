@@ -67,10 +67,15 @@ std::string result_element(const ReportInput& input) {
     case Tone::unknown: return fmt::format("      <skipped message=\"{}\"/>\n", message);
     case Tone::bad: break;
   }
-  const Finding finding = findings(input).front();
-  const std::string prefix = finding.first != nullptr ? prefix_lines(input, *finding.first) : std::string();
-  return fmt::format("      <failure type=\"{}\" message=\"{}\">{}</failure>\n", xml(outside(finding.name)), message,
-                     xml_lines(prefix + body));
+  const std::vector<Finding> found = findings(input);
+  const Finding& finding = found.front();
+  std::string prefix = finding.anomaly != nullptr ? prefix_lines(input, *finding.anomaly) : std::string();
+  for (const Finding& one : found) {
+    if (one.is_of_nodes() && &one != &finding) prefix += outside(one.detector) + ": " + one.sentence + "\n";
+    for (const std::string& line : one.evidence) prefix += "| " + outside(line, 500) + "\n";
+  }
+  return fmt::format("      <failure type=\"{}\" message=\"{}\">{}</failure>\n", xml(outside(finding.detector)),
+                     message, xml_lines(prefix + body));
 }
 
 }  // namespace

@@ -64,13 +64,20 @@ std::string edge_list(const Anomaly& anomaly) {
 
 std::string other_findings(const std::vector<Finding>& found) {
   if (found.size() < 2) return {};
-  std::string text = "\n### Other contradictions\n\n";
+  std::string text = found.back().is_of_nodes() ? "\n### Other findings\n\n" : "\n### Other contradictions\n\n";
   for (std::size_t i = 1; i < std::min(found.size(), max_findings); ++i) {
-    text += "- **" + prose(outside(found[i].name)) + "** " +
+    text += "- **" + prose(outside(found[i].detector)) + "** " +
             (found[i].key.is_null() ? "" : code(show_key(found[i].key)) + " ") + prose(found[i].sentence) + "\n";
   }
   if (found.size() > max_findings) text += fmt::format("- and {} more\n", found.size() - max_findings);
   return text;
+}
+
+std::string evidence_block(const Finding& finding) {
+  if (finding.evidence.empty()) return {};
+  std::string lines;
+  for (const std::string& line : finding.evidence) lines += outside(line, 500) + "\n";
+  return "\n### " + prose(evidence_title(finding)) + "\n\n" + block(lines);
 }
 
 std::string story_list(const ReportInput& input) {
@@ -101,12 +108,13 @@ std::string render_markdown(const ReportInput& input) {
     commands_text += command.line + (command.note.empty() ? "" : "  # " + command.note) + "\n";
   const std::string reproduce = "\n### Reproduce\n\n" + block(commands_text);
   std::vector<std::string> parts;
-  if (!found.empty() && found.front().first != nullptr) {
-    const Anomaly& anomaly = *found.front().first;
+  if (!found.empty() && found.front().anomaly != nullptr) {
+    const Anomaly& anomaly = *found.front().anomaly;
     parts.push_back(anomaly.level.empty() && !input.verdict->consistency
                         ? "\n### Longest legal prefix\n\n" + prefix_table(*input.history, anomaly)
                         : edge_list(anomaly));
   }
+  if (!found.empty()) parts.push_back(evidence_block(found.front()));
   parts.push_back(other_findings(found));
   parts.push_back(story_list(input));
   if (input.run) parts.push_back(faults_table(*input.run));

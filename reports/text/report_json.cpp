@@ -38,7 +38,7 @@ void write_words(JsonWriter& json, const ReportInput& input) {
   const std::vector<Finding> found = findings(input);
   json.key("findings").open_list();
   for (std::size_t i = 0; i < std::min(found.size(), most_findings); ++i) {
-    json.open_object(true).key("class").string(outside(found[i].name)).key("key");
+    json.open_object(true).key("class").string(outside(found[i].detector)).key("key");
     json.text_or_null(found[i].key.is_null() ? "" : show_key(found[i].key)).key("sentence").string(found[i].sentence);
     json.key("count").number(found[i].count).close();
   }

@@ -8,6 +8,7 @@
 #include <faultline/tested.hpp>
 
 #include "isolation.hpp"
+#include "run/experience.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -60,8 +61,12 @@ std::string about(const ReportInput& input) {
 std::string about(const Finding& finding, const ReportInput& input) {
   std::string text;
   if (!finding.key.is_null()) text += "  key " + show_key(finding.key);
+  std::string nodes;
+  for (const std::string& node : finding.nodes) nodes += (nodes.empty() ? "  " : " ") + node;
+  text += outside(nodes, 80);
+  if (finding.is_of_nodes() && finding.count > 1) text += "  " + counted(finding.count, "time");
   if (finding.count > 1 && !finding.key.is_null()) text += fmt::format(" and {} more", finding.count - 1);
-  return with_seed(text + "  " + outside(finding.name), input);
+  return with_seed(text + "  " + outside(finding.detector), input);
 }
 
 }  // namespace
@@ -73,7 +78,8 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
   std::string text = paint.bold(headline(input)) + (found.empty() ? about(input) : about(found.front(), input)) + "\n";
   text += contradiction(input) + "\n";
   for (std::size_t i = 1; i < std::min(found.size(), max_blocks); ++i) {
-    text += paint.bold(headline(input)) + about(found[i], input) + "\n" + found[i].sentence + "\n";
+    text += paint.bold(found[i].is_of_nodes() ? node_headline(found[i]) : headline(input)) + about(found[i], input) +
+            "\n" + found[i].sentence + "\n";
   }
   if (found.size() > max_blocks) text += fmt::format("and {} more\n", found.size() - max_blocks);
   if (const Isolation* isolation = isolation_of(input); isolation != nullptr && !untested(*input.verdict)) {
@@ -88,6 +94,14 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
   }
   if (!caveat(input).empty()) text += caveat(input) + "\n";
   if (!still_holding(input).empty()) text += paint.dim("consistency:") + " " + still_holding(input) + "\n";
+  if (const Finding* finding = leading_node_finding(input)) {
+    if (const std::string when = moment_text(input, finding->time); !when.empty())
+      text +=
+          paint.dim("when:") + " " + when + (finding->fault_before.empty() ? "" : ", " + finding->fault_before) + "\n";
+    text += paint.dim("history:") + " " + history_words(input) + "\n";
+  }
+  for (const std::string& sentence : excused_failures(*input.history))
+    text += paint.dim("excused:") + " " + sentence + "\n";
   text += paint.dim("operations:") + " " + outcomes_text(*input.history) + "\n";
   const std::string page = report_file(input);
   text += paint.dim("report:") + " " +

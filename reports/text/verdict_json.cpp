@@ -17,6 +17,12 @@
 //   untested        no answer could have been a violation, or hardly any operation succeeded: the verdict is unknown
 //   unwritten       files that were asked for and could not be written, with the reason
 //
+// Every way in which the system failed:
+//   findings        {class, sentence, count, [key]} for each class of anomalies, then what was observed; a finding of the
+//                   nodes has {signature, nodes, [time], [fault_before], evidence}. Any of them makes `verdict` invalid.
+//   history_verdict what the check of the history alone says; null if there was none
+//   excused         sentences on nodes that ended or did not restart, and why that is no finding
+//
 // What the check during a run saw (`run --online`):
 //   online          {violations, [stopped], keys, keys_relaxed, keys_given_up, [reason]}
 //   violations      in order of finding, one per key: {key, event, time, found}: no order explains the key's events up to
@@ -283,6 +289,31 @@ void write_consistency(JsonWriter& json, const ReportInput& input) {
   json.close();
 }
 
+void write_findings(JsonWriter& json, const ReportInput& input) {
+  const auto write_texts = [&json](std::string_view name, const std::vector<std::string>& texts) {
+    json.key(name).open_list();
+    for (const std::string& text : texts) json.string(outside(text, 500));
+    json.close();
+  };
+  json.key("history_verdict").text_or_null(input.verdict ? to_string(input.verdict->kind) : "");
+  json.key("findings").open_list();
+  for (const Finding& finding : findings(input)) {
+    json.open_object().key("class").string(finding.detector).key("sentence").string(finding.sentence);
+    json.key("count").number(finding.count);
+    if (!finding.key.is_null()) write_key_value(json.key("key"), finding.key);
+    if (finding.is_of_nodes()) {
+      json.key("signature").string(finding.signature);
+      write_texts("nodes", finding.nodes);
+      if (finding.time != no_time) json.key("time").integer(finding.time.time_since_epoch().count());
+      if (!finding.fault_before.empty()) json.key("fault_before").string(finding.fault_before);
+      write_texts("evidence", finding.evidence);
+    }
+    json.close();
+  }
+  json.close();
+  if (const auto excused = excused_failures(*input.history); !excused.empty()) write_texts("excused", excused);
+}
+
 // No answer of it could have been a violation, or hardly any.
 bool shows_nothing(const ReportInput& input) {
   return (input.verdict && untested(*input.verdict)) || !input.hardly_answered.empty();
@@ -329,9 +360,10 @@ std::string render_verdict_json(const ReportInput& input) {
   write_totals(json, input);
   if (const Isolation* isolation = isolation_of(input)) write_isolation(json, *isolation);
   write_consistency(json, input);
+  write_findings(json, input);
   if (!input.observed.empty()) {
     json.key("observed").open_list();
-    for (const Observation& seen : input.observed)
+    for (const Finding& seen : input.observed)
       json.open_object().key("detector").string(seen.detector).key("sentence").string(spoken(seen.sentence)).close();
     json.close();
   }

@@ -39,6 +39,12 @@ class Deterministic(AsAUser):
         self.edit('runs/latest/run.toml', 'seed = 1', 'seed = 2')
         self.expect('echo >>raftd; faultline replay runs/latest', 3, 'not the recorded run: what differs is file .*raftd')
 
+    def test_a_crash_is_found_and_repeats(self):
+        self.sh('faultline init mykv --client http')
+        self.edit('mykv/server.py', "def answer(line: str) -> str:\n", "def answer(line: str) -> str:\n    assert len(data) < 5 or os._exit(7)\n")
+        self.expect(f'{RUN} --system mykv --nemesis none --time-limit 2s --recovers-within 2s --seed 1', 1, 'Node crashed.*status 7')
+        self.expect('faultline replay runs/latest', 1, SAME)
+
     def test_a_program_that_spins_is_named(self):
         self.write('s.toml', 'node.start = ["python3", "-c", "while True: pass"]\nclient.run = ["cat"]\n')
         self.expect(f'{RUN} --system s.toml --nemesis none', 3, 'python3 spins')

@@ -27,6 +27,9 @@ Sample sized(std::size_t operations);
 Sample hostile(const std::string& text);
 // A read misses a write, which a later one sees or not.
 Sample after_power_loss(bool comes_back);
+// A linearizable history beside a node that "crashed", "logged", "stalled", had "no-restart" or "lost-appends"; or an exit that is "excused", or
+// an "inconclusive" run.
+Sample failed_node(const std::string& name);
 // The sample of that name in all(). REQUIRES: there is one.
 Sample named(const std::string& name);
 

@@ -295,6 +295,7 @@ bool CampaignEngine::after_run(Job& job, const ChildEnd& end) {
   if (job.warned > 0) {
     job.record.outcome = Outcome::broken;
     job.record.classes.clear();
+    job.record.of_nodes.clear();
     job.record.sentence = fmt::format("it took longer than {} (budget.run)", to_text(matrix_.budget.run));
   } else if (end.signal != 0) {
     job.record.outcome = Outcome::broken;
@@ -302,7 +303,7 @@ bool CampaignEngine::after_run(Job& job, const ChildEnd& end) {
   }
   if (job.record.outcome == Outcome::broken && job.warned == 0) {
     const auto said = read_file(job.folder / "said.txt");
-    if (said && !said.value().empty() && job.record.sentence.find("printed no result") != std::string::npos)
+    if (said && !said.value().empty() && job.record.printed_nothing && end.signal == 0)
       job.record.sentence += ": " + clip(said.value(), 400);
   }
   if (job.record.outcome == Outcome::broken && is_full(*job.spec)) return false;
@@ -323,19 +324,18 @@ bool CampaignEngine::try_again(Job& job) {
 
 bool CampaignEngine::room() const { return free_bytes(folder_.path()) > 2 * working_bytes_; }
 
-// Failures keep everything, as long as there is room; what is expected may take half of it. What passed keeps its summary.
+// Failures and retried runs keep everything, as long as there is room; what is expected may take half of it. What passed keeps its summary.
 void CampaignEngine::keep(Job& job) {
   std::error_code ignored;
   const fs::path base = folder_.path() / "runs" / job.spec->id;
   fs::remove_all(job.folder / "versions", ignored);
   fs::remove(job.folder / "latest", ignored);  // a link helps nobody in an artefact store
   const bool failed = job.record.outcome != Outcome::valid && !job.record.vacuous;
-  const bool expected =
-      job.spec->canary != campaign::none ||
-      (failed && campaign::known_for(matrix_, matrix_.cells[job.spec->cell], job.record.anomaly()) != nullptr);
+  const bool expected = job.spec->canary != campaign::none ||
+                        (failed && campaign::is_known(matrix_, matrix_.cells[job.spec->cell], job.record));
   const std::uint64_t bytes = folder_bytes(base);
   const std::uint64_t most = expected ? matrix_.budget.disk / 2 : matrix_.budget.disk;
-  const bool whole = failed && kept_bytes_ + bytes <= most && room();
+  const bool whole = (failed || job.attempt > 1) && kept_bytes_ + bytes <= most && room();
   if (whole) {
     kept_bytes_ += bytes;
     const fs::path kept = job.directory.empty() ? job.folder : fs::path(job.directory);

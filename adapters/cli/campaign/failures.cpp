@@ -39,12 +39,15 @@ fs::path proved_file(const CampaignFolder& folder, const RunSpec& run) {
 void CampaignEngine::tell_failure(const Job& job) {
   has_news_ = true;
   const campaign::Cell& cell = matrix_.cells[job.spec->cell];
-  if (campaign::known_for(matrix_, cell, job.record.anomaly()) != nullptr) return;
+  if (campaign::is_known(matrix_, cell, job.record)) return;
   ++failed_;
-  const std::string text = fmt::format("{}  {}", job.spec->id, harmless_line(clip(job.record.sentence, 300)));
-  const std::string kind =
-      fmt::format("{}\n{}\n{}", matrix_.targets[cell.target].name, cell.workload, job.record.anomaly());
-  told_.insert(kind).second ? console_.note("✗ " + text) : console_.log(text);
+  for (const Finding& failure : campaign::failures_of(job.record)) {
+    if (campaign::known_for(matrix_, cell, failure.detector, failure.signature) != nullptr) continue;
+    const std::string text = fmt::format("{}  {}", job.spec->id, harmless_line(clip(failure.sentence, 300)));
+    const std::string kind = fmt::format("{}\n{}\n{}\n{}", matrix_.targets[cell.target].name, cell.workload,
+                                         failure.detector, failure.signature);
+    told_.insert(kind).second ? console_.note("✗ " + text) : console_.log(text);
+  }
 }
 
 // Simulated ones fail again whenever they are run.
@@ -102,7 +105,7 @@ bool CampaignEngine::after_shrink(Job& job) {
 // Runs it again and again with fewer faults: minutes, which a failure that everybody knows is not worth.
 bool CampaignEngine::begin_faults(Job& job) {
   const RunSpec& spec = *job.spec;
-  const bool known = campaign::known_for(matrix_, matrix_.cells[spec.cell], job.record.anomaly()) != nullptr;
+  const bool known = campaign::is_known(matrix_, matrix_.cells[spec.cell], job.record);
   job.allowed = std::min(matrix_.budget.shrink_live, time_to_improve());
   if (matrix_.simulated(spec) || known || job.allowed < worthwhile) return begin_version(job);
   job.step = Step::faults;

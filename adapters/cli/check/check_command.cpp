@@ -1,4 +1,5 @@
 // faultline check: judges histories recorded anywhere.
+#include <faultline/durability.hpp>
 #include <faultline/tested.hpp>
 
 #include <fmt/format.h>
@@ -48,6 +49,25 @@ std::optional<Error> twin_keys(const std::vector<Remark>& remarks) {
   return std::nullopt;
 }
 
+// What the run recorded of its nodes. A level that ignores real time also lets lost appends pass: they are counted, and are
+// a finding with --durable.
+std::vector<Finding> observed_in(const History& history, const Verdict& verdict, const Settings& settings,
+                                 Console& console) {
+  std::vector<SystemEvent> events = system_events(history);
+  const bool may_pass = verdict.isolation && verdict.isolation->asked != levels().front().name;
+  if (settings.flag("durable") || may_pass) {
+    const auto is_loss = [](const SystemEvent& event) { return event.kind == SystemEvent::Kind::lost_writes; };
+    const LostAppends lost = lost_appends(history);
+    if (lost.count > 0 && settings.flag("durable")) {
+      std::erase_if(events, is_loss);
+      events.push_back(lost.event);
+    } else if (lost.count > 0 && std::ranges::none_of(events, is_loss)) {
+      console.note(lost.event.what + "; --durable makes that a finding");
+    }
+  }
+  return node_findings(history, std::move(events));
+}
+
 struct Checked {
   int exit = 0;
   std::string json;
@@ -92,6 +112,7 @@ Result<Checked> check_one(const std::vector<std::string>& paths, const Settings&
   for (const Remark& remark : read.remarks) judgement.verdict.ignored.push_back(remark.text);
   if (const auto twins = twin_keys(read.remarks); twins && untested(judgement.verdict)) return in_file(path, *twins);
   input.verdict = std::move(judgement.verdict);
+  input.observed = observed_in(read.history, *input.verdict, settings, console);
   input.certificate_verified = judgement.certificate_verified;
   if (interrupts() > 0) input.ending = Ending::interrupted;
   input.time_limit = limits.time;
@@ -101,6 +122,7 @@ Result<Checked> check_one(const std::vector<std::string>& paths, const Settings&
                                 {"certificate", &input.certificate_path}}) {
     if (settings.given(option)) *target = settings.text(option);
   }
+  if (settings.flag("durable")) input.model_options += input.model_options.empty() ? "--durable" : " --durable";
   // The minimal history, if there is one, is what the reproduce command judges.
   if (!input.minimal_path.empty() && !input.verdict->anomalies.empty())
     input.model_options = meaning_of_native(settings, read.format);

@@ -64,6 +64,7 @@ std::vector<OptionSpec> check_options() {
   return with_meaning({
       {"time-limit", duration, "DURATION", "", "stop judging after this long: unknown", ""},
       {"together", flag, "", "", "the files are one history, recorded by several clients: merge them by time", ""},
+      {"durable", flag, "", "", "an acknowledged append that is in no final read is a finding, at every level", ""},
       {"stop-at-first", flag, "", "", "leave other keys undecided once one is invalid", ""},
       {"certificate", text, "FILE", "", "write the proof of the verdict, for `faultline verify`", ""},
       {"report", text, "FILE", "", "write the page that explains the verdict", ""},
@@ -183,6 +184,8 @@ std::vector<OptionSpec> run_options() {
       {"ttl", duration, "DURATION", "10s", "lock, fenced-lock, lease: of a lease that is not kept alive", ""},
       {"time-limit", duration, "DURATION", "30s", "how long to generate operations and faults", ""},
       {"operation-timeout", duration, "DURATION", "5s", "a client gives up on an operation after this long", ""},
+      {"recovers-within", duration, "DURATION", "",
+       "time that the cluster gets to serve again after healing; default: 30s", ""},
       {"reads", choice, "PATH", "", "the read path of the target; default: its linearizable one", reads_choices()},
       {"max-clock-drift", share, "SHARE", "0.01", "what raftd's lease reads may rely on: 0.01 if no clock is 1 % off",
        ""},

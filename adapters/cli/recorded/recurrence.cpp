@@ -18,21 +18,11 @@ std::filesystem::path tally_file(const std::filesystem::path& run) { return run 
 
 }  // namespace
 
-std::vector<std::string> classes_in(std::string_view text) {
-  std::vector<std::string> classes;
-  const Json verdict = Json::parse(text, nullptr, false);
-  if (!verdict.is_object() || !verdict.contains("anomalies") || !verdict["anomalies"].is_array()) return classes;
-  for (const Json& anomaly : verdict["anomalies"]) {
-    if (!anomaly.is_object() || !anomaly.contains("class") || !anomaly["class"].is_string()) continue;
-    auto name = anomaly["class"].get<std::string>();
-    if (std::find(classes.begin(), classes.end(), name) == classes.end()) classes.push_back(std::move(name));
-  }
-  return classes;
-}
-
-bool share_a_class(const std::vector<std::string>& a, const std::vector<std::string>& b) {
+bool share_a_finding(const std::vector<Finding>& a, const std::vector<Finding>& b) {
   // Whether a missed write is known to be lost depends on who happens to read afterwards.
-  const auto kind = [](std::string_view name) { return name == "lost-write" ? "stale-read" : name; };
+  const auto kind = [](const Finding& one) {
+    return std::pair(one.detector == "lost-write" ? "stale-read" : one.detector, one.signature);
+  };
   return std::ranges::find_first_of(a, b, {}, kind, kind) != a.end();
 }
 

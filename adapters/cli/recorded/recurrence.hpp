@@ -5,15 +5,14 @@
 #include <cstddef>
 #include <filesystem>
 #include <string>
-#include <string_view>
 #include <vector>
+
+#include <faultline/finding.hpp>
 
 namespace faultline::cli {
 
-// What verdict.json, or the output of a run, calls its anomalies, each once.
-std::vector<std::string> classes_in(std::string_view verdict);
-// Whether they have one in common.
-bool share_a_class(const std::vector<std::string>& a, const std::vector<std::string>& b);
+// Whether they have a finding in common: of one class, and of the nodes with one signature.
+bool share_a_finding(const std::vector<Finding>& a, const std::vector<Finding>& b);
 
 struct Tally {
   std::size_t tries = 1, came = 1;  // the run itself was the first

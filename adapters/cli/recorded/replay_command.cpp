@@ -105,7 +105,7 @@ class Repetition {
   // `recorded`: the run, if what it found is to be looked for.
   Repetition(const std::optional<RunDirectory>& recorded, std::size_t tries) : recorded_(recorded), most_(tries) {
     const auto verdict = recorded ? read_file(recorded->file("verdict.json")) : Result<std::string>("");
-    if (verdict) classes_ = classes_in(verdict.value());
+    if (verdict) findings_ = read_findings(verdict.value());
     if (recorded) before_ = read_tally(recorded->path());
   }
 
@@ -115,18 +115,18 @@ class Repetition {
   std::optional<std::string> judged(const ReportInput& input) {
     if (input.ending != Ending::judged) return "";
     ++tries_;
-    const auto found = classes_in(render_verdict_json(input));
-    const bool came = classes_.empty() ? !found.empty() : share_a_class(found, classes_);
-    if (!classes_.empty()) add_to_tally(recorded_->path(), 1, came ? 1 : 0);
+    const auto found = read_findings(render_verdict_json(input));
+    const bool came = findings_.empty() ? !found.empty() : share_a_finding(found, findings_);
+    if (!findings_.empty()) add_to_tally(recorded_->path(), 1, came ? 1 : 0);
     goes_on_ = !came && tries_ < most_;
     if (goes_on_) return std::nullopt;
-    return classes_.empty() ? "" : recurrence_text(came, tries_, before_);
+    return findings_.empty() ? "" : recurrence_text(came, tries_, before_);
   }
 
  private:
   std::optional<RunDirectory> recorded_;
   std::size_t most_, tries_ = 0;
-  std::vector<std::string> classes_;  // of what was found; empty: nothing was
+  std::vector<Finding> findings_;  // of what was found; empty: nothing was
   Tally before_;
   bool goes_on_ = true;
 };

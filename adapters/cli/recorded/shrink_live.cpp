@@ -47,8 +47,8 @@ class LiveShrinking {
     if (!schedule) return fail(schedule.error(), console_);
     const auto verdict = read_file(directory.value().file("verdict.json"));
     if (!verdict) return fail(verdict.error(), console_);
-    classes_ = classes_in(verdict.value());
-    if (classes_.empty()) {
+    findings_ = read_findings(verdict.value());
+    if (findings_.empty()) {
       console_.result("The run does not fail. Nothing to shrink.\n");
       return 0;
     }
@@ -74,7 +74,9 @@ class LiveShrinking {
 
   int shrink(const Scenario& start) {
     constexpr std::size_t measured = 3;
-    console_.phase("shrink", fmt::format("{}  {} decisions", join(classes_, ", "), start.schedule.decisions.size()));
+    std::vector<std::string> classes;
+    for (const Finding& finding : findings_) classes.push_back(finding.detector);
+    console_.phase("shrink", fmt::format("{}  {} decisions", join(classes, ", "), start.schedule.decisions.size()));
     const bool is_exact = run_->flag("deterministic");
     while ((is_exact ? failed_ == 0 && runs_ < 10 : runs_ < measured) && !over()) {
       // A schedule that is performed is another execution than one that is drawn, and may need another seed.
@@ -119,8 +121,7 @@ class LiveShrinking {
     if (!printed) return false;
     if (code == 64 || code == 3) ++broken_;
     const Json seen = Json::parse(printed.value(), nullptr, false);
-    const auto classes = classes_in(printed.value());
-    const bool same = code == 1 && share_a_class(classes, classes_);
+    const bool same = code == 1 && share_a_finding(read_findings(printed.value()), findings_);
     if (!same || !seen.contains("run") || !seen["run"].is_string()) return false;
     fs::remove_all(folder_ / "shrunk", ignored);
     fs::rename(seen["run"].get<std::string>(), folder_ / "shrunk", ignored);
@@ -172,7 +173,8 @@ class LiveShrinking {
       const Json object{{"schema", 1}, {"verdict", "invalid"}, {"exit_code", 1}, {"reason", text}, {"decisions", 0}};
       console_.result(object.dump(2) + "\n");
     } else {
-      console_.result(text + "\n`" + command_on("shrink", folder_) + "` finds the operations that prove it.\n");
+      const std::string next = "`" + command_on("shrink", folder_) + "` finds the operations that prove it.\n";
+      console_.result(text + "\n" + (findings_.front().is_of_nodes() ? "" : next));
     }
     return 1;
   }
@@ -228,7 +230,7 @@ class LiveShrinking {
   Console& console_;
   fs::path folder_;
   std::optional<Settings> run_;
-  std::vector<std::string> classes_;  // of the failure that was recorded
+  std::vector<Finding> findings_;  // of the failure that was recorded
   Duration limit_{};
   Stopwatch watch_;
   std::size_t runs_ = 0, measured_ = 0, failed_ = 0, broken_ = 0, attempts_ = 1;

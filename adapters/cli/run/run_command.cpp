@@ -50,6 +50,8 @@ struct Setup {
   std::vector<std::string> nemesis;
   Workload workload;
   Nemesis faults;
+  Duration recovery_limit = RecoveryPlan().limit;
+  bool is_durable = true;
 };
 
 // Without faults a cluster that is already running can still be tested; asked for by name they are an error.
@@ -155,6 +157,11 @@ Result<Setup> prepare(Settings& settings, const Schedule* schedule, Console& con
     if (settings.flag("online") && level != consistency_levels[0] && find_level(level) != &levels().front())
       return Error::bad_input("--online judges the strictest level alone", "leave it out, or --consistency");
   }
+  if (const auto described = described_by(settings); described && described.value()) {
+    setup.recovery_limit = described.value()->system.node.recovery_limit;
+    setup.is_durable = described.value()->system.is_durable;
+  }
+  setup.recovery_limit = settings.optional_duration("recovers-within").value_or(setup.recovery_limit);
   if (schedule != nullptr) setup.events = board_of(*schedule);
   if (auto possible = settings.flag("deterministic")
                           ? Result<void>()
@@ -188,6 +195,7 @@ class LiveRun {
   // The history as far as it goes; the failure says what cut it short.
   Result<RunResult> go() {
     console_.phase("setup");
+    target_.supervise(setup_.recovery_limit);
     if (auto ready = set_up_unless_interrupted(target_, settings_); !ready) return ready.error();
     if (auto possible = refuse_unavailable(target_, setup_.nemesis, console_); !possible) return possible.error();
     if (settings_.given("endpoints")) {
@@ -195,11 +203,9 @@ class LiveRun {
                                 settings_.rate("rate"), target_.describe().at("key prefix"),
                                 settings_.given("system") ? " if the client knows `delete`" : ""));
     }
-    auto world = live::LiveWorld::open(target_, {.concurrency = settings_.number("concurrency"),
-                                                 .seed = setup_.seed,
-                                                 .operation_limit = settings_.duration("operation-timeout") * 3,
-                                                 .events = setup_.events,
-                                                 .nemesis_limit = std::chrono::seconds(1)});
+    const auto recovery = plan_recovery();
+    if (!recovery) return recovery.error();
+    auto world = open_world(setup_.events);
     if (!world) return world.error();
     if (auto noted = write_run_clock(directory_.path(), run_clock(world.value()->now())); !noted) return noted.error();
     auto journal = Journal::open(directory_.file("history.jsonl").string());
@@ -213,7 +219,9 @@ class LiveRun {
     if (setup_.events) {
       if (auto watched = target_.events()->watch(setup_.events); !watched) return watched.error();
     }
-    RunResult result = run(plan(), live, options(live, journal.value()));
+    RunResult result = run(plan(recovery.value()), live, options(live, journal.value()));
+    if (auto noted = note_last_events(result, live, journal.value()); !noted && !result.failure)
+      result.failure = noted.error();
     for (const std::uint64_t missed : setup_.events ? setup_.events->missed() : std::vector<std::uint64_t>())
       console_.note(fmt::format("decision {} was not performed: what it waits for did not happen", missed));
     if (auto flushed = journal.value().flush(live.now()); !flushed && !result.failure) result.failure = flushed.error();
@@ -234,11 +242,57 @@ class LiveRun {
     return settings_.optional_size("memory-limit").value_or(default_memory_limit());
   }
 
-  Plan plan() {
+  Result<std::unique_ptr<live::LiveWorld>> open_world(std::shared_ptr<live::EventBoard> events) {
+    return live::LiveWorld::open(target_, {.concurrency = settings_.number("concurrency"),
+                                           .seed = setup_.seed,
+                                           .operation_limit = settings_.duration("operation-timeout") * 3,
+                                           .events = std::move(events),
+                                           .nemesis_limit = std::chrono::seconds(1)});
+  }
+
+  // Probes the cluster before the run's clock starts, in a world of its own.
+  Result<RecoveryPlan> plan_recovery() {
+    auto world = open_world(nullptr);
+    if (!world) return world.error();
+    RecoveryPlan recovery{.workload = setup_.workload.info,
+                          .nodes = target_.nodes(),
+                          .limit = setup_.recovery_limit,
+                          .is_durable = setup_.is_durable};
+    const auto stop = [this] { return interrupts() > 0 || target_.lost() ? Stop::abandon : Stop::no; };
+    recovery.before = probe_service(
+        recovery, *world.value(), {.concurrency = static_cast<Worker>(settings_.number("concurrency")), .stop = stop});
+    return recovery;
+  }
+
+  // What the target has observed since the last call, as notes.
+  std::vector<Event> take_events(Instant now) {
+    std::vector<Event> notes;
+    for (const SystemEvent& event : target_.take_events(now)) {
+      notes.push_back(to_note(event));
+      notes.back().time = now;
+      has_finding_ = has_finding_ || (event.excuse.empty() && event.kind != SystemEvent::Kind::inconclusive);
+      if (event.excuse.empty() && event.kind == SystemEvent::Kind::exited)
+        console_.note(escape_controls(join(event.nodes, ", ") + " ended without being asked to: " + event.what));
+    }
+    return notes;
+  }
+
+  // A daemon may have ended since the loop last asked.
+  Result<void> note_last_events(RunResult& result, const World& world, Journal& journal) {
+    if (!result.failure && !lost_ && interrupts() == 0) target_.observe_now();
+    for (const Event& note : take_events(world.now())) {
+      if (auto appended = result.history.append(note); !appended) return appended.error();
+      if (auto written = journal.append(note, note.time); !written) return written;
+    }
+    return {};
+  }
+
+  Plan plan(const RecoveryPlan& recovery) {
     Plan plan{.main = setup_.nemesis.empty() ? on_clients(setup_.workload.clients)
                                              : by_role(setup_.workload.clients, setup_.faults.faults)};
     if (!setup_.nemesis.empty()) plan.heal = setup_.faults.heal;
     plan.final = final_reads_for(setup_.workload, settings_.text("consistency"));
+    plan.recovery = recovery;
     return plan;
   }
 
@@ -248,6 +302,8 @@ class LiveRun {
                        .time_limit = settings_.duration("time-limit"),
                        .operation_timeout = settings_.duration("operation-timeout")};
     options.drain_limit = options.operation_timeout * 3 + std::chrono::seconds(1);
+    // The target bounds its own wait for the nodes, and reports those that do not come back.
+    options.heal_limit = std::chrono::minutes(2) + 4 * setup_.recovery_limit;
     options.on_phase = [this](Phase phase) {
       // Nobody performs decisions any more: nothing need wait for them.
       if (phase != Phase::main && setup_.events) setup_.events->close();
@@ -263,8 +319,12 @@ class LiveRun {
       if (watch_) watch_->record(event, now);
       return journal.append(event, now);
     };
-    if (settings_.given("mark"))
-      options.notes = [&world, marks = Marks(settings_.text("mark"))]() mutable { return marks.take(world.now()); };
+    auto marks = settings_.given("mark") ? std::optional(Marks(settings_.text("mark"))) : std::nullopt;
+    options.notes = [this, &world, marks = std::move(marks)]() mutable {
+      std::vector<Event> notes = take_events(world.now());
+      if (marks) std::ranges::move(marks->take(world.now()), std::back_inserter(notes));
+      return notes;
+    };
     // Also the place that is polled while nothing completes: what was recorded reaches the disk within a second even then.
     options.stop = [this, &world, &journal, interrupted = std::optional<Instant>()]() mutable {
       if (!journal.flush_if_due(world.now())) return Stop::finish;  // go() names the failure, by flushing once more
@@ -318,7 +378,7 @@ class LiveRun {
                                 found.key.is_null() ? "" : "key " + key + "'s ", found.event,
                                 to_text(found.time.time_since_epoch()), goes_on ? "going on" : "stopping"));
     }
-    return told_ == 0 || goes_on ? Stop::no : Stop::settle;
+    return (told_ == 0 && !has_finding_) || goes_on ? Stop::no : Stop::settle;
   }
 
   const Settings& settings_;
@@ -333,6 +393,7 @@ class LiveRun {
   std::string faults_text_;
   std::unique_ptr<OnlineWatch> watch_;
   std::size_t told_ = 0;       // violations of the watch
+  bool has_finding_ = false;   // of the nodes
   std::optional<Error> lost_;  // a machine
   std::optional<OnlineInfo> online_;
 };
@@ -455,6 +516,7 @@ int judge_run(const RunDirectory& directory, ReportInput& input, const Settings&
   const bool was_interrupted = interrupts() > 0 || input.ending == Ending::interrupted;
   const auto schedule = to_json(to_value(schedule_to_repeat(*input.history, settings.number("seed")))) + "\n";
   keep_or_tell(write_file(directory.file("schedule.json"), schedule), input, console);
+  input.observed = node_findings(*input.history);
   if (!broke) {
     input.vacuous = vacuous(*input.history, input.run->nemesis);
     if (const std::string few = hardly_answered(*input.history); !few.empty())

@@ -65,6 +65,16 @@ Tail tail_of(const fs::path& path, std::uint64_t limit) {
   return tail;
 }
 
+// See adapters/live/supervision/log_follower.hpp. Counted from `begin`; none for a log that was fetched later.
+std::vector<LogArrival> arrivals_of(const fs::path& log, std::uint64_t begin) {
+  std::vector<LogArrival> arrivals;
+  std::ifstream file(log.string() + ".arrivals");
+  for (LogArrival one; file >> one.end >> one.time && file.get() == '\n' && one.time > 0;) {
+    if (one.end > begin) arrivals.push_back({one.end - begin, one.time});
+  }
+  return arrivals;
+}
+
 LogClock on_its_node(LogClock times, const fs::path& node) {
   const auto text = read_file(node / "clock.json");
   const auto its = text ? parse_json(text.value()) : text.error();
@@ -113,7 +123,8 @@ std::vector<NodeLog> node_logs(const fs::path& directory, const History& history
     if (tail.bytes.empty()) continue;
     left -= tail.bytes.size();
     logs.push_back(parse_node_log(path.parent_path().filename().string(), path.lexically_relative(directory).string(),
-                                  tail.bytes, on_its_node(times, path.parent_path())));
+                                  tail.bytes, on_its_node(times, path.parent_path()),
+                                  arrivals_of(path, tail.left_out)));
     logs.back().bytes_left_out = tail.left_out;
   }
   return logs;

@@ -74,18 +74,23 @@ void print_shrunk(const ReportInput& input, const std::string& minimal, Console&
 // Nothing was shrunk: what the check would say, and no file.
 void print_unshrunk(const ReportInput& input, Console& console) {
   std::string text = first_lines(render_terminal(input, console.style()), 2);
-  if (input.verdict->kind == VerdictKind::valid) text += "Nothing to shrink.\n";
+  if (!input.observed.empty()) {
+    text += "No operations show this failure; `shrink --faults` finds the faults that it needs.\n";
+  } else if (input.verdict->kind == VerdictKind::valid) {
+    text += "Nothing to shrink.\n";
+  }
   console.result(text);
 }
 
 void print_json(const ReportInput& input, Console& console) {
-  nlohmann::ordered_json object{{"schema", 1},
-                                {"verdict", to_string(input.verdict->kind)},
-                                {"exit_code", exit_code(input)},
-                                {"source", input.source},
-                                {"model", input.verdict->model},
-                                {"operations", input.verdict->operations},
-                                {"seconds", std::chrono::duration<double>(input.verdict->cost.time).count()}};
+  nlohmann::ordered_json object{
+      {"schema", 1},
+      {"verdict", to_string(input.observed.empty() ? input.verdict->kind : VerdictKind::invalid)},
+      {"exit_code", exit_code(input)},
+      {"source", input.source},
+      {"model", input.verdict->model},
+      {"operations", input.verdict->operations},
+      {"seconds", std::chrono::duration<double>(input.verdict->cost.time).count()}};
   if (input.verdict->anomalies.empty()) {
     object["reason"] = contradiction(input);
   } else {
@@ -142,6 +147,7 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   input.time_limit = limits.time;
   input.memory_limit = limits.memory;
   input.verdict = std::move(judged.value().verdict);
+  input.observed = node_findings(read.history);
   if (interrupts() > 0) input.ending = Ending::interrupted;
   auto& anomalies = input.verdict->anomalies;
   if (!anomalies.empty()) {

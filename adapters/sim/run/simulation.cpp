@@ -58,7 +58,7 @@ class Simulation {
     if (run_.hash_every > 0) world_->record_hashes(run_.hash_every);
     if (auto watching = world_->watch(*run_.schedule); !watching) return fail(watching.error());
     const RunResult ran = run(plan(workload.value()), *world_, options());
-    if (ran.failure && result_.violations.empty() && !ended_early()) note_failure(*ran.failure);
+    if (ran.failure && result_.violations.empty() && !ended_early()) note_failure(ran);
     collect(ran.history);
     judge(workload.value().info.model);
   }
@@ -68,9 +68,9 @@ class Simulation {
 
   // Nodes that do not come back in time, or a change of members that does not end: background work begun under pressure may take minutes, so
   // this is told and not judged; the liveness phase, which waits for such work, is.
-  void note_failure(const Error& error) {
-    if (!error.message.starts_with("the faults could not be healed")) return fail(error);
-    result_.refusals.push_back(error.message);
+  void note_failure(const RunResult& ran) {
+    if (!ran.heal_failed) return fail(*ran.failure);
+    result_.refusals.push_back(ran.failure->message);
   }
 
   [[nodiscard]] Plan plan(const Workload& workload) const {

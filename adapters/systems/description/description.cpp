@@ -37,6 +37,7 @@ class DescriptionReader {
 
   Description read(Section top) {
     system_.name = top.text("name", {}, system_.file.stem());
+    system_.is_durable = top.find("durable") == nullptr || top.flag("durable");
     read_node(top.section("node"));
     system_.form = top.section("cluster").commands("form", of_cluster_);
     read_membership(top.section("membership"));
@@ -107,6 +108,12 @@ class DescriptionReader {
     const auto limit = parse_duration(ready.text("within", {}, "30s"));
     limit ? void(system_.node.ready_limit = limit.value())
           : ready.complain("within", R"(within: a duration needs a unit: "30s")");
+    const auto recovery = parse_duration(section.text("recovers-within", {}, "0s"));
+    if (!recovery || (section.find("recovers-within") != nullptr && recovery.value() <= Duration::zero()))
+      section.complain("recovers-within", R"(recovers-within: a duration above zero needs a unit: "60s")");
+    const bool is_given = recovery && recovery.value() > Duration::zero();
+    system_.node.recovery_limit =
+        is_given ? recovery.value() : std::max(system_.node.recovery_limit, system_.node.ready_limit);
     if (Section leader = section.section("leader")) {
       const Probe& probe = system_.node.leader.emplace(read_probe(leader));
       if (!probe.http && probe.run.empty()) leader.complain("run", "leader needs `http` or `run` to ask the node");
@@ -124,6 +131,8 @@ class DescriptionReader {
     node.separator = section.text("separator", {}, node.separator);
     node.environment = section.texts("environment", of_start);
     read_probes(section);
+    node.fatal = section.patterns("fatal");
+    node.harmless = section.patterns("harmless");
     node.files = section.words("files");
     node.user = section.text("user");
     for (const Command& command : section.commands("first", of_cluster_)) node.first.push_back(located(command));

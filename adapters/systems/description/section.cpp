@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include <faultline/live/log_patterns.hpp>
 #include <faultline/text.hpp>
 
 #include "pattern.hpp"
@@ -99,6 +100,20 @@ std::vector<Command> Section::commands(std::string_view key, const Allowed& allo
   if (!node->is_array() || !node->is_homogeneous(toml::node_type::array)) return {words_of(*node, key, allowed)};
   std::vector<Command> all;
   for (const toml::node& command : *node->as_array()) all.push_back(words_of(command, key, allowed));
+  return all;
+}
+
+std::vector<std::string> Section::patterns(std::string_view key) {
+  std::vector<std::string> all;
+  const auto add = [&](const toml::node& node) {
+    const auto checked = node.is_string() ? live::LogPatterns::check(**node.as_string())
+                                          : Error::bad_input("a regular expression in quotes is expected");
+    checked ? all.push_back(**node.as_string())
+            : complain(node.source(), fmt::format("{}: {}", key, checked.error().message));
+  };
+  const toml::node* node = find(key);
+  if (node != nullptr && !node->is_array()) add(*node);
+  if (node != nullptr && node->is_array()) std::ranges::for_each(*node->as_array(), add);
   return all;
 }
 

@@ -34,6 +34,8 @@ class Section {
   Command words(std::string_view key, const Allowed& allowed = {});
   std::vector<Command> commands(std::string_view key, const Allowed& allowed);
   Texts texts(std::string_view key, const Allowed& allowed);
+  // One regular expression or a list of them.
+  std::vector<std::string> patterns(std::string_view key);
   // One number or a list of them.
   std::set<unsigned> numbers(std::string_view key, unsigned least, unsigned most);
   Value value(std::string_view key, const Allowed& allowed);

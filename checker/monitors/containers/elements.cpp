@@ -75,8 +75,9 @@ std::vector<std::uint32_t> covering_chain(const std::vector<Life>& lives, std::v
   return chain;
 }
 
-Finding contradiction(const Elements& all, const std::vector<std::uint32_t>& some, std::uint32_t empty_removal) {
-  Finding finding{.core = {}, .elements = some, .layout = {}};
+ElementsFinding contradiction(const Elements& all, const std::vector<std::uint32_t>& some,
+                              std::uint32_t empty_removal) {
+  ElementsFinding finding{.core = {}, .elements = some, .layout = {}};
   if (empty_removal != none) finding.core.push_back(empty_removal);
   for (const std::uint32_t e : some) {
     const Element& element = all.elements[e];
@@ -109,7 +110,7 @@ SearchResult too_large(std::string_view engine) {
 }
 
 std::optional<SearchResult> conclude(const Items& items, const Ranks& ranks, std::string_view engine,
-                                     const Finding& finding, const Budget& budget) {
+                                     const ElementsFinding& finding, const Budget& budget) {
   SearchResult result{.engine = std::string(engine), .reason = {}};
   result.cost.configurations = items.size();
   result.cost.peak_bytes = items.size() * element_bytes_per_item;
@@ -161,7 +162,7 @@ void Guess::assign() {
 }
 
 // One of those that contradict each other was taken before the last of their operations ended, and before its present taker was invoked.
-bool Guess::relieve(const Finding& finding) {
+bool Guess::relieve(const ElementsFinding& finding) {
   if (attempts_ == 0) return false;
   --attempts_;
   Rank until = 0;
@@ -190,9 +191,9 @@ bool Guess::relieve(const Finding& finding) {
 namespace {
 
 // Every loss up to the first that no removal is in time for, with the removal that says when it must be gone.
-Finding overdrawn(const Ranks& ranks, const Elements& all, std::span<const Loss> losses) {
+ElementsFinding overdrawn(const Ranks& ranks, const Elements& all, std::span<const Loss> losses) {
   const std::vector<RankedEvent> events = ranks.events();
-  Finding finding{.core = {}, .elements = {}, .lasting = true, .layout = {}};
+  ElementsFinding finding{.core = {}, .elements = {}, .lasting = true, .layout = {}};
   const auto add = [&](std::uint32_t item) {
     const bool known = std::find(finding.core.begin(), finding.core.end(), item) != finding.core.end();
     if (item != none && !known) finding.core.push_back(item);
@@ -210,11 +211,11 @@ Finding overdrawn(const Ranks& ranks, const Elements& all, std::span<const Loss>
 }
 
 // With open removals. nullopt: cannot decide.
-std::optional<Finding> judge_taken(const Items& items, const Container& container, const Ranks& ranks,
-                                   const Elements& all) {
+std::optional<ElementsFinding> judge_taken(const Items& items, const Container& container, const Ranks& ranks,
+                                           const Elements& all) {
   Elements removed = all;
   std::erase_if(removed.elements, [](const Element& e) { return e.removal == none; });
-  Finding finding = container.judge(removed, ranks);
+  ElementsFinding finding = container.judge(removed, ranks);
   if (!finding.layout || removed.elements.size() == all.elements.size()) return finding;
   const Takers takers(all.open_removals, ranks);
   std::vector<Loss> losses = container.losses(all, ranks);
@@ -237,19 +238,19 @@ std::optional<SearchResult> bracketed(const Items& items, const Container& conta
   const std::optional<Elements> all = Elements::of(items, container.insert, container.remove);
   if (!all) return std::nullopt;
   const Ranks ranks = Ranks::of(items);
-  const auto concluded = [&](const Finding& finding) {
+  const auto concluded = [&](const ElementsFinding& finding) {
     return conclude(items, ranks, container.engine, finding, budget);
   };
   if (!all->core.empty()) return concluded({.core = all->core, .layout = {}});
   if (!all->open_removals.empty()) {
-    const std::optional<Finding> finding = judge_taken(items, container, ranks, *all);
+    const std::optional<ElementsFinding> finding = judge_taken(items, container, ranks, *all);
     return finding ? concluded(*finding) : std::nullopt;
   }
-  Finding finding = container.judge(*all, ranks);
+  ElementsFinding finding = container.judge(*all, ranks);
   if (finding.lasting) {  // a core of removed elements is worth another look: no relaxed removal can have taken them
     Elements removed = *all;
     std::erase_if(removed.elements, [](const Element& e) { return e.removal == none; });
-    Finding other = container.judge(removed, ranks);
+    ElementsFinding other = container.judge(removed, ranks);
     if (!other.layout) finding = std::move(other);
   }
   return concluded(finding);

@@ -58,7 +58,7 @@ std::vector<std::uint32_t> covering_chain(const std::vector<Life>& lives, std::v
                                           Rank to);
 
 // What a monitor has found out about elements: one of the three, or nothing.
-struct Finding {
+struct ElementsFinding {
   std::vector<std::uint32_t> core;      // items that contradict each other
   std::vector<std::uint32_t> elements;  // of the core
   bool lasting = false;                 // the core holds an element that was never removed
@@ -67,11 +67,12 @@ struct Finding {
 };
 
 // These elements contradict each other, or that the removal found nothing.
-Finding contradiction(const Elements& all, const std::vector<std::uint32_t>& some, std::uint32_t empty_removal = none);
+ElementsFinding contradiction(const Elements& all, const std::vector<std::uint32_t>& some,
+                              std::uint32_t empty_removal = none);
 
 // The result a finding amounts to; nullopt if it is none, or a layout that does not keep to the intervals.
 std::optional<SearchResult> conclude(const Items& items, const Ranks& ranks, std::string_view engine,
-                                     const Finding& finding, const Budget& budget);
+                                     const ElementsFinding& finding, const Budget& budget);
 // As an answer for want of memory.
 SearchResult too_large(std::string_view engine);
 inline constexpr std::uint64_t element_bytes_per_item = 100;  // what such a monitor holds, by estimate
@@ -102,7 +103,7 @@ class Guess {
   Guess(const Items& items, const Ranks& ranks, const Elements& all, const Takers& takers, std::vector<Loss> losses);
 
   // Has one element of the contradiction taken earlier; false if it does not know how.
-  bool relieve(const Finding& finding);
+  bool relieve(const ElementsFinding& finding);
   [[nodiscard]] const Elements& elements() const { return guessed_; }
 
  private:
@@ -119,7 +120,7 @@ class Guess {
 // A container by the names of its functions, and what its monitor makes of elements. `losses`: one for each that has no removal.
 struct Container {
   std::string_view engine, insert, remove;
-  std::function<Finding(const Elements&, const Ranks&)> judge;
+  std::function<ElementsFinding(const Elements&, const Ranks&)> judge;
   std::function<std::vector<Loss>(const Elements&, const Ranks&)> losses;
 };
 // Judges by the bracket above.

@@ -60,7 +60,7 @@ class PriorityQueueMonitor {
   PriorityQueueMonitor(const Items& items, const Elements& all, const Ranks& ranks, const Budget& budget, int sign)
       : items_(items), all_(all), ranks_(ranks), budget_(budget), sign_(sign), occupancy_(ranks.count) {}
 
-  Finding run() {
+  ElementsFinding run() {
     rank_elements();
     if (!place_dequeues()) return std::move(finding_);
     std::vector<std::pair<Rank, std::uint32_t>> empties;
@@ -203,7 +203,7 @@ class PriorityQueueMonitor {
   std::vector<std::uint32_t> descending_;  // elements, the greatest first
   std::vector<Rank> gaps_;                 // by element: of its dequeue; the number of gaps if there is none
   Occupancy occupancy_;
-  Finding finding_;
+  ElementsFinding finding_;
 };
 
 }  // namespace

@@ -131,7 +131,7 @@ class StackMonitor {
   StackMonitor(const Items& items, const Elements& all, const Ranks& ranks, const Budget& budget)
       : all_(all), ranks_(ranks), budget_(budget), layout_(items.size()) {}
 
-  Finding run() {
+  ElementsFinding run() {
     sort_elements();
     count_cover();
     if (!place_empty_pops()) return std::move(finding_);
@@ -330,7 +330,7 @@ class StackMonitor {
   std::vector<std::uint32_t> outer_;  // of the segments around the current one, and of it
   std::vector<std::uint32_t> halved_, zeros_;
   Layout layout_;
-  Finding finding_;
+  ElementsFinding finding_;
 };
 
 std::vector<Loss> losses(const Elements& all, const Ranks& ranks) {

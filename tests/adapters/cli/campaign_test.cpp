@@ -276,7 +276,7 @@ TEST(CampaignRecord, TheShapeIsOfTheSmallestScenario) {
   EXPECT_EQ(live.story, "With the fewest faults: faultline run s\n");
   Record luck;
   add_faults(luck, R"({"exit_code":2,"measured":3,"failed":0})");
-  EXPECT_EQ(luck.shrunk, "fails in 0 of 3 runs");
+  EXPECT_EQ(luck.shrunk, "its faults are not shrunk: it did not recur in 3 runs");
 }
 
 TEST(Record, OfASimulatedRunTellsItsLeadersAndWhichOfItsFaultsBit) {

@@ -58,6 +58,18 @@ class Containers(AsAUser):
         self.expect('faultline doctor --heal', 0, 'removed Compose project')
         self.assertEqual(self.things(), before)
 
+    def test_a_container_that_dies_is_a_crash_and_is_started_again(self):
+        self.sh('cd shop; podman-compose up -d')
+        run = self.start('faultline run --compose shop/docker-compose.yml --system client.toml --nemesis none --rate 50/s --online '
+                         '--time-limit 10m')
+        history = self.folder / 'runs/latest/history.jsonl'
+        self.eventually(lambda: history.exists() and history.stat().st_size > 0)
+        self.sh('kill -QUIT $(podman inspect -f "{{.State.Pid}}" shop_b_1)')
+        self.assertEqual(run.wait(300), 1)
+        [finding] = json.loads(self.read('runs/latest/verdict.json'))['findings']
+        self.assertEqual((finding['class'], finding['nodes'], finding['signature']), ('crashed', ['b'], 'exited with status 2'))
+        self.assertTrue(finding['evidence'])
+
     def test_a_project_that_runs_goes_on_running(self):
         self.sh('cd shop; podman-compose up -d')
         before = self.things()

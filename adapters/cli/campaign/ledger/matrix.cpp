@@ -257,8 +257,9 @@ std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run) {
   return words;
 }
 
-const Known* known_for(const Matrix& matrix, const Cell& cell, std::string_view anomaly) {
+const Known* known_for(const Matrix& matrix, const Cell& cell, std::string_view anomaly, std::string_view signature) {
   for (const Known& known : matrix.known) {
+    if (signature.find(known.signature) == std::string_view::npos) continue;
     if (known.target != matrix.targets[cell.target].name) continue;
     if (!known.workload.empty() && known.workload != cell.workload) continue;
     if (!known.nemesis.empty() && known.nemesis != cell.nemesis) continue;

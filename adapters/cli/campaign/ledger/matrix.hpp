@@ -10,7 +10,8 @@
 //   nodes = [3, 5]                            # any other option: a list multiplies, one value holds for all
 //   swarm = { concurrency = [4, 10], nemesis = ["kill", "pause"] }         # drawn for each run by its seed
 //   [[canary]]  name, expect = ["stale-read"], and the keys of a matrix: a planted bug that has to be found
-//   [[known]]   target, class, until = 2027-03-01, why, and if wanted workload and nemesis: not a failure before that day
+//   [[known]]   target, class, until = 2027-03-01, why, and if wanted workload, nemesis and a part of the
+//               signature: not a failure before that day
 //
 // A run is one seed in one cell (target, workload, mix of faults, further lists). Swarm (Groce et al., "Swarm testing", ISSTA 2012):
 // each option is drawn from its list, each package of faults is in or out with even odds, from streams of their own name.
@@ -61,6 +62,7 @@ struct Known {
   std::vector<std::string> classes;
   std::string until;  // "2027-03-01": the last day on which it is no failure
   std::string why;
+  std::string signature = {};  // a part of the signature of a finding of the nodes; empty: any
 };
 
 struct Budget {
@@ -112,7 +114,8 @@ Result<Matrix> read_matrix(std::string_view path, std::string_view bytes);
 std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run);
 
 // The known failure that covers this, whatever its date; nullptr: none.
-const Known* known_for(const Matrix& matrix, const Cell& cell, std::string_view anomaly);
+const Known* known_for(const Matrix& matrix, const Cell& cell, std::string_view anomaly,
+                       std::string_view signature = {});
 // "H:stale-read" of the simulator is the same class as "stale-read".
 bool same_class(std::string_view a, std::string_view b);
 

@@ -27,7 +27,8 @@ constexpr std::array<std::string_view, 12> own_options{"seed",  "seeds",   "out"
 constexpr std::array<std::string_view, 7> top_keys{"name", "history", "budget", "targets", "matrix", "canary", "known"};
 constexpr std::array<std::string_view, 9> budget_keys{"run",    "total",       "parallel",   "parallel-live", "retries",
                                                       "shrink", "shrink-live", "candidates", "disk"};
-constexpr std::array<std::string_view, 6> known_keys{"target", "workload", "nemesis", "class", "until", "why"};
+constexpr std::array<std::string_view, 7> known_keys{"target",    "workload", "nemesis", "class",
+                                                     "signature", "until",    "why"};
 
 Place place_of(const toml::source_region& region) { return {region.begin.line, region.begin.column}; }
 
@@ -391,10 +392,11 @@ class Reader {
       } else if (std::find(known_keys.begin(), known_keys.end(), name) != known_keys.end()) {
         const auto text = string_of(node, name);
         if (text) {
-          (name == "target"     ? known.target
-           : name == "workload" ? known.workload
-           : name == "nemesis"  ? known.nemesis
-                                : known.why) = *text;
+          (name == "target"      ? known.target
+           : name == "workload"  ? known.workload
+           : name == "nemesis"   ? known.nemesis
+           : name == "signature" ? known.signature
+                                 : known.why) = *text;
         }
         if (name == "target") known_targets_.push_back({text.value_or(""), place_of(node.source())});
       } else {

@@ -7,7 +7,6 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <set>
 
 #include "options/catalogue.hpp"
 #include "options/units.hpp"
@@ -113,7 +112,7 @@ void read_simulated(Record& record, const Json& object) {
   }
 }
 
-void read_live(Record& record, const Json& object) {
+void read_live(Record& record, const Json& object, std::string_view printed) {
   const Json& coverage = object_in(object, "coverage");
   record.operations = number_in(coverage, "operations");
   record.ok = number_in(coverage, "ok");
@@ -133,14 +132,13 @@ void read_live(Record& record, const Json& object) {
   for (const Json& fault : list_in(object, "faults"))
     add_seen(record, {text_in(fault, "kind"), number_in(fault, "count"), flag_in(fault, "bit")});
   if (record.outcome != Outcome::valid) record.sentence = clip(text_in(object, "reason"), longest_sentence);
-  std::set<std::string> seen;
-  for (const Json& anomaly : list_in(object, "anomalies")) {
-    std::string name = text_in(anomaly, "class");
-    if (!name.empty() && seen.insert(name).second) record.classes.push_back(std::move(name));
-  }
-  for (const Json& observed : list_in(object, "observed")) {
-    std::string name = text_in(observed, "detector");
-    if (!name.empty() && seen.insert(name).second) record.classes.push_back(std::move(name));
+  for (Finding& finding : read_findings(printed)) {
+    // The class of a violation that could not be explained, as stored signatures have it.
+    if (finding.detector == "no-legal-order" && list_in(object, "anomalies").empty())
+      finding.detector = "not-linearizable";
+    if (std::ranges::count(record.classes, finding.detector) == 0) record.classes.push_back(finding.detector);
+    finding.sentence = clip(finding.sentence, longest_sentence);
+    if (finding.is_of_nodes()) record.of_nodes.push_back(std::move(finding));
   }
 }
 
@@ -166,10 +164,25 @@ std::string_view to_string(Outcome outcome) {
   FL_ASSERT(false && "unknown outcome");
 }
 
+std::vector<Finding> failures_of(const Record& record) {
+  std::vector<Finding> failures = record.of_nodes;
+  if (failures.empty() || failures.front().detector != record.anomaly())
+    failures.insert(failures.begin(), {.detector = record.anomaly(), .sentence = record.sentence});
+  return failures;
+}
+
+bool is_known(const Matrix& matrix, const Cell& cell, const Record& record) {
+  return std::ranges::all_of(failures_of(record), [&](const Finding& one) {
+    return known_for(matrix, cell, one.detector, one.signature) != nullptr;
+  });
+}
+
 std::string to_line(const Record& record, bool with_measured) {
   Json object{{"index", record.index}, {"run", record.run}, {"outcome", to_string(record.outcome)}};
   if (!record.classes.empty()) object["classes"] = record.classes;
   if (!record.sentence.empty()) object["sentence"] = record.sentence;
+  for (const Finding& one : record.of_nodes)
+    object["of_nodes"].push_back({{"class", one.detector}, {"signature", one.signature}, {"sentence", one.sentence}});
   if (record.vacuous) object["vacuous"] = true;
   object["operations"] = record.operations;
   object["ok"] = record.ok;
@@ -205,6 +218,10 @@ Result<Record> record_from(std::string_view line) {
     if (name.is_string()) record.classes.push_back(name.get<std::string>());
   }
   record.sentence = text_in(object, "sentence");
+  for (const Json& one : list_in(object, "of_nodes"))
+    record.of_nodes.push_back({.detector = text_in(one, "class"),
+                               .sentence = text_in(one, "sentence"),
+                               .signature = text_in(one, "signature")});
   record.vacuous = flag_in(object, "vacuous");
   record.operations = number_in(object, "operations");
   record.ok = number_in(object, "ok");
@@ -231,6 +248,7 @@ Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std
   const Json object = Json::parse(printed, nullptr, false);
   if (!object.is_object()) {
     record.sentence = fmt::format("it ended with exit code {} and printed no result", exit_code);
+    record.printed_nothing = true;
     return record;
   }
   const auto printed_code = object.find("exit_code");
@@ -251,9 +269,12 @@ Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std
     if (record.sentence.empty()) record.sentence = fmt::format("it ended with exit code {}", exit_code);
     return record;
   }
-  matrix.simulated(run) ? read_simulated(record, object) : read_live(record, object);
+  matrix.simulated(run) ? read_simulated(record, object) : read_live(record, object, printed);
   if (record.outcome == Outcome::invalid && record.classes.empty()) record.classes.push_back("not-linearizable");
-  if (record.outcome != Outcome::invalid) record.classes.clear();
+  if (record.outcome != Outcome::invalid) {
+    record.classes.clear();
+    record.of_nodes.clear();
+  }
   return record;
 }
 
@@ -320,10 +341,12 @@ void add_faults(Record& record, std::string_view printed) {
                         kinds.empty() ? "none" : join(kinds, ", "));
     const std::string repro = text_in(object, "repro");
     if (!repro.empty()) record.story = clip("With the fewest faults: " + repro + "\n", longest_story);
-    text += "; ";
+    text += fmt::format("; fails in {} of {} runs", number_in(object, "failed"), number_in(object, "measured"));
+  } else {
+    const std::uint64_t runs = number_in(object, "measured");
+    text += fmt::format("its faults are not shrunk: it did not recur in {} run{}", runs, runs == 1 ? "" : "s");
   }
-  record.shrunk =
-      text + fmt::format("fails in {} of {} runs", number_in(object, "failed"), number_in(object, "measured"));
+  record.shrunk = text;
 }
 
 }  // namespace faultline::cli::campaign

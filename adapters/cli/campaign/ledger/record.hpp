@@ -5,9 +5,11 @@
 // `measured`: of a simulated run everything else is the same wherever and whenever it runs.
 //
 // The shape of a failure, the last part of its signature, is of the smallest scenario: of a simulated run the kinds of faults, the nodes
-// and the clients that the shrunk schedule still has; of a live one the operations of the minimal history in order of invocation.
+// and the clients that the shrunk schedule still has; of a live one the operations of the minimal history in order of invocation. A
+// finding of the nodes has its signature for a shape.
 #pragma once
 
+#include <faultline/finding.hpp>
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
 
@@ -53,10 +55,17 @@ struct Record {
   std::string shape, shrunk, story;             // of a failure
   std::string first_failing;                    // version
   Measured measured;
-  std::string version;  // of a live system, as it says itself
+  std::string version;                 // of a live system, as it says itself
+  std::vector<Finding> of_nodes = {};  // class, signature and sentence; their classes are among `classes`
+  bool printed_nothing = false;        // of a broken run; not stored
 
   [[nodiscard]] std::string anomaly() const { return classes.empty() ? "" : classes.front(); }
 };
+
+// What a failed run counts for: its anomaly, if it has one, with an empty signature; then each finding of the nodes.
+std::vector<Finding> failures_of(const Record& record);
+// Whether [[known]] names every one of them.
+bool is_known(const Matrix& matrix, const Cell& cell, const Record& record);
 
 // One line, with its end. Without `measured` the line of a simulated run is reproducible.
 std::string to_line(const Record& record, bool with_measured);

@@ -132,7 +132,7 @@ void Triage::add(const Record& record) {
       add_note(report_.broken, record, record.sentence);
       break;
     case Outcome::invalid:
-      if (run.canary == none) add_finding(record, run);
+      if (run.canary == none) add_findings(record, run);
       break;
   }
   if (run.canary == none) return;
@@ -149,14 +149,21 @@ void Triage::add(const Record& record) {
     canary.otherwise = record.classes.empty() ? record.sentence : join(record.classes, ", ");
 }
 
-void Triage::add_finding(const Record& record, const RunSpec& run) {
+void Triage::add_findings(const Record& record, const RunSpec& run) {
+  bool accepted = true;
+  for (const Finding& failure : failures_of(record)) accepted = add_finding(record, run, failure) && accepted;
+  ++(accepted ? report_.cells[run.cell].known : report_.cells[run.cell].violated);
+}
+
+bool Triage::add_finding(const Record& record, const RunSpec& run, const Finding& failure) {
   const Cell& cell = matrix_.cells[run.cell];
   const Subject& target = matrix_.targets[run.target];
-  const std::string shape = record.shape.empty() ? "not shrunk" : record.shape;
-  const std::string id = signature_id(target.name, cell.workload, record.anomaly(), shape);
-  const Known* known = known_for(matrix_, cell, record.anomaly());
+  const std::string shape = failure.is_of_nodes()  ? failure.signature
+                            : record.shape.empty() ? "not shrunk"
+                                                   : record.shape;
+  const std::string id = signature_id(target.name, cell.workload, failure.detector, shape);
+  const Known* known = known_for(matrix_, cell, failure.detector, failure.signature);
   const bool accepted = known != nullptr && today_ <= known->until;
-  ++(accepted ? report_.cells[run.cell].known : report_.cells[run.cell].violated);
   // A failure that is known under one mix of faults alone is another finding under the others.
   const auto [found, added] = findings_.try_emplace(id + (accepted ? "k" : ""));
   CampaignFinding& finding = found->second;
@@ -164,13 +171,17 @@ void Triage::add_finding(const Record& record, const RunSpec& run) {
     finding.id = id;
     finding.target = target.name;
     finding.workload = cell.workload;
-    finding.anomaly = record.anomaly();
+    finding.anomaly = failure.detector;
     finding.shape = shape;
+    finding.is_of_nodes = failure.is_of_nodes();
     finding.state = accepted ? FindingState::known : known != nullptr ? FindingState::overdue : FindingState::fresh;
     if (known != nullptr) finding.why = known->why, finding.until = known->until;
-    finding.sentence = record.sentence;
-    finding.story = record.story;
-    finding.shrunk = record.shrunk;
+    finding.sentence = failure.sentence;
+    // Shrinking keeps a schedule that still shows any of the run's failures.
+    if (failure.detector == record.anomaly()) {
+      finding.story = record.story;
+      finding.shrunk = record.shrunk;
+    }
     finding.repro = repro_of(matrix_, run, record, folder_);
     if (!record.measured.directory.empty()) finding.page = record.measured.directory + "/report.html";
   }
@@ -179,6 +190,7 @@ void Triage::add_finding(const Record& record, const RunSpec& run) {
   remember(finding.mixes, cell.nemesis, most_ids);
   remember(finding.run_ids, run.id, most_ids);
   finding.first_failing = earlier_version(target, finding.first_failing, record.first_failing);
+  return accepted;
 }
 
 CampaignReport Triage::report() const {
@@ -209,6 +221,7 @@ CampaignReport Triage::report() const {
   for (const Known& known : matrix_.known) {
     const bool seen = std::any_of(report.findings.begin(), report.findings.end(), [&](const CampaignFinding& f) {
       return !f.why.empty() && f.target == known.target && (known.workload.empty() || f.workload == known.workload) &&
+             f.shape.find(known.signature) != std::string::npos &&
              std::any_of(known.classes.begin(), known.classes.end(),
                          [&](const std::string& c) { return same_class(c, f.anomaly); });
     });

@@ -38,7 +38,9 @@ class Triage {
 
  private:
   void add_coverage(const Record& record, bool simulated);
-  void add_finding(const Record& record, const RunSpec& run);
+  void add_findings(const Record& record, const RunSpec& run);
+  // Whether [[known]] accepts it.
+  bool add_finding(const Record& record, const RunSpec& run, const Finding& failure);
   void add_note(std::vector<CampaignRunNote>& notes, const Record& record, const std::string& text) const;
   void add_slow(const Record& record);
 

@@ -46,6 +46,8 @@ struct NodeDescription {
   Texts environment;
   Probe ready;
   Duration ready_limit = std::chrono::seconds(30);
+  Duration recovery_limit = ready_limit;     // recovers-within
+  std::vector<std::string> fatal, harmless;  // patterns of log lines
   std::optional<Probe> leader;
   std::vector<std::string> files;
   std::string user;
@@ -78,6 +80,7 @@ struct ClientDescription {
 struct Description {
   std::filesystem::path file;  // absolute
   std::string name;
+  bool is_durable = true;  // it promises to keep acknowledged writes
   NodeDescription node;
   std::vector<Command> form;
   std::optional<MembershipDescription> membership;

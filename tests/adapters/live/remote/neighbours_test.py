@@ -99,6 +99,15 @@ class Neighbours(OnHosts):
         killed, back = (max(i for i, event in enumerate(events) if event['f'] == f and event['type'] == kind) for f, kind in (('start-kill', 'info'), ('stop-kill', 'invoke')))
         self.assertEqual({event['node'] for event in events[killed + 40:back] if event['type'] == 'ok'} - {'n2', 'n3'}, set())
 
+    def test_a_crash_on_a_host_is_a_finding_with_its_log(self):
+        run = self.start(f'faultline run {THERE} --rate 20/s --nemesis none --online --time-limit 10m >said 2>&1')
+        self.eventually(lambda: self.text_of(self.folder / 'runs/latest/history.jsonl'))
+        self.on(2, 'kill -QUIT $(grep -lx etcd /proc/[0-9]*/comm | cut -d/ -f3)')
+        self.assertEqual(run.wait(300), 1, self.read('said'))
+        [finding] = json.loads(self.read('runs/latest/verdict.json'))['findings']
+        self.assertEqual((finding['class'], finding['nodes'], finding['signature']), ('crashed', ['n2'], 'exited with status 2'))
+        self.assertTrue(finding['evidence'])
+
     def test_the_first_run_asks_and_hosts_bear_one_at_a_time(self):
         self.inventory('setup = "touch /run/was-here"')
         unasked = 'faultline run --target etcd --inventory nodes.toml --nemesis none --rate 50/s --time-limit 1s'

@@ -1,0 +1,46 @@
+// Finding: one way in which the system under test failed. An anomaly of the history is one kind; a crash, a node that
+// cannot restart and a cluster that does not recover are others. Any finding makes a run invalid. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <faultline/history.hpp>
+#include <faultline/system_event.hpp>
+#include <faultline/verdict.hpp>
+
+namespace faultline {
+
+struct Finding {
+  std::string detector;  // its class: "stale-read", "crashed"; of the simulator "I:SMS", "L"
+  std::string sentence;
+  std::size_t count = 1;  // how many of this class and signature there were
+
+  // Of the history.
+  Value key = {};
+  const Anomaly* anomaly = nullptr;  // the first, in the verdict; null if an invalid key was not explained
+
+  // Of what a live run observed of its nodes. These are not proved: `evidence` quotes what was seen.
+  std::string signature = {};  // not empty; it tells findings of one class apart, and is the same in every run
+  std::vector<std::string> nodes = {};
+  Instant time = no_time;
+  std::string fault_before = {};  // "1.2 s after n1 was killed"
+  std::vector<std::string> evidence = {};
+  std::string key_line = {};  // the line of the evidence that matters most
+
+  [[nodiscard]] bool is_of_nodes() const { return !signature.empty(); }
+};
+
+// The findings in the SystemEvents of a history, the earliest first: crashed, no-restart, logged, stalled and
+// lost-write.
+std::vector<Finding> node_findings(const History& history);
+std::vector<Finding> node_findings(const History& history, std::vector<SystemEvent> events);
+
+// A log line with its numbers, addresses, ids, dates and paths masked.
+std::string log_template(std::string_view line);
+
+// Class, signature and sentence of the findings in a verdict.json of any version, or in what `--json` printed.
+std::vector<Finding> read_findings(std::string_view verdict_json);
+
+}  // namespace faultline

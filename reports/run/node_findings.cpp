@@ -1,0 +1,200 @@
+// From the SystemEvents of a history to findings. One failure often leaves several events: a fatal line, then an exit,
+// then exits at each restart. They make one finding.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <map>
+
+#include <faultline/finding.hpp>
+#include <faultline/system_event.hpp>
+#include <faultline/text.hpp>
+
+#include "faults.hpp"
+#include "words.hpp"
+
+namespace faultline {
+namespace {
+
+using EventKind = SystemEvent::Kind;
+
+constexpr std::size_t most_node_findings = 100, most_evidence_lines = 40;
+
+bool is_word_character(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
+
+bool varies_between_runs(std::string_view word) {
+  constexpr std::string_view dates = " Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec Mon Tue Wed Thu Fri Sat Sun ";
+  const bool is_hexadecimal_id = word.size() >= 8 && word.find_first_not_of("abcdef") == std::string_view::npos;
+  return word.find_first_of("0123456789") != std::string_view::npos || is_hexadecimal_id ||
+         (word.size() == 3 && dates.find(fmt::format(" {} ", word)) != std::string_view::npos);
+}
+
+// "n2", or "n1, n2 and n3".
+std::string node_list(const std::vector<std::string>& nodes) {
+  std::string text;
+  for (std::size_t i = 0; i < nodes.size(); ++i)
+    text += (i == 0 ? "" : i + 1 == nodes.size() ? " and " : ", ") + nodes[i];
+  return text.empty() ? "a node" : reports::outside(text);
+}
+
+// The last fault that had begun by then on one of these nodes; else the last of all.
+std::string fault_before(const History& history, const std::vector<reports::FaultBand>& bands,
+                         const SystemEvent& event) {
+  const reports::FaultBand *last = nullptr, *last_here = nullptr;
+  for (const reports::FaultBand& band : bands) {
+    if (history.time(band.from) == no_time || history.time(band.from) > event.time) break;
+    if (band.is_idle) continue;
+    last = &band;
+    if (std::ranges::any_of(event.nodes, [&](const std::string& node) { return band.affected.contains(node); }))
+      last_here = &band;
+  }
+  if (last == nullptr) return {};
+  const auto words = [&](const reports::FaultBand& band) {
+    return to_text(event.time - history.time(band.from)) + " after " + band.in_words();
+  };
+  return last_here == nullptr || last_here == last ? words(*last) : words(*last) + "; " + words(*last_here);
+}
+
+// The first fault after the acknowledgement that can take data away.
+std::string loss_after(const History& history, const std::vector<reports::FaultBand>& bands, Instant acknowledged) {
+  for (const reports::FaultBand& band : bands) {
+    const Instant applied = history.time(band.applied);
+    if (band.may_lose_data() && acknowledged != no_time && applied != no_time && applied >= acknowledged)
+      return fmt::format(" The first was acknowledged {} before {}.", to_text(applied - acknowledged), band.in_words());
+  }
+  return {};
+}
+
+std::string quote_of(const SystemEvent& event) {
+  if (!event.line.empty()) return "Its log says: " + reports::outside(event.line, 300);
+  return event.log.empty() ? "It had logged nothing."
+                           : "Its last log line is: " + reports::outside(event.log.back(), 300);
+}
+
+Finding stall_finding(const SystemEvent& event) {
+  const std::string what = reports::outside(event.what);
+  const std::string who =
+      event.whole_cluster ? "no node served " + what : node_list(event.nodes) + " did not serve " + what;
+  return {.detector = "stalled",
+          .sentence = fmt::format("With all faults healed, {} within {} (recovers-within). The last answer was: {}",
+                                  who, to_text(event.waited), reports::outside(event.line)),
+          .signature = what + (event.whole_cluster ? ", all nodes" : ", some nodes")};
+}
+
+// Class, sentence and signature.
+Finding finding_of(const SystemEvent& event) {
+  const std::string node = node_list(event.nodes), what = reports::outside(event.what), line = log_template(event.line);
+  switch (event.kind) {
+    case EventKind::exited:
+      return {.detector = "crashed",
+              .sentence = fmt::format("{} ended without being asked to: {}. {}", node, what, quote_of(event)),
+              .signature = (what.empty() ? "ended" : what) + (line.empty() ? "" : ": " + line)};
+    case EventKind::restart_failed:
+      return {
+          .detector = "no-restart",
+          .sentence = fmt::format("{} did not start again with all faults healed: {}. {}", node, what, quote_of(event)),
+          .signature = line.empty() ? "no log line" : line};
+    case EventKind::logged:
+      return {.detector = "logged",
+              .sentence = fmt::format("{} logged a fatal error: {}", node, reports::outside(event.line, 300)),
+              .signature = line.empty() ? "no log line" : line};
+    case EventKind::stalled: return stall_finding(event);
+    case EventKind::lost_writes: return {.detector = "lost-write", .sentence = what + ".", .signature = "appends"};
+    case EventKind::inconclusive: break;
+  }
+  FL_ASSERT(false && "no finding");
+}
+
+// Drops the events that a later one of their node explains, and gives a failed restart the time of its first try.
+std::vector<SystemEvent> without_forerunners(std::vector<SystemEvent> events) {
+  constexpr Duration last_breath = std::chrono::seconds(5);
+  std::vector<SystemEvent> kept;
+  std::map<std::vector<std::string>, std::size_t>
+      failed_restart;  // by node: its place in `kept`, while its tries follow
+  std::map<std::vector<std::string>, const SystemEvent*> next_exit;
+  for (auto event = events.rbegin(); event != events.rend(); ++event) {
+    if (event->kind == EventKind::restart_failed) failed_restart[event->nodes] = kept.size();
+    if (event->kind == EventKind::exited) next_exit[event->nodes] = &*event;
+    if (event->kind == EventKind::exited && !event->while_starting) failed_restart.erase(event->nodes);
+    if (event->kind == EventKind::exited && failed_restart.contains(event->nodes)) {
+      kept[failed_restart[event->nodes]].time = event->time;
+      continue;
+    }
+    const SystemEvent* exit = event->kind == EventKind::logged ? next_exit[event->nodes] : nullptr;
+    const bool is_timed = exit != nullptr && exit->time != no_time && event->time != no_time;
+    if (exit != nullptr && (exit->line == event->line || (is_timed && exit->time - event->time < last_breath)))
+      continue;
+    kept.push_back(*event);
+  }
+  std::ranges::reverse(kept);
+  std::ranges::stable_sort(kept, {}, &SystemEvent::time);
+  return kept;
+}
+
+}  // namespace
+
+std::string log_template(std::string_view line) {
+  constexpr std::size_t longest = 200;
+  std::string masked;
+  while (!line.empty()) {
+    const auto length = [&line](auto belongs) {
+      return static_cast<std::size_t>(std::ranges::find_if_not(line, belongs) - line.begin());
+    };
+    const std::size_t path = length([](char c) { return is_word_character(c) || c == '/' || c == '.' || c == '-'; });
+    const std::size_t word = length(is_word_character);
+    const bool is_path = line.substr(0, path).find('/') != std::string_view::npos;
+    const std::size_t taken = is_path ? path : std::max<std::size_t>(word, 1);
+    if (is_path || (word > 0 && varies_between_runs(line.substr(0, word)))) {
+      // One mark for a timestamp, an address or a list, however many parts it has.
+      const std::size_t end = masked.find_last_not_of(" -:.,+");
+      end != std::string::npos&& masked[end] == '#' ? masked.resize(end + 1) : masked.push_back('#');
+    } else {
+      masked += line.substr(0, taken);
+    }
+    line.remove_prefix(taken);
+    if (masked.size() > 2 * longest) break;
+  }
+  // Not by clip(), which would add the length.
+  masked = reports::harmless(masked);
+  std::size_t end = std::min(masked.size(), longest);
+  while (end < masked.size() && (masked[end] & 0xc0) == 0x80) --end;
+  return masked.substr(0, end);
+}
+
+std::vector<Finding> node_findings(const History& history) { return node_findings(history, system_events(history)); }
+
+std::vector<Finding> node_findings(const History& history, std::vector<SystemEvent> events) {
+  std::erase_if(events,
+                [](const SystemEvent& one) { return !one.excuse.empty() || one.kind == EventKind::inconclusive; });
+  if (events.empty()) return {};
+  const std::vector<reports::FaultBand> bands = reports::fault_bands(history);
+  std::vector<Finding> found;
+  for (const SystemEvent& event : without_forerunners(std::move(events))) {
+    Finding finding = finding_of(event);
+    const auto same = std::ranges::find_if(found, [&](const Finding& earlier) {
+      return earlier.detector == finding.detector && earlier.signature == finding.signature;
+    });
+    if (same != found.end()) {
+      ++same->count;
+      for (const std::string& node : event.nodes) {
+        if (std::ranges::count(same->nodes, node) == 0 && same->nodes.size() < most_node_findings)
+          same->nodes.push_back(node);
+      }
+    }
+    if (same != found.end() || found.size() == most_node_findings) continue;
+    finding.nodes = event.nodes;
+    finding.time = event.time;
+    if (event.kind == EventKind::lost_writes) {
+      finding.sentence += loss_after(history, bands, event.time);
+    } else {
+      finding.fault_before = fault_before(history, bands, event);
+    }
+    finding.evidence.assign(event.log.begin(), event.log.begin() + static_cast<std::ptrdiff_t>(std::min(
+                                                                       event.log.size(), most_evidence_lines)));
+    finding.key_line = event.line;
+    found.push_back(std::move(finding));
+  }
+  return found;
+}
+
+}  // namespace faultline

@@ -1,0 +1,87 @@
+"""Registers in one SQLite file that all nodes share, so that every history is linearizable. PLANT adds a defect that no history shows.
+
+usage: brittle.py NAME HOST:PORT SHARED
+"""
+import http.server
+import os
+import pathlib
+import signal
+import sqlite3
+import sys
+import time
+
+NAME, ADDRESS, SHARED = sys.argv[1], sys.argv[2].rsplit(':', 1), pathlib.Path(sys.argv[3])
+PLANT = os.environ.get('PLANT', '')
+starts = pathlib.Path('starts')
+starts.write_text(starts.read_text() + '.' if starts.exists() else '')
+RESTARTS = len(starts.read_text())
+SHARED.mkdir(exist_ok=True)
+if RESTARTS:
+    (SHARED / 'restarted').touch()
+BORN = time.monotonic()
+served = 0
+
+
+def say(line):
+    print(line, file=sys.stderr, flush=True)
+
+
+def panic(*_):
+    say(f'panic: commit index {os.getpid()} is out of range\n\ngoroutine 1 [running]:' + '\n\tmain.go:7' * 500)
+    os._exit(2)
+
+
+def misbehave():
+    """After some requests, so that it happens during the run however slow the machine is."""
+    if NAME != 'n2' or RESTARTS or served != 10:
+        return
+    if PLANT == 'panic':
+        panic()
+    if PLANT == 'race':
+        say('WARNING: DATA RACE')
+    if PLANT == 'own-words':
+        say('checksum of segment 12 is wrong')
+    if PLANT == 'full-disk':
+        say('write: No space left on device')
+        os._exit(1)
+
+
+def refuses(method):
+    if PLANT == 'read-only':
+        return method == 'PUT' and (SHARED / 'restarted').exists()
+    return {'wedged': RESTARTS > 0, 'slow': RESTARTS > 0 and time.monotonic() - BORN < 3, 'leader-only': NAME != 'n1'}.get(PLANT)
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def log_message(self, *_):
+        pass
+
+    def answer(self):
+        global served
+        served += 1
+        misbehave()
+        value = self.rfile.read(int(self.headers.get('Content-Length', 0))).decode()
+        if refuses(self.command):
+            return 503, ''
+        with sqlite3.connect(SHARED / 'db', timeout=60) as database:
+            database.executescript('pragma synchronous = off; create table if not exists kv (key primary key, value)')
+            if self.command == 'PUT':
+                database.execute('replace into kv values (?, ?)', (self.path, value))
+            row = database.execute('select value from kv where key = ?', (self.path,)).fetchone()
+        return (200, row[0]) if row else (404, '')
+
+    def do_GET(self):
+        status, body = self.answer()
+        self.wfile.write(f'HTTP/1.0 {status} -\r\nContent-Length: {len(body)}\r\n\r\n{body}'.encode())
+
+    do_PUT = do_GET
+
+
+say('ERROR no panic: starting with assertions on')
+if PLANT == 'panic-on-stop':
+    signal.signal(signal.SIGTERM, panic)
+if PLANT == 'no-restart' and RESTARTS or PLANT == 'second-try' and RESTARTS == 1:
+    sys.exit(f'error: the log ends at {os.getpid()}, before its snapshot')
+if PLANT == 'hangs-at-restart' and RESTARTS:
+    signal.pause()
+http.server.HTTPServer((ADDRESS[0], int(ADDRESS[1])), Handler).serve_forever()

@@ -1,0 +1,97 @@
+"""Failures that no history shows are findings, each beside a healthy control."""
+import json
+
+from as_a_user import ROOT, AsAUser
+
+DESCRIPTION = f'''[node]
+start = ["python3", "{ROOT}/tests/adapters/systems/brittle.py", "{{name}}", "{{client}}", "{{here}}/shared-{{run}}"]
+KEYS
+[client.http]
+read = {{ request = "GET /{{key}}", value = "text", absent = 404 }}
+write = {{ request = "PUT /{{key}}", body = "{{value}}" }}
+certainly-not = [503]
+'''
+RUN = 'faultline run --system s.toml --rate 60/s --concurrency 3 --keys 2 --seed 1 --operation-timeout 20s --time-limit 3s '
+KILL_N2 = (0.5, 0.5, {'kind': 'kill', 'nodes': ['n2']})
+
+
+class Findings(AsAUser):
+    def plant(self, defect, keys=''):
+        self.environment['PLANT'] = defect
+        self.write('s.toml', DESCRIPTION.replace('KEYS', keys))
+
+    def found(self, defect, options='--nemesis none', keys=''):
+        """The class and signature of each finding of a run."""
+        self.plant(defect, keys)
+        self.result = json.loads(self.sh(f'{RUN} --json {options}', None))
+        findings = [(one['class'], one['signature']) for one in self.result['findings']]
+        self.assertEqual((self.code, self.result['history_verdict']), (1 if findings else 0, 'valid'), self.said)
+        return findings
+
+    def test_a_crash_is_found_and_the_node_is_restarted(self):
+        self.assertEqual(self.found('panic'), [('crashed', 'exited with status 2: panic: commit index # is out of range')])
+        self.assertEqual(self.result['findings'][0]['nodes'], ['n2'])
+        self.assertEqual(self.read('runs/latest/nodes/n2/daemon.log').count('starting'), 2)
+        for name in ('summary.md', 'junit.xml', 'report.html'):
+            self.assertIn('is out of range', self.read(f'runs/latest/{name}'))
+        self.expect('faultline report runs/latest', 1, 'Node crashed n2 crashed')
+        self.expect('faultline check runs/latest/history.jsonl', 1, 'Node crashed')
+        self.expect('faultline replay runs/latest', 1, 'recurred in try 1')
+
+    def test_a_healthy_node_that_logs_errors_and_panics_while_it_is_stopped_is_valid(self):
+        self.assertEqual(self.found('panic-on-stop', self.schedule((0.5, 0.5, {'kind': 'restart', 'nodes': ['n2']}))), [])
+        self.assertIn('panic: commit', self.read('runs/latest/nodes/n2/daemon.log'))
+
+    def test_online_stops_at_a_crash(self):
+        self.assertEqual(self.found('panic', '--nemesis none --online --time-limit 10m')[0][0], 'crashed')
+
+    def test_a_fatal_line_is_found_unless_the_description_calls_it_harmless(self):
+        self.assertEqual(self.found('race'), [('logged', 'WARNING: DATA RACE')])
+        self.assertEqual(self.found('race', keys='harmless = ["DATA RACE"]'), [])
+        self.assertEqual(self.found('own-words', keys=r"fatal = ['segment \d{2} is wrong']"), [('logged', 'checksum of segment # is wrong')])
+
+    def test_bad_patterns_and_limits_are_refused_with_their_line(self):
+        self.plant('', 'fatal = ["(a"]\nharmless = ".*"\nrecovers-within = "0s"')
+        self.expect(RUN, 64, 's.toml:3:.*no regular expression.*s.toml:4:.*matches every line.*s.toml:5:.*above zero')
+
+    def test_a_node_that_cannot_restart_is_found(self):
+        self.assertEqual(self.found('no-restart', self.schedule(KILL_N2)), [('no-restart', 'error: the log ends at #, before its snapshot')])
+        self.assertEqual(self.found('second-try', self.schedule(KILL_N2)), [('crashed', 'exited with status 1')])
+        self.assertEqual(self.found('hangs-at-restart', self.schedule(KILL_N2), 'recovers-within = "3s"')[0][0], 'no-restart')
+
+    def test_a_cluster_that_does_not_recover_is_found(self):
+        kill = self.schedule(KILL_N2) + ' --recovers-within 8s'
+        self.assertEqual(self.found('read-only', kill), [('stalled', 'writes, all nodes')])
+        self.assertEqual(self.found('wedged', kill), [('stalled', 'reads or writes, some nodes')])
+        self.assertEqual(self.result['findings'][0]['nodes'], ['n2'])
+
+    def test_slow_nodes_and_followers_that_refuse_clients_recover(self):
+        for control in ('slow', 'leader-only'):
+            self.assertEqual(self.found(control, self.schedule(KILL_N2) + ' --concurrency 6'), [])
+
+    def test_a_full_disk_is_an_error_of_the_harness(self):
+        self.plant('full-disk')
+        self.expect(RUN + '--nemesis none', 3, 'n2: its disk is full')
+
+    def test_check_counts_lost_appends_and_fails_with_durable(self):
+        steps = [([['append', 0, 1]], [['append', 0, 1]]), ([['r', 0, None]], [['r', 0, []]])]
+        self.write('h.jsonl', ''.join(json.dumps({'type': kind, 'process': process, 'f': 'txn', 'value': value}) + '\n'
+                                      for process, pair in enumerate(steps) for kind, value in zip(('invoke', 'ok'), pair)))
+        self.expect('faultline check h.jsonl --consistency serializable', 0, '1 acknowledged append is in no final read; --durable')
+        self.expect('faultline check h.jsonl --consistency serializable --durable', 1, 'Writes were lost.*repro: .* --durable')
+
+    def test_the_faults_of_a_finding_are_shrunk(self):
+        self.found('no-restart', self.schedule(KILL_N2, (1.5, 0.5, {'kind': 'pause', 'nodes': ['n3']})))
+        self.expect('faultline shrink runs/latest', 1, 'shrink --faults')
+        self.assertEqual(json.loads(self.sh('faultline shrink runs/latest --faults --candidates 4 --json', 1))['kinds'], ['kill'])
+
+    def test_a_campaign_keeps_a_crash_and_accepts_it_only_by_its_signature(self):
+        self.plant('panic')
+        campaign = ('name = "c"\nbudget.candidates = 0\ntargets.s = { system = "s.toml", time-limit = "3s", rate = "60/s" }\n'
+                    'matrix = { target = "s", workload = "register", nemesis = "none", seeds = "1..1" }\n'
+                    'known = [{ target = "s", class = "crashed", signature = "SIGNATURE", until = 2999-01-01, why = "filed" }]\n')
+        for code, signature in ((1, 'nil map'), (0, 'out of range')):
+            self.write('c.toml', campaign.replace('SIGNATURE', signature))
+            self.sh(f'faultline campaign c.toml --out night{code}', code)
+            self.assertIn('is out of range', self.read(f'night{code}/index.html'))
+            self.assertEqual(len(list(self.folder.glob(f'night{code}/runs/*/*/*/*/nodes/n2/daemon.log'))), 1, 'one attempt, with its log')
