@@ -131,7 +131,8 @@ std::vector<Fact> configuration(const ReportInput& input) {
     add(list, "nemesis", nemesis.empty() ? "none" : joined(nemesis, ", "));
     add(list, "nodes", run.nodes > 0 ? fmt::format("{}", run.nodes) : "");
     add(list, "concurrency", run.concurrency > 0 ? fmt::format("{}", run.concurrency) : "");
-    add(list, "leader changes", fmt::format("{}", run.leader_changes));
+    // Most systems do not tell their clients who leads, so a count of 0 says nothing.
+    if (run.leader_changes > 0) add(list, "leader changes", fmt::format("{}", run.leader_changes));
     for (const auto& [name, version] : run.versions) {
       if (name != run.target) add(list, outside(name, 40), outside(version));
     }

@@ -69,6 +69,16 @@ std::string stop_text(const ReportInput& input) {
   return "The search stopped (" + spoken(reason) + ")";
 }
 
+// "pause, clock"
+std::string fault_names(const ReportInput& input, bool (*is_meant)(const FaultEffect&)) {
+  std::string names;
+  if (!input.run) return names;
+  for (const FaultEffect& fault : input.run->faults) {
+    if (is_meant(fault)) names += (names.empty() ? "" : ", ") + outside(fault.kind, 40);
+  }
+  return names;
+}
+
 std::string valid_sentence(const ReportInput& input) {
   if (has_no_clients(input)) return "No invariant was violated.";
   const Coverage c = coverage(*input.history);
@@ -76,6 +86,8 @@ std::string valid_sentence(const ReportInput& input) {
   if (input.verdict->keys > 1) text += " on " + counted(input.verdict->keys, "key");
   if (c.open > 0) text += "; " + counted(c.open, "has", "have") + " an unknown outcome";
   if (c.under_fault > 0) text += "; " + percent(c.under_fault, c.operations) + " ran under a fault";
+  const std::string in_vain = fault_names(input, [](const FaultEffect& fault) { return fault.came && !fault.bit; });
+  if (!in_vain.empty()) text += "; " + in_vain + " had no effect";
   const std::vector<Outage> silent = input.run || c.under_fault > 0 ? outages(*input.history) : std::vector<Outage>();
   return text + "." + (silent.empty() ? "" : " " + silent.front().sentence());
 }
@@ -102,11 +114,7 @@ std::string invalid_sentence(const ReportInput& input) {
 
 // " Never came: pause and clock." Of the faults that were asked for.
 std::string missing_faults(const ReportInput& input) {
-  if (!input.run) return {};
-  std::string names;
-  for (const FaultEffect& fault : input.run->faults) {
-    if (!fault.came) names += (names.empty() ? "" : ", ") + outside(fault.kind, 40);
-  }
+  const std::string names = fault_names(input, [](const FaultEffect& fault) { return !fault.came; });
   return names.empty() ? "" : " Asked for, but never came: " + names + ".";
 }
 

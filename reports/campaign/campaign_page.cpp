@@ -349,7 +349,7 @@ void write_coverage(HtmlWriter& html, const CampaignReport& report) {
   fact(html, "operations", fmt::format("{} ({} ok)", grouped(c.operations), grouped(c.ok)));
   fact(html, "under a fault, live", grouped(c.under_fault));
   fact(html, "outcome unknown, live", grouped(c.info));
-  fact(html, "leader changes", grouped(c.leader_changes));
+  if (c.leader_changes > 0) fact(html, "leader changes", grouped(c.leader_changes));
   fact(html, "runs whose faults did nothing", grouped(c.vacuous));
   html.close("dl");
   if (!c.faults.empty()) {

@@ -255,7 +255,7 @@ void write_faults(HtmlWriter& html, const ReportInput& input) {
   const std::vector<FaultRow> rows = fault_rows(input);
   if (rows.empty()) return;
   html.open("section", {{"aria-labelledby", "faults"}}).open("h2", {{"id", "faults"}}).text("Faults ");
-  if (input.run) {
+  if (input.run && input.run->leader_changes > 0) {
     html.open("span", {{"class", "more"}})
         .text("· " + counted(input.run->leader_changes, "leader change"))
         .close("span");

@@ -23,7 +23,7 @@ Outage with_cause(Outage outage, const History& history, const std::vector<Fault
     if (band.is_idle || (band.to != none && between(history.time(band.to), outage.from) >= std::chrono::seconds(1)))
       continue;
     outage.cause = band.in_words();
-    outage.precedes_cause = later > std::max(about_then, outage.lasted / 10);
+    outage.precedes_cause = later > about_then;
   }
   return outage;
 }
@@ -32,9 +32,11 @@ class OutageWatch {
  public:
   void see(const History& history, EventIndex event) {
     const EventType type = history.type(event);
+    if (type == EventType::invoke) skip_idle_time(history.time(event));
     last_ = history.time(event);
     if (first_ == no_time) first_ = last_;
     if (type == EventType::invoke) {
+      ++invocations_;
       if (++pending_; since_ == no_time) since_ = last_;
       return;
     }
@@ -47,7 +49,7 @@ class OutageWatch {
 
   void add_to(std::vector<Outage>& all, bool of_reads) {
     end_wait();
-    Duration served = between(first_, last_);
+    Duration served = busy_time();
     for (const Outage& wait : waits_) served -= std::min(served, wait.lasted);
     for (const Outage& wait : waits_) {
       if (wait.lasted / 20 >= served / std::max<std::int64_t>(answers_, 1))
@@ -61,6 +63,17 @@ class OutageWatch {
            (error.is_string() && (error.as_text() == "precondition-failed" || error.as_text().starts_with("held")));
   }
 
+  [[nodiscard]] Duration busy_time() const { return std::max(between(first_, last_), idle_) - idle_; }
+
+  // A time in which nothing was asked is no outage, unless it is an ordinary pause between two requests.
+  void skip_idle_time(Instant now) {
+    if (pending_ > 0 || invocations_ == 0) return;
+    const Duration pause = between(last_, now);
+    if (pause < std::chrono::seconds(1) || pause / 10 < busy_time() / invocations_) return;
+    end_wait();
+    idle_ += std::min(pause, Duration::max() - idle_);
+  }
+
   void end_wait() {
     if (since_ != no_time && between(since_, last_) >= std::chrono::milliseconds(500))
       waits_.push_back({.from = since_, .lasted = between(since_, last_)});
@@ -68,7 +81,8 @@ class OutageWatch {
   }
 
   Instant first_ = no_time, last_ = no_time, since_ = no_time;
-  std::int64_t pending_ = 0, answers_ = 0;
+  std::int64_t pending_ = 0, invocations_ = 0, answers_ = 0;
+  Duration idle_{};
   std::vector<Outage> waits_;
 };
 

@@ -348,6 +348,39 @@ TEST(Outages, OneThatBeganBeforeAFaultIsNotSaidToFollowIt) {
   };
   EXPECT_EQ(told(20), "No write succeeded for 3 s after n1 was killed.");
   EXPECT_EQ(told(1000), "No write succeeded for 3 s; meanwhile n1 was killed.");
+  EXPECT_EQ(told(200), "No write succeeded for 3 s; meanwhile n1 was killed.");
+}
+
+// Writes that take a millisecond: 100 succeed, 10 ms apart; `failures` fail, `apart` ms apart; one succeeds at `last_ms`.
+History writes_that_fail(int failures, int apart, int last_ms) {
+  History h;
+  const auto write = [&](int ms, EventType end) {
+    const Instant time(std::chrono::milliseconds{ms});
+    ASSERT_TRUE(h.append({.type = EventType::invoke, .process = 0, .f = "write", .value = ms, .time = time}).ok());
+    ASSERT_TRUE(h.append({.type = end,
+                          .process = 0,
+                          .f = "write",
+                          .value = ms,
+                          .time = time + std::chrono::milliseconds(1),
+                          .extra = end == EventType::ok ? Value() : Value::map({{"error", "no leader"}})})
+                    .ok());
+  };
+  for (int i = 0; i < 100; ++i) write(10 * i, EventType::ok);
+  for (int i = 0; i < failures; ++i) write(1000 + apart * i, EventType::fail);
+  write(last_ms, EventType::ok);
+  return h;
+}
+
+TEST(Outages, EndWhereTheClientsStopAsking) {
+  const std::vector<Outage> found = outages(writes_that_fail(81, 10, 27'800));
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].lasted, std::chrono::milliseconds(801));
+}
+
+TEST(Outages, LastWhileClientsBackOffBetweenAttempts) {
+  const std::vector<Outage> found = outages(writes_that_fail(10, 900, 10'000));
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].lasted, std::chrono::milliseconds(9001));
 }
 
 TEST(FaultBands, HealAllEndsEverything) {
@@ -403,6 +436,15 @@ TEST(Story, ARunThatWasHardlyAnsweredIsUnknownAndSaysWhy) {
   EXPECT_EQ(exit_code(sample.input), 2);
   EXPECT_EQ(contradiction(sample.input),
             "Hardly anything was tested: 9 of 638 operations succeeded (no answer, 629 times).");
+}
+
+TEST(Story, AValidResultNamesTheFaultsThatHadNoEffect) {
+  samples::Sample sample = samples::named("valid");
+  sample.input.run->faults = {{.kind = "kill", .count = 1, .effect = "1 daemon killed"},
+                              {.kind = "pause", .count = 1, .effect = "no effect", .bit = false}};
+  EXPECT_TRUE(contradiction(sample.input).ends_with("; pause had no effect.")) << contradiction(sample.input);
+  sample.input.run->faults.back().bit = true;
+  EXPECT_EQ(contradiction(sample.input).find("no effect"), std::string::npos);
 }
 
 TEST(Story, FaultsThatNeverCameAreNamed) {
