@@ -16,9 +16,14 @@ constexpr Duration rest_after_refusal = std::chrono::milliseconds(100);
 constexpr std::int64_t probe_ttl_ms = 2000;
 constexpr std::int64_t first_probe_number = 2'000'000'000;  // of keys in transactions; it fits a 32-bit column
 
-// The first function of a workload reads, or for locks acquires, a key that nobody has used.
+// The first function of a workload reads, or for locks acquires, a key that nobody has used. A workload that lists no
+// functions has those of the first one with its model.
 std::string first_function(const WorkloadInfo& workload) {
-  return std::string(workload.functions.substr(0, workload.functions.find('|')));
+  std::string_view functions = workload.functions;
+  for (const WorkloadInfo& other : workloads()) {
+    if (functions.empty() && other.model == workload.model) functions = other.functions;
+  }
+  return std::string(functions.substr(0, functions.find('|')));
 }
 
 Invocation one_step(const char* kind, Worker worker, Value value) {
