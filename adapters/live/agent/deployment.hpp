@@ -52,9 +52,6 @@ class Deployment final : public NodeDaemon {
   [[nodiscard]] const DaemonSpec& spec() const override { return spec_; }
   void set_spec(DaemonSpec spec) override { spec_ = std::move(spec); }
   [[nodiscard]] std::string log_tail(std::size_t lines) const override { return tail_of(spec_.log_file, lines); }
-  [[nodiscard]] LogChunk read_log(std::uint64_t offset, bool to_end) const override {
-    return lines_from(spec_.log_file, offset, to_end);
-  }
 
   // The daemon's processes now, the leader first.
   [[nodiscard]] std::vector<ProcessIdentity> find() const;

@@ -61,7 +61,8 @@ NodeService::NodeService(Options options, std::unique_ptr<Leftovers> journal)
       disk_(options_.folder, *journal_) {}
 
 Result<std::unique_ptr<NodeService>> NodeService::open(Options options) {
-  auto journal = Leftovers::open(options.run_id);
+  // Healing a journal kills every process that carries its id, and other nodes of the run may share this machine.
+  auto journal = Leftovers::open(options.run_id + "-" + options.node);
   if (!journal) return journal.error();
   return std::unique_ptr<NodeService>(new NodeService(std::move(options), std::move(journal).value()));
 }
@@ -103,8 +104,8 @@ Result<Json> NodeService::dispatch(const std::string& what, const Json& request)
     return Json{{"text", daemon_->log_tail(request.at("lines").get<std::size_t>()) +
                              word_of_full_disk(daemon_->spec().log_file)}};
   if (what == "read_log") {
-    const LogChunk chunk =
-        daemon_->read_log(request.at("offset").get<std::uint64_t>(), request.at("to_end").get<bool>());
+    const LogChunk chunk = lines_from(daemon_->spec().log_file, request.at("offset").get<std::uint64_t>(),
+                                      request.at("to_end").get<bool>());
     return Json{{"hex", to_hex(chunk.text)}, {"end", chunk.end}, {"more", chunk.has_more}};
   }
   if (what == "kill")

@@ -219,7 +219,10 @@ void kill_amid_faults(bool keepers_too) {
     EXPECT_TRUE(live::test::entries(data + "/" + node).empty()) << node;
   }
   EXPECT_TRUE(cgroups_of(options.run_id).empty());
-  EXPECT_TRUE(eventually([&] { return processes_with_environment("FAULTLINE_RUN=" + options.run_id).empty(); }));
+  for (const NodeName& node : options.nodes) {
+    const std::string mark = "FAULTLINE_RUN=" + options.run_id + "-" + node;
+    EXPECT_TRUE(eventually([&] { return processes_with_environment(mark).empty(); })) << node;
+  }
   if (keepers_too) return;
   std::vector<std::string> notes;
   LocalCluster next(test::gossip_on(nodes, nodes.parsed(), &notes));
