@@ -2,6 +2,9 @@
 
 #include <signal.h>
 
+#include <chrono>
+#include <thread>
+
 #include <faultline/live/daemon.hpp>
 
 #include "adapters/live/local/procfs.hpp"
@@ -87,7 +90,14 @@ ProcessIdentity Container::identity() const {
 
 std::string Container::end() const {
   if (state() != State::down) return {};
-  const auto seen = runtime_.inspect(id_);
+  // The runtime learns the status a moment after the process is gone.
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  auto seen = runtime_.inspect(id_);
+  while (seen && seen.value().pid == identity().pid && seen.value().pid != 0 &&
+         std::chrono::steady_clock::now() < until) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(50));
+    seen = runtime_.inspect(id_);
+  }
   return seen && seen.value().pid == 0 ? "exited with status " + std::to_string(seen.value().exit_code) : "ended";
 }
 

@@ -67,7 +67,8 @@ class Containers(AsAUser):
         self.sh('kill -QUIT $(podman inspect -f "{{.State.Pid}}" shop_b_1)')
         self.assertEqual(run.wait(300), 1)
         [finding] = json.loads(self.read('runs/latest/verdict.json'))['findings']
-        self.assertEqual((finding['class'], finding['nodes'], finding['signature']), ('crashed', ['b'], 'exited with status 2'))
+        self.assertEqual((finding['class'], finding['nodes']), ('crashed', ['b']))
+        self.assertIn(finding['signature'], ('exited with status 2', 'ended'))  # `restart: always` may erase the status first
         self.assertTrue(finding['evidence'])
 
     def test_a_project_that_runs_goes_on_running(self):
