@@ -1,2 +1,2 @@
-faultline_room(etcd TARGET LIGHT DEPENDS etcd_codec live
-               PRIVATE fmt::fmt nlohmann_json::nlohmann_json simdjson::simdjson OpenSSL::SSL)
+faultline_room(etcd TARGET LIGHT DEPENDS etcd_codec http
+               PRIVATE fmt::fmt nlohmann_json::nlohmann_json simdjson::simdjson)

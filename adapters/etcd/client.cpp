@@ -5,7 +5,7 @@
 
 #include <faultline/etcd/client.hpp>
 
-#include "http.hpp"
+#include "connection.hpp"
 #include "keeper.hpp"
 
 namespace faultline::etcd {

@@ -12,8 +12,8 @@
 
 #include <faultline/etcd/probe.hpp>
 
-#include "http.hpp"
-#include "urls.hpp"
+#include "adapters/http/urls.hpp"
+#include "connection.hpp"
 
 namespace faultline::etcd {
 namespace {
@@ -22,7 +22,7 @@ constexpr Duration probe_limit = std::chrono::seconds(2);
 
 struct Node {
   NodeName name;  // its member's, once that is known; host:port as given before
-  Url url;
+  http::Url url;
   Gateway gateway;  // its address is known once it is set up
 };
 
@@ -32,11 +32,12 @@ std::optional<Error> other_scheme(const Node& node) {
   if (!node.url.is_secure && !tls) return std::nullopt;
   Gateway other = node.gateway;
   other.tls = node.url.is_secure ? nullptr : tls.value();
-  const auto reply = call(other, get("/version", other), probe_limit);
-  if (node.url.is_secure && reply && reply.value().status == 200)
+  const Exchange tried = http::exchange_once(other, get("/version", other), probe_limit);
+  const bool has_reply = tried.end == Exchange::End::replied;
+  if (node.url.is_secure && has_reply && tried.reply.status == 200)
     return Error::environment("no TLS is spoken there", "write http:// in --endpoints");
   // Whoever shows a certificate, or wants to see one, speaks it.
-  if (!node.url.is_secure && (reply || reply.error().message.find("certificate") != std::string::npos))
+  if (!node.url.is_secure && (has_reply || tried.is_about_certificates))
     return Error::environment("it speaks TLS", "write https:// in --endpoints, with --cacert, --cert and --key");
   return std::nullopt;
 }
@@ -53,7 +54,7 @@ Error unusable(const Node& node, const Error& error) {
 Result<Gateway> any_gateway(std::vector<Node>& nodes, Duration limit) {
   std::optional<Error> first;
   for (Node& node : nodes) {
-    auto resolved = resolve(node.url.given);
+    auto resolved = http::resolve(node.url.given);
     if (!resolved) return resolved.error();
     node.gateway.endpoint = std::move(resolved).value();
     const auto status = ask_whether_it_serves(node.gateway, limit);
@@ -71,7 +72,7 @@ class EndpointsTarget final : public live::RunningTarget {
   Result<void> set_up() override {
     std::set<std::string> versions;
     for (Node& node : nodes_) {
-      auto resolved = resolve(node.url.given);  // once: a client never looks up names
+      auto resolved = http::resolve(node.url.given);  // once: a client never looks up names
       if (!resolved) return resolved.error();
       node.gateway.endpoint = std::move(resolved).value();
       const auto version = ask_version(node.gateway, options_.ready_limit);
@@ -182,12 +183,12 @@ Result<std::vector<Node>> nodes_of(const live::EndpointsOptions& options) {
   if (!options.user.empty()) login = make_login(options.user, options.password);
   std::vector<Node> nodes;
   for (const std::string& text : options.urls) {
-    auto parsed = parse_url(text, options.certificates.are_named());
+    auto parsed = http::parse_url(text, options.certificates.are_named());
     if (!parsed) return parsed.error();
-    const Url& url = parsed.value();
+    const http::Url& url = parsed.value();
     const bool is_known =
         std::any_of(nodes.begin(), nodes.end(), [&](const Node& n) { return n.url.given == url.given; });
-    if (is_known) return bad_url(text, "it is there twice");
+    if (is_known) return http::bad_url(text, "it is there twice");
     if (url.is_secure && !tls) {
       auto made = make_tls(options.certificates);
       if (!made) return made.error();
@@ -199,7 +200,7 @@ Result<std::vector<Node>> nodes_of(const live::EndpointsOptions& options) {
     if (url.is_secure) node.gateway.tls = tls;
     nodes.push_back(std::move(node));
   }
-  if (nodes.empty()) return bad_url("", "there is none");
+  if (nodes.empty()) return http::bad_url("", "there is none");
   return nodes;
 }
 

@@ -12,7 +12,7 @@
 #include <faultline/etcd/client.hpp>
 #include <faultline/etcd/holding.hpp>
 
-#include "http.hpp"
+#include "connection.hpp"
 
 namespace faultline::etcd {
 

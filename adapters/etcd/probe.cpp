@@ -7,7 +7,7 @@
 
 #include "codec/reply.hpp"
 #include "codec/text.hpp"
-#include "http.hpp"
+#include "connection.hpp"
 #include "login.hpp"
 
 namespace faultline::etcd {

@@ -3,7 +3,7 @@
 
 #include <faultline/systems/target.hpp>
 
-#include "adapters/etcd/urls.hpp"
+#include "adapters/http/urls.hpp"
 #include "clients/clients.hpp"
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"
@@ -53,14 +53,14 @@ class ReachedTarget final : public live::RunningTarget, public HasClients {
 };
 
 Result<Site> site_at(const std::string& text, const live::Certificates& certificates) {
-  const auto url = etcd::parse_url(text, !certificates.cacert.empty() || !certificates.cert.empty());
-  const auto address = url ? etcd::resolve(url.value().given) : url.error();
+  const auto url = http::parse_url(text, !certificates.cacert.empty() || !certificates.cert.empty());
+  const auto address = url ? http::resolve(url.value().given) : url.error();
   if (!address) return address.error();
   const live::Endpoint& given = url.value().given;
   Site site{.values = {{"host", given.host}}, .route = {.to = address.value()}, .host = given.host};
   name_port(site.values, "client", given.host, given.port);
   if (!url.value().is_secure) return site;
-  const auto tls = etcd::make_tls(certificates);
+  const auto tls = http::make_tls(certificates);
   if (!tls) return tls.error();
   site.tls = tls.value();
   return site;

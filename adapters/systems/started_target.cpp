@@ -9,7 +9,7 @@
 #include <faultline/systems/target.hpp>
 #include <faultline/text.hpp>
 
-#include "adapters/etcd/http.hpp"
+#include "adapters/http/connection.hpp"
 #include "clients/clients.hpp"
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"
@@ -192,7 +192,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     const Texts values = values_of(node);
     Result<std::string> said = std::string();
     if (probe.http) {
-      const auto reply = etcd::call(port, request_of(*probe.http, {}, values).bytes(port.to_string()), limit);
+      const auto reply = http::call({port}, request_of(*probe.http, {}, values).bytes(port.to_string()), limit);
       if (!reply) return reply.error();
       if (reply.value().status / 100 != 2) return Error::environment(fmt::format("HTTP {}", reply.value().status));
       said = reply.value().body;

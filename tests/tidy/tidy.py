@@ -31,8 +31,9 @@ ROOMS = {
                               'adapters/live/agent/wire/clock_json.hpp', 'adapters/live/agent/wire/disk_json.hpp',
                               'adapters/live/agent/wire/traffic_json.hpp', 'adapters/live/agent/wire/hex.hpp'), False),
     'adapters/live/containers': (('history', 'nemesis', 'adapters/live'), False),
-    # Of etcd it uses the HTTP connection, with its TLS, and the fence of locks.
-    'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/etcd'), False),
+    'adapters/http': (('history', 'adapters/live'), False),
+    # Of etcd it uses the fence of locks, and base64.
+    'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/etcd'), False),
     'adapters/raft/core': (('history/base',), True),
     'adapters/raft/kv': (('history/base', 'adapters/raft/core'), True),
     'adapters/raft/storage': (('history/base', 'adapters/raft/core'), True),
@@ -53,7 +54,7 @@ ROOMS = {
     'tests': (None, False),
 }
 # Of every folder below adapters/ that has a row.hpp.
-TARGET_ROOM = (('history', 'workloads', 'nemesis', 'adapters/live'), False)
+TARGET_ROOM = (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http'), False)
 EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/sim', 'adapters/cli')
 THREADS_ALLOWED = ('checker/parallel.cpp',)
 LONGEST_FILE = 700

@@ -9,7 +9,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include <faultline/etcd/access.hpp>
+#include "adapters/http/server.hpp"
 
 #include "protocol.hpp"
 
@@ -24,7 +24,7 @@ struct Site {
   Texts values;  // of the placeholders
   live::ClientRoute route;
   std::string host;                      // as its URL names it; empty: by its address
-  std::shared_ptr<const etcd::Tls> tls;  // null: none
+  std::shared_ptr<const http::Tls> tls;  // null: none
 };
 // The node that an HTTP redirection names ("host:port"), if it is one of the cluster.
 using FindSite = std::function<std::optional<Site>(std::string_view authority)>;

@@ -169,7 +169,7 @@ HttpRequest request_of(const Mapping& mapping, const Question& question, Texts v
   return request;
 }
 
-Answer answer_of(const etcd::Reply& reply, const Question& question, const Mapping& mapping,
+Answer answer_of(const http::Reply& reply, const Question& question, const Mapping& mapping,
                  const std::set<unsigned>& certainly_not) {
   const Answer refused{.type = EventType::fail, .error = "precondition-failed", .is_own = true};
   const auto unclear = [&](EventType type, std::string_view why) {

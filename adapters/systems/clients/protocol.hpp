@@ -3,8 +3,10 @@
 // A wrong `fail` invents violations, and a wrong `info` only weakens a test: whatever is not understood is `info`.
 #pragma once
 
-#include <faultline/etcd/codec.hpp>
+#include <faultline/event.hpp>
 #include <faultline/systems/description.hpp>
+
+#include "adapters/http/reply.hpp"
 
 namespace faultline::systems {
 
@@ -40,7 +42,7 @@ struct HttpRequest {
 };
 // `values`: of the placeholders that are not the question's.
 HttpRequest request_of(const Mapping& mapping, const Question& question, Texts values);
-Answer answer_of(const etcd::Reply& reply, const Question& question, const Mapping& mapping,
+Answer answer_of(const http::Reply& reply, const Question& question, const Mapping& mapping,
                  const std::set<unsigned>& certainly_not);
 
 // Whether its answer has a value.

@@ -5,7 +5,7 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/write.hpp>
 
-#include "adapters/etcd/http.hpp"
+#include "adapters/http/connection.hpp"
 #include "description/pattern.hpp"
 
 namespace faultline::systems {
@@ -52,7 +52,7 @@ struct Relay::State {
 
   static asio::awaitable<void> connect(std::shared_ptr<State> self, std::shared_ptr<Link> link) {
     const live::ClientRoute& route = self->route;
-    if ((!route.from.empty() || route.ports) && !etcd::bind_to(link->node, {route.from, route.ports})) co_return;
+    if ((!route.from.empty() || route.ports) && !http::bind_to(link->node, {route.from, route.ports})) co_return;
     const tcp::endpoint node(asio::ip::make_address(route.to.host), route.to.port);
     const auto [error] = co_await link->node.async_connect(node, awaited);
     if (error) co_return;

@@ -1,5 +1,5 @@
 // A client that is a table of HTTP requests.
-#include "adapters/etcd/http.hpp"
+#include "adapters/http/connection.hpp"
 #include "channel.hpp"
 
 namespace faultline::systems {
@@ -11,7 +11,7 @@ class Requests final : public Channel {
       : executor_(std::move(executor)), client_(system.client), site_(std::move(site)), find_(std::move(find)) {}
 
   asio::awaitable<Answer> ask(Question question, Deadline deadline) override {
-    using End = etcd::Exchange::End;
+    using End = http::Exchange::End;
     constexpr int most_redirections = 3;
     const auto mapping = client_.http.find(question.f);
     if (mapping == client_.http.end())
@@ -19,8 +19,8 @@ class Requests final : public Channel {
     HttpRequest request = request_of(mapping->second, question, site_.values);
     auto connection = connection_to(site_);
     for (int redirections = 0;; ++redirections) {
-      std::string bytes = request.bytes(etcd::host_header(connection->gateway()));
-      const etcd::Exchange exchange = co_await etcd::Connection::exchange(connection, std::move(bytes), deadline);
+      std::string bytes = request.bytes(http::host_header(connection->server()));
+      const http::Exchange exchange = co_await http::Connection::exchange(connection, std::move(bytes), deadline);
       if (exchange.end != End::replied)
         co_return Answer{.type = exchange.end == End::not_sent ? EventType::fail : EventType::info,
                          .error = exchange.error};
@@ -37,22 +37,20 @@ class Requests final : public Channel {
   }
 
  private:
-  std::shared_ptr<etcd::Connection> connection_to(const Site& site) {
+  std::shared_ptr<http::Connection> connection_to(const Site& site) {
     constexpr std::size_t longest_reply = 16 << 20;
     auto& connection = connections_[site.route.to.to_string()];
     if (connection) return connection;
-    etcd::Gateway gateway(site.route.to);
-    gateway.host = site.host;
-    gateway.tls = site.tls;
-    return connection = std::make_shared<etcd::Connection>(executor_, gateway, longest_reply,
-                                                           etcd::LocalEnd{site.route.from, site.route.ports});
+    const http::Server server{.endpoint = site.route.to, .host = site.host, .tls = site.tls};
+    return connection = std::make_shared<http::Connection>(executor_, server, longest_reply,
+                                                           http::LocalEnd{site.route.from, site.route.ports});
   }
 
   const asio::any_io_executor executor_;
   const ClientDescription& client_;
   const Site site_;
   const FindSite find_;
-  std::map<std::string, std::shared_ptr<etcd::Connection>> connections_;
+  std::map<std::string, std::shared_ptr<http::Connection>> connections_;
 };
 
 }  // namespace

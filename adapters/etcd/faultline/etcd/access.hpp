@@ -8,29 +8,25 @@
 #include <string>
 #include <utility>
 
-#include <faultline/live/certificates.hpp>
-#include <faultline/live/network.hpp>
-#include <faultline/result.hpp>
+#include "adapters/http/server.hpp"
 
 namespace faultline::etcd {
 
-using live::Certificates;
-class Tls;    // the same, read; see tls.hpp
+using http::Certificates;
+using http::make_tls;
+using http::Tls;
 class Login;  // a user's token, see login.hpp
 
-// The error names the file and what is wrong with it.
-Result<std::shared_ptr<const Tls>> make_tls(const Certificates& certificates);
 // For all clients of a run, which share its token.
 std::shared_ptr<Login> make_login(std::string user, std::string password);
 
-struct Gateway {
-  Gateway() = default;
-  Gateway(live::Endpoint address) : endpoint(std::move(address)) {}  // NOLINT: implicit by design
+struct Gateway : http::Server {
+  Gateway(live::Endpoint address = {})  // NOLINT: implicit by design
+      : Server{.endpoint = std::move(address),
+               .grpc_remedy =
+                   "name the URLs of etcd's --listen-client-http-urls in --endpoints: there is its JSON gateway"} {}
 
-  live::Endpoint endpoint;         // a numeric address
-  std::string host;                // as its URL names it: what the certificate must be for; empty: the address
-  std::shared_ptr<const Tls> tls;  // null: plain HTTP
-  std::shared_ptr<Login> login;    // null: no user
+  std::shared_ptr<Login> login;  // null: no user
 };
 
 }  // namespace faultline::etcd

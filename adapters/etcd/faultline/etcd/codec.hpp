@@ -37,6 +37,8 @@
 #include <faultline/result.hpp>
 #include <faultline/workload.hpp>
 
+#include "adapters/http/reply.hpp"
+
 namespace faultline::etcd {
 
 enum class Reads : std::uint8_t {
@@ -60,12 +62,7 @@ struct Request {
   friend bool operator==(const Request&, const Request&) = default;
 };
 
-// A whole HTTP response: chunks joined, trailers dropped.
-struct Reply {
-  unsigned status = 0;
-  std::string content_type;
-  std::string body;
-};
+using http::Reply;
 
 // What became of an operation, and who said so.
 struct Completion {

@@ -10,7 +10,7 @@
 
 #include <faultline/text.hpp>
 
-namespace faultline::etcd {
+namespace faultline::http {
 
 Error bad_url(std::string_view url, std::string_view why) {
   // What stands before an @ may be a password.
@@ -67,4 +67,4 @@ Result<live::Endpoint> resolve(const live::Endpoint& given) {
   return live::Endpoint{found.begin()->endpoint().address().to_string(), given.port};
 }
 
-}  // namespace faultline::etcd
+}  // namespace faultline::http

@@ -1,4 +1,4 @@
-// What this side of TLS connections knows and shows, and what is wrong with the other side, in words. Private to adapters/etcd.
+// What this side of TLS connections knows and shows, and what is wrong with the other side, in words.
 //
 // Any authority of `cacert` is trusted, also one that another one signed, as etcd's own tools do it.
 // Thread rules: a Tls is read only, any thread; a TlsStream belongs to its connection.
@@ -10,9 +10,9 @@
 
 #include <string>
 
-#include <faultline/etcd/access.hpp>
+#include "server.hpp"
 
-namespace faultline::etcd {
+namespace faultline::http {
 
 class Tls {
  public:
@@ -41,6 +41,8 @@ class TlsStream {
   [[nodiscard]] bool holds_bytes();
   // What the error means here: what is wrong and what to do about it; an empty message if it has nothing to do with TLS.
   [[nodiscard]] Error explain(const boost::system::error_code& error) const;
+  // Whether one side refused the certificate of the other. REQUIRES: explain() has a message.
+  [[nodiscard]] bool is_about_certificates(const boost::system::error_code& error) const;
 
  private:
   boost::asio::ssl::stream<boost::beast::tcp_stream&> stream_;
@@ -49,4 +51,4 @@ class TlsStream {
   Error distrust_;  // why the server's certificate was refused
 };
 
-}  // namespace faultline::etcd
+}  // namespace faultline::http

@@ -1,4 +1,4 @@
-#include "http.hpp"
+#include "connection.hpp"
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/co_spawn.hpp>
@@ -20,23 +20,19 @@
 
 #include <faultline/text.hpp>
 
-#include "login.hpp"
 #include "tls.hpp"
 
-namespace faultline::etcd {
+namespace faultline::http {
 namespace {
 
 namespace asio = boost::asio;
 namespace beast = boost::beast;
-namespace http = boost::beast::http;
 using asio::ip::tcp;
 constexpr auto as_tuple = asio::as_tuple(asio::use_awaitable);
 constexpr std::uint32_t header_bytes_max = 64U << 10U;
-// How often a process looks whether another one's question for a token was answered.
-constexpr Duration token_pause = std::chrono::milliseconds(10);
 
-const std::string& host_of(const Gateway& gateway) {
-  return gateway.host.empty() ? gateway.endpoint.host : gateway.host;
+const std::string& host_of(const Server& server) {
+  return server.host.empty() ? server.endpoint.host : server.host;
 }
 
 // HTTP/2 begins with a frame of settings, whoever asks.
@@ -46,10 +42,10 @@ bool is_http2(std::string_view bytes) {
 
 std::string explain(boost::system::error_code error, const char* phase, std::size_t reply_bytes_max) {
   if (error == beast::error::timeout) return fmt::format("timeout while {}", phase);
-  if (error == http::error::end_of_stream || error == asio::ssl::error::stream_truncated)
+  if (error == beast::http::error::end_of_stream || error == asio::ssl::error::stream_truncated)
     return "the server closed the connection before its reply";
-  if (error == http::error::partial_message) return "the server closed the connection within its reply";
-  if (error == http::error::body_limit) return fmt::format("reply larger than {} bytes", reply_bytes_max);
+  if (error == beast::http::error::partial_message) return "the server closed the connection within its reply";
+  if (error == beast::http::error::body_limit) return fmt::format("reply larger than {} bytes", reply_bytes_max);
   return fmt::format("{}: {}", phase, error.message());
 }
 
@@ -57,8 +53,8 @@ std::string text_of(beast::string_view view) { return {view.data(), view.size()}
 
 }  // namespace
 
-Connection::Connection(asio::any_io_executor executor, Gateway gateway, std::size_t reply_bytes_max, LocalEnd from)
-    : gateway_(std::move(gateway)),
+Connection::Connection(asio::any_io_executor executor, Server server, std::size_t reply_bytes_max, LocalEnd from)
+    : server_(std::move(server)),
       reply_bytes_max_(reply_bytes_max),
       from_(std::move(from)),
       stream_(executor),
@@ -110,11 +106,13 @@ Exchange Connection::failed(Exchange::End end, const char* phase, boost::system:
   const Error about_tls = tls_ ? tls_->explain(error) : Error{};
   close();
   if (abandoned_) return {.end = end, .error = "abandoned"};
-  if (!about_tls.message.empty()) return {.end = end, .error = about_tls.message, .remedy = about_tls.remedy};
-  if (speaks_grpc)
+  if (!about_tls.message.empty()) {
     return {.end = end,
-            .error = "this port speaks only gRPC",
-            .remedy = "name the URLs of etcd's --listen-client-http-urls in --endpoints: there is its JSON gateway"};
+            .error = about_tls.message,
+            .remedy = about_tls.remedy,
+            .is_about_certificates = tls_->is_about_certificates(error)};
+  }
+  if (speaks_grpc) return {.end = end, .error = "this port speaks only gRPC", .remedy = std::string(server_.grpc_remedy)};
   return {.end = end, .error = explain(error, phase, reply_bytes_max_)};
 }
 
@@ -136,8 +134,8 @@ Connection::Transfer Connection::send(const std::string& message) {
 }
 
 Connection::Transfer Connection::receive(Parser& parser) {
-  if (tls_) return http::async_read(tls_->stream(), buffer_, parser, as_tuple);
-  return http::async_read(stream_, buffer_, parser, as_tuple);
+  if (tls_) return beast::http::async_read(tls_->stream(), buffer_, parser, as_tuple);
+  return beast::http::async_read(stream_, buffer_, parser, as_tuple);
 }
 
 asio::awaitable<Exchange> Connection::exchange(std::shared_ptr<Connection> self, std::string message,
@@ -147,20 +145,20 @@ asio::awaitable<Exchange> Connection::exchange(std::shared_ptr<Connection> self,
   if (self->open_ && self->is_spoilt()) self->close();
   if (!self->open_) {
     boost::system::error_code bad_address;
-    const auto address = asio::ip::make_address(self->gateway_.endpoint.host, bad_address);
+    const auto address = asio::ip::make_address(self->server_.endpoint.host, bad_address);
     if (bad_address) co_return self->failed(End::not_sent, "connecting", bad_address);
     self->tls_.reset();
     self->stream_.expires_at(deadline);
     if ((!self->from_.address.empty() || self->from_.ports) && !bind_to(self->stream_.socket(), self->from_))
       co_return self->failed(End::not_sent, "binding", asio::error::address_in_use);
     const auto [error] =
-        co_await self->stream_.async_connect(tcp::endpoint(address, self->gateway_.endpoint.port), as_tuple);
+        co_await self->stream_.async_connect(tcp::endpoint(address, self->server_.endpoint.port), as_tuple);
     if (error) co_return self->failed(End::not_sent, "connecting", error);
     if (self->abandoned_) co_return self->failed(End::not_sent, "connecting", {});
     boost::system::error_code ignored;  // Only slower without it.
     self->stream_.socket().set_option(tcp::no_delay(true), ignored);
-    if (self->gateway_.tls) {
-      self->tls_ = std::make_unique<TlsStream>(self->stream_, *self->gateway_.tls, host_of(self->gateway_));
+    if (self->server_.tls) {
+      self->tls_ = std::make_unique<TlsStream>(self->stream_, *self->server_.tls, host_of(self->server_));
       const auto [refused] = co_await self->tls_->stream().async_handshake(asio::ssl::stream_base::client, as_tuple);
       if (refused || self->abandoned_) co_return self->failed(End::not_sent, "agreeing on TLS", refused);
     }
@@ -183,102 +181,46 @@ asio::awaitable<Exchange> Connection::exchange(std::shared_ptr<Connection> self,
   const bool reusable = parser.keep_alive();
   auto response = parser.release();
   Exchange done = self->replied(
-      {response.result_int(), text_of(response[http::field::content_type]), std::move(response.body())}, reusable);
-  done.location = text_of(response[http::field::location]);
+      {response.result_int(), text_of(response[beast::http::field::content_type]), std::move(response.body())}, reusable);
+  done.location = text_of(response[beast::http::field::location]);
   co_return done;
 }
 
-asio::awaitable<Exchange> Connection::ask(std::shared_ptr<Connection> self, const Request& request, Deadline deadline) {
-  if (self->gateway_.login) return ask_as_user(std::move(self), request, deadline);
-  std::string message = post(request, self->gateway_);
-  return exchange(std::move(self), std::move(message), deadline);
-}
-
-asio::awaitable<std::optional<Exchange>> Connection::next_token(std::shared_ptr<Connection> self, int after,
-                                                                Deadline deadline) {
-  using End = Exchange::End;
-  Login& login = *self->gateway_.login;
-  while (login.token().number == after) {
-    auto turn = login.turn();
-    if (!turn) {
-      if (self->abandoned_ || std::chrono::steady_clock::now() > deadline)
-        co_return Exchange{.end = End::not_sent, .reply = {}, .error = "timeout while logging in"};
-      co_await rest(self, token_pause);
-      continue;
-    }
-    if (login.token().number != after) break;
-    Exchange exchange = co_await Connection::exchange(self, post(login.request(), self->gateway_), deadline);
-    if (exchange.end != End::replied) {
-      exchange.end = End::not_sent;  // nothing of what it is for
-      co_return exchange;
-    }
-    auto token = parse_token(exchange.reply);
-    if (!token)
-      co_return Exchange{
-          .end = End::not_sent, .reply = {}, .error = token.error().message, .remedy = token.error().remedy};
-    turn->got(std::move(token).value());
-  }
-  co_return std::nullopt;
-}
-
-asio::awaitable<Exchange> Connection::ask_as_user(std::shared_ptr<Connection> self, Request request,
-                                                  Deadline deadline) {
-  Login& login = *self->gateway_.login;
-  if (login.token().number == 0) {
-    if (auto refused = co_await next_token(self, 0, deadline)) co_return std::move(*refused);
-  }
-  const Login::Token token = login.token();
-  Exchange exchange = co_await Connection::exchange(self, post(request, self->gateway_, token.text), deadline);
-  if (exchange.end != Exchange::End::replied || !wants_token(exchange.reply)) co_return exchange;
-  if (auto refused = co_await next_token(self, token.number, deadline)) co_return std::move(*refused);
-  co_return co_await Connection::exchange(self, post(request, self->gateway_, login.token().text), deadline);
-}
-
-std::string host_header(const Gateway& gateway) {
-  const std::string& host = host_of(gateway);
+std::string host_header(const Server& server) {
+  const std::string& host = host_of(server);
   const bool is_v6 = host.find(':') != std::string::npos;
-  return fmt::format("{}{}{}:{}", is_v6 ? "[" : "", host, is_v6 ? "]" : "", gateway.endpoint.port);
+  return fmt::format("{}{}{}:{}", is_v6 ? "[" : "", host, is_v6 ? "]" : "", server.endpoint.port);
 }
 
-std::string post(const Request& request, const Gateway& gateway, std::string_view token) {
-  // Who names nothing to accept passes for whom the server's own certificate names (etcd 3.4, auth/store.go: AuthInfoFromTLS).
-  return fmt::format(
-      "POST {} HTTP/1.1\r\nHost: {}\r\nContent-Type: application/json\r\n{}{}{}{}Content-Length: {}\r\n\r\n{}",
-      request.path, host_header(gateway), gateway.tls ? "Accept: */*\r\n" : "",
-      token.empty() ? "" : "Authorization: ", token, token.empty() ? "" : "\r\n", request.body.size(), request.body);
+std::string get(std::string_view path, const Server& server) {
+  return fmt::format("GET {} HTTP/1.1\r\nHost: {}\r\n\r\n", path, host_header(server));
 }
 
-std::string get(std::string_view path, const Gateway& gateway) {
-  return fmt::format("GET {} HTTP/1.1\r\nHost: {}\r\n\r\n", path, host_header(gateway));
-}
-
-namespace {
-
-// `start`: the exchange on this connection.
-template <class Start>
-Result<Reply> run_alone(const Gateway& gateway, const Start& start) {
+Exchange run_blocking(const std::function<asio::awaitable<Exchange>(asio::any_io_executor)>& start) {
   asio::io_context loop(1);
-  const auto connection = std::make_shared<Connection>(loop.get_executor(), gateway, std::size_t{8} << 20U);
   std::optional<Exchange> exchange;
-  asio::co_spawn(loop, start(connection),
+  asio::co_spawn(loop, start(loop.get_executor()),
                  [&exchange](const std::exception_ptr&, Exchange done) { exchange = std::move(done); });
   loop.run();
   FL_ASSERT(exchange.has_value());
-  if (exchange->end == Exchange::End::replied) return std::move(exchange->reply);
-  return Error::environment(fmt::format("{}: {}", gateway.endpoint.to_string(), exchange->error), exchange->remedy);
+  return std::move(*exchange);
 }
 
-}  // namespace
-
-Result<Reply> call(const Gateway& gateway, const Request& request, Duration limit) {
+Exchange exchange_once(const Server& server, std::string message, Duration limit) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
-  return run_alone(gateway, [&](const auto& connection) { return Connection::ask(connection, request, deadline); });
+  return run_blocking([&](asio::any_io_executor executor) {
+    return Connection::exchange(std::make_shared<Connection>(std::move(executor), server, longest_single_reply),
+                                std::move(message), deadline);
+  });
 }
 
-Result<Reply> call(const Gateway& gateway, std::string message, Duration limit) {
-  const auto deadline = std::chrono::steady_clock::now() + limit;
-  return run_alone(
-      gateway, [&](const auto& connection) { return Connection::exchange(connection, std::move(message), deadline); });
+Result<Reply> reply_of(const Server& server, Exchange exchange) {
+  if (exchange.end == Exchange::End::replied) return std::move(exchange.reply);
+  return Error::environment(fmt::format("{}: {}", server.endpoint.to_string(), exchange.error), exchange.remedy);
 }
 
-}  // namespace faultline::etcd
+Result<Reply> call(const Server& server, std::string message, Duration limit) {
+  return reply_of(server, exchange_once(server, std::move(message), limit));
+}
+
+}  // namespace faultline::http

@@ -1,4 +1,4 @@
-// URLs of a cluster that somebody else runs, as people type them. Private to adapters/etcd.
+// URLs of a cluster that somebody else runs, as people type them.
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 #include <faultline/live/network.hpp>
 #include <faultline/result.hpp>
 
-namespace faultline::etcd {
+namespace faultline::http {
 
 struct Url {
   std::string text;      // "host:port" as given
@@ -21,4 +21,4 @@ Result<Url> parse_url(std::string_view url, bool secure);
 // The address behind the host. Looks up names, and waits for that.
 Result<live::Endpoint> resolve(const live::Endpoint& given);
 
-}  // namespace faultline::etcd
+}  // namespace faultline::http

@@ -1,6 +1,4 @@
-// One HTTP/1.1 keep-alive connection to one gateway, by TLS if it wants that, and what can go wrong with an exchange on it.
-//
-// A request that was refused unread, because its user's token is no longer taken, is sent once more with the next one.
+// One HTTP/1.1 keep-alive connection to one server, by TLS if it wants that, and what can go wrong with an exchange on it.
 //
 // Thread rules: one exchange at a time, everything on the executor's one thread.
 #pragma once
@@ -14,18 +12,20 @@
 #include <boost/beast/http/string_body.hpp>
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <tuple>
 
-#include <faultline/etcd/access.hpp>
-#include <faultline/etcd/codec.hpp>
 #include <faultline/live/network.hpp>
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
 
-namespace faultline::etcd {
+#include "reply.hpp"
+#include "server.hpp"
+
+namespace faultline::http {
 
 struct Exchange {
   enum class End : std::uint8_t {
@@ -38,6 +38,7 @@ struct Exchange {
   std::string error;       // else
   std::string remedy{};    // if more can be said
   std::string location{};  // the header of that name, if replied
+  bool is_about_certificates = false;  // the error: one side refused the other's, so the server speaks TLS
 };
 
 class TlsStream;
@@ -50,14 +51,11 @@ struct LocalEnd {
 
 class Connection {
  public:
-  Connection(boost::asio::any_io_executor executor, Gateway gateway, std::size_t reply_bytes_max, LocalEnd from = {});
+  Connection(boost::asio::any_io_executor executor, Server server, std::size_t reply_bytes_max, LocalEnd from = {});
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
-  // The exchange of this request, as the gateway's user if there is one.
-  static boost::asio::awaitable<Exchange> ask(std::shared_ptr<Connection> self, const Request& request,
-                                              std::chrono::steady_clock::time_point deadline);
   // Sends `message`, a whole HTTP request, and reads one reply, connecting first if need be. Owns the connection while
   // it runs, so the caller may let go of it.
   static boost::asio::awaitable<Exchange> exchange(std::shared_ptr<Connection> self, std::string message,
@@ -67,17 +65,12 @@ class Connection {
   // Ends the exchange or rest under way; there will be no other.
   void abandon();
 
-  [[nodiscard]] const Gateway& gateway() const { return gateway_; }
+  [[nodiscard]] bool is_abandoned() const { return abandoned_; }
+  [[nodiscard]] const Server& server() const { return server_; }
 
  private:
-  using Deadline = std::chrono::steady_clock::time_point;
   using Transfer = boost::asio::awaitable<std::tuple<boost::system::error_code, std::size_t>>;
   using Parser = boost::beast::http::response_parser<boost::beast::http::string_body>;
-  static boost::asio::awaitable<Exchange> ask_as_user(std::shared_ptr<Connection> self, Request request,
-                                                      Deadline deadline);
-  // Gets another token than this one; else says why there is none.
-  static boost::asio::awaitable<std::optional<Exchange>> next_token(std::shared_ptr<Connection> self, int after,
-                                                                    Deadline deadline);
   Transfer send(const std::string& message);
   Transfer receive(Parser& parser);
   // Closed by the server, or holding bytes that nobody asked for.
@@ -86,7 +79,7 @@ class Connection {
   Exchange failed(Exchange::End end, const char* phase, boost::system::error_code error);
   Exchange replied(Reply reply, bool reusable);
 
-  Gateway gateway_;
+  Server server_;
   std::size_t reply_bytes_max_;
   LocalEnd from_;
   boost::beast::tcp_stream stream_;
@@ -101,13 +94,17 @@ class Connection {
 bool bind_to(boost::asio::ip::tcp::socket& socket, const LocalEnd& end);
 
 // The value of the header Host.
-std::string host_header(const Gateway& gateway);
+std::string host_header(const Server& server);
 // The bytes of a request.
-std::string post(const Request& request, const Gateway& gateway, std::string_view token = {});
-std::string get(std::string_view path, const Gateway& gateway);
+std::string get(std::string_view path, const Server& server);
 
+inline constexpr std::size_t longest_single_reply = std::size_t{8} << 20U;
+// Runs the exchange that `start` returns on an event loop of its own, blocking the calling thread.
+Exchange run_blocking(const std::function<boost::asio::awaitable<Exchange>(boost::asio::any_io_executor)>& start);
 // One exchange on a connection of its own, blocking the calling thread for at most `limit`.
-Result<Reply> call(const Gateway& gateway, const Request& request, Duration limit);
-Result<Reply> call(const Gateway& gateway, std::string message, Duration limit);
+Exchange exchange_once(const Server& server, std::string message, Duration limit);
+// The error names the server.
+Result<Reply> reply_of(const Server& server, Exchange exchange);
+Result<Reply> call(const Server& server, std::string message, Duration limit);
 
-}  // namespace faultline::etcd
+}  // namespace faultline::http

@@ -18,7 +18,7 @@
 
 #include <faultline/text.hpp>
 
-namespace faultline::etcd {
+namespace faultline::http {
 namespace {
 
 namespace asio = boost::asio;
@@ -95,8 +95,13 @@ Error distrust(int why, X509* certificate, const std::string& host) {
   }
 }
 
+bool means_plain_text(int reason) {
+  return reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_HTTP_REQUEST || reason == SSL_R_PACKET_LENGTH_TOO_LONG;
+}
+
 // Of what a server says before it hangs up.
 Error refusal(int reason, bool shows_certificate) {
+  if (means_plain_text(reason)) return Error::environment("no TLS is spoken there", "write http:// in --endpoints");
   switch (reason) {
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
@@ -111,10 +116,6 @@ Error refusal(int reason, bool shows_certificate) {
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
       return Error::environment("it says that the certificate of --cert has expired",
                                 "renew it (kubeadm certs renew all), or set the clock of this machine");
-    case SSL_R_WRONG_VERSION_NUMBER:
-    case SSL_R_HTTP_REQUEST:
-    case SSL_R_PACKET_LENGTH_TOO_LONG:
-      return Error::environment("no TLS is spoken there", "write http:// in --endpoints");
     default: return {};
   }
 }
@@ -188,4 +189,8 @@ Error TlsStream::explain(const error_code& error) const {
   return refusal(ERR_GET_REASON(static_cast<unsigned long>(error.value())), shows_certificate_);
 }
 
-}  // namespace faultline::etcd
+bool TlsStream::is_about_certificates(const error_code& error) const {
+  return !distrust_.message.empty() || !means_plain_text(ERR_GET_REASON(static_cast<unsigned long>(error.value())));
+}
+
+}  // namespace faultline::http

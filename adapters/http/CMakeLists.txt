@@ -1,0 +1,1 @@
+faultline_room(http LIGHT DEPENDS live PRIVATE fmt::fmt OpenSSL::SSL)
