@@ -466,14 +466,6 @@ std::vector<Command> commands(const ReportInput& input) {
 
 using namespace reports;
 
-int exit_code(const ReportInput& input) {
-  if (input.ending == Ending::interrupted) return 130;
-  if (broke(input)) return 3;
-  const VerdictKind kind = effective_verdict(input);
-  if (kind != VerdictKind::valid) return kind == VerdictKind::invalid ? 1 : 2;
-  return input.unwritten.empty() ? 0 : 3;
-}
-
 std::string headline(const ReportInput& input) {
   const std::string mark = std::string(glyph(tone(input))) + " ";
   if (broke(input)) return mark + "Harness error";

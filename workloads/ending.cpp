@@ -1,6 +1,7 @@
 // The end of a run after healing: the recovery check and the final reads.
 #include <algorithm>
 
+#include <faultline/analyses.hpp>
 #include <faultline/durability.hpp>
 
 #include "loop.hpp"
@@ -147,7 +148,7 @@ void detail::end_with_recovery(Loop& loop, const Plan& plan, const RunOptions& o
   read_finally(loop, plan, options);
   if (!plan.final || readers.empty()) return;
   read_remaining_keys(loop, *plan.recovery, readers, since, options);
-  if (plan.recovery->workload.objects == Objects::transactions)
+  if (std::ranges::count(analyses_of(plan.recovery->workload), Analysis::durability) > 0)
     look_for_lost_appends(loop, *plan.recovery, readers, options);
 }
 

@@ -1,21 +1,9 @@
-# The commit a binary was built from, asked again whenever the checkout moves.
-set(FAULTLINE_COMMIT "unknown")
-execute_process(COMMAND git -c safe.directory=* -C ${PROJECT_SOURCE_DIR} describe --always --dirty
-                OUTPUT_VARIABLE described OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET RESULT_VARIABLE failed)
-if(NOT failed)
-  set(FAULTLINE_COMMIT "${described}")
-endif()
-if(EXISTS ${PROJECT_SOURCE_DIR}/.git/logs/HEAD)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/.git/logs/HEAD)
-endif()
-configure_file(version.hpp.in generated/version.hpp @ONLY)
-
 # What judging a file needs. Of the targets it knows the facts alone.
 faultline_room(cli_check EXPORTED LIGHT SANITIZED SOURCES_FROM . options check
-               DEPENDS history checker workloads nemesis reports
+               DEPENDS history checker workloads nemesis reports runner_results
                PRIVATE fmt::fmt tomlplusplus::tomlplusplus
                        $<BUILD_INTERFACE:nlohmann_json::nlohmann_json> $<BUILD_INTERFACE:CLI11::CLI11> $<BUILD_INTERFACE:Boost::headers>)
-target_include_directories(faultline_cli_check PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated ../live)
+target_include_directories(faultline_cli_check PRIVATE ../live)
 
 # The simulator with its verbs, for any target.
 faultline_room(sim EXPORTED WAITS SOURCES_FROM sim shrink DEPENDS cli_check simulator PRIVATE fmt::fmt $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)
@@ -30,21 +18,13 @@ endif()
 
 # What a live run needs.
 get_property(targets GLOBAL PROPERTY FAULTLINE_TARGETS)
-faultline_room(cli_run WAITS SOURCES_FROM run run_folder deterministic targets
-               DEPENDS cli_check live remote containers systems ${targets}
+faultline_room(cli_run WAITS SOURCES_FROM run targets
+               DEPENDS cli_check runner ${targets}
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 # The other verbs: campaigns, and those that take a recorded run of either world.
-faultline_room(cli WAITS SOURCES_FROM recorded campaign campaign/ledger DEPENDS cli_run sim raft_sim protocols serve
+faultline_room(cli WAITS SOURCES_FROM recorded campaign DEPENDS cli_run campaign sim raft_sim protocols serve
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
-
-foreach(file build seeded.patch init)
-  get_filename_component(name ${file} NAME_WE)
-  file(READ deterministic/guest/${file} guest_${name})
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS deterministic/guest/${file})
-endforeach()
-configure_file(deterministic/guest/files.hpp.in generated/guest_files.hpp @ONLY)
-target_include_directories(faultline_cli_run PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 
 faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP}
                   FIRST ${FAULTLINE_FAST_ROOMS})

@@ -10,10 +10,13 @@
 #include <optional>
 #include <string>
 
+#include "adapters/runner/results/run_directory.hpp"
 #include "console.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {
+
+using runner::RunDirectory;
 
 inline constexpr int invalid_exit = 1, unknown_exit = 2, harness_exit = 3, usage_exit = 64, interrupted_exit = 130;
 
@@ -23,7 +26,7 @@ using Commands = std::map<std::string_view, std::function<int(const Settings&, C
 int run_program(int argc, char** argv, const Commands& commands);
 
 int run_command(Settings settings, Console& console);
-// What is said of a run below its result. Asked when it is judged; nothing: not even the result is told, since another run follows.
+// A footer for the printed result of a run. nullopt suppresses the result, because another attempt follows.
 using Afterword = std::function<std::optional<std::string>(const ReportInput&)>;
 // The same with these faults instead of drawn ones.
 int run_schedule(Settings settings, const Schedule& schedule, Console& console, const Afterword& afterword = {});

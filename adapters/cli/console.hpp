@@ -10,23 +10,24 @@
 
 #include <faultline/report.hpp>
 
+#include "adapters/platform/progress.hpp"
+#include "adapters/platform/system.hpp"
 #include "options/settings.hpp"
-#include "system.hpp"
 
 namespace faultline::cli {
 
-class Console {
+class Console final : public Progress {
  public:
   explicit Console(const Settings& settings);
-  ~Console();
+  ~Console() override;
   Console(const Console&) = delete;
   Console& operator=(const Console&) = delete;
 
-  void phase(std::string_view name, std::string_view detail = {});
-  void progress(std::string_view text);
-  void note(std::string_view text);    // kept on screen unless --quiet: seed and run directory, warnings
-  void log(std::string_view text);     // only with --verbose
-  void error(std::string_view text);   // always
+  void phase(std::string_view name, std::string_view detail = {}) override;
+  void progress(std::string_view text) override;
+  void note(std::string_view text) override;
+  void log(std::string_view text) override;
+  void error(std::string_view text) override;
   void result(std::string_view text);  // stdout
   // Lines that a continuous integration reads on stderr: at most ten in this process, for it takes no more of a step.
   void annotations(std::string_view lines);

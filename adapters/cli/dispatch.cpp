@@ -9,9 +9,9 @@
 #include <cstdio>
 #include <exception>
 
+#include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
-#include "spelling.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -71,9 +71,10 @@ asio::awaitable<Exchange> Connection::ask_as_user(std::shared_ptr<Connection> se
 Result<Reply> call(const Gateway& gateway, const Request& request, Duration limit) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
   return http::reply_of(gateway, http::run_blocking([&](asio::any_io_executor executor) {
-    return Connection::ask(std::make_shared<Connection>(std::move(executor), gateway, http::longest_single_reply),
-                           request, deadline);
-  }));
+                          return Connection::ask(
+                              std::make_shared<Connection>(std::move(executor), gateway, http::longest_single_reply),
+                              request, deadline);
+                        }));
 }
 
 }  // namespace faultline::etcd

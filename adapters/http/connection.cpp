@@ -31,9 +31,7 @@ using asio::ip::tcp;
 constexpr auto as_tuple = asio::as_tuple(asio::use_awaitable);
 constexpr std::uint32_t header_bytes_max = 64U << 10U;
 
-const std::string& host_of(const Server& server) {
-  return server.host.empty() ? server.endpoint.host : server.host;
-}
+const std::string& host_of(const Server& server) { return server.host.empty() ? server.endpoint.host : server.host; }
 
 // HTTP/2 begins with a frame of settings, whoever asks.
 bool is_http2(std::string_view bytes) {
@@ -112,7 +110,8 @@ Exchange Connection::failed(Exchange::End end, const char* phase, boost::system:
             .remedy = about_tls.remedy,
             .is_about_certificates = tls_->is_about_certificates(error)};
   }
-  if (speaks_grpc) return {.end = end, .error = "this port speaks only gRPC", .remedy = std::string(server_.grpc_remedy)};
+  if (speaks_grpc)
+    return {.end = end, .error = "this port speaks only gRPC", .remedy = std::string(server_.grpc_remedy)};
   return {.end = end, .error = explain(error, phase, reply_bytes_max_)};
 }
 
@@ -181,7 +180,8 @@ asio::awaitable<Exchange> Connection::exchange(std::shared_ptr<Connection> self,
   const bool reusable = parser.keep_alive();
   auto response = parser.release();
   Exchange done = self->replied(
-      {response.result_int(), text_of(response[beast::http::field::content_type]), std::move(response.body())}, reusable);
+      {response.result_int(), text_of(response[beast::http::field::content_type]), std::move(response.body())},
+      reusable);
   done.location = text_of(response[beast::http::field::location]);
   co_return done;
 }

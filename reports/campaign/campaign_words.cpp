@@ -2,6 +2,8 @@
 
 #include <faultline/assert.hpp>
 
+#include <faultline/outcome.hpp>
+
 #include <fmt/format.h>
 
 #include "words.hpp"
@@ -108,12 +110,12 @@ CampaignCounts campaign_counts(const CampaignReport& report) {
 
 int campaign_exit_code(const CampaignReport& report) {
   const CampaignCounts counts = campaign_counts(report);
-  if (report.interrupted) return 130;
-  if (counts.violated > 0) return 1;
-  if (counts.broken > 0 || counts.canaries_missed > 0) return 3;
-  if (counts.unknown > 0 || counts.not_run > 0) return 2;
   // A shard may be left without a run; a whole campaign without one has shown nothing.
-  return counts.done == 0 && report.shard.empty() ? 2 : 0;
+  const bool is_empty = counts.done == 0 && report.shard.empty();
+  return exit_code(OutcomeFlags{.is_interrupted = report.interrupted,
+                                .has_finding = counts.violated > 0,
+                                .has_harness_error = counts.broken > 0 || counts.canaries_missed > 0,
+                                .is_undecided = counts.unknown > 0 || counts.not_run > 0 || is_empty});
 }
 
 std::string campaign_verdict(const CampaignReport& report) {

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include <faultline/analysis.hpp>
 #include <faultline/history.hpp>
 #include <faultline/system_event.hpp>
 #include <faultline/verdict.hpp>
@@ -36,6 +37,8 @@ struct Finding {
 // lost-write.
 std::vector<Finding> node_findings(const History& history);
 std::vector<Finding> node_findings(const History& history, std::vector<SystemEvent> events);
+// Only those of these analyses.
+std::vector<Finding> observed_findings(const History& history, const std::vector<Analysis>& analyses);
 
 // A log line with its numbers, addresses, ids, dates and paths masked.
 std::string log_template(std::string_view line);

@@ -163,6 +163,15 @@ std::string log_template(std::string_view line) {
 
 std::vector<Finding> node_findings(const History& history) { return node_findings(history, system_events(history)); }
 
+std::vector<Finding> observed_findings(const History& history, const std::vector<Analysis>& analyses) {
+  std::vector<SystemEvent> events = system_events(history);
+  std::erase_if(events, [&](const SystemEvent& event) {
+    return std::ranges::count(analyses,
+                              event.kind == EventKind::lost_writes ? Analysis::durability : Analysis::nodes) == 0;
+  });
+  return node_findings(history, std::move(events));
+}
+
 std::vector<Finding> node_findings(const History& history, std::vector<SystemEvent> events) {
   std::erase_if(events,
                 [](const SystemEvent& one) { return !one.excuse.empty() || one.kind == EventKind::inconclusive; });

@@ -1,5 +1,5 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-foreach(page . adapters/systems adapters/etcd adapters/cli adapters/cli/sim adapters/cli/campaign adapters/protocols checker/txn checker/weak history nemesis reports workloads)
+foreach(page . adapters/systems adapters/etcd adapters/cli adapters/cli/sim adapters/campaign adapters/protocols checker/txn checker/weak history nemesis reports workloads)
   add_test(NAME readme.every_command_works.${page}
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_test.py $<TARGET_FILE:faultline> ${PROJECT_SOURCE_DIR}/${page}/README.md)
   # COST, here and elsewhere: what takes long begins first, so that the last minutes do not wait for one test alone.

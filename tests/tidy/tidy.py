@@ -47,9 +47,16 @@ ROOMS = {
                            'adapters/raft/storage', 'adapters/raft/host', 'adapters/raft/gateway', 'adapters/sim',
                            'adapters/etcd/faultline/etcd/codec.hpp'), True),
     'adapters/serve': (('history', 'checker', 'reports'), False),
+    'adapters/platform': (('history', 'adapters/live/local/pidfd.hpp'), False),
+    'adapters/deterministic': (('history', 'adapters/live', 'adapters/platform'), False),
+    'adapters/runner/results': (('history', 'checker', 'reports', 'adapters/platform'), False),
+    'adapters/runner': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/runner/results',
+                         'adapters/deterministic', 'adapters/live', 'adapters/live/remote', 'adapters/live/containers',
+                         'adapters/systems'), False),
+    'adapters/campaign': (('history', 'reports', 'adapters/platform', 'adapters/campaign/ledger'), False),
     # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
-    'adapters/cli/campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
-                                      'adapters/cli/options/catalogue.hpp', 'adapters/cli/spelling.hpp'), True),
+    'adapters/campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
+                                  'adapters/cli/options/catalogue.hpp', 'adapters/platform/spelling.hpp'), True),
     'adapters/cli': (None, False),
     'tests': (None, False),
 }

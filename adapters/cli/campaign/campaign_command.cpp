@@ -15,18 +15,19 @@
 #include <cstdlib>
 #include <set>
 
+#include "adapters/campaign/engine.hpp"
+#include "adapters/campaign/pages.hpp"
+#include "adapters/deterministic/guest.hpp"
+#include "adapters/platform/system.hpp"
+#include "adapters/runner/refusals.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
-#include "deterministic/guest.hpp"
-#include "engine.hpp"
 #include "files.hpp"
 #include "options/password.hpp"
 #include "options/units.hpp"
-#include "pages.hpp"
+#include "print.hpp"
+#include "run/configure.hpp"
 #include "sim/simulated.hpp"
-#include "system.hpp"
-#include "targets/refusals.hpp"
-#include "targets/targets.hpp"
 
 namespace faultline::cli {
 
@@ -54,12 +55,14 @@ Result<void> possible(const Matrix& matrix, const RunSpec& run, Console& console
     const auto drawn = cli::drawn(simulated.value());
     return drawn ? Result<void>() : drawn.error();
   }
-  if (auto settled = settle_target(settings.value()); !settled) return settled;
-  const bool is_usual = !settings.value().given("endpoints") && !settings.value().given("binary");
-  const live::TargetFacts& facts = target_row(settings.value()).facts;
+  const auto config = configure_run(settings.value(), nullptr, console);
+  if (!config) return config.error();
+  const runner::SystemConfig& system = config.value().system;
+  const bool is_usual = !system.is_running() && system.binary.empty();
+  const live::TargetFacts& facts = system.row->facts;
   if (const auto found = live::find_daemon(facts); is_usual && !facts.package.empty() && !found)
     return Error::environment(fmt::format("there is no {} in PATH", facts.program), found.error().remedy);
-  return refuse_impossible(settings.value(), nullptr, nullptr, console);
+  return runner::refuse_impossible(config.value());
 }
 
 void locate_descriptions(const std::string& campaign_file, campaign::Options& options) {
@@ -133,16 +136,16 @@ class CampaignVerb {
     if (auto checked = check_runs(file, matrix_, console_); !checked) return fail(checked.error(), console_);
     if (auto ready = prepare_guests(); !ready) return fail(ready.error(), console_);
     history_ = settings_.given("history") ? settings_.text("history") : matrix_.history;
-    if (!history_.empty()) pace_ = pace_of(read_past_campaigns(history_, matrix_.name, &console_));
+    if (!history_.empty()) pace_ = campaign::pace_of(campaign::read_past_campaigns(history_, matrix_.name, &console_));
     return settings_.flag("dry-run") ? dry_run() : run(toml.value());
   }
 
  private:
-  [[nodiscard]] std::string estimate_text(const CampaignEstimate& estimated) const {
+  [[nodiscard]] std::string estimate_text(const campaign::CampaignEstimate& estimated) const {
     return fmt::format("{} runs ({} live, {} simulated), about {}", estimated.live + estimated.simulated,
                        estimated.live, estimated.simulated, time_words(estimated.seconds));
   }
-  [[nodiscard]] std::string disk_text(const CampaignEstimate& estimated) const {
+  [[nodiscard]] std::string disk_text(const campaign::CampaignEstimate& estimated) const {
     return fmt::format("disk: at most {} by runs under way, {} for runs that pass, {} for failures",
                        bytes_text(estimated.working_bytes), bytes_text(estimated.kept_bytes),
                        bytes_text(matrix_.budget.disk));
@@ -159,12 +162,12 @@ class CampaignVerb {
     }
     if (guests > 0 && guests == live && matrix_.budget.parallel_live == 0)
       matrix_.budget.parallel_live = parallel_of(matrix_.budget).all;
-    return guests == 0 || settings_.flag("dry-run") ? Result<void>() : build_kernel_once(console_);
+    return guests == 0 || settings_.flag("dry-run") ? Result<void>() : deterministic::build_kernel_once(console_);
   }
 
   int dry_run() {
-    const CampaignEstimate estimated = estimate_campaign(matrix_, shard_, nullptr, pace_);
-    const Parallel parallel = parallel_of(matrix_.budget);
+    const campaign::CampaignEstimate estimated = estimate_campaign(matrix_, shard_, nullptr, pace_);
+    const campaign::Parallel parallel = parallel_of(matrix_.budget);
     std::vector<std::size_t> runs(matrix_.cells.size(), 0);
     for (const RunSpec& run : matrix_.runs) runs[run.cell] += shard_.takes(run.index) ? 1 : 0;
     nlohmann::ordered_json cells = nlohmann::ordered_json::array();
@@ -206,21 +209,21 @@ class CampaignVerb {
   }
 
   // Before anything is made.
-  static Result<void> check_room(const fs::path& out, const CampaignEstimate& estimated) {
+  static Result<void> check_room(const fs::path& out, const campaign::CampaignEstimate& estimated) {
     std::error_code ignored;
     fs::path there = fs::absolute(out, ignored);
     while (!fs::exists(there, ignored) && there.has_relative_path()) there = there.parent_path();
-    const std::uint64_t free = free_bytes(there), needed = estimated.working_bytes + estimated.kept_bytes;
+    const std::uint64_t free = campaign::free_bytes(there), needed = estimated.working_bytes + estimated.kept_bytes;
     if (free >= needed) return {};
     return Error::environment(
         fmt::format("{}: {} are free, and the runs need {}", out.string(), bytes_text(free), bytes_text(needed)),
         "make room, lower budget.parallel, or choose another place with --out");
   }
 
-  Result<CampaignReport> write_pages(const CampaignPages& pages) {
+  Result<CampaignReport> write_pages(const campaign::CampaignPages& pages) {
     auto results = index_results(pages.out / "results.jsonl", matrix_);
     if (!results) return results.error();
-    const std::vector<Part> parts{{pages.out, std::move(results).value()}};
+    const std::vector<campaign::Part> parts{{pages.out, std::move(results).value()}};
     return write_campaign_pages(matrix_, parts, pages, console_);
   }
 
@@ -231,22 +234,23 @@ class CampaignVerb {
       if (auto enough = check_room(out, estimate_campaign(matrix_, shard_, nullptr, pace_)); !enough)
         return fail(enough.error(), console_);
     }
-    auto opened = CampaignFolder::open(out, matrix_, toml, shard_, utc_text());
+    auto opened = campaign::CampaignFolder::open(out, matrix_, toml, shard_, utc_text());
     if (!opened) return fail(opened.error(), console_);
-    CampaignFolder& folder = opened.value();
-    const CampaignEstimate estimated = estimate_campaign(matrix_, shard_, &folder, pace_);
+    campaign::CampaignFolder& folder = opened.value();
+    const campaign::CampaignEstimate estimated = estimate_campaign(matrix_, shard_, &folder, pace_);
     console_.note(fmt::format("campaign {}  {}{}", matrix_.name, out.string(),
                               shard_.whole() ? "" : fmt::format("  shard {} ({})", shard_.text(), shard_.origin)));
     if (folder.done_count() > 0)
       console_.note(fmt::format("{} of {} runs are done already", folder.done_count(), matrix_.runs.size()));
     console_.note(estimate_text(estimated));
-    console_.note(fmt::format("{}; {} are free", disk_text(estimated), bytes_text(free_bytes(out))));
+    console_.note(fmt::format("{}; {} are free", disk_text(estimated), bytes_text(campaign::free_bytes(out))));
     if (auto enough = check_room(out, estimated); !enough) return fail(enough.error(), console_);
     // What cannot be written now is told when they are written for the last time.
     const auto publish = [&](const std::vector<campaign::Record>& proved) {
       (void)write_pages({.out = out, .history = history_, .shard = shard_, .going_on = true, .proved = proved}).ok();
     };
-    CampaignEngine::End end = CampaignEngine(matrix_, shard_, folder, pace_, console_, publish).run();
+    campaign::CampaignEngine::End end =
+        campaign::CampaignEngine(matrix_, shard_, folder, pace_, console_, publish).run();
     if (end.failure) console_.error(end.failure->to_string());
     console_.phase("report");
     const auto report = write_pages({.out = out,
@@ -258,7 +262,7 @@ class CampaignVerb {
     if (!report) return fail(report.error(), console_);
     print_campaign(report.value(), out, console_);
     if (settings_.flag("open")) open_in_browser(out / "index.html", console_);
-    const int code = final_exit_code(report.value());
+    const int code = campaign::final_exit_code(report.value());
     return end.failure && code != 1 ? end.failure->exit_code() : code;
   }
 
@@ -267,7 +271,7 @@ class CampaignVerb {
   Matrix matrix_;
   campaign::Shard shard_;
   std::string history_;
-  Pace pace_;
+  campaign::Pace pace_;
 };
 
 }  // namespace

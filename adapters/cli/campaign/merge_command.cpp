@@ -6,13 +6,14 @@
 
 #include <algorithm>
 
-#include "campaign/ledger/record.hpp"
+#include "adapters/campaign/ledger/record.hpp"
+#include "adapters/campaign/pages.hpp"
+#include "adapters/platform/system.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "files.hpp"
 #include "options/units.hpp"
-#include "pages.hpp"
-#include "system.hpp"
+#include "print.hpp"
 
 namespace faultline::cli {
 
@@ -30,8 +31,8 @@ Result<campaign::Matrix> plan_in(const fs::path& folder, std::string& toml) {
   return campaign::read_matrix((folder / "campaign.toml").string(), toml);
 }
 
-Result<std::vector<Part>> parts_of(const std::vector<std::string>& folders, const campaign::Matrix& matrix) {
-  std::vector<Part> parts;
+Result<std::vector<campaign::Part>> parts_of(const std::vector<std::string>& folders, const campaign::Matrix& matrix) {
+  std::vector<campaign::Part> parts;
   std::vector<std::string> problems;
   for (const std::string& folder : folders) {
     auto results = index_results(fs::path(folder) / "results.jsonl", matrix);
@@ -47,15 +48,15 @@ Result<std::vector<Part>> parts_of(const std::vector<std::string>& folders, cons
   return parts;
 }
 
-Result<void> copy_kept(const campaign::Matrix& matrix, const std::vector<Part>& parts,
-                       const std::vector<Placed>& placed, const fs::path& out) {
+Result<void> copy_kept(const campaign::Matrix& matrix, const std::vector<campaign::Part>& parts,
+                       const std::vector<campaign::Placed>& placed, const fs::path& out) {
   std::uint64_t bytes = 0;
-  for (const Placed& one : placed) {
+  for (const campaign::Placed& one : placed) {
     const fs::path from = parts[one.part].folder / "runs" / matrix.runs[one.entry.run].id,
                    to = out / "runs" / matrix.runs[one.entry.run].id;
     std::error_code error;
     if (!fs::exists(from, error) || fs::equivalent(from, to, error)) continue;
-    bytes += folder_bytes(from);
+    bytes += campaign::folder_bytes(from);
     if (bytes > matrix.budget.disk) return {};
     fs::create_directories(to, error);
     fs::copy(from, to,
@@ -68,12 +69,12 @@ Result<void> copy_kept(const campaign::Matrix& matrix, const std::vector<Part>& 
   return {};
 }
 
-Result<void> write_results(const campaign::Matrix& matrix, const std::vector<Part>& parts,
-                           const std::vector<Placed>& placed, const fs::path& out) {
+Result<void> write_results(const campaign::Matrix& matrix, const std::vector<campaign::Part>& parts,
+                           const std::vector<campaign::Placed>& placed, const fs::path& out) {
   std::string began = parts.front().results.header.began;
-  for (const Part& part : parts) began = std::min(began, part.results.header.began);
-  std::string text = results_header({matrix.hash, "", began}, matrix.name);
-  for (const Placed& one : placed) {
+  for (const campaign::Part& part : parts) began = std::min(began, part.results.header.began);
+  std::string text = campaign::results_header({matrix.hash, "", began}, matrix.name);
+  for (const campaign::Placed& one : placed) {
     auto line = line_at(parts[one.part].results, one.entry);
     if (!line) return line.error();
     text += line.value();
@@ -118,7 +119,7 @@ int merge_command(const Settings& settings, Console& console) {
   if (!report) return fail(report.error(), console);
   print_campaign(report.value(), out, console);
   if (settings.flag("open")) open_in_browser(out / "index.html", console);
-  return final_exit_code(report.value());
+  return campaign::final_exit_code(report.value());
 }
 
 }  // namespace faultline::cli

@@ -4,11 +4,11 @@
 
 #include <fmt/format.h>
 
+#include "adapters/platform/memory_left.hpp"
 #include "checker/txn/judge.hpp"
 #include "checking.hpp"
 #include "commands.hpp"
 #include "judge.hpp"
-#include "memory_left.hpp"
 #include "options/units.hpp"
 
 namespace faultline::cli {

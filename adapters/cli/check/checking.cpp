@@ -6,11 +6,11 @@
 #include <sys/prctl.h>
 #endif
 
+#include "adapters/platform/memory_left.hpp"
+#include "adapters/platform/spelling.hpp"
 #include "files.hpp"
 #include "judge.hpp"
-#include "memory_left.hpp"
 #include "options/units.hpp"
-#include "spelling.hpp"
 
 namespace faultline::cli {
 

@@ -179,7 +179,7 @@ void Settings::assign_dotted(const std::string& name, const std::string& text, c
 void Settings::read_file(const std::string& path, std::vector<std::string>& problems) {
   toml::table table;
   try {
-    const auto text = cli::read_file(path);
+    const auto text = platform::read_file(path);
     table = text ? toml::parse(text.value(), path) : toml::parse_file(path);  // which tells why it cannot
   } catch (const toml::parse_error& error) {
     problems.push_back(

@@ -74,32 +74,4 @@ Value parse_value(std::string_view text) {
   return Value::string(text);
 }
 
-std::string shell_word(std::string_view text) {
-  constexpr std::string_view plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=,+@%";
-  if (!text.empty() && text.find_first_not_of(plain) == std::string_view::npos) return std::string(text);
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
-std::string harmless_line(std::string_view text) {
-  std::string out;
-  for (std::size_t at = 0; at <= text.size();) {
-    const std::size_t end = std::min(text.find('\\', at), text.size());
-    out += escape_controls(text.substr(at, end - at));
-    if (end < text.size()) out += '\\';
-    at = end + 1;
-  }
-  return out;
-}
-
-std::string bytes_text(std::uint64_t bytes) {
-  const double amount = static_cast<double>(bytes);
-  for (std::size_t i = size_units.size(); i-- > 0;) {
-    if (amount >= size_units[i].second)
-      return fmt::format("{:.1f} {}", amount / size_units[i].second, size_units[i].first);
-  }
-  return fmt::format("{} bytes", bytes);
-}
-
 }  // namespace faultline::cli

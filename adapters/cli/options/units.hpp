@@ -9,6 +9,7 @@
 
 #include <faultline/value.hpp>
 
+#include "adapters/platform/spelling.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {
@@ -21,14 +22,5 @@ std::optional<double> parse_rate(std::string_view text);
 std::optional<double> parse_share(std::string_view text);
 // A value as a person types it: nil, true, 7, 1.5, "text", :keyword; anything else is a string.
 Value parse_value(std::string_view text);
-
-// As one word of a shell command: in single quotes unless it is plain.
-std::string shell_word(std::string_view text);
-
-// Controls spelled out, backslashes as they are: for sentences in which values are quoted already.
-std::string harmless_line(std::string_view text);
-
-// "1.8 GiB"
-std::string bytes_text(std::uint64_t bytes);
 
 }  // namespace faultline::cli

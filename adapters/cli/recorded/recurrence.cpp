@@ -5,8 +5,8 @@
 
 #include <algorithm>
 
+#include "adapters/platform/system.hpp"
 #include "files.hpp"
-#include "system.hpp"
 
 namespace faultline::cli {
 
@@ -17,14 +17,6 @@ using Json = nlohmann::ordered_json;
 std::filesystem::path tally_file(const std::filesystem::path& run) { return run / "repeats.json"; }
 
 }  // namespace
-
-bool share_a_finding(const std::vector<Finding>& a, const std::vector<Finding>& b) {
-  // Whether a missed write is known to be lost depends on who happens to read afterwards.
-  const auto kind = [](const Finding& one) {
-    return std::pair(one.detector == "lost-write" ? "stale-read" : one.detector, one.signature);
-  };
-  return std::ranges::find_first_of(a, b, {}, kind, kind) != a.end();
-}
 
 Tally read_tally(const std::filesystem::path& run) {
   const auto text = read_file(tally_file(run));

@@ -7,12 +7,7 @@
 #include <string>
 #include <vector>
 
-#include <faultline/finding.hpp>
-
 namespace faultline::cli {
-
-// Whether they have a finding in common: of one class, and of the nodes with one signature.
-bool share_a_finding(const std::vector<Finding>& a, const std::vector<Finding>& b);
 
 struct Tally {
   std::size_t tries = 1, came = 1;  // the run itself was the first

@@ -1,6 +1,7 @@
 // faultline replay: the same again. A simulated run step by step, which its hash proves; a live run's schedule live, where the system may
 // answer otherwise; and either one's schedule in the other world, where that world has all of its faults.
 #include <faultline/formats.hpp>
+#include <faultline/outcome.hpp>
 #include <faultline/schedule.hpp>
 
 #include <fmt/format.h>
@@ -8,17 +9,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "adapters/platform/spelling.hpp"
+#include "adapters/runner/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
-#include "deterministic/guest.hpp"
 #include "files.hpp"
 #include "options/units.hpp"
 #include "recurrence.hpp"
-#include "run/schedule_file.hpp"
 #include "sim/repeat.hpp"
 #include "sim/seeds.hpp"
 #include "sim/simulated.hpp"
-#include "spelling.hpp"
 #include "targets/targets.hpp"
 
 namespace faultline::cli {
@@ -28,7 +28,7 @@ namespace {
 using sim::SimRun;
 
 Result<Schedule> schedule_in(const RunDirectory& directory) {
-  return read_schedule(directory.file("schedule.json"), {});
+  return runner::read_schedule(directory.file("schedule.json"), {});
 }
 
 // --- simulated -------------------------------------------------------------------------------------------------------------------------
@@ -105,7 +105,7 @@ class Repetition {
   // `recorded`: the run, if what it found is to be looked for.
   Repetition(const std::optional<RunDirectory>& recorded, std::size_t tries) : recorded_(recorded), most_(tries) {
     const auto verdict = recorded ? read_file(recorded->file("verdict.json")) : Result<std::string>("");
-    if (verdict) findings_ = read_findings(verdict.value());
+    if (verdict) outcome_ = read_outcome(verdict.value());
     if (recorded) before_ = read_tally(recorded->path());
   }
 
@@ -115,18 +115,18 @@ class Repetition {
   std::optional<std::string> judged(const ReportInput& input) {
     if (input.ending != Ending::judged) return "";
     ++tries_;
-    const auto found = read_findings(render_verdict_json(input));
-    const bool came = findings_.empty() ? !found.empty() : share_a_finding(found, findings_);
-    if (!findings_.empty()) add_to_tally(recorded_->path(), 1, came ? 1 : 0);
+    const RunOutcome found = outcome_of(input);
+    const bool came = outcome_.findings.empty() ? !found.findings.empty() : share_a_finding(found, outcome_);
+    if (!outcome_.findings.empty()) add_to_tally(recorded_->path(), 1, came ? 1 : 0);
     goes_on_ = !came && tries_ < most_;
     if (goes_on_) return std::nullopt;
-    return findings_.empty() ? "" : recurrence_text(came, tries_, before_);
+    return outcome_.findings.empty() ? "" : recurrence_text(came, tries_, before_);
   }
 
  private:
   std::optional<RunDirectory> recorded_;
   std::size_t most_, tries_ = 0;
-  std::vector<Finding> findings_;  // of what was found; empty: nothing was
+  RunOutcome outcome_;  // of the recorded run
   Tally before_;
   bool goes_on_ = true;
 };
@@ -142,6 +142,29 @@ int replay_live(Settings live, const Schedule& schedule, const Settings& asked,
        live.set("seed", std::to_string(live.number("seed") + (live.flag("deterministic") ? 1 : 0))))
     code = run_schedule(live, schedule, console, [&](const ReportInput& input) { return repetition.judged(input); });
   return code;
+}
+
+// Runs a deterministic run again, and compares.
+int replay_exactly(Settings settings, const std::filesystem::path& recorded, Console& console) {
+  const auto text = read_file(recorded / "verdict.json");
+  const auto verdict = text ? parse_json(text.value()) : text.error();
+  const Value before = verdict ? verdict.value().get("versions") : Value();
+  bool differs = false;
+  const int code =
+      run_and_tell(std::move(settings), console, [&](const ReportInput& input) -> std::optional<std::string> {
+        if (before.get("hash").is_null()) return "the recorded run has no hash to compare with";
+        std::vector<std::string> changed;
+        for (const auto& [name, now] : input.run->versions) {
+          if (before.get(name) != Value(now)) changed.push_back(name);
+        }
+        differs = std::erase(changed, "hash") > 0;
+        if (!differs) return "the same to the last byte: hash " + input.run->versions.at("hash");
+        return "this is not the recorded run: " +
+               (changed.empty()
+                    ? "a file that it reads has changed, or a program takes random numbers from the processor"
+                    : "what differs is " + join(changed, ", "));
+      });
+  return differs && code != 130 ? 3 : code;
 }
 
 }  // namespace

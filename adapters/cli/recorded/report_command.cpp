@@ -1,6 +1,8 @@
 // faultline report: judges a run directory again and writes all its pages anew.
+#include "adapters/runner/record/conclude.hpp"
+#include "check/judge.hpp"
 #include "commands.hpp"
-#include "run_folder/run_info.hpp"
+#include "run/configure.hpp"
 #include "sim/repeat.hpp"
 #include "sim/simulated.hpp"
 
@@ -15,7 +17,11 @@ int report_command(const Settings& settings, Console& console) {
   for (const char* name : {"check-time-limit", "memory-limit", "threads"}) {
     if (settings.given(name)) run_settings.value().set(name, settings.text(name));
   }
-  return judge_recorded(directory.value(), run_settings.value(), console);
+  const auto run = runner::conclude_recorded(recorded_config(run_settings.value()), directory.value(), console);
+  if (!run) return fail(run.error(), console);
+  print_result(run.value().report, console);
+  if (run_settings.value().flag("open")) open_in_browser(directory.value().file("report.html"), console);
+  return exit_code(run.value().outcome);
 }
 
 }  // namespace faultline::cli

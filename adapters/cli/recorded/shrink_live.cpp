@@ -4,6 +4,7 @@
 // not repeatable: the schedule as it was recorded is run first, several times, and the rate at which it fails says how often a candidate
 // is run before it counts as one that passes. One failure is a proof, whatever the rate: a candidate that fails once is taken, and its
 // run is kept.
+#include <faultline/outcome.hpp>
 #include <faultline/shrink_schedule.hpp>
 #include <faultline/text.hpp>
 
@@ -15,16 +16,15 @@
 #include <algorithm>
 #include <cmath>
 
-#include "campaign/ledger/matrix.hpp"
+#include "adapters/deterministic/guest.hpp"
+#include "adapters/platform/process/process.hpp"
+#include "adapters/platform/spelling.hpp"
+#include "adapters/runner/results/run_directory.hpp"
+#include "adapters/runner/schedule_file.hpp"
 #include "commands.hpp"
-#include "deterministic/guest.hpp"
 #include "files.hpp"
 #include "options/units.hpp"
 #include "recurrence.hpp"
-#include "run/process.hpp"
-#include "run/schedule_file.hpp"
-#include "run_directory.hpp"
-#include "spelling.hpp"
 
 namespace faultline::cli {
 
@@ -43,19 +43,19 @@ class LiveShrinking {
     folder_ = directory.value().path();
     auto run = Settings::from_file(*find_verb("run"), directory.value().file("run.toml").string());
     if (!run) return fail(run.error(), console_);
-    auto schedule = read_schedule(directory.value().file("schedule.json"), {});
+    auto schedule = runner::read_schedule(directory.value().file("schedule.json"), {});
     if (!schedule) return fail(schedule.error(), console_);
     const auto verdict = read_file(directory.value().file("verdict.json"));
     if (!verdict) return fail(verdict.error(), console_);
-    findings_ = read_findings(verdict.value());
-    if (findings_.empty()) {
+    outcome_ = read_outcome(verdict.value());
+    if (outcome_.findings.empty()) {
       console_.result("The run does not fail. Nothing to shrink.\n");
       return 0;
     }
     if (schedule.value().decisions.empty()) return tell_that_no_fault_was_needed();
     run_.emplace(std::move(run).value());
     if (settings_.flag("deterministic")) run_->set("deterministic", "true");
-    if (auto built = run_->flag("deterministic") ? build_kernel_once(console_) : Result<void>(); !built)
+    if (auto built = run_->flag("deterministic") ? deterministic::build_kernel_once(console_) : Result<void>(); !built)
       return fail(built.error(), console_);
     limit_ = settings_.given("time-limit") ? settings_.duration("time-limit") : std::chrono::minutes(10);
     const int code = shrink({.schedule = aimed_at_roles(std::move(schedule).value()), .sizes = {}, .nodes = {}});
@@ -75,7 +75,7 @@ class LiveShrinking {
   int shrink(const Scenario& start) {
     constexpr std::size_t measured = 3;
     std::vector<std::string> classes;
-    for (const Finding& finding : findings_) classes.push_back(finding.detector);
+    for (const Finding& finding : outcome_.findings) classes.push_back(finding.detector);
     console_.phase("shrink", fmt::format("{}  {} decisions", join(classes, ", "), start.schedule.decisions.size()));
     const bool is_exact = run_->flag("deterministic");
     while ((is_exact ? failed_ == 0 && runs_ < 10 : runs_ < measured) && !over()) {
@@ -120,11 +120,10 @@ class LiveShrinking {
     const auto printed = read_file(folder / "printed.json");
     if (!printed) return false;
     if (code == 64 || code == 3) ++broken_;
-    const Json seen = Json::parse(printed.value(), nullptr, false);
-    const bool same = code == 1 && share_a_finding(read_findings(printed.value()), findings_);
-    if (!same || !seen.contains("run") || !seen["run"].is_string()) return false;
+    const RunOutcome seen = read_outcome(printed.value());
+    if (code != 1 || !share_a_finding(seen, outcome_) || seen.directory.empty()) return false;
     fs::remove_all(folder_ / "shrunk", ignored);
-    fs::rename(seen["run"].get<std::string>(), folder_ / "shrunk", ignored);
+    fs::rename(seen.directory, folder_ / "shrunk", ignored);
     return true;
   }
 
@@ -136,7 +135,7 @@ class LiveShrinking {
 
   std::string configuration(const Schedule& schedule, const fs::path& file, const fs::path& out) const {
     Settings own = *run_;
-    const auto packages = packages_of(schedule);
+    const auto packages = runner::packages_of(schedule);
     own.set("nemesis", packages.empty() ? "none" : join(packages, ","));
     own.set("schedule", file.string());
     own.set("out", out.string());
@@ -174,7 +173,7 @@ class LiveShrinking {
       console_.result(object.dump(2) + "\n");
     } else {
       const std::string next = "`" + command_on("shrink", folder_) + "` finds the operations that prove it.\n";
-      console_.result(text + "\n" + (findings_.front().is_of_nodes() ? "" : next));
+      console_.result(text + "\n" + (outcome_.findings.front().is_of_nodes() ? "" : next));
     }
     return 1;
   }
@@ -213,7 +212,7 @@ class LiveShrinking {
                         {"runs", runs_},
                         {"measured", measured_},
                         {"failed", failed_},
-                        {"kinds", packages_of(schedule)},
+                        {"kinds", runner::packages_of(schedule)},
                         {"one_minimal", outcome.minimal},
                         {"repro", repro}};
       console_.result(object.dump(2, ' ', false, Json::error_handler_t::replace) + "\n");
@@ -230,7 +229,7 @@ class LiveShrinking {
   Console& console_;
   fs::path folder_;
   std::optional<Settings> run_;
-  std::vector<Finding> findings_;  // of the failure that was recorded
+  RunOutcome outcome_;  // of the recorded run
   Duration limit_{};
   Stopwatch watch_;
   std::size_t runs_ = 0, measured_ = 0, failed_ = 0, broken_ = 0, attempts_ = 1;

@@ -7,12 +7,12 @@
 
 #include <filesystem>
 
+#include "adapters/platform/spelling.hpp"
+#include "adapters/runner/results/run_directory.hpp"
 #include "check/checking.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
-#include "run_directory.hpp"
-#include "spelling.hpp"
 
 #include <faultline/workload.hpp>
 

@@ -8,12 +8,12 @@
 #include <algorithm>
 #include <thread>
 
+#include "adapters/platform/spelling.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "files.hpp"
 #include "options/units.hpp"
 #include "sim/simulated.hpp"
-#include "spelling.hpp"
 
 namespace faultline::cli {
 

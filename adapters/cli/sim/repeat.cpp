@@ -2,9 +2,9 @@
 
 #include <fmt/format.h>
 
+#include "adapters/platform/spelling.hpp"
 #include "check/judge.hpp"
 #include "seeds.hpp"
-#include "spelling.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -1,8 +1,8 @@
 // What `replay` is given, and its part in the simulator.
 #pragma once
 
+#include "adapters/runner/results/run_directory.hpp"
 #include "commands.hpp"
-#include "run_directory.hpp"
 #include "simulated.hpp"
 
 namespace faultline::cli {

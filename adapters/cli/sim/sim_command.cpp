@@ -2,6 +2,7 @@
 //
 // Order of words: for each failure first the seed and one command that repeats it, then what it is. What is printed on stdout depends on the
 // seeds and options alone, not on the machine or the number of threads.
+#include <faultline/outcome.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -10,12 +11,12 @@
 
 #include <charconv>
 
+#include "adapters/platform/spelling.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
 #include "seeds.hpp"
 #include "simulated.hpp"
-#include "spelling.hpp"
 
 namespace faultline::cli {
 
@@ -229,19 +230,17 @@ class SimVerb {
     return differing == 0 ? " and did the same" : fmt::format(", {} of them otherwise", differing);
   }
 
-  // Several results: the worst in the order 1 > 3 > 2 > 0.
   [[nodiscard]] int exit_code() const {
-    if (result_.interrupted) return 130;
-    bool broken = false;
+    OutcomeFlags flags{.is_interrupted = result_.interrupted};
     for (const SeedResult& seed : result_.seeds) {
-      if (!seed.signature.empty()) return 1;
-      broken = broken || !seed.failure.empty() || !seed.mismatch.empty();
+      flags.has_finding = flags.has_finding || !seed.signature.empty();
+      flags.has_harness_error = flags.has_harness_error || !seed.failure.empty() || !seed.mismatch.empty();
     }
-    if (broken) return 3;
     const bool all_quiet = totals_.quiet == totals_.seeds;
     const bool proves_nothing =
         totals_.seeds > 0 && (all_quiet ? totals_.untested == totals_.seeds : totals_.tested == 0);
-    return !totals_.undecided.empty() || proves_nothing ? 2 : 0;
+    flags.is_undecided = !totals_.undecided.empty() || proves_nothing;
+    return faultline::exit_code(flags);
   }
 
   void print_json() {

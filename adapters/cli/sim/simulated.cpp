@@ -3,14 +3,15 @@
 #include <faultline/action.hpp>
 #include <faultline/effects.hpp>
 #include <faultline/formats.hpp>
+#include <faultline/outcome.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "adapters/platform/spelling.hpp"
 #include "check/judge.hpp"
 #include "options/units.hpp"
-#include "spelling.hpp"
 
 namespace faultline::cli {
 
@@ -154,9 +155,9 @@ void write_simulation(const RunDirectory& directory, const SimResult& result, Re
 }
 
 int exit_code_of(const SimResult& result) {
-  if (result.failed()) return 1;
-  if (result.failure) return 3;
-  return result.verdict.kind == VerdictKind::valid && result.vacuous.empty() ? 0 : 2;
+  return exit_code(OutcomeFlags{.has_finding = result.failed(),
+                                .has_harness_error = result.failure.has_value(),
+                                .is_undecided = result.verdict.kind != VerdictKind::valid || !result.vacuous.empty()});
 }
 
 }  // namespace faultline::cli

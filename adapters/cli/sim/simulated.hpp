@@ -7,12 +7,14 @@
 
 #include <string>
 
+#include "adapters/runner/results/run_directory.hpp"
 #include "console.hpp"
 #include "options/settings.hpp"
-#include "run_directory.hpp"
 #include "scenario.hpp"
 
 namespace faultline::cli {
+
+using runner::RunDirectory;
 
 // The run that the options of `sim` ask for, without a seed; whatever they leave out is drawn for each seed.
 Result<sim::SimRun> sim_run_of(const Settings& settings);

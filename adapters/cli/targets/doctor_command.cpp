@@ -13,11 +13,11 @@
 #include <algorithm>
 
 #include "access.hpp"
+#include "adapters/deterministic/guest.hpp"
+#include "adapters/platform/system.hpp"
 #include "commands.hpp"
-#include "deterministic/guest.hpp"
 #include "options/catalogue.hpp"
 #include "options/units.hpp"
-#include "system.hpp"
 #include "targets.hpp"
 
 namespace faultline::cli {
@@ -88,10 +88,10 @@ Ability images_ability() {
 }
 
 Ability guest_ability() {
-  const auto works = can_be_deterministic();
+  const auto works = deterministic::can_be_deterministic();
   std::error_code unseen;
-  const std::string kernel = std::filesystem::exists(kernel_path(), unseen)
-                                 ? kernel_path().string()
+  const std::string kernel = std::filesystem::exists(deterministic::kernel_path(), unseen)
+                                 ? deterministic::kernel_path().string()
                                  : "the first run builds a kernel: 140 MB, about 10 processor minutes";
   return {"guest", works ? "ok" : "degraded",
           "--deterministic: runs that repeat exactly, each on one core and in up to 2 GB",

@@ -7,26 +7,25 @@
 
 #include <thread>
 
+#include "adapters/runner/refusals.hpp"
+#include "adapters/runner/targets.hpp"
 #include "commands.hpp"
-#include "described.hpp"
 #include "inventory.hpp"
 #include "options/choices.hpp"
 #include "options/units.hpp"
-#include "refusals.hpp"
-#include "targets.hpp"
+#include "run/configure.hpp"
 
 namespace faultline::cli {
 namespace {
 
 using systems::Finding;
 
-Result<Settings> as_run(const Settings& doctor, const std::string& nemesis) {
+Result<runner::RunConfig> as_run(const Settings& doctor, const std::string& nemesis, Console& console) {
   Settings run = Settings::parse(*find_verb("run"), {"--seed", "0", "--nemesis", nemesis}).value();
   for (const OptionSpec& option : find_verb("run")->options) {
     if (doctor.given(option.name)) run.set(option.name, doctor.text(option.name));
   }
-  if (auto settled = settle_target(run); !settled) return settled.error();
-  return run;
+  return configure_run(std::move(run), nullptr, console);
 }
 
 // What a run with each package would be told: before it starts, and by the machines.
@@ -37,8 +36,8 @@ std::vector<Finding> available_faults(const Settings& doctor, const live::Target
   for (const std::string& name : split(live_choices().packages, '|')) {
     const auto package = find_package(name);
     if (!package) continue;
-    const auto run = as_run(doctor, name);
-    auto possible = run ? refuse_impossible(run.value(), nullptr, nullptr, console) : run.error();
+    const auto run = as_run(doctor, name, console);
+    auto possible = run ? runner::refuse_impossible(run.value()) : run.error();
     if (const auto why = unavailable.find(std::string(package.value()->kind)); possible && why != unavailable.end())
       possible = Error::environment(why->second);
     possible ? available.push_back(name)
@@ -48,8 +47,9 @@ std::vector<Finding> available_faults(const Settings& doctor, const live::Target
   return findings;
 }
 
-std::vector<Finding> examine_started(const Settings& doctor, live::Target& target, Console& console) {
-  auto up = set_up_unless_interrupted(target, doctor);
+std::vector<Finding> examine_started(const Settings& doctor, const runner::RunConfig& run, live::Target& target,
+                                     Console& console) {
+  auto up = runner::set_up_unless_interrupted(target, run.system);
   if (up) up = target.enter_client_network();
   if (!up) return {{Finding::State::wrong, "start", up.error().message, up.error().remedy}};
   std::vector<Finding> findings{{Finding::State::ok,
@@ -81,15 +81,16 @@ void print_findings(const std::vector<Finding>& findings, Console& console) {
 int doctor_system(const Settings& settings, Console& console) {
   if (settings.flag("heal"))
     return fail(Error::bad_input("--heal goes without --system: a described client cannot list keys"), console);
-  const auto run = as_run(settings, "none");
+  const auto run = as_run(settings, "none", console);
   if (!run) return fail(run.error(), console);
-  if (auto agreed = agree_to_inventory(run.value(), console); !agreed) return fail(agreed.error(), console);
+  if (auto agreed = agree_to_inventory(run.value(), settings.flag("yes"), console); !agreed)
+    return fail(agreed.error(), console);
   const auto logs = std::filesystem::temp_directory_path() / ("faultline-doctor-" + live::fresh_run_id());
-  const auto target = make_target(run.value(), logs, nullptr, console);
+  const auto target = runner::make_target(run.value(), logs);
   if (!target) return fail(target.error(), console);
   std::vector<Finding> findings;
   // In a thread of its own, which stays in the clients' network.
-  std::jthread([&] { findings = examine_started(settings, *target.value(), console); }).join();
+  std::jthread([&] { findings = examine_started(settings, run.value(), *target.value(), console); }).join();
   if (auto down = target.value()->tear_down(); !down) console.error(down.error().to_string());
   const bool is_wrong = interrupts() == 0 && std::ranges::count(findings, Finding::State::wrong, &Finding::state) > 0;
   std::error_code ignored;

@@ -5,9 +5,9 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
-#include "spelling.hpp"
 
 namespace faultline::cli {
 namespace {

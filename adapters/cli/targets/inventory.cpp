@@ -2,42 +2,21 @@
 #include <iostream>
 
 #include "commands.hpp"
-#include "described.hpp"
 #include "inventory.hpp"
 #include "options/units.hpp"
-#include "targets.hpp"
 
 namespace faultline::cli {
 
-Result<live::remote::RemoteOptions> remote_options(const Settings& settings, Console& console) {
-  auto inventory = live::remote::read_inventory(settings.text("inventory"));
-  if (!inventory) return inventory.error();
-  const auto described = described_by(settings);
-  if (!described) return described.error();
-  const systems::NodeDescription* node = described.value() ? &described.value()->system.node : nullptr;
-  return live::remote::RemoteOptions{.inventory = std::move(inventory).value(),
-                                     .target = name_of_target(settings),
-                                     .uploads = node != nullptr ? node->uploads : settings.list("upgrade-to"),
-                                     .note = [&console](const std::string& text) { console.note(text); },
-                                     .program = node != nullptr
-                                                    ? "the commands under [node] in " + settings.text("system")
-                                                    : std::string(target_row(settings).facts.program),
-                                     .more_ports = node != nullptr ? node->ports.size() - 2 : 0};
-}
-
-Result<void> agree_to_inventory(const Settings& settings, Console& console) {
-  if (!settings.given("inventory")) return {};
-  auto options = remote_options(settings, console);
-  if (!options) return options.error();
-  auto& nodes = options.value().inventory.nodes;
-  nodes.resize(std::min<std::size_t>(
-      nodes.size(), settings.number("nodes") + std::ranges::count(settings.list("nemesis"), "membership")));
+Result<void> agree_to_inventory(const runner::RunConfig& config, bool says_yes, Console& console) {
+  if (!config.system.remote) return {};
+  live::remote::RemoteOptions options = *config.system.remote;
+  auto& nodes = options.inventory.nodes;
+  nodes.resize(std::min<std::size_t>(nodes.size(), config.system.nodes + (config.faults.has("membership") ? 1 : 0)));
   const char* variable = std::getenv("FAULTLINE_YES");
-  const auto is_agreed = settings.flag("yes") || (variable != nullptr && variable == std::string("1"))
-                             ? Result<bool>(true)
-                             : has_run_before(options.value());
+  const auto is_agreed =
+      says_yes || (variable != nullptr && variable == std::string("1")) ? Result<bool>(true) : has_run_before(options);
   if (!is_agreed) return is_agreed.error();
-  const std::string plan = plan_of(options.value());
+  const std::string plan = plan_of(options);
   if (is_agreed.value()) return console.note(plan), Result<void>();
   console.error(plan);
   std::string answer;

@@ -1,15 +1,12 @@
-// --inventory: what the settings mean for remote nodes, and the question before the first run on them.
+// --inventory: the question before the first run on remote nodes.
 #pragma once
 
-#include <faultline/live/remote.hpp>
-
+#include "adapters/runner/run_config.hpp"
 #include "console.hpp"
 
 namespace faultline::cli {
 
-// The console outlives them.
-Result<live::remote::RemoteOptions> remote_options(const Settings& settings, Console& console);
-// Shows what will be touched. Bad input: it is the first run of this plan, and nobody has agreed. REQUIRES: settle_target() succeeded.
-Result<void> agree_to_inventory(const Settings& settings, Console& console);
+// Shows what will be touched. Bad input: it is the first run of this plan, and nobody has agreed.
+Result<void> agree_to_inventory(const runner::RunConfig& config, bool says_yes, Console& console);
 
 }  // namespace faultline::cli

@@ -3,17 +3,14 @@
 #include <faultline/live/cluster_target.hpp>
 #include <faultline/live/programs.hpp>
 #include <faultline/live/remote.hpp>
-#include <faultline/nemesis.hpp>
 #include <faultline/systems/target.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <thread>
 
 #include "access.hpp"
 #include "described.hpp"
-#include "inventory.hpp"
 #include "options/catalogue.hpp"
 #include "options/choices.hpp"
 #include "options/units.hpp"
@@ -23,12 +20,6 @@ namespace {
 
 std::string target_words(const Settings& settings) {
   return settings.given("endpoints") ? "behind --endpoints" : name_of_target(settings);
-}
-
-live::NetworkKind network_of(const Settings& settings) {
-  const std::string network = settings.text("network");
-  if (network == "namespaces") return live::NetworkKind::namespaces;
-  return network == "proxy" ? live::NetworkKind::proxy : live::NetworkKind::automatic;
 }
 
 // The number of nodes, and where the file lies whatever directory a replay starts in.
@@ -56,22 +47,6 @@ Result<void> settle_inventory(Settings& settings) {
       "ask for as many as there are, or fewer");
 }
 
-// Nodes that are no daemons of this process.
-struct Remote {
-  std::shared_ptr<live::Machines> machines;
-  std::vector<NodeName> names;  // of all nodes of the inventory
-};
-
-Result<Remote> remote_of(const Settings& settings, Console& console) {
-  if (!settings.given("inventory")) return Remote{};
-  auto options = remote_options(settings, console);
-  if (!options) return options.error();
-  Remote remote;
-  for (const auto& node : options.value().inventory.nodes) remote.names.push_back(node.name);
-  remote.machines = live::remote::make_machines(std::move(options).value());
-  return remote;
-}
-
 // Daemons that faultline starts by itself have neither.
 Result<void> check_tls_and_user(const Settings& settings, const live::TargetRow& row) {
   live::EndpointsOptions access = endpoints_options(settings, row.facts);
@@ -83,15 +58,6 @@ Result<void> check_tls_and_user(const Settings& settings, const live::TargetRow&
   access.urls = {"node:1"};
   const auto usable = row.reach(std::move(access));  // reads the files, and asks nobody
   return usable ? Result<void>() : usable.error();
-}
-
-Remote in_containers(live::containers::ContainerOptions options, const std::filesystem::path& directory, bool images) {
-  Remote remote;
-  for (const auto& node : options.nodes) remote.names.push_back(node.name);
-  options.run_directory = directory;
-  options.images = images;
-  remote.machines = live::containers::make_machines(std::move(options));
-  return remote;
 }
 
 // One of those the target has.
@@ -185,86 +151,6 @@ Result<void> settle_binaries(Settings& settings) {
                           "name it with --upgrade-to, or use --nemesis rolling");
 }
 
-// The events of this kind that decisions wait for.
-template <class Trigger>
-std::vector<Trigger> triggers_of(const Schedule* schedule) {
-  std::vector<Trigger> triggers;
-  for (const Decision& decision : schedule == nullptr ? std::vector<Decision>() : schedule->decisions) {
-    const auto* event = std::get_if<EventTrigger>(&decision.when);
-    const auto* trigger = event == nullptr ? nullptr : std::get_if<Trigger>(&event->what);
-    if (trigger != nullptr) triggers.push_back(*trigger);
-  }
-  return triggers;
-}
-
-bool loses_by_image(const Settings& settings) {
-  return settings.nemesis_parameter("power", "mechanism") == std::optional<std::string>("image");
-}
-
-// Either disks are supervised, or they are file systems whose power goes.
-Result<void> check_mechanism(const Settings& settings, const Schedule* schedule) {
-  if (!loses_by_image(settings)) return {};
-  if (settings.given("endpoints") || settings.given("inventory"))
-    return Error::bad_input("nemesis.power.mechanism=image is for nodes on this machine", "leave it out");
-  if (!asks_for(settings, "disk") && !asks_for(settings, "crash") && triggers_of<CallTrigger>(schedule).empty())
-    return {};
-  return Error::bad_input(
-      "nemesis.power.mechanism=image goes without the packages disk and crash, and without decisions that "
-      "wait for calls: those need supervised disks",
-      "leave one of them out");
-}
-
-live::PacketMechanism packet_mechanism(const Settings& settings) {
-  const std::string name = settings.nemesis_parameter("packet", "mechanism").value_or("auto");
-  if (name == "netem") return live::PacketMechanism::netem;
-  return name == "nfqueue" ? live::PacketMechanism::nfqueue : live::PacketMechanism::automatic;
-}
-
-// Packets are netem's or a queue's in the namespaces of this machine only.
-Result<void> check_packet_mechanism(const Settings& settings, const Schedule* schedule) {
-  if (packet_mechanism(settings) == live::PacketMechanism::automatic) return {};
-  const std::string asked = "nemesis.packet.mechanism=" + *settings.nemesis_parameter("packet", "mechanism");
-  if (settings.given("endpoints") || settings.given("inventory"))
-    return Error::bad_input(asked + " is for nodes on this machine", "leave it out");
-  if (settings.text("network") == "proxy")
-    return Error::bad_input(asked + " is for packets in namespaces, and --network proxy has frames",
-                            "leave one of them out");
-  if (triggers_of<FrameTrigger>(schedule).empty()) return {};
-  return Error::bad_input(asked + " goes without decisions that wait for frames: those need the proxy",
-                          "leave one of them out");
-}
-
-// Calls of a daemon are seen only if it was started for that.
-live::DiskOptions disks_of(const Settings& settings, const Schedule* schedule) {
-  const bool fails = asks_for(settings, "disk");
-  const auto calls = triggers_of<CallTrigger>(schedule);
-  const bool reads = std::any_of(calls.begin(), calls.end(), [](const CallTrigger& t) { return t.call == "read"; });
-  if (loses_by_image(settings)) return {.images = true, .seed = settings.number("seed")};
-  return {.supervised = fails || asks_for(settings, "power") || asks_for(settings, "crash") || !calls.empty(),
-          .reads = fails || reads,
-          .seed = settings.number("seed")};
-}
-
-// What the faults of this run ask of the network.
-live::NetworkNeeds network_needs(const Settings& settings, const Schedule* schedule) {
-  live::NetworkNeeds needs{.mechanism = packet_mechanism(settings)};
-  needs.workers = settings.number("concurrency");
-  if (schedule == nullptr) {
-    needs.client_links = asks_for(settings, "directed");
-    for (const std::string& name : settings.list("nemesis")) {
-      const auto package = find_package(name);
-      needs.packets = needs.packets || (package && live::is_traffic_fault(package.value()->kind));
-    }
-    return needs;
-  }
-  needs.frames = !triggers_of<FrameTrigger>(schedule).empty();
-  for (const Decision& decision : schedule->decisions) {
-    needs.packets = needs.packets || live::is_traffic_fault(decision.fault.kind);
-    needs.client_links = needs.client_links || !decision.fault.parameters.get("clients").is_null();
-  }
-  return needs;
-}
-
 }  // namespace
 
 const live::TargetRow& reached_as(const live::TargetRow& row) {
@@ -280,18 +166,18 @@ const live::TargetRow& target_row(const Settings& settings) {
 Nodes known_nodes(const Settings& settings) {
   const auto described = described_by(settings);
   if (!described || settings.given("inventory")) return {};
-  if (described.value() && described.value()->containers)
-    return in_containers(*described.value()->containers, {}, false).names;
   Nodes nodes;
+  if (described.value() && described.value()->containers) {
+    for (const auto& node : described.value()->containers->nodes) nodes.push_back(node.name);
+    return nodes;
+  }
   for (std::uint64_t n = 1; n <= settings.number("nodes"); ++n) nodes.push_back(fmt::format("n{}", n));
   return nodes;
 }
 
-Result<void> settle_target(Settings& settings) {
-  const auto described = described_by(settings);
-  if (!described) return described.error();
-  if (described.value()) {
-    if (auto settled = settle_described(settings, *described.value()); !settled) return settled;
+Result<void> settle_target(Settings& settings, const std::optional<Described>& described) {
+  if (described) {
+    if (auto settled = settle_described(settings, *described); !settled) return settled;
   }
   const live::TargetRow& row = target_row(settings);
   const bool is_ours = !settings.given("endpoints");
@@ -307,75 +193,7 @@ Result<void> settle_target(Settings& settings) {
   if (auto checked = check_word(settings, "fsync", "fsync policy", policies); !checked) return checked;
   if (auto checked = check_workload(settings, row.facts); !checked) return checked;
   if (auto checked = settle_binaries(settings); !checked) return checked;
-  if (auto checked = check_mechanism(settings, nullptr); !checked) return checked;
-  if (auto checked = check_packet_mechanism(settings, nullptr); !checked) return checked;
   return is_ours && row.facts.is_one_server ? settle_one_server(settings) : Result<void>();
-}
-
-Result<std::unique_ptr<live::Target>> make_target(const Settings& settings, const std::filesystem::path& directory,
-                                                  const Schedule* schedule, Console& console) {
-  if (auto checked = check_mechanism(settings, schedule); !checked) return checked.error();
-  if (auto checked = check_packet_mechanism(settings, schedule); !checked) return checked.error();
-  const live::TargetRow& row = target_row(settings);
-  const Duration timeout = settings.duration("operation-timeout");
-  const WorkloadInfo workload = find_workload(settings.text("workload")).value();
-  const auto read = described_by(settings);
-  if (!read) return read.error();
-  const std::optional<Described>& described = read.value();
-  if (settings.given("endpoints")) {
-    live::EndpointsOptions options = endpoints_options(settings, row.facts);
-    options.reads = settings.text("reads");
-    options.objects = workload.objects;
-    options.operation_timeout = timeout;
-    if (described)
-      return systems::reach_target(
-          described->system, {options, directory, settings.number("concurrency"), [] { return interrupts() > 0; }},
-          workload);
-    auto reached = row.reach(std::move(options));
-    if (!reached) return reached.error();
-    return std::unique_ptr<live::Target>(std::move(reached).value());
-  }
-  const auto remote = described && described->containers
-                          ? in_containers(*described->containers, directory, loses_by_image(settings))
-                          : remote_of(settings, console);
-  if (!remote) return remote.error();
-  const auto& [machines, names] = remote.value();
-  const std::size_t nodes = settings.number("nodes");
-  const bool changes_members = described ? described->system.membership.has_value() : row.facts.changes_members;
-  const bool can_grow = changes_members && (!machines || names.size() > nodes);
-  live::TargetOptions options{.nodes = nodes,
-                              .spares = asks_for(settings, "membership") && can_grow ? 1U : 0U,
-                              .run_directory = directory,
-                              .network = network_of(settings),
-                              .needs = network_needs(settings, schedule),
-                              .concurrency = settings.number("concurrency"),
-                              .disks = disks_of(settings, schedule),
-                              .machines = machines,
-                              .names = names,
-                              .binary = settings.text("binary"),
-                              .upgrades = settings.list("upgrade-to"),
-                              .reads = settings.text("reads"),
-                              .max_clock_drift = settings.share("max-clock-drift"),
-                              .objects = workload.objects,
-                              .fsync = settings.text("fsync"),
-                              .operation_timeout = timeout,
-                              .access = endpoints_options(settings, reached_as(row).facts)};
-  return described ? systems::make_target(described->system, std::move(options), workload)
-                   : row.start(std::move(options));
-}
-
-Result<void> set_up_unless_interrupted(live::Target& target, const Settings& settings) {
-  const Error interrupted = Error::environment("it was interrupted while its nodes were started");
-  if (interrupts() > 0) return interrupted;
-  std::jthread watcher([&](const std::stop_token& is_over) {
-    while (!is_over.stop_requested() && interrupts() == 0) std::this_thread::sleep_for(std::chrono::milliseconds(20));
-    if (interrupts() > 0 && !settings.given("endpoints")) (void)target.tear_down().ok();
-  });
-  auto ready = target.set_up();
-  watcher.request_stop();
-  watcher.join();
-  if (interrupts() > 0) return interrupted;
-  return ready;
 }
 
 }  // namespace faultline::cli

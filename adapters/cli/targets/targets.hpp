@@ -1,4 +1,4 @@
-// Which system a run tests: from the settings to a Target.
+// Which system a run tests: what its target, description and inventory decide of the settings.
 #pragma once
 
 #include <filesystem>
@@ -10,7 +10,7 @@
 #include <faultline/result.hpp>
 #include <faultline/schedule.hpp>
 
-#include "console.hpp"
+#include "described.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {
@@ -22,13 +22,7 @@ const live::TargetRow& target_row(const Settings& settings);
 
 // Fills in what depends on the target (its read path; of one server: one node, and no partitions unless asked for) and on the inventory (how
 // many nodes). Bad input: a read path, fsync policy or workload that the target does not have; an inventory that is wrong, or too small.
-Result<void> settle_target(Settings& settings);
-// `schedule`: the faults of this run; null: they are drawn. REQUIRES: settle_target() succeeded. The console outlives the target's set_up().
-Result<std::unique_ptr<live::Target>> make_target(const Settings& settings, const std::filesystem::path& directory,
-                                                  const Schedule* schedule, Console& console);
-
-// An interrupt ends the wait for nodes that start, by tearing down what there is. (Nodes that run already are not waited for.)
-Result<void> set_up_unless_interrupted(live::Target& target, const Settings& settings);
+Result<void> settle_target(Settings& settings, const std::optional<Described>& described);
 // Their names, before anything is settled; empty: not known yet.
 Nodes known_nodes(const Settings& settings);
 

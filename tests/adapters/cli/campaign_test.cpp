@@ -6,14 +6,14 @@
 #include <set>
 #include <string>
 
-#include "adapters/cli/campaign/ledger/earlier.hpp"
-#include "adapters/cli/campaign/ledger/improving.hpp"
-#include "adapters/cli/campaign/ledger/matrix.hpp"
-#include "adapters/cli/campaign/ledger/record.hpp"
-#include "adapters/cli/campaign/ledger/shard.hpp"
-#include "adapters/cli/campaign/ledger/triage.hpp"
+#include "adapters/campaign/ledger/earlier.hpp"
+#include "adapters/campaign/ledger/improving.hpp"
+#include "adapters/campaign/ledger/matrix.hpp"
+#include "adapters/campaign/ledger/record.hpp"
+#include "adapters/campaign/ledger/shard.hpp"
+#include "adapters/campaign/ledger/triage.hpp"
 
-namespace faultline::cli::campaign {
+namespace faultline::campaign {
 namespace {
 
 constexpr const char* small = R"(
@@ -457,4 +457,4 @@ TEST(CampaignBudget, WhatMakesFailuresSmallerTakesAtMostAsLongAsTheRuns) {
 }
 
 }  // namespace
-}  // namespace faultline::cli::campaign
+}  // namespace faultline::campaign

@@ -4,9 +4,9 @@
 
 #include <fstream>
 
-#include "adapters/cli/memory_left.hpp"
+#include "adapters/platform/memory_left.hpp"
 
-namespace faultline::cli {
+namespace faultline {
 namespace {
 
 class ControlGroups : public testing::Test {
@@ -81,4 +81,4 @@ TEST_F(MachineMemory, IsWhatTheKernelSaysAndNoLimitWhereItSaysNothing) {
 }
 
 }  // namespace
-}  // namespace faultline::cli
+}  // namespace faultline

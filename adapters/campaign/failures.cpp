@@ -1,0 +1,188 @@
+// What follows a failure: it is told and kept, then made smaller, as long as there is time for that.
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "adapters/platform/read_file.hpp"
+#include "engine.hpp"
+#include "ledger/run_options.hpp"
+
+namespace faultline::campaign {
+
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr Duration worthwhile = std::chrono::seconds(1);
+
+Duration as_duration(double seconds) {
+  return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
+}
+
+std::string duration_words(Duration d) {
+  return fmt::format("{}ms", std::chrono::duration_cast<std::chrono::milliseconds>(d).count());
+}
+
+fs::path proved_file(const CampaignFolder& folder, const RunSpec& run) {
+  return folder.path() / "runs" / run.id / "proved.jsonl";
+}
+
+}  // namespace
+
+// Of each kind the first; the page has all.
+void CampaignEngine::tell_failure(const Job& job) {
+  has_news_ = true;
+  const Cell& cell = matrix_.cells[job.spec->cell];
+  if (is_known(matrix_, cell, job.record)) return;
+  ++failed_;
+  for (const Finding& failure : failures_of(job.record)) {
+    if (known_for(matrix_, cell, failure.detector, failure.signature) != nullptr) continue;
+    const std::string text = fmt::format("{}  {}", job.spec->id, harmless_line(clip(failure.sentence, 300)));
+    const std::string kind = fmt::format("{}\n{}\n{}\n{}", matrix_.targets[cell.target].name, cell.workload,
+                                         failure.detector, failure.signature);
+    told_.insert(kind).second ? console_.note("✗ " + text) : console_.log(text);
+  }
+}
+
+// Simulated ones fail again whenever they are run.
+void CampaignEngine::remember(const Job& job) {
+  if (matrix_.simulated(*job.spec) || job.directory.empty()) return;
+  Record record = job.record;
+  record.measured.directory = fs::path(job.directory).lexically_relative(folder_.path()).string();
+  (void)write_file(proved_file(folder_, *job.spec), to_line(record, true)).ok();  // else it is run anew
+}
+
+bool CampaignEngine::recall(Job& job) {
+  if (matrix_.simulated(*job.spec)) return false;
+  const auto line = read_file(proved_file(folder_, *job.spec));
+  auto record = line ? record_from(line.value()) : Result<Record>(line.error());
+  if (!record || record.value().index != job.spec->index || record.value().run != job.spec->id) return false;
+  job.record = std::move(record).value();
+  job.attempt = job.record.measured.attempts;
+  job.directory = (folder_.path() / std::exchange(job.record.measured.directory, "")).string();
+  const fs::path base = folder_.path() / "runs" / job.spec->id;
+  const fs::path inside = fs::path(job.directory).lexically_relative(base);
+  std::error_code ignored;
+  if (inside.empty() || !fs::is_directory(job.directory, ignored)) return false;
+  job.folder = base / *inside.begin();
+  tell_failure(job);
+  return true;
+}
+
+void CampaignEngine::forget(const Job& job) {
+  std::error_code ignored;
+  fs::remove(proved_file(folder_, *job.spec), ignored);
+}
+
+bool CampaignEngine::begin_shrink(Job& job) {
+  job.allowed = std::min(matrix_.budget.shrink, time_to_improve());
+  if (job.directory.empty() || job.allowed < worthwhile) return begin_version(job);
+  std::vector<std::string> words{"shrink",  job.directory,  "--json",
+                                 "--quiet", "--time-limit", duration_words(job.allowed)};
+  if (matrix_.simulated(*job.spec))
+    words.insert(words.end(), {"--candidates", std::to_string(matrix_.budget.candidates)});
+  job.step = Step::shrink;
+  return start(job, program_, std::move(words), "", job.allowed * 2 + std::chrono::seconds(30));
+}
+
+bool CampaignEngine::after_shrink(Job& job) {
+  const fs::path directory = job.directory;
+  if (matrix_.simulated(*job.spec)) {
+    if (const auto scenario = read_file(directory / "scenario.json"))
+      add_scenario(job.record, printed(job), scenario.value());
+  } else if (const auto minimal = read_file(directory / "minimal.jsonl")) {
+    add_minimal(job.record, minimal.value());
+  }
+  return begin_faults(job);
+}
+
+// Runs it again and again with fewer faults: minutes, which a failure that everybody knows is not worth.
+bool CampaignEngine::begin_faults(Job& job) {
+  const RunSpec& spec = *job.spec;
+  const bool known = is_known(matrix_, matrix_.cells[spec.cell], job.record);
+  job.allowed = std::min(matrix_.budget.shrink_live, time_to_improve());
+  if (matrix_.simulated(spec) || known || job.allowed < worthwhile) return begin_version(job);
+  job.step = Step::faults;
+  std::vector<std::string> words{"shrink", job.directory, "--faults", "--json", "--quiet"};
+  words.insert(words.end(), {"--time-limit", duration_words(job.allowed), "--candidates",
+                             std::to_string(matrix_.budget.candidates)});
+  return start(job, program_, std::move(words), "", job.allowed + std::chrono::minutes(1));
+}
+
+bool CampaignEngine::after_faults(Job& job) {
+  add_faults(job.record, printed(job));
+  return begin_version(job);
+}
+
+// The first of the versions that fails, by halving: what fails once is taken to fail ever after. The last one is asked first: the failure
+// may be of something that no version has.
+bool CampaignEngine::begin_version(Job& job) {
+  const auto& versions = matrix_.targets[job.spec->target].versions;
+  if (versions.empty()) return false;
+  job.step = Step::version;
+  job.low = 0;
+  job.high = versions.size();
+  job.probe = versions.size() - 1;
+  return start_version(job);
+}
+
+bool CampaignEngine::start_version(Job& job) {
+  std::error_code ignored;
+  const auto& versions = matrix_.targets[job.spec->target].versions;
+  job.allowed = {};
+  const Duration needed = as_duration(estimate_of(matrix_, *job.spec, pace_).seconds);
+  if (time_to_improve() < needed) {
+    if (job.high < versions.size()) job.record.first_failing = versions[job.high].name + " or earlier";
+    return false;
+  }
+  job.allowed = needed;
+  const std::string& path = versions[job.probe].path;
+  const bool searched = fs::is_directory(path, ignored);
+  std::vector<std::string> words = command_of(matrix_, *job.spec);
+  words.insert(words.end(), {"--json", "--quiet", "--out", (job.folder / "versions").string()});
+  return start(job, searched ? program_ : path, std::move(words), searched ? path : "", matrix_.budget.run);
+}
+
+bool CampaignEngine::after_version(Job& job, const ChildEnd& end) {
+  const auto& versions = matrix_.targets[job.spec->target].versions;
+  const Record seen = read_outcome(matrix_, *job.spec, end.exit_code, printed(job));
+  const bool fails = seen.outcome == Outcome::invalid && same_class(seen.anomaly(), job.record.anomaly());
+  if (job.high == versions.size()) {
+    if (!fails) {
+      job.record.first_failing = fmt::format("later than {}", versions.back().name);
+      return false;
+    }
+    job.high = versions.size() - 1;
+  } else if (fails) {
+    job.high = job.probe;
+  } else {
+    job.low = job.probe + 1;
+  }
+  if (job.low >= job.high) {
+    job.record.first_failing = versions[job.high].name;
+    return false;
+  }
+  job.probe = job.low + (job.high - job.low) / 2;
+  return start_version(job);
+}
+
+Duration CampaignEngine::time_to_improve() const {
+  double to_run = 0;
+  Duration promised{};
+  for (const auto* queue : {&live_, &simulated_}) {
+    if (!queue->empty())
+      to_run += static_cast<double>(queue->size()) * estimate_of(matrix_, *queue->front(), pace_).seconds;
+  }
+  for (const Job& job : jobs_) {
+    promised += job.allowed;
+    to_run += job.step == Step::run ? estimate_of(matrix_, *job.spec, pace_).seconds : 0;
+  }
+  const double until_end = std::max(0.0, seconds_of(matrix_.budget.total - watch_.elapsed()));
+  return improving_.left(as_duration(std::min(to_run, until_end * static_cast<double>(parallel_.all))), promised);
+}
+
+}  // namespace faultline::campaign

@@ -1,0 +1,40 @@
+// PastCampaign: what earlier campaigns of one name found, from a plain folder with one small JSON file per campaign.
+//
+// The folder may live in a branch of git, in an artefact store, on a share; <utc>-<name>.json sorts by time, files of other campaigns and
+// files that cannot be read are passed over (and named). A campaign's file holds its counts, and of every finding its id and its failing and
+// all runs, so that the next campaign knows what is new, what went away and how often a flaky failure comes. Pure; private to the
+// command line.
+#pragma once
+
+#include <faultline/campaign_report.hpp>
+#include <faultline/result.hpp>
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace faultline::campaign {
+
+struct PastFinding {
+  std::string id, target, workload, anomaly;
+  bool known = false;
+  std::size_t failed = 0, runs = 0;
+};
+
+struct PastCampaign {
+  std::string name;  // of the campaign
+  CampaignNight counts;
+  std::vector<PastFinding> findings;
+  std::vector<std::string> cells;                             // "target × workload × nemesis" that ran
+  double seconds_per_simulated = 0, seconds_beside_live = 0;  // for the next campaign's estimate; 0: none ran
+};
+
+Result<PastCampaign> past_from(std::string_view json);
+std::string to_json(const PastCampaign& past);
+// What this campaign leaves for the next ones.
+PastCampaign past_of(const CampaignReport& report);
+
+// Marks what is new or seen before, adds the trend and what is gone. `earlier` is oldest first and all of this campaign.
+void compare(CampaignReport& report, const std::vector<PastCampaign>& earlier);
+
+}  // namespace faultline::campaign

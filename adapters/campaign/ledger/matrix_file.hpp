@@ -1,0 +1,49 @@
+// The TOML of a campaign as it stands in the file: tables and lists with their places, checked against the table of options, not yet
+// multiplied. matrix.hpp describes the keys. Pure; private to this folder.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "matrix.hpp"
+
+namespace faultline::campaign {
+
+struct Item {
+  std::string text;
+  Place place;
+};
+
+using Lists = std::vector<std::pair<std::string, std::vector<Item>>>;  // option -> what it may be
+
+// [matrix] or [[canary]].
+struct Block {
+  Place place;
+  std::string canary;  // its name; empty: a matrix
+  std::vector<Item> expect, targets, workloads, mixes;
+  std::vector<std::uint64_t> seeds;
+  std::vector<std::pair<std::string, Item>> fixed;
+  Lists lists, swarm;
+};
+
+struct Problem {
+  Place place;
+  std::string text;
+};
+
+struct MatrixFile {
+  Matrix matrix;  // without cells and runs
+  std::vector<Block> blocks;
+  std::vector<Problem> problems;
+};
+
+MatrixFile read_matrix_file(std::string_view path, std::string_view bytes);
+
+// Why this option cannot have this text for that target; empty: it can.
+std::string why_not_for(const Subject& target, std::string_view option, std::string_view text);
+
+}  // namespace faultline::campaign

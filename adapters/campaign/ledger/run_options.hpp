@@ -1,0 +1,21 @@
+// What a campaign takes from the command line: its file names options of `run` and `sim`, and each of its runs is such a
+// command. These are tables and conversions of text, and no parsed settings.
+#pragma once
+
+#include "adapters/cli/options/catalogue.hpp"
+#include "adapters/cli/options/options.hpp"
+#include "adapters/cli/options/units.hpp"
+
+namespace faultline::campaign {
+
+using cli::find_option;
+using cli::find_verb;
+using cli::OptionKind;
+using cli::OptionSpec;
+using cli::parse_rate;
+using cli::parse_size;
+using cli::target_facts;
+using cli::VerbSpec;
+using cli::why_not;
+
+}  // namespace faultline::campaign

@@ -1,0 +1,53 @@
+// From the results in one or many folders to the pages of a campaign: the same code for `campaign`, for one shard, and for `merge`.
+#pragma once
+
+#include <faultline/campaign_report.hpp>
+#include <faultline/result.hpp>
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "engine.hpp"
+#include "folder.hpp"
+#include "ledger/earlier.hpp"
+#include "ledger/matrix.hpp"
+#include "ledger/shard.hpp"
+
+namespace faultline::campaign {
+
+// Earlier campaigns of this name, oldest first; files that are none are passed over, and named in a note if `console` is given.
+std::vector<PastCampaign> read_past_campaigns(const std::filesystem::path& folder, const std::string& campaign,
+                                              Progress* console);
+Pace pace_of(const std::vector<PastCampaign>& earlier);
+
+struct Part {
+  std::filesystem::path folder;
+  ResultsIndex results;
+};
+
+struct CampaignPages {
+  std::filesystem::path out;
+  std::string history;  // folder of campaigns; empty: none
+  Shard shard;
+  bool going_on = false;  // it is not the last time that they are written; the history gets no file yet
+  bool interrupted = false;
+  std::string stopped;
+  std::vector<Record> proved;  // failures that are not in the results yet, in order of the matrix
+};
+
+// One line of one part. Runs that several parts have done count once; bad input: they differ in what must be the same.
+struct Placed {
+  std::size_t part = 0;
+  ResultsIndex::Entry entry;
+};
+Result<std::vector<Placed>> in_order(const Matrix& matrix, const std::vector<Part>& parts);
+
+// index.html, campaign.json, junit.xml, summary.md, annotations.txt; and, of a whole campaign that was not interrupted, its file in the history.
+Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vector<Part>& parts,
+                                            const CampaignPages& pages, Progress& console);
+
+// That of the campaign's verdict; of a clean one whose pages could not all be written that of a failed harness.
+int final_exit_code(const CampaignReport& report);
+
+}  // namespace faultline::campaign

@@ -1,0 +1,42 @@
+#include "print.hpp"
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "adapters/campaign/pages.hpp"
+
+namespace faultline::cli {
+
+void print_campaign(const CampaignReport& report, const std::filesystem::path& out, Console& console) {
+  console.summary(render_campaign_markdown(report));
+  if (!console.json()) {
+    console.result(render_campaign_terminal(report, console.style().utf8) +
+                   fmt::format("report: {}\n", (out / "index.html").string()));
+    return;
+  }
+  const CampaignCounts counts = campaign_counts(report);
+  nlohmann::ordered_json object{{"schema", 1},
+                                {"verdict", campaign_verdict(report)},
+                                {"exit_code", campaign::final_exit_code(report)},
+                                {"reason", campaign_headline(report) + ": " + campaign_sentence(report)},
+                                {"campaign", report.name},
+                                {"directory", out.string()},
+                                {"runs", counts.runs},
+                                {"done", counts.done},
+                                {"valid", counts.valid},
+                                {"violated", counts.violated},
+                                {"known", counts.known},
+                                {"unknown", counts.unknown},
+                                {"broken", counts.broken},
+                                {"canaries_missed", counts.canaries_missed},
+                                {"new", counts.fresh},
+                                {"gone", report.gone.size()},
+                                {"seconds", report.seconds}};
+  if (!report.unwritten.empty()) object["unwritten"] = report.unwritten;
+  object["findings"] = nlohmann::ordered_json::array();
+  for (const CampaignFinding& f : report.findings)
+    object["findings"].push_back({{"id", f.id}, {"class", f.anomaly}, {"repro", f.repro}});
+  console.result(object.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
+}
+
+}  // namespace faultline::cli

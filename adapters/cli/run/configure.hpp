@@ -1,0 +1,16 @@
+// From the settings of `run` to a RunConfig: the one place where options, description and inventory are resolved.
+#pragma once
+
+#include "adapters/runner/run_config.hpp"
+#include "console.hpp"
+#include "options/settings.hpp"
+
+namespace faultline::cli {
+
+// Reads description and inventory, and fills in the defaults that depend on them. `schedule`: the faults of the run; null:
+// they are drawn. The console outlives the configuration. REQUIRES: a seed is given.
+Result<runner::RunConfig> configure_run(Settings settings, const Schedule* schedule, Console& console);
+// What the run.toml of an earlier run says by itself: enough to check its history again, not to repeat it.
+runner::RunConfig recorded_config(const Settings& settings);
+
+}  // namespace faultline::cli

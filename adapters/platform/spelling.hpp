@@ -1,0 +1,31 @@
+// How commands are spelled that a person is told: with the program as it was called, and paths that mean the same in every folder.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <string_view>
+
+namespace faultline::inline platform {
+
+// Told once, by main, with its first word. What the launcher or the process that started this one says of itself comes first: it is what
+// the user typed.
+void remember_call(const char* program);
+// "faultline", "./faultline"; as a word of the shell.
+std::string called_as();
+
+// As a word of the shell. Not through runs/latest, which means another run tomorrow.
+std::string whole_path(const std::filesystem::path& file);
+// "./faultline replay /home/ann/runs/latest"
+std::string command_on(std::string_view verb, const std::filesystem::path& file);
+
+// As one word of a shell command: in single quotes unless it is plain.
+std::string shell_word(std::string_view text);
+
+// Controls spelled out, backslashes as they are: for sentences in which values are quoted already.
+std::string harmless_line(std::string_view text);
+
+// "1.8 GiB"
+std::string bytes_text(std::uint64_t bytes);
+
+}  // namespace faultline::inline platform

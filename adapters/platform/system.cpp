@@ -1,0 +1,154 @@
+#include "system.hpp"
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <charconv>
+#include <cstring>
+#include <ctime>
+#include <fstream>
+#include <random>
+#include <thread>
+
+#include "memory_left.hpp"
+#include "version.hpp"
+
+namespace faultline::inline platform {
+
+namespace {
+
+std::string formatted_utc(const char* format, std::time_t time) {
+  std::tm parts{};
+  gmtime_r(&time, &parts);
+  std::array<char, 64> buffer{};
+  std::strftime(buffer.data(), buffer.size(), format, &parts);
+  return buffer.data();
+}
+
+std::atomic<int> interrupt_count{0};
+std::array<char, 4096> last_words{};
+std::atomic<std::size_t> last_words_size{0};
+
+extern "C" void on_interrupt(int) {
+  constexpr int leave_at_once = 3;
+  if (interrupt_count.fetch_add(1) + 1 < leave_at_once) return;
+  const std::size_t size = last_words_size.load();
+  [[maybe_unused]] const auto written = ::write(STDERR_FILENO, last_words.data(), size);
+  ::_exit(130);
+}
+
+}  // namespace
+
+std::string utc_text(std::int64_t seconds) { return formatted_utc("%Y-%m-%d %H:%M:%S UTC", seconds); }
+std::string utc_text() { return utc_text(std::time(nullptr)); }
+std::string utc_compact() { return formatted_utc("%Y%m%dT%H%M%SZ", std::time(nullptr)); }
+
+std::uint64_t peak_rss_bytes() {
+  rusage usage{};
+  getrusage(RUSAGE_SELF, &usage);
+#if defined(__APPLE__)
+  return static_cast<std::uint64_t>(usage.ru_maxrss);
+#else
+  return static_cast<std::uint64_t>(usage.ru_maxrss) * 1024;
+#endif
+}
+
+// Asked thousands of times while a long history is read. The file holds "total resident ...", in pages.
+std::uint64_t rss_now() {
+  char text[128];
+  const int file = ::open("/proc/self/statm", O_RDONLY | O_CLOEXEC);
+  if (file < 0) return peak_rss_bytes();
+  const ssize_t size = ::read(file, text, sizeof text);
+  ::close(file);
+  std::string_view second(text, size < 0 ? 0 : static_cast<std::size_t>(size));
+  second.remove_prefix(std::min(second.find(' '), second.size() - 1) + 1);
+  std::uint64_t resident = 0;
+  std::from_chars(second.data(), second.data() + second.size(), resident);
+  return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+std::uint64_t default_memory_limit() {
+  constexpr std::uint64_t usual = 4ULL << 30;  // where nobody tells
+  const std::uint64_t left = memory_left();
+  return (left == UINT64_MAX ? usual : left) / 2;
+}
+
+unsigned core_count() { return std::max(1U, std::thread::hardware_concurrency()); }
+
+std::uint64_t random_seed() {
+  std::random_device device;
+  return device();  // 32 bits: short enough to type
+}
+
+std::map<std::string, std::string> tool_versions() {
+  return {{"version", FAULTLINE_VERSION}, {"commit", FAULTLINE_COMMIT}, {"compiler", FAULTLINE_COMPILER}};
+}
+
+Result<void> write_file(const std::filesystem::path& path, const std::function<void(const Sink&)>& produce) {
+  // A pipe or a device is written to as it is; in its place a file would do harm.
+  std::error_code ignored;
+  const auto kind = std::filesystem::status(path, ignored).type();
+  const bool in_place = kind != std::filesystem::file_type::regular && kind != std::filesystem::file_type::not_found &&
+                        kind != std::filesystem::file_type::none;
+  const std::string temporary = in_place ? path.string() : fmt::format("{}.{}.part", path.string(), ::getpid());
+  const auto failed = [&](const char* what) {
+    const Error error = Error::environment(fmt::format("{}: cannot {}: {}", path.string(), what, std::strerror(errno)),
+                                           "check that the folder exists, is writable and has room");
+    if (!in_place) ::unlink(temporary.c_str());
+    return error;
+  };
+  const int file = ::open(temporary.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+  if (file < 0) return failed("create it");
+  int problem = 0;
+  produce([&](std::string_view bytes) {
+    while (!bytes.empty() && problem == 0) {
+      const ssize_t written = ::write(file, bytes.data(), bytes.size());
+      if (written >= 0) {
+        bytes.remove_prefix(static_cast<std::size_t>(written));
+      } else if (errno != EINTR) {
+        problem = errno;
+      }
+    }
+  });
+  if (::close(file) != 0 && problem == 0) problem = errno;
+  if (problem != 0) {
+    errno = problem;
+    return failed("write it");
+  }
+  if (!in_place && ::rename(temporary.c_str(), path.c_str()) != 0) return failed("put it in place");
+  return {};
+}
+
+Result<void> write_file(const std::filesystem::path& path, std::string_view bytes) {
+  return write_file(path, [bytes](const Sink& sink) { sink(bytes); });
+}
+
+void install_signal_handlers() {
+  struct sigaction action{};
+  action.sa_handler = on_interrupt;
+  sigemptyset(&action.sa_mask);
+  sigaction(SIGINT, &action, nullptr);
+  sigaction(SIGTERM, &action, nullptr);
+  action.sa_handler = SIG_IGN;
+  sigaction(SIGPIPE, &action, nullptr);
+}
+
+int interrupts() { return interrupt_count.load(); }
+
+void set_leftovers_notice(std::string_view notice) {
+  const std::size_t size = std::min(notice.size(), last_words.size());
+  last_words_size = 0;
+  std::copy_n(notice.begin(), size, last_words.begin());
+  last_words_size = size;
+}
+
+}  // namespace faultline::inline platform

@@ -1,0 +1,241 @@
+#include "live_run.hpp"
+
+#include <faultline/formats.hpp>
+#include <faultline/journal.hpp>
+#include <faultline/live/live_world.hpp>
+#include <faultline/story.hpp>
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "history/base/phrases.hpp"
+#include "marks.hpp"
+#include "online_watch.hpp"
+#include "record/node_logs.hpp"
+#include "refusals.hpp"
+#include "targets.hpp"
+
+namespace faultline::runner {
+namespace {
+
+class LiveRun {
+ public:
+  LiveRun(const RunConfig& config, const RunPlan& plan, live::Target& target, const RunDirectory& directory,
+          Progress& console, ProgressFile& progress)
+      : config_(config), plan_(plan), target_(target), directory_(directory), console_(console), progress_(progress) {}
+
+  // The history as far as it goes; the failure says what cut it short.
+  Result<RunResult> go() {
+    console_.phase("setup");
+    target_.supervise(config_.system.recovery_limit);
+    if (auto ready = set_up_unless_interrupted(target_, config_.system); !ready) return ready.error();
+    if (auto possible = refuse_unavailable(target_, config_.faults.packages, console_); !possible)
+      return possible.error();
+    if (config_.system.is_running()) {
+      console_.note(fmt::format("up to {} operations a second, on keys under {} alone, which are removed in the end{}",
+                                config_.rate, target_.describe().at("key prefix"),
+                                config_.system.is_described ? " if the client knows `delete`" : ""));
+    }
+    const auto recovery = plan_recovery();
+    if (!recovery) return recovery.error();
+    auto world = open_world(plan_.events);
+    if (!world) return world.error();
+    if (auto noted = write_run_clock(directory_.path(), run_clock(world.value()->now())); !noted) return noted.error();
+    auto journal = Journal::open(directory_.file("history.jsonl").string());
+    if (!journal) return journal.error();
+    live::LiveWorld& live = *world.value();
+    if (config_.check.is_online) {
+      auto watch = OnlineWatch::start(config_.workload.model, {.memory_limit = config_.check.memory_limit / 4});
+      if (!watch) return watch.error();
+      watch_ = std::move(watch).value();
+    }
+    if (plan_.events) {
+      if (auto watched = target_.events()->watch(plan_.events); !watched) return watched.error();
+    }
+    RunResult result = run(plan(recovery.value()), live, options(live, journal.value()));
+    if (auto noted = note_last_events(result, live, journal.value()); !noted && !result.failure)
+      result.failure = noted.error();
+    for (const std::uint64_t missed : plan_.events ? plan_.events->missed() : std::vector<std::uint64_t>())
+      console_.note(fmt::format("decision {} was not performed: what it waits for did not happen", missed));
+    if (auto flushed = journal.value().flush(live.now()); !flushed && !result.failure) result.failure = flushed.error();
+    if (!lost_) lost_ = target_.lost();
+    if (lost_) result.failure = lost_;
+    if (watch_) {
+      online_ = watch_->stop();
+      if (told_ > 0 && !config_.check.keeps_going) online_->stopped = result.main_ended;
+    }
+    return result;
+  }
+
+  // Of a run that was watched.
+  [[nodiscard]] const std::optional<OnlineInfo>& online() const { return online_; }
+
+ private:
+  Result<std::unique_ptr<live::LiveWorld>> open_world(std::shared_ptr<live::EventBoard> events) {
+    return live::LiveWorld::open(target_, {.concurrency = config_.concurrency,
+                                           .seed = config_.seed,
+                                           .operation_limit = config_.operation_timeout * 3,
+                                           .events = std::move(events),
+                                           .nemesis_limit = std::chrono::seconds(1)});
+  }
+
+  // Probes the cluster before the run's clock starts, in a world of its own.
+  Result<RecoveryPlan> plan_recovery() {
+    auto world = open_world(nullptr);
+    if (!world) return world.error();
+    RecoveryPlan recovery{.workload = config_.workload,
+                          .nodes = target_.nodes(),
+                          .limit = config_.system.recovery_limit,
+                          .is_durable = !config_.system.description || config_.system.description->is_durable};
+    const auto stop = [this] { return interrupts() > 0 || target_.lost() ? Stop::abandon : Stop::no; };
+    recovery.before = probe_service(recovery, *world.value(),
+                                    {.concurrency = static_cast<Worker>(config_.concurrency), .stop = stop});
+    return recovery;
+  }
+
+  // What the target has observed since the last call, as notes.
+  std::vector<Event> take_events(Instant now) {
+    std::vector<Event> notes;
+    for (const SystemEvent& event : target_.take_events(now)) {
+      notes.push_back(to_note(event));
+      notes.back().time = now;
+      has_finding_ = has_finding_ || (event.excuse.empty() && event.kind != SystemEvent::Kind::inconclusive);
+      if (event.excuse.empty() && event.kind == SystemEvent::Kind::exited)
+        console_.note(escape_controls(join(event.nodes, ", ") + " ended without being asked to: " + event.what));
+    }
+    return notes;
+  }
+
+  // A daemon may have ended since the loop last asked.
+  Result<void> note_last_events(RunResult& result, const World& world, Journal& journal) {
+    if (!result.failure && !lost_ && interrupts() == 0) target_.observe_now();
+    for (const Event& note : take_events(world.now())) {
+      if (auto appended = result.history.append(note); !appended) return appended.error();
+      if (auto written = journal.append(note, note.time); !written) return written;
+    }
+    return {};
+  }
+
+  Plan plan(const RecoveryPlan& recovery) {
+    Plan plan{.main = config_.faults.packages.empty() ? on_clients(plan_.workload.clients)
+                                                      : by_role(plan_.workload.clients, plan_.faults.faults)};
+    if (!config_.faults.packages.empty()) plan.heal = plan_.faults.heal;
+    plan.final = final_reads_for(plan_.workload, config_.check.consistency);
+    plan.recovery = recovery;
+    return plan;
+  }
+
+  RunOptions options(live::LiveWorld& world, Journal& journal) {
+    RunOptions options{.concurrency = static_cast<Worker>(config_.concurrency),
+                       .seed = config_.seed,
+                       .time_limit = config_.time_limit,
+                       .operation_timeout = config_.operation_timeout};
+    options.drain_limit = options.operation_timeout * 3 + std::chrono::seconds(1);
+    // The target bounds its own wait for the nodes, and reports those that do not come back.
+    options.heal_limit = std::chrono::minutes(2) + 4 * config_.system.recovery_limit;
+    options.on_phase = [this](Phase phase) {
+      // Nobody performs decisions any more: nothing need wait for them.
+      if (phase != Phase::main && plan_.events) plan_.events->close();
+      console_.phase(to_string(phase));
+      progress_.phase(to_string(phase));
+    };
+    options.on_event = [this, &world, &journal](const Event& event) {
+      completed_ += event.process >= 0 && event.type != EventType::invoke;
+      if (event.process < 0) follow_fault(event);
+      const Instant now = world.now();
+      if (event.process < 0 || now >= next_progress_) show_progress(now);
+      progress_.record(event);
+      if (watch_) watch_->record(event, now);
+      return journal.append(event, now);
+    };
+    auto marks = config_.faults.marks.empty() ? std::nullopt : std::optional(Marks(config_.faults.marks));
+    options.notes = [this, &world, marks = std::move(marks)]() mutable {
+      std::vector<Event> notes = take_events(world.now());
+      if (marks) std::ranges::move(marks->take(world.now()), std::back_inserter(notes));
+      return notes;
+    };
+    // Also the place that is polled while nothing completes: what was recorded reaches the disk within a second even then.
+    options.stop = [this, &world, &journal, interrupted = std::optional<Instant>()]() mutable {
+      if (!journal.flush_if_due(world.now())) return Stop::finish;  // go() names the failure, by flushing once more
+      progress_.tick(world.now(), watch_ ? std::optional(watch_->violations()) : std::nullopt);
+      // It heals and waits for what is outstanding, but not for long; what is not healed by then is torn down. One that came before this
+      // counts as well.
+      if (interrupts() > 0 && !interrupted) interrupted = world.now();
+      if (interrupted) {
+        const bool is_patient = interrupts() == 1 && world.now() - *interrupted < std::chrono::seconds(2);
+        return is_patient ? Stop::finish : Stop::abandon;
+      }
+      if (!lost_) lost_ = target_.lost();
+      if (lost_) return Stop::abandon;  // healing what is left is done by the teardown
+      return ask_watch(world.now());
+    };
+    return options;
+  }
+
+  // Making the line costs a tenth of what a quick operation does, so it is not made for each.
+  void show_progress(Instant now) {
+    next_progress_ = now + std::chrono::milliseconds(10);
+    console_.progress(fmt::format("{} / {}  {} operations{}", to_text(now.time_since_epoch()),
+                                  to_text(config_.time_limit), completed_, faults_text_));
+  }
+
+  void follow_fault(const Event& note) {
+    console_.log(fmt::format("{} {}", note.f, to_json(note.value)));
+    if (note.type == EventType::invoke) return;
+    std::vector<Value::Entry> fields;
+    for (const char* name : {"kind", "nodes", "grudge", "parameters"}) fields.emplace_back(name, note.value.get(name));
+    const auto read = fault_from_value(Value::map(std::move(fields)));
+    const Fault fault = read ? read.value() : Fault();
+    if (note.f.starts_with("start-") && read && note.error().is_null()) faults_on_.push_back(fault);
+    std::erase_if(faults_on_, [&](const Fault& on) {
+      return note.f == "heal-all" || (note.f.starts_with("stop-") && on == fault);
+    });
+    faults_text_.clear();
+    for (const Fault& on : faults_on_) faults_text_ += (faults_text_.empty() ? "  " : "; ") + sentence(on);
+  }
+
+  Stop ask_watch(Instant now) {
+    if (!watch_) return Stop::no;
+    watch_->tick(now);
+    const bool goes_on = config_.check.keeps_going;
+    for (; told_ < watch_->violations() && (goes_on || told_ == 0); ++told_) {
+      const OnlineFinding found = watch_->violation(told_);
+      const bool worded = found.key.is_string() || found.key.is_keyword();
+      const std::string key = escape_controls(worded ? std::string(found.key.as_text()) : found.key.to_string());
+      console_.note(fmt::format("violation found at {}: no order explains {}events up to {} ({}); {}",
+                                to_text(found.found.time_since_epoch()),
+                                found.key.is_null() ? "" : "key " + key + "'s ", found.event,
+                                to_text(found.time.time_since_epoch()), goes_on ? "going on" : "stopping"));
+    }
+    return (told_ == 0 && !has_finding_) || goes_on ? Stop::no : Stop::settle;
+  }
+
+  const RunConfig& config_;
+  const RunPlan& plan_;
+  live::Target& target_;
+  const RunDirectory& directory_;
+  Progress& console_;
+  ProgressFile& progress_;
+  std::uint64_t completed_ = 0;
+  Instant next_progress_{};
+  std::vector<Fault> faults_on_;
+  std::string faults_text_;
+  std::unique_ptr<OnlineWatch> watch_;
+  std::size_t told_ = 0;       // violations of the watch
+  bool has_finding_ = false;   // of the nodes
+  std::optional<Error> lost_;  // a machine
+  std::optional<OnlineInfo> online_;
+};
+
+}  // namespace
+
+LiveRecord run_live(const RunConfig& config, const RunPlan& plan, live::Target& target, const RunDirectory& directory,
+                    Progress& console, ProgressFile& progress) {
+  LiveRun live(config, plan, target, directory, console, progress);
+  auto result = live.go();
+  return {.result = std::move(result), .online = live.online()};
+}
+
+}  // namespace faultline::runner

@@ -1,0 +1,188 @@
+#include "conclude.hpp"
+
+#include <faultline/analyses.hpp>
+#include <faultline/effects.hpp>
+#include <faultline/formats.hpp>
+#include <faultline/short_run.hpp>
+#include <faultline/tested.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/platform/read_file.hpp"
+#include "node_logs.hpp"
+#include "online_watch.hpp"
+#include "results/judge.hpp"
+#include "results/run_files.hpp"
+#include "run_info.hpp"
+
+namespace faultline::runner {
+
+namespace {
+
+// What only the run itself knew: versions, when it began, what was seen meanwhile, how it ended. A run that was killed has left less; that
+// is no error.
+struct Remembered {
+  std::map<std::string, std::string> versions;
+  std::string utc;
+  std::string failure;
+  bool cut_short = false;
+  std::optional<OnlineInfo> online;
+};
+
+std::string text_in(const Value& object, std::string_view field) {
+  const Value& value = object.get(field);
+  return value.is_string() ? std::string(value.as_text()) : std::string();
+}
+
+std::size_t count_in(const Value& object, std::string_view field) {
+  const Value& value = object.get(field);
+  return value.is_integer() && value.as_integer() > 0 ? static_cast<std::size_t>(value.as_integer()) : 0;
+}
+
+Instant instant_in(const Value& object, std::string_view field) {
+  const Value& value = object.get(field);
+  return value.is_integer() ? Instant(Duration(value.as_integer())) : no_time;
+}
+
+std::optional<OnlineInfo> online_in(const Value& verdict) {
+  const Value& seen = verdict.get("online");
+  if (!seen.is_map()) return std::nullopt;
+  OnlineInfo online{.stopped = instant_in(seen, "stopped"),
+                    .keys = count_in(seen, "keys"),
+                    .keys_relaxed = count_in(seen, "keys_relaxed"),
+                    .keys_given_up = count_in(seen, "keys_given_up"),
+                    .reason = text_in(seen, "reason")};
+  if (!seen.get("violations").is_list()) return online;
+  for (const Value& found : seen.get("violations").as_list()) {
+    online.violations.push_back({.key = found.get("key"),
+                                 .event = static_cast<EventIndex>(count_in(found, "event")),
+                                 .time = instant_in(found, "time"),
+                                 .found = instant_in(found, "found")});
+  }
+  return online;
+}
+
+Remembered remembered(const RunDirectory& directory) {
+  Remembered found{.versions = {}, .utc = {}, .failure = {}, .cut_short = true, .online = {}};
+  const auto text = read_file(directory.file("verdict.json"));
+  if (!text) return found;
+  const auto parsed = parse_json(text.value());
+  if (!parsed || !parsed.value().is_map()) return found;
+  const Value& verdict = parsed.value();
+  const RunOutcome outcome = read_outcome(text.value());
+  found.cut_short = outcome.is_interrupted;
+  found.utc = text_in(verdict, "utc");
+  // Files that were missing are written anew, so that error is not remembered.
+  if (text_in(verdict, "ending") == "harness-failure") found.failure = outcome.harness_error;
+  found.online = online_in(verdict);
+  if (const Value& versions = verdict.get("versions"); versions.is_map()) {
+    for (const auto& [name, version] : versions.as_map()) {
+      if (name.is_string() && version.is_string())
+        found.versions[std::string(name.as_text())] = std::string(version.as_text());
+    }
+  }
+  return found;
+}
+
+void compare_with_online(ReportInput& input, Progress& console) {
+  if (std::string defect = disagreement(*input.online, *input.verdict); !defect.empty()) {
+    console.error(defect);
+    input.ending = Ending::harness_failure;
+    input.failure = std::move(defect);
+  } else if (!input.online->violations.empty() && input.verdict->kind != VerdictKind::invalid) {
+    console.note(
+        "the online check proved a violation that the check after the run could not confirm within its limits");
+  }
+}
+
+// The analysis `model`. Sets the verdict and the ending, and returns the certificate.
+std::optional<Certificate> check_history(const RunConfig& config, ReportInput& input, bool was_interrupted,
+                                         Progress& console, ProgressFile* progress) {
+  const CheckConfig& check = config.check;
+  const bool broke = input.ending == Ending::harness_failure;
+  Limits limits{.time = check.time_limit, .memory = check.memory_limit, .threads = check.threads, .since = {}};
+  // After an interrupt the user does not want to wait; `faultline report` checks with all its time.
+  constexpr Duration patience = std::chrono::seconds(1);
+  if (interrupts() > 0) limits.time = std::min(limits.time.value_or(patience), patience);
+  if (progress != nullptr) {
+    progress->phase("check");
+    limits.on_progress = [progress](const CheckProgress& now) { progress->checked(now); };
+  }
+  auto judged = judge(*input.history, std::string(config.workload.model), {.consistency = check.consistency}, limits,
+                      true, console);
+  if (!judged) {
+    if (!broke) input.failure = in_one_sentence(judged.error());
+    input.ending = Ending::harness_failure;
+    return std::nullopt;
+  }
+  if (!check.consistency.empty()) input.model_options = "--consistency " + check.consistency;
+  input.verdict = std::move(judged.value().verdict);
+  if (config.is_deterministic) input.story = story_of_run(*input.history, *input.verdict);
+  input.certificate_verified = judged.value().certificate_verified;
+  input.time_limit = limits.time;
+  input.memory_limit = limits.memory;
+  if (!broke) input.ending = was_interrupted || interrupts() > 0 ? Ending::interrupted : Ending::judged;
+  if (input.online) compare_with_online(input, console);
+  return std::move(judged.value().certificate);
+}
+
+// Written again after the check; only what is missing then counts.
+void write_unchecked(const RunDirectory& directory, ReportInput& input, Progress& console) {
+  input.vacuous = vacuous(*input.history, input.run->nemesis);
+  if (const std::string few = hardly_answered(*input.history); !few.empty())
+    input.hardly_answered = fmt::format("{} ({})", few, causes_of_failure(*input.history));
+  input.ending = Ending::not_checked_yet;
+  describe_tool(input);
+  if (auto written = write_run_files(directory.path(), input, std::nullopt); !written)
+    console.note(written.error().to_string());
+}
+
+}  // namespace
+
+std::string in_one_sentence(const Error& error) {
+  return error.remedy.empty() ? error.message : error.message + "; " + error.remedy;
+}
+
+FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory, std::unique_ptr<const History> history,
+                         ReportInput input, Progress& console, ProgressFile* progress) {
+  input.history = history.get();
+  const bool broke = input.ending == Ending::harness_failure;
+  const bool is_abandoned = !broke && interrupts() > 1;
+  const bool was_interrupted = interrupts() > 0 || input.ending == Ending::interrupted;
+  const auto schedule = to_json(to_value(schedule_to_repeat(*history, config.seed))) + "\n";
+  keep_or_tell(write_file(directory.file("schedule.json"), schedule), input, console);
+  input.observed = observed_findings(*history, analyses_of(config.workload));
+  if (!broke) write_unchecked(directory, input, console);
+  if (is_abandoned) input.ending = Ending::interrupted;
+  const auto certificate =
+      is_abandoned ? std::nullopt : check_history(config, input, was_interrupted, console, progress);
+  describe_tool(input);
+  // If a file could not be written, the verdict on the disk says so, too.
+  if (!keep_or_tell(write_run_files(directory.path(), input, certificate), input, console))
+    (void)write_file(directory.file("verdict.json"), render_verdict_json(input)).ok();
+  return {.outcome = outcome_of(input), .history = std::move(history), .report = std::move(input)};
+}
+
+Result<FinishedRun> conclude_recorded(const RunConfig& config, const RunDirectory& directory, Progress& console,
+                                      const std::map<std::string, std::string>& of_guest) {
+  const std::string path = directory.file("history.jsonl").string();
+  auto read = read_history_file(path, {.format = Format::jsonl});
+  if (!read) return read.error();
+  for (const Remark& remark : read.value().remarks) console.note(fmt::format("{}: {}", path, remark.text));
+  auto history = std::make_unique<const History>(std::move(read.value().history));
+  const Remembered past = remembered(directory);
+  ReportInput input{.source = path, .utc = of_guest.empty() ? past.utc : utc_text()};
+  const auto clock = read_run_clock(directory.path());
+  if (input.utc.empty() && clock) input.utc = utc_text(clock->began / 1'000'000'000);
+  input.run = run_info(directory.path(), config, *history, past.versions);
+  input.run->versions.insert(of_guest.begin(), of_guest.end());
+  input.online = past.online;
+  if (past.cut_short) input.ending = Ending::interrupted;
+  if (!past.failure.empty()) {
+    input.ending = Ending::harness_failure;
+    input.failure = past.failure;
+  }
+  return conclude_run(config, directory, std::move(history), std::move(input), console);
+}
+
+}  // namespace faultline::runner

@@ -1,0 +1,128 @@
+#include "refusals.hpp"
+
+#include <faultline/live/local_cluster.hpp>
+#include <faultline/nemesis.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "history/base/phrases.hpp"
+#include "targets.hpp"
+
+namespace faultline::runner {
+
+namespace {
+
+// What a package draws has many forms; some of them show whether the target can take all of them, a part, or none.
+struct Answer {
+  static constexpr int asked = 50;
+  int refused = 0;
+  std::optional<Error> reason;
+  [[nodiscard]] bool is_no() const { return refused == asked; }
+};
+
+Answer ask(live::Target& target, const Package& package) {
+  Answer answer;
+  Rng rng(0);
+  for (int drawn = 0; drawn < Answer::asked; ++drawn) {
+    const auto supported = target.faults().supports(package.draw({}, rng));
+    if (supported) continue;
+    ++answer.refused;
+    answer.reason = supported.error();
+  }
+  return answer;
+}
+
+bool is_between_nodes(const Fault& fault) {
+  const bool cuts_clients_alone = fault.parameters.get("clients").is_map() && fault.parameters.get("shape").is_null();
+  return (fault.kind == "partition" && !cuts_clients_alone) || live::is_traffic_fault(fault.kind);
+}
+
+Error one_node(std::string_view what) {
+  return Error::bad_input(fmt::format("{}: there is one node, and nobody to cut it off from", what),
+                          "ask for more --nodes, or leave it out");
+}
+
+Result<void> refuse_package(const SystemConfig& system, live::Target& target, const std::string& name) {
+  const auto package = find_package(name);
+  if (!package) return {};
+  const std::string what = "--nemesis " + name;
+  if (system.nodes == 1 && is_between_nodes({.kind = std::string(package.value()->kind)})) return one_node(what);
+  const Answer answer = ask(target, *package.value());
+  // What the machine lacks is said when it was tried.
+  if (!answer.is_no() || answer.reason->kind != ErrorKind::bad_input) return {};
+  return Error::bad_input(fmt::format("{}: {}", what, answer.reason->message), answer.reason->remedy);
+}
+
+// All kinds that it cannot take, with the first reason.
+Result<void> refuse_decisions(const SystemConfig& system, live::Target& target, const Schedule& schedule) {
+  std::vector<std::string> kinds;
+  std::optional<Error> reason;
+  for (const Decision& decision : schedule.decisions) {
+    if (system.nodes == 1 && is_between_nodes(decision.fault))
+      return one_node(fmt::format("decision {} ({})", decision.id, decision.fault.kind));
+    const auto supported = target.faults().supports(decision.fault);
+    if (supported || supported.error().kind != ErrorKind::bad_input) continue;
+    if (!reason) reason = supported.error();
+    if (std::find(kinds.begin(), kinds.end(), decision.fault.kind) == kinds.end()) kinds.push_back(decision.fault.kind);
+  }
+  if (!reason) return {};
+  return Error::bad_input(
+      fmt::format("this schedule cannot be performed live: it has {} ({})", join(kinds, ", "), reason->message),
+      reason->remedy);
+}
+
+Result<void> refuse_unseen(live::Target& target, const live::EventBoard& events) {
+  live::EventPort* const port = target.events();
+  for (const auto& [decision, trigger] : events.watched()) {
+    const Result<void> can =
+        port != nullptr ? port->can_watch(trigger)
+                        : Error::bad_input("this target tells of no events", "let the decision wait for a time");
+    if (can) continue;
+    return Error::bad_input(fmt::format("decision {} waits in vain: {}", decision, can.error().message),
+                            can.error().remedy);
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<void> refuse_impossible(const RunConfig& config) {
+  std::error_code ignored;
+  const auto target = make_target(config, std::filesystem::temp_directory_path(ignored));
+  if (!target) return target.error();
+  if (config.system.is_running()) return {};  // it takes no faults at all
+  const auto& schedule = config.faults.schedule;
+  if (schedule) {
+    if (auto seen = refuse_unseen(*target.value(), live::EventBoard(*schedule)); !seen) return seen;
+  }
+  if (config.system.remote) return {};  // other machines say it themselves
+  if (schedule) return refuse_decisions(config.system, *target.value(), *schedule);
+  for (const std::string& name : config.faults.packages) {
+    if (auto possible = refuse_package(config.system, *target.value(), name); !possible) return possible;
+  }
+  return {};
+}
+
+// Of a package of which the target takes a part, the rest fails in the run, and is shown so.
+Result<void> refuse_unavailable(live::Target& target, const std::vector<std::string>& nemesis, Progress& console) {
+  const auto unavailable = target.unavailable_faults();
+  for (const std::string& name : nemesis) {
+    const auto package = find_package(name);
+    const std::string kind(package ? package.value()->kind : std::string_view(name));
+    if (const auto found = unavailable.find(kind); found != unavailable.end()) {
+      return Error::environment(fmt::format("the fault '{}' cannot be used here: {}", name, found->second),
+                                "choose others with --nemesis; `faultline doctor` says what works");
+    }
+    if (!package) continue;
+    const Answer answer = ask(target, *package.value());
+    if (!answer.reason) continue;
+    const std::string text = fmt::format("--nemesis {}: {}", name, answer.reason->message);
+    if (answer.is_no()) return Error::environment(text, answer.reason->remedy);
+    console.note(fmt::format("{} ({} of {} such faults)", text, answer.refused, Answer::asked));
+  }
+  return {};
+}
+
+}  // namespace faultline::runner

@@ -1,0 +1,21 @@
+// What a target cannot take is refused, never skipped: what it never takes before anything starts, and what this place does not allow once
+// its nodes run.
+#pragma once
+
+#include <faultline/live/target.hpp>
+
+#include <string>
+#include <vector>
+
+#include "adapters/platform/progress.hpp"
+#include "run_config.hpp"
+
+namespace faultline::runner {
+
+// Bad input: a package, a decision or an event of the schedule. Starts nothing.
+Result<void> refuse_impossible(const RunConfig& config);
+
+// REQUIRES: the target is set up.
+Result<void> refuse_unavailable(live::Target& target, const std::vector<std::string>& nemesis, Progress& console);
+
+}  // namespace faultline::runner

@@ -1,0 +1,62 @@
+#include "judge.hpp"
+
+#include <faultline/consistency.hpp>
+#include <faultline/report.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/platform/memory_left.hpp"
+#include "adapters/platform/spelling.hpp"
+
+namespace faultline::runner {
+namespace {
+
+std::string progress_text(const CheckProgress& progress, const Limits& limits) {
+  return fmt::format("{}/{} keys  {:.1f}M states  {}/{}  {} valid {} invalid",
+                     progress.keys_valid + progress.keys_invalid + progress.keys_unknown, progress.keys_total,
+                     static_cast<double>(progress.configurations) / 1e6, bytes_text(rss_now()),
+                     bytes_text(limits.memory), progress.keys_valid, progress.keys_invalid);
+}
+
+Result<Judgement> judge_unguarded(const History& history, const std::string& model, CheckOptions options,
+                                  const Limits& limits, bool want_certificate, Progress& console) {
+  console.phase("check", fmt::format("{} operations, model {}", history.operation_count(), model));
+  options.threads = limits.threads;
+  options.certify = options.explain = true;  // without an order or a core there is nothing to verify
+  options.elapsed = [since = limits.since] { return since.elapsed(); };
+  options.cancelled = [before = interrupts()] { return interrupts() > before; };
+  if (limits.time) options.time_limit = *limits.time;
+  const std::uint64_t used = rss_now();
+  options.memory_limit = limits.memory > used ? limits.memory - used : 0;
+  options.progress = [&](const CheckProgress& progress) {
+    console.progress(progress_text(progress, limits));
+    if (limits.on_progress) limits.on_progress(progress);
+  };
+  auto checked = check_and_verify(history, model, options, want_certificate);
+  if (!checked) return checked;
+  for (const std::string& warning : checked.value().warnings) console.note(warning);
+  Verdict& verdict = checked.value().verdict;
+  name_lost_data(history, verdict);
+  if (verdict.kind == VerdictKind::invalid && has_weaker_levels(model))
+    verdict.still_holds = weaker_levels(history, model, options);
+  return checked;
+}
+
+}  // namespace
+
+Result<Judgement> judge(const History& history, const std::string& model, CheckOptions options, const Limits& limits,
+                        bool want_certificate, Progress& console) {
+  return within_memory(
+      [&] { return judge_unguarded(history, model, std::move(options), limits, want_certificate, console); },
+      [&]() -> Result<Judgement> {
+        Verdict verdict;
+        verdict.model = model;
+        verdict.engine = "none";
+        verdict.operations = history.operation_count();
+        verdict.unfinished = out_of_memory;
+        verdict.reason = fmt::format("The search stopped: {}.", out_of_memory);
+        return Judgement{.verdict = std::move(verdict)};
+      });
+}
+
+}  // namespace faultline::runner

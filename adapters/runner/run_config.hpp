@@ -1,0 +1,83 @@
+// RunConfig: everything that decides one live run, typed and resolved. The command line makes it once from options,
+// files and the environment; nothing below looks any of those up again. Plain data.
+#pragma once
+
+#include <faultline/live/cluster_target.hpp>
+#include <faultline/live/containers.hpp>
+#include <faultline/live/remote.hpp>
+#include <faultline/schedule.hpp>
+#include <faultline/systems/description.hpp>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace faultline::runner {
+
+// The system under test, and where its nodes are: on this machine, unless `access`, `containers` or `remote` says otherwise.
+struct SystemConfig {
+  std::string name;                      // in results
+  const live::TargetRow* row = nullptr;  // of a running cluster, the target whose protocol it speaks
+  bool is_described = false;             // also in the record of a run, whose description may be gone
+  std::optional<systems::Description> description;
+  live::EndpointsOptions access;  // with URLs: the cluster is running already
+  std::optional<live::containers::ContainerOptions> containers;
+  std::optional<live::remote::RemoteOptions> remote;
+  std::size_t nodes = 3;
+  live::NetworkKind network = live::NetworkKind::automatic;
+  std::string binary;                 // empty: the usual one
+  std::vector<std::string> upgrades;  // further versions of it
+  std::string reads, fsync = "always";
+  double max_clock_drift = 0.01;
+  Duration recovery_limit = std::chrono::seconds(30);
+
+  [[nodiscard]] bool is_running() const { return !access.urls.empty(); }
+};
+
+struct FaultConfig {
+  std::vector<std::string> packages;          // empty: no faults
+  std::optional<Schedule> schedule;           // performed instead of drawn faults; `packages` are then its own
+  std::map<std::string, Duration> intervals;  // by package
+  std::map<std::pair<std::string, std::string>, std::string> pinned;  // by package and parameter: its one value
+  bool uses_disk_images = false;                                      // for power faults, instead of supervised disks
+  live::PacketMechanism packets = live::PacketMechanism::automatic;
+  std::filesystem::path marks;  // the file in which the user notes faults of their own; empty: none
+
+  [[nodiscard]] bool has(std::string_view package) const { return std::ranges::count(packages, package) > 0; }
+};
+
+struct CheckConfig {
+  std::string consistency;             // empty: the strictest level of the model
+  std::optional<Duration> time_limit;  // of the check after the run
+  std::uint64_t memory_limit = 0;      // of the whole process
+  unsigned threads = 1;
+  bool is_online = false;    // also check during the run, and stop it at the first finding
+  bool keeps_going = false;  // online: run to the end
+};
+
+struct RunConfig {
+  SystemConfig system;
+  FaultConfig faults;
+  CheckConfig check;
+
+  WorkloadInfo workload;
+  std::uint64_t seed = 0;
+  std::size_t concurrency = 10, keys = 10;
+  double rate = 500;  // operations per second in all
+  Duration ttl = std::chrono::seconds(10);
+  Duration time_limit = std::chrono::seconds(30);  // of operations and faults
+  Duration operation_timeout = std::chrono::seconds(5);
+
+  bool is_deterministic = false;
+  std::filesystem::path out = "runs";  // where run directories go
+  // This configuration as a file: the run.toml that repeats the run, and the one that a deterministic guest runs.
+  std::string toml, guest_toml;
+};
+
+// The name of a given schedule's copy in the run directory, as `toml` has it.
+inline constexpr const char* given_schedule_file = "given-schedule.json";
+
+}  // namespace faultline::runner

@@ -1,0 +1,95 @@
+#include "run_plan.hpp"
+
+#include <faultline/consistency.hpp>
+#include <faultline/isolation.hpp>
+#include <faultline/short_run.hpp>
+
+#include "refusals.hpp"
+#include "targets.hpp"
+
+namespace faultline::runner {
+namespace {
+
+// How often a clock fault is about wall, mono or both. Our Raft never looks at the wall clock. etcd orders leases by one and ends them by
+// the other, so that only both together show it anything (etcd 3.4, lease/lessor.go).
+std::vector<std::uint64_t> clocks_of(const live::TargetFacts& facts) {
+  return facts.reads_wall_clock ? std::vector<std::uint64_t>{1, 0, 1} : std::vector<std::uint64_t>{0, 1, 1};
+}
+
+// The weights with which a question is always answered by this word.
+std::vector<std::uint64_t> only(const Package& package, std::string_view name, std::string_view word) {
+  std::vector<std::uint64_t> weights;
+  for (const Question& question : package.questions) {
+    if (question.name != name) continue;
+    for (const Choice& choice : question.choices) weights.push_back(choice.word == word ? 1 : 0);
+  }
+  return weights;
+}
+
+Result<Nemesis> drawn_faults(const RunConfig& config) {
+  NemesisOptions options{.seed = config.seed};
+  options.drawing.clients = config.concurrency;
+  options.drawing.versions = 1 + config.system.upgrades.size();
+  if (const auto& description = config.system.description) {
+    options.drawing.versions = std::max<std::size_t>(description->node.versions.size(), 1);
+    options.drawing.files = description->node.files;
+    options.drawing.only_files = !description->node.files.empty();
+  }
+  options.intervals.insert(config.faults.intervals.begin(), config.faults.intervals.end());
+  for (const auto& [parameter, word] : config.faults.pinned) {
+    if (const auto package = find_package(parameter.first))
+      options.tastes[parameter.first][parameter.second] = only(*package.value(), parameter.second, word);
+  }
+  // A file system that is shut down knows one way to lose what was not synced.
+  if (config.faults.uses_disk_images)
+    options.tastes["power"].try_emplace("disk", only(*find_package("power").value(), "disk", "lose_unsynced"));
+  if (config.faults.has("clock")) {
+    options.tastes["clock"].try_emplace("clock", clocks_of(config.system.row->facts));
+    if (config.system.reads == "lease") options.drawing.drift = config.system.max_clock_drift;
+  }
+  return make_nemesis(config.faults.packages, options, config.time_limit);
+}
+
+Result<Nemesis> scheduled_faults(const Schedule& schedule, const std::shared_ptr<live::EventBoard>& events) {
+  HasHappened happened;
+  if (events) happened = [events](std::uint64_t decision) { return events->when(decision); };
+  auto performed = replay(schedule, std::move(happened));
+  if (!performed) return performed.error();
+  return Nemesis{.faults = std::move(performed).value(), .heal = Invocation{"heal-all", {}, {}}};
+}
+
+std::shared_ptr<live::EventBoard> board_of(const Schedule& schedule) {
+  auto board = std::make_shared<live::EventBoard>(schedule);
+  return board->watched().empty() ? nullptr : board;
+}
+
+Result<void> check_level(const RunConfig& config) {
+  const std::string& level = config.check.consistency;
+  if (level.empty()) return {};
+  if (auto known = refuse_level(config.workload.model, level); !known) return known;
+  if (config.check.is_online && level != consistency_levels[0] && find_level(level) != &levels().front())
+    return Error::bad_input("--online judges the strictest level alone", "leave it out, or --consistency");
+  return {};
+}
+
+}  // namespace
+
+Result<RunPlan> plan_run(const RunConfig& config) {
+  if (auto checked = check_mechanisms(config); !checked) return checked.error();
+  auto workload = make_workload(config.workload.name, {.seed = config.seed,
+                                                       .keys = config.keys,
+                                                       .rate = config.rate,
+                                                       .readers = config.concurrency / 3,
+                                                       .ttl = config.ttl});
+  if (!workload) return workload.error();
+  if (auto checked = check_level(config); !checked) return checked.error();
+  if (auto possible = config.is_deterministic ? Result<void>() : refuse_impossible(config); !possible)
+    return possible.error();
+  const auto& schedule = config.faults.schedule;
+  const auto events = schedule ? board_of(*schedule) : nullptr;
+  auto faults = schedule ? scheduled_faults(*schedule, events) : drawn_faults(config);
+  if (!faults) return faults.error();
+  return RunPlan{.workload = std::move(workload).value(), .faults = std::move(faults).value(), .events = events};
+}
+
+}  // namespace faultline::runner

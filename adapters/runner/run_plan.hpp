@@ -1,0 +1,20 @@
+// RunPlan: the generators of one run, made from its configuration before anything starts.
+#pragma once
+
+#include <faultline/live/events.hpp>
+#include <faultline/nemesis.hpp>
+
+#include "run_config.hpp"
+
+namespace faultline::runner {
+
+struct RunPlan {
+  Workload workload;
+  Nemesis faults;
+  std::shared_ptr<live::EventBoard> events;  // that decisions wait for; null: none do
+};
+
+// Bad input: options out of range, a consistency level or a fault that the run cannot have.
+Result<RunPlan> plan_run(const RunConfig& config);
+
+}  // namespace faultline::runner

@@ -1,0 +1,128 @@
+#include "runner.hpp"
+
+#include <faultline/formats.hpp>
+#include <faultline/live/leftovers.hpp>
+#include <faultline/live/programs.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/deterministic/guest.hpp"
+#include "history/base/phrases.hpp"
+#include "live_run.hpp"
+#include "record/run_info.hpp"
+#include "targets.hpp"
+
+namespace faultline::runner {
+namespace {
+
+// What reaches out of the guest, or what its kernel lacks.
+Result<void> refuse_outside_guest(const RunConfig& config) {
+  const auto refuse = [](const std::string& what) {
+    return Error::bad_input("--deterministic cannot be used with " + what, "leave one of them out");
+  };
+  const std::pair<const char*, bool> outside[] = {{"endpoints", config.system.is_running()},
+                                                  {"inventory", config.system.remote.has_value()},
+                                                  {"mark", !config.faults.marks.empty()}};
+  for (const auto& [option, is_given] : outside) {
+    if (is_given) return refuse(fmt::format("--{}: nothing outside takes part in virtual time", option));
+  }
+  if (config.system.containers) return refuse("containers: the guest has no runtime for them");
+  if (config.faults.uses_disk_images) return refuse("images of disks: the guest has no block devices");
+  if (config.faults.packets == live::PacketMechanism::netem) return refuse("netem, which the guest lacks");
+  return {};
+}
+
+deterministic::GuestRun guest_run_of(const RunConfig& config, const RunDirectory& directory) {
+  const SystemConfig& system = config.system;
+  deterministic::GuestRun guest{.seed = config.seed, .toml = config.guest_toml, .inputs = system.upgrades};
+  if (config.faults.schedule) guest.schedule = directory.file(given_schedule_file);
+  if (const auto& description = system.description) {
+    guest.inputs.insert(guest.inputs.end(), description->node.uploads.begin(), description->node.uploads.end());
+    guest.inputs.push_back(description->file);
+    if (const char* path = std::getenv("PATH")) guest.path = path;
+  } else if (const auto daemon =
+                 system.binary.empty() ? live::find_daemon(system.row->facts) : Result<std::string>(system.binary)) {
+    guest.inputs.push_back(daemon.value());
+    guest.path = std::filesystem::path(daemon.value()).parent_path().string() + ":" + guest.path;
+  }
+  return guest;
+}
+
+void heal_dead_runs(Progress& console) {
+  const auto healed = live::heal_leftovers(live::remote::heal_node);
+  if (!healed) return console.note(healed.error().to_string());
+  for (const std::string& line : healed.value().done) console.note("left behind by a dead run: " + line);
+  for (const std::string& line : healed.value().remaining) console.error("left behind by a dead run: " + line);
+}
+
+// With the files that repeat the run.
+Result<RunDirectory> create_run_directory(const RunConfig& config, Progress& console) {
+  const auto& packages = config.faults.packages;
+  const std::string name =
+      fmt::format("{}{}{}", config.workload.name, packages.empty() ? "" : "-", join(packages, "-"));
+  auto created = RunDirectory::create(config.out, name, utc_compact());
+  if (!created) return created;
+  const RunDirectory& directory = created.value();
+  if (std::error_code ignored; config.system.remote)
+    std::filesystem::permissions(directory.path(), std::filesystem::perms::owner_all, ignored);
+  console.note(fmt::format("seed {}  {}", config.seed, directory.path().string()));
+  if (const auto& schedule = config.faults.schedule) {
+    if (auto written = write_file(directory.file(given_schedule_file), to_json(to_value(*schedule)) + "\n"); !written)
+      return written.error();
+  }
+  if (auto written = write_file(directory.file("run.toml"), config.toml); !written) return written.error();
+  return created;
+}
+
+Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, const RunDirectory& directory,
+                                 Progress& console) {
+  ReportInput input{.source = directory.file("history.jsonl").string(), .utc = utc_text()};
+  const auto made = make_target(config, directory.path());
+  if (!made) return made.error();
+  live::Target& target = *made.value();
+  set_leftovers_notice(
+      "faultline: left at once; daemons and namespaces of this run may remain: `faultline doctor --heal` removes "
+      "them\n");
+  ProgressFile progress(directory.path(), config);
+  auto [ran, online] = run_live(config, plan, target, directory, console, progress);
+  const auto versions = target.describe();
+  console.phase("tear down");
+  progress.phase("tear down");
+  if (auto down = target.tear_down(); !down) console.error(down.error().to_string());
+  set_leftovers_notice("");
+
+  auto history = std::make_unique<const History>(ran ? std::move(ran.value().history) : History());
+  input.run = run_info(directory.path(), config, *history, versions);
+  input.online = std::move(online);
+  if (!ran || ran.value().failure) {
+    const Error& error = ran ? *ran.value().failure : ran.error();
+    const bool was_ended = interrupts() > 0;  // which leaves much half done
+    input.ending = was_ended ? Ending::interrupted : Ending::harness_failure;
+    was_ended ? console.note(error.to_string()) : void(input.failure = in_one_sentence(error));
+  }
+  return conclude_run(config, directory, std::move(history), std::move(input), console, &progress);
+}
+
+}  // namespace
+
+Result<RunPlan> prepare_run(const RunConfig& config, Progress& console) {
+  auto plan = plan_run(config);
+  if (!plan || !config.is_deterministic) return plan;
+  auto ready = refuse_outside_guest(config);
+  if (ready) ready = deterministic::build_kernel_once(console);
+  if (!ready) return ready.error();
+  return plan;
+}
+
+Result<FinishedRun> execute_run(const RunConfig& config, const RunPlan& plan, Progress& console) {
+  heal_dead_runs(console);
+  const auto directory = create_run_directory(config, console);
+  if (!directory) return directory.error();
+  if (!config.is_deterministic) return execute_here(config, plan, directory.value(), console);
+  const auto ran =
+      deterministic::run_in_guest(guest_run_of(config, directory.value()), directory.value().path(), console);
+  if (!ran) return ran.error();
+  return conclude_recorded(config, directory.value(), console, ran.value());
+}
+
+}  // namespace faultline::runner

@@ -1,0 +1,18 @@
+// The runner: one live run, from its RunConfig to its RunOutcome and its directory. It prints nothing but progress.
+//
+// Order of safety: the run directory and seed are announced before anything starts; the history is on disk as it happens;
+// a report that says "not checked yet" is written before the checker starts. Whatever goes wrong afterwards, those stay.
+// Main thread only.
+#pragma once
+
+#include "record/conclude.hpp"
+#include "run_plan.hpp"
+
+namespace faultline::runner {
+
+// Checks the configuration and builds what the run needs on this machine. It starts no node, and touches no other host.
+Result<RunPlan> prepare_run(const RunConfig& config, Progress& console);
+// An error if the run could not begin. What breaks it later is the harness error of its outcome.
+Result<FinishedRun> execute_run(const RunConfig& config, const RunPlan& plan, Progress& console);
+
+}  // namespace faultline::runner

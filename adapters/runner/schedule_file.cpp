@@ -1,0 +1,47 @@
+#include "schedule_file.hpp"
+
+#include <faultline/action.hpp>
+#include <faultline/formats.hpp>
+#include <faultline/nemesis.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "adapters/platform/read_file.hpp"
+
+namespace faultline::runner {
+
+namespace {
+
+// The package that asks for such a fault: by its name the target knows what to prepare for.
+std::string package_of(const Fault& fault) {
+  const auto asked = action::read(fault);
+  if (!asked) return fault.kind;
+  const auto* kill = std::get_if<action::Kill>(&asked.value());
+  return kill != nullptr && kill->loss != action::PowerLoss::keep ? "power"
+                                                                  : std::string(find_kind(fault.kind)->package);
+}
+
+}  // namespace
+
+Result<Schedule> read_schedule(const std::filesystem::path& file, const Nodes& nodes) {
+  const auto bytes = read_file(file);
+  if (!bytes) return bytes.error();
+  const auto value = parse_json(bytes.value());
+  auto schedule = value ? schedule_from_value(value.value(), nodes) : Result<Schedule>(value.error());
+  if (!schedule)
+    return Error::bad_input(fmt::format("{}: {}", file.string(), schedule.error().message), schedule.error().remedy);
+  return schedule;
+}
+
+std::vector<std::string> packages_of(const Schedule& schedule) {
+  std::vector<std::string> names;
+  for (const Decision& decision : schedule.decisions) {
+    const std::string name = package_of(decision.fault);
+    if (std::find(names.begin(), names.end(), name) == names.end()) names.push_back(name);
+  }
+  return names;
+}
+
+}  // namespace faultline::runner

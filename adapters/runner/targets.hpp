@@ -1,0 +1,19 @@
+// From a RunConfig to the Target that it tests.
+#pragma once
+
+#include <memory>
+
+#include <faultline/live/target.hpp>
+
+#include "run_config.hpp"
+
+namespace faultline::runner {
+
+// Bad input: a mechanism of faults that does not go with the rest of the configuration.
+Result<void> check_mechanisms(const RunConfig& config);
+// Starts nothing. Logs go below `directory`.
+Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const std::filesystem::path& directory);
+// An interrupt ends the wait for nodes that start, by tearing down what there is. A running cluster is not waited for.
+Result<void> set_up_unless_interrupted(live::Target& target, const SystemConfig& system);
+
+}  // namespace faultline::runner

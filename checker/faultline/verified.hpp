@@ -1,0 +1,26 @@
+// A check that includes the verification of its own verdict. Pure, as check() is.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <faultline/certificate.hpp>
+#include <faultline/checker.hpp>
+
+namespace faultline {
+
+struct VerifiedVerdict {
+  Verdict verdict;
+  std::optional<Certificate> certificate = {};  // of a decided verdict, if one was asked for
+  bool certificate_verified = false;            // the independent verifier confirmed the verdict
+  std::vector<std::string> warnings = {};       // those of `verdict.ignored` that weaken the verdict
+};
+
+// check(), then verify() within the same limits. A legal order that there was no time to replay proves nothing: the verdict
+// is then unknown. A violation whose core is too large to search again stays one, with a warning. An error if the verifier
+// rejects the verdict, which is a defect of the checker.
+Result<VerifiedVerdict> check_and_verify(const History& history, std::string_view model, CheckOptions options,
+                                         bool wants_certificate = false);
+
+}  // namespace faultline

@@ -1,0 +1,81 @@
+#include <faultline/verified.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace faultline {
+namespace {
+
+// Proofs of every key that was decided the way the whole verdict was.
+std::optional<Certificate> certificate_of_verdict(const History& history, std::string_view model,
+                                                  const CheckOptions& options, const Verdict& verdict) {
+  if ((verdict.isolation || verdict.consistency) && verdict.kind != VerdictKind::unknown)
+    return make_certificate(history, verdict, options);
+  std::vector<KeyProof> proofs;
+  if (verdict.kind == VerdictKind::valid) {
+    for (const KeyVerdict& key : verdict.by_key) {
+      if (!key.order.empty()) proofs.push_back({.key = key.key, .kind = VerdictKind::valid, .order = key.order});
+    }
+  } else if (verdict.kind == VerdictKind::invalid) {
+    for (const Anomaly& anomaly : verdict.anomalies) proofs.push_back(proof_of(anomaly));
+    if (proofs.empty()) return std::nullopt;
+  } else {
+    return std::nullopt;
+  }
+  return make_certificate(history, model, options, verdict.kind, std::move(proofs));
+}
+
+Result<void> confirm_verdict(const History& history, const CheckOptions& options, VerifiedVerdict& checked) {
+  Verdict& verdict = checked.verdict;
+  if (verdict.kind == VerdictKind::unknown) return {};
+  constexpr std::uint64_t most_steps = 1'000'000;  // to confirm that a core has no legal order
+  constexpr std::uint64_t bytes_per_step = 512;    // what the search for an order of a core holds
+  const std::uint64_t steps = std::min<std::uint64_t>(most_steps, options.memory_limit / bytes_per_step);
+  const auto stop = [&] {
+    return (options.cancelled && options.cancelled()) || (options.elapsed && options.elapsed() >= options.time_limit);
+  };
+  const auto verification = verify(history, verdict, options, {.max_steps = steps, .stop = stop});
+  if (!verification) return verification.error();
+  const std::string& reason = verification.value().reason;
+  switch (verification.value().outcome) {
+    case Verification::Outcome::confirmed: checked.certificate_verified = true; return {};
+    case Verification::Outcome::rejected:
+      return Error::environment(fmt::format("the verdict '{}' is withdrawn: its own certificate is refused: {}",
+                                            to_string(verdict.kind), reason),
+                                "this is a defect of the checker; keep the history and report it");
+    case Verification::Outcome::not_confirmed: break;
+  }
+  if (verdict.kind == VerdictKind::valid) {
+    verdict.kind = VerdictKind::unknown;
+    verdict.reason = fmt::format("A legal order was found, but {}.", reason);
+    return {};
+  }
+  const std::string remark =
+      fmt::format("the violation was found by one search and not confirmed by a second: {}", reason);
+  verdict.ignored.push_back(remark);
+  checked.warnings.push_back(remark);
+  return {};
+}
+
+}  // namespace
+
+Result<VerifiedVerdict> check_and_verify(const History& history, std::string_view model, CheckOptions options,
+                                         bool wants_certificate) {
+  options.certify = options.explain = true;  // without an order or a core there is nothing to verify
+  auto verdict = check(history, model, options);
+  if (!verdict) return verdict.error();
+  VerifiedVerdict checked{.verdict = std::move(verdict).value()};
+  for (const std::string& remark : checked.verdict.ignored) {
+    if (remark.find(answers_not_judged) != std::string::npos) checked.warnings.push_back(remark);
+  }
+  if (auto confirmed = confirm_verdict(history, options, checked); !confirmed) return confirmed.error();
+  if (wants_certificate) {
+    checked.certificate = certificate_of_verdict(history, model, options, checked.verdict);
+  } else {
+    for (KeyVerdict& key : checked.verdict.by_key) key.order = {};
+  }
+  return checked;
+}
+
+}  // namespace faultline
