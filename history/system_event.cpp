@@ -7,8 +7,10 @@ namespace faultline {
 namespace {
 
 // The `f` of the notes, by SystemEvent::Kind.
-constexpr std::array<std::string_view, 6> system_event_names{"node-exited",     "node-logged",      "restart-failed",
-                                                             "recovery-failed", "run-inconclusive", "writes-lost"};
+constexpr std::array<std::string_view, 12> system_event_names{
+    "node-exited",      "node-logged", "restart-failed",     "recovery-failed",
+    "run-inconclusive", "writes-lost", "replicas-diverged",  "invariant-broken",
+    "assertion-failed", "node-status", "assertion-declared", "assertion-reached"};
 
 std::string text_or_empty(const Value& value) { return value.is_string() ? std::string(value.as_text()) : ""; }
 
@@ -19,7 +21,50 @@ std::vector<std::string> texts_of_list(const Value& list) {
   return texts;
 }
 
+std::optional<std::int64_t> integer_or_none(const Value& value) {
+  return value.is_integer() ? std::optional(value.as_integer()) : std::nullopt;
+}
+
+std::vector<SystemEvent> events_of_kinds(const History& history, SystemEvent::Kind first, SystemEvent::Kind last) {
+  std::vector<SystemEvent> events;
+  for (const EventIndex note : history.notes()) {
+    const auto name = std::ranges::find(system_event_names, history.functions()[history.function(note)]);
+    const auto kind = static_cast<SystemEvent::Kind>(name - system_event_names.begin());
+    const Value& fields = history.value(note);
+    if (kind < first || kind > last || !fields.get("nodes").is_list()) continue;
+    const std::int64_t time = integer_or_none(fields.get("time")).value_or(-1);
+    events.push_back({.kind = kind,
+                      .nodes = texts_of_list(fields.get("nodes")),
+                      .time = time >= 0 ? Instant(Duration(time)) : history.time(note),
+                      .what = text_or_empty(fields.get("what")),
+                      .line = text_or_empty(fields.get("line")),
+                      .log = texts_of_list(fields.get("log")),
+                      .excuse = text_or_empty(fields.get("excuse")),
+                      .while_starting = fields.get("while_starting") == Value(true),
+                      .whole_cluster = fields.get("whole_cluster") == Value(true),
+                      .waited = Duration(integer_or_none(fields.get("waited")).value_or(0)),
+                      .status = {.role = text_or_empty(fields.get("role")),
+                                 .term = integer_or_none(fields.get("term")),
+                                 .commit = integer_or_none(fields.get("commit")),
+                                 .applied = integer_or_none(fields.get("applied")),
+                                 .digest = text_or_empty(fields.get("digest"))},
+                      .start = integer_or_none(fields.get("start")).value_or(0),
+                      .wipes = integer_or_none(fields.get("wipes")).value_or(0)});
+  }
+  return events;
+}
+
 }  // namespace
+
+std::string NodeStatus::to_string() const {
+  std::string text = role;
+  if (term) text += (text.empty() ? "term " : " in term ") + std::to_string(*term);
+  const auto add = [&text](const std::string& part) { text += (text.empty() ? "" : ", ") + part; };
+  if (commit) add("commit " + std::to_string(*commit));
+  if (applied) add("applied " + std::to_string(*applied));
+  if (!digest.empty()) add("digest " + digest);
+  return text;
+}
 
 Event to_note(const SystemEvent& event) {
   std::vector<Value::Entry> fields{{"nodes", Value::list(std::vector<Value>(event.nodes.begin(), event.nodes.end()))}};
@@ -32,6 +77,14 @@ Event to_note(const SystemEvent& event) {
   if (event.while_starting) fields.emplace_back("while_starting", true);
   if (event.whole_cluster) fields.emplace_back("whole_cluster", true);
   if (event.waited > Duration::zero()) fields.emplace_back("waited", event.waited.count());
+  const NodeStatus& status = event.status;
+  if (!status.role.empty()) fields.emplace_back("role", status.role);
+  if (status.term) fields.emplace_back("term", *status.term);
+  if (status.commit) fields.emplace_back("commit", *status.commit);
+  if (status.applied) fields.emplace_back("applied", *status.applied);
+  if (!status.digest.empty()) fields.emplace_back("digest", status.digest);
+  if (event.start > 0) fields.emplace_back("start", event.start);
+  if (event.wipes > 0) fields.emplace_back("wipes", event.wipes);
   return {.type = EventType::info,
           .process = nemesis_process,
           .f = std::string(system_event_names.at(static_cast<std::size_t>(event.kind))),
@@ -39,25 +92,13 @@ Event to_note(const SystemEvent& event) {
 }
 
 std::vector<SystemEvent> system_events(const History& history) {
-  std::vector<SystemEvent> events;
-  for (const EventIndex note : history.notes()) {
-    const auto name = std::ranges::find(system_event_names, history.functions()[history.function(note)]);
-    const Value& fields = history.value(note);
-    if (name == system_event_names.end() || !fields.get("nodes").is_list()) continue;
-    const Value &time = fields.get("time"), &waited = fields.get("waited");
-    const bool is_timed = time.is_integer() && time.as_integer() >= 0;
-    events.push_back({.kind = static_cast<SystemEvent::Kind>(name - system_event_names.begin()),
-                      .nodes = texts_of_list(fields.get("nodes")),
-                      .time = is_timed ? Instant(Duration(time.as_integer())) : history.time(note),
-                      .what = text_or_empty(fields.get("what")),
-                      .line = text_or_empty(fields.get("line")),
-                      .log = texts_of_list(fields.get("log")),
-                      .excuse = text_or_empty(fields.get("excuse")),
-                      .while_starting = fields.get("while_starting") == Value(true),
-                      .whole_cluster = fields.get("whole_cluster") == Value(true),
-                      .waited = Duration(waited.is_integer() ? waited.as_integer() : 0)});
-  }
-  return events;
+  return events_of_kinds(history, SystemEvent::Kind::exited, SystemEvent::Kind::asserted);
 }
+
+std::vector<SystemEvent> system_events(const History& history, SystemEvent::Kind kind) {
+  return events_of_kinds(history, kind, kind);
+}
+
+bool is_system_note(std::string_view f) { return std::ranges::count(system_event_names, f) > 0; }
 
 }  // namespace faultline

@@ -1,6 +1,7 @@
 #include <faultline/effects.hpp>
 
 #include <faultline/nemesis.hpp>
+#include <faultline/system_event.hpp>
 
 #include <algorithm>
 #include <array>
@@ -44,6 +45,21 @@ class Leadership {
   std::optional<std::int64_t> term_;
   Value leader_;
 };
+
+// How many leaders the status probe saw: one for each term, or without terms, each time another node begins to lead.
+std::size_t leaders_by_status(const History& history) {
+  std::set<std::pair<std::int64_t, std::vector<std::string>>> by_term;
+  std::map<std::vector<std::string>, bool> led;
+  std::vector<std::string> last;
+  std::size_t without_term = 0;
+  for (const SystemEvent& sample : system_events(history, SystemEvent::Kind::status)) {
+    const NodeStatus& status = sample.status;
+    const bool begins = !std::exchange(led[sample.nodes], status.leads()) && status.leads();
+    if (status.leads() && status.term) by_term.emplace(*status.term, sample.nodes);
+    if (begins && !status.term && std::exchange(last, sample.nodes) != sample.nodes) ++without_term;
+  }
+  return by_term.size() + without_term;
+}
 
 std::string kind_of(std::string_view f) {
   for (const std::string_view prefix : {"start-", "stop-"}) {
@@ -167,6 +183,7 @@ std::vector<KindEffect> fault_effects(const History& history) {
 }
 
 std::size_t leader_changes(const History& history) {
+  if (const std::size_t leaders = leaders_by_status(history); leaders > 0) return leaders - 1;
   Leadership leadership;
   std::size_t count = 0;
   for (EventIndex i = 0; i < history.size(); ++i) {

@@ -213,18 +213,20 @@ const Finding* leading_node_finding(const ReportInput& input) {
 }
 
 std::string node_headline(const Finding& finding) {
-  constexpr std::pair<std::string_view, const char*> headlines[] = {{"crashed", "✗ Node crashed"},
-                                                                    {"no-restart", "✗ Node did not restart"},
-                                                                    {"logged", "✗ Fatal error in a log"},
-                                                                    {"lost-write", "✗ Writes were lost"},
-                                                                    {"stalled", "✗ Did not recover"}};
+  constexpr std::pair<std::string_view, const char*> headlines[] = {
+      {"crashed", "✗ Node crashed"},        {"no-restart", "✗ Node did not restart"},
+      {"logged", "✗ Fatal error in a log"}, {"lost-write", "✗ Writes were lost"},
+      {"diverged", "✗ Replicas diverged"},  {"invariant", "✗ Raft invariant broken"},
+      {"asserted", "✗ Assertion failed"},   {"stalled", "✗ Did not recover"}};
   const auto found = std::ranges::find(headlines, finding.detector, [](const auto& row) { return row.first; });
   return found != std::end(headlines) ? found->second : "✗ " + capitalised(outside(finding.detector));
 }
 
 std::string evidence_title(const Finding& finding) {
   if (finding.detector == "stalled") return "Last answer to each probe";
-  if (finding.detector == "lost-write") return "The first lost appends";
+  if (finding.detector == "lost-write") return "The first lost " + outside(finding.signature);
+  if (finding.detector == "diverged" || finding.detector == "invariant") return "Answers to the status probe";
+  if (finding.detector == "asserted") return "What it reported";
   return finding.nodes.empty() ? "Log" : "Log of " + outside(finding.nodes.front(), 80);
 }
 
@@ -252,7 +254,7 @@ std::vector<std::string> excused_failures(const History& history) {
     const std::string did = what.first > 0
                                 ? "exited " + counted(what.first, "time") + (what.second ? " and did not restart" : "")
                             : what.second ? "did not restart"
-                                          : "logged a fatal error";
+                                          : "reported an error";
     sentences.push_back(fmt::format("{} {}; {}", outside(who.first, 80), did, outside(who.second)));
   }
   return sentences;

@@ -2,10 +2,8 @@
 #include <algorithm>
 
 #include <faultline/analyses.hpp>
-#include <faultline/durability.hpp>
 
 #include "loop.hpp"
-#include "transactions.hpp"
 
 namespace faultline {
 namespace {
@@ -33,7 +31,9 @@ std::vector<std::string> nodes_to_probe(const History& history, const RecoveryPl
   std::vector<std::string> nodes = nodes_with_clients(recovery, options);
   std::size_t excused = 0;
   for (const SystemEvent& event : system_events(history)) {
-    if (event.kind == EventKind::exited || event.kind == EventKind::logged) continue;
+    if (event.kind != EventKind::restart_failed && event.kind != EventKind::stalled &&
+        event.kind != EventKind::inconclusive)
+      continue;
     if (event.excuse.empty()) return {};
     for (const std::string& node : event.nodes) std::ranges::replace(nodes, node, std::string());
     ++excused;
@@ -120,12 +120,12 @@ void look_for_lost_appends(Loop& loop, const RecoveryPlan& recovery, const Worke
                            const RunOptions& options) {
   constexpr Duration rest = std::chrono::milliseconds(500);
   constexpr int most_rounds = 10;
-  LostAppends lost = lost_appends(loop.history());
+  LostAppends lost = lost_writes(recovery.workload, loop.history());
   for (int round = 0; round < most_rounds && lost.count > 0 && may_continue(loop); ++round) {
-    const Generator reads = on_workers(readers, each_worker(operations(transactions_that_read(lost.keys))));
+    const Generator reads = on_workers(readers, each_worker(operations(reads_of_keys(recovery.workload, lost.keys))));
     loop.generate(sequence({sleep(rest), reads}), later(loop.now(), options.final_limit), Stop::finish);
     loop.drain(loop.all(), options.drain_limit);
-    lost = lost_appends(loop.history());
+    lost = lost_writes(recovery.workload, loop.history());
   }
   if (lost.count == 0 || !may_continue(loop)) return;
   if (!recovery.is_durable) lost.event.excuse = "the description says durable = false";
@@ -148,8 +148,7 @@ void detail::end_with_recovery(Loop& loop, const Plan& plan, const RunOptions& o
   read_finally(loop, plan, options);
   if (!plan.final || readers.empty()) return;
   read_remaining_keys(loop, *plan.recovery, readers, since, options);
-  if (std::ranges::count(analyses_of(plan.recovery->workload), Analysis::durability) > 0)
-    look_for_lost_appends(loop, *plan.recovery, readers, options);
+  look_for_lost_appends(loop, *plan.recovery, readers, options);
 }
 
 Availability probe_service(const RecoveryPlan& recovery, World& world, const RunOptions& options) {

@@ -140,6 +140,13 @@ SystemEvent ServiceProbe::stall(const Availability& wanted) const {
   return event;
 }
 
+std::vector<Invocation> reads_of_keys(const WorkloadInfo& workload, const std::vector<Value>& keys) {
+  if (workload.objects == Objects::transactions) return transactions_that_read(keys);
+  std::vector<Invocation> reads;
+  for (const Value& key : keys) reads.push_back({first_function(workload), {}, key});
+  return reads;
+}
+
 UnreadKeys unread_keys(const WorkloadInfo& workload, const History& history, EventIndex since) {
   // Reading a queue changes it, and what locks and leases hold expires.
   if (are_held(workload.objects) || workload.objects == Objects::queues) return {};
@@ -160,13 +167,7 @@ UnreadKeys unread_keys(const WorkloadInfo& workload, const History& history, Eve
   }
   std::vector<Value> keys;
   std::ranges::set_difference(written, seen, std::back_inserter(keys));
-  UnreadKeys unread{.reads = {}, .count = keys.size(), .written = written.size()};
-  if (workload.objects == Objects::transactions) {
-    unread.reads = transactions_that_read(keys);
-  } else {
-    for (const Value& key : keys) unread.reads.push_back({read, {}, key});
-  }
-  return unread;
+  return {.reads = reads_of_keys(workload, keys), .count = keys.size(), .written = written.size()};
 }
 
 }  // namespace faultline

@@ -112,6 +112,9 @@ live::SystemControl gateway_control(const live::TargetOptions& options) {
                    : Error::environment("the keys of this run stay: " + deleted.error().message,
                                         "etcdctl del --prefix " + prefix);
   };
+  const auto status = [at, prefix](const live::NodePlace& node, Duration limit, bool wants_digest) {
+    return ask_node_status(at(node.addresses.client), wants_digest ? std::optional(prefix) : std::nullopt, limit);
+  };
   const ClientOptions shared{
       .codec = {.reads = reads_of(options.reads), .objects = options.objects, .key_prefix = prefix},
       .operation_timeout = options.operation_timeout,
@@ -128,7 +131,8 @@ live::SystemControl gateway_control(const live::TargetOptions& options) {
   return {.ready = [at](const live::Endpoint& node, Duration limit) { return version_if_it_serves(at(node), limit); },
           .leads = [at](const live::Endpoint& node, Duration limit) { return believes_it_leads(at(node), limit); },
           .client = client,
-          .remove_keys = remove_keys};
+          .remove_keys = remove_keys,
+          .status = {.ask = status}};
 }
 
 std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options) {
@@ -136,6 +140,9 @@ std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options) {
   system.node_spec = node_spec;
   system.describe = describe_etcd;
   system.narrow_faults = forward_only;
+  // The term in etcd's status is that of the last entry it applied: a new leader still reports the old one.
+  system.status.in_log = status_in_log;
+  system.status.interval = std::chrono::milliseconds(250);
   return live::make_cluster_target(row.facts, std::move(options), std::move(system));
 }
 

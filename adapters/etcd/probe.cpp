@@ -5,9 +5,12 @@
 #include <algorithm>
 #include <chrono>
 
+#include <faultline/live/status_probe.hpp>
+
 #include "codec/reply.hpp"
 #include "codec/text.hpp"
 #include "connection.hpp"
+#include "history/base/sha256.hpp"
 #include "login.hpp"
 
 namespace faultline::etcd {
@@ -32,6 +35,25 @@ std::string range_of(const std::string& prefix) {
   std::string end = prefix;
   ++end.back();  // ASCII, so this is the first text behind all that start with the prefix.
   return fmt::format(R"("key":"{}","range_end":"{}")", to_base64(prefix), to_base64(end));
+}
+
+Result<std::string> ask_digest(const Gateway& gateway, const std::string& prefix, Duration limit) {
+  const std::string range = prefix.empty() ? R"("key":"AA==","range_end":"AA==")" : range_of(prefix);
+  const auto reply =
+      call(gateway, Request{"/v3/kv/range", fmt::format(R"({{{},"serializable":true,"limit":5000}})", range)}, limit);
+  if (!reply) return reply.error();
+  const auto object = reply.value().status == 200 ? parse_object(reply.value().body) : std::nullopt;
+  const auto header = object ? parse_header(object->root()) : std::nullopt;
+  const auto keys = object ? list_field(object->root(), "kvs") : std::nullopt;
+  if (!header || !keys) return Error::environment(named(gateway, describe(reply.value())));
+  Sha256 hash;
+  for (const Json& json : *keys) {
+    if (!json.is_object()) return Error::environment(named(gateway, describe(reply.value())));
+    hash.add(fmt::format("{}\n{}\n{}\n", bytes_field(json, "key").value_or(""), bytes_field(json, "value").value_or(""),
+                         integer_field(json, "mod_revision").value_or(0)));
+  }
+  return fmt::format("{} of {} keys at revision {}", hexadecimal(hash.finish()).substr(0, 16), keys->size(),
+                     header->revision.value_or(0));
 }
 
 }  // namespace
@@ -77,6 +99,37 @@ Result<MemberStatus> ask_whether_it_serves(const Gateway& gateway, Duration limi
     return Error::environment(named(gateway, "no linearizable read: " + completion->error));
   if (is_withheld) status.value().member_id = completion->member_id.value_or(0);
   return status;
+}
+
+Result<NodeStatus> ask_node_status(const Gateway& gateway, const std::optional<std::string>& digest_prefix,
+                                   Duration limit) {
+  const auto reply = call(gateway, status_request(), limit);
+  const auto member = reply ? parse_status(reply.value()) : reply.error();
+  if (!member) return member.error();
+  const auto object = parse_object(reply.value().body);
+  // The gateway leaves out a zero, and etcd before 3.4 has no applied index.
+  const auto index = [&object](std::string_view name) {
+    const auto value = integer_field(object->root(), name);
+    return value == 0 ? std::nullopt : value;
+  };
+  NodeStatus status{.role = member.value().believes_it_leads() ? "leader"
+                            : member.value().leader != 0       ? "follower"
+                                                               : "candidate",
+                    .term = member.value().raft_term,
+                    .commit = index("raft_index"),
+                    .applied = index("raft_applied_index")};
+  if (!digest_prefix) return status;
+  auto digest = ask_digest(gateway, *digest_prefix, limit);
+  if (!digest) return digest.error();
+  status.digest = std::move(digest).value();
+  return status;
+}
+
+std::optional<NodeStatus> status_in_log(std::string_view line) {
+  if (line.find(" became ") == std::string_view::npos) return std::nullopt;
+  static const live::StatusInLog read =
+      live::status_by_pattern(R"([0-9a-f] became (?<role>[a-z-]+) at term (?<term>\d+))", "leader");
+  return read(line);
 }
 
 Result<std::int64_t> delete_keys(const Gateway& gateway, const std::string& prefix, Duration limit) {

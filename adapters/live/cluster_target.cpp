@@ -91,6 +91,7 @@ class BuiltInTarget final : public ClusterTarget {
     cluster.framer = system_.framer;
     cluster.versions = 1 + options_.upgrades.size();
     cluster.roles = system_.roles;
+    cluster.status = system_.status;
     cluster.membership = system_.membership;
     cluster.node_spec = [this](const NodePlace& self, std::span<const NodePlace> all) {
       NodeSpec spec = system_.node_spec(options_, self, all);

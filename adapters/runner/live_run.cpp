@@ -3,6 +3,7 @@
 #include <faultline/formats.hpp>
 #include <faultline/journal.hpp>
 #include <faultline/live/live_world.hpp>
+#include <faultline/raft_invariants.hpp>
 #include <faultline/story.hpp>
 #include <faultline/text.hpp>
 
@@ -37,6 +38,9 @@ class LiveRun {
       console_.note(fmt::format("up to {} operations a second, on keys under {} alone, which are removed in the end{}",
                                 config_.rate, target_.describe().at("key prefix"),
                                 config_.system.is_described ? " if the client knows `delete`" : ""));
+      if (const auto& described = config_.system.description;
+          described && (described->node.status || !described->checks.empty()))
+        console_.note("[node] status and [cluster] check are not used with --endpoints");
     }
     const auto recovery = plan_recovery();
     if (!recovery) return recovery.error();
@@ -101,21 +105,37 @@ class LiveRun {
     for (const SystemEvent& event : target_.take_events(now)) {
       notes.push_back(to_note(event));
       notes.back().time = now;
-      has_finding_ = has_finding_ || (event.excuse.empty() && event.kind != SystemEvent::Kind::inconclusive);
+      const bool breaks_invariant = event.kind == SystemEvent::Kind::status && !invariants_.add(event).empty();
+      has_finding_ = has_finding_ || event.is_finding() || breaks_invariant;
       if (event.excuse.empty() && event.kind == SystemEvent::Kind::exited)
         console_.note(escape_controls(join(event.nodes, ", ") + " ended without being asked to: " + event.what));
     }
     return notes;
   }
 
+  // A cluster that has not recovered has its finding, and would only be waited for once more.
+  Result<void> check_final_state(const History& history) {
+    const auto is_unrecovered = [](const SystemEvent& event) {
+      using enum SystemEvent::Kind;
+      return event.excuse.empty() &&
+             (event.kind == stalled || event.kind == restart_failed || event.kind == inconclusive);
+    };
+    if (std::ranges::any_of(system_events(history), is_unrecovered)) return {};
+    return target_.check_final_state([this] { return interrupts() > 0 || target_.lost(); });
+  }
+
   // A daemon may have ended since the loop last asked.
   Result<void> note_last_events(RunResult& result, const World& world, Journal& journal) {
-    if (!result.failure && !lost_ && interrupts() == 0) target_.observe_now();
+    Result<void> checked;
+    if (!result.failure && !lost_ && interrupts() == 0) {
+      checked = check_final_state(result.history);
+      target_.observe_now();
+    }
     for (const Event& note : take_events(world.now())) {
       if (auto appended = result.history.append(note); !appended) return appended.error();
       if (auto written = journal.append(note, note.time); !written) return written;
     }
-    return {};
+    return checked;
   }
 
   Plan plan(const RecoveryPlan& recovery) {
@@ -223,6 +243,7 @@ class LiveRun {
   std::vector<Fault> faults_on_;
   std::string faults_text_;
   std::unique_ptr<OnlineWatch> watch_;
+  RaftInvariants invariants_;
   std::size_t told_ = 0;       // violations of the watch
   bool has_finding_ = false;   // of the nodes
   std::optional<Error> lost_;  // a machine

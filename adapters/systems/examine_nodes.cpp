@@ -13,13 +13,16 @@ namespace {
 using enum Finding::State;
 
 Finding leader_of(FaultPort& cluster, const Description& system) {
-  if (!system.node.leader)
+  const auto& status = system.node.status;
+  if (!system.node.leader && status && !status->probe) return {ok, "leader", "a run reads it from the logs", {}};
+  if (!system.node.leader && (!status || status->role.empty()))
     return {degraded, "leader", "faults cannot aim at a leader",
-            R"(add [node] leader = { http = "GET /role", says = "leader" })"};
+            R"(add [node] status = { http = "GET /status", role = "/role", term = "/term" })"};
   const auto leaders = cluster.primaries();
   if (leaders.size() == 1) return {ok, "leader", leaders.front() + " leads", {}};
   return {degraded, "leader", fmt::format("{} nodes say that they lead", leaders.size()),
-          "let [node] leader.says be what a leader alone answers"};
+          system.node.leader ? "let [node] leader.says be what a leader alone answers"
+                             : "check the fields of [node] status; status.leader is the role of a leader"};
 }
 
 Finding restart_of(FaultPort& cluster, const NodeName& node) {

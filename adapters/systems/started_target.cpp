@@ -10,7 +10,9 @@
 #include <faultline/text.hpp>
 
 #include "adapters/http/connection.hpp"
+#include "check_command.hpp"
 #include "clients/clients.hpp"
+#include "clients/status.hpp"
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"
 
@@ -186,22 +188,44 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     return run_beside(system_, words_of(command, values), limit, clients_.options().is_stopping);
   }
 
-  Result<void> ask(const Probe& probe, const NodePlace& node, Duration limit) const {
-    const live::Endpoint port = port_of(node, probe.port);
-    if (!probe.http && probe.run.empty()) return takes_connections(port, limit);
+  // REQUIRES: the probe has a request or a command.
+  Result<std::string> answer_to(const Probe& probe, const NodePlace& node, Duration limit) const {
     const Texts values = values_of(node);
-    Result<std::string> said = std::string();
-    if (probe.http) {
-      const auto reply = http::call({port}, request_of(*probe.http, {}, values).bytes(port.to_string()), limit);
-      if (!reply) return reply.error();
-      if (reply.value().status / 100 != 2) return Error::environment(fmt::format("HTTP {}", reply.value().status));
-      said = reply.value().body;
-    } else {
-      said = run_here(probe.run, values, limit);
-    }
+    if (!probe.http) return run_here(probe.run, values, limit);
+    const live::Endpoint port = port_of(node, probe.port);
+    auto reply = http::call({port}, request_of(*probe.http, {}, values).bytes(port.to_string()), limit);
+    if (!reply) return reply.error();
+    if (reply.value().status / 100 != 2) return Error::environment(fmt::format("HTTP {}", reply.value().status));
+    return std::move(reply.value().body);
+  }
+
+  Result<void> ask(const Probe& probe, const NodePlace& node, Duration limit) const {
+    if (!probe.http && probe.run.empty()) return takes_connections(port_of(node, probe.port), limit);
+    const auto said = answer_to(probe, node, limit);
     if (!said) return said.error();
-    if (said.value().find(filled(probe.says, values)) != std::string::npos) return {};
+    if (said.value().find(filled(probe.says, values_of(node))) != std::string::npos) return {};
     return Error::environment("it says: " + escape_controls(clip(said.value(), 200)));
+  }
+
+  live::StatusProbe status_probe(const StatusDescription& status) const {
+    if (!status.probe) return {.in_log = live::status_by_pattern(status.log, status.leader), .is_required = true};
+    const auto ask = [this, &status](const NodePlace& node, Duration limit, bool) -> Result<NodeStatus> {
+      const auto said = answer_to(*status.probe, node, limit);
+      return said ? status_in(said.value(), status) : said.error();
+    };
+    // A command costs a process each time.
+    return {.ask = ask, .interval = std::chrono::milliseconds(status.probe->http ? 50 : 500), .is_required = true};
+  }
+
+  Result<std::vector<SystemEvent>> run_checks(const std::function<bool()>& is_stopping) const {
+    std::vector<SystemEvent> failed;
+    const Texts values = values_of(cluster_->places().front(), /*from_outside=*/true);
+    for (const Command& command : system_.checks) {
+      auto event = run_check(system_, join(command, " "), words_of(command, values), is_stopping);
+      if (!event) return event.error();
+      if (event.value()) failed.push_back(std::move(*event.value()));
+    }
+    return failed;
   }
 
   live::MembershipControl::Step step_of(const Command& command) const {
@@ -240,6 +264,14 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     cluster.listens = [this](const NodePlace& node) { return ask({}, node, std::chrono::milliseconds(100)).ok(); };
     cluster.log_patterns = live::LogPatterns(described.fatal, described.harmless);
     cluster.serves = [this] { return serves(); };
+    cluster.fetches_assertions = !described.versions.empty();
+    cluster.final_checks = std::bind_front(&StartedTarget::run_checks, this);
+    if (described.status) cluster.status = status_probe(*described.status);
+    if (described.status && !described.status->role.empty())
+      cluster.leads = [ask = cluster.status.ask](const NodePlace& node, Duration limit) {
+        const auto status = ask(node, limit, false);
+        return status && status.value().leads();
+      };
     if (described.leader)
       cluster.leads = [this](const NodePlace& node, Duration limit) {
         return ask(*system_.node.leader, node, limit).ok();

@@ -11,7 +11,8 @@ namespace faultline {
 enum class Analysis : std::uint8_t {
   model,       // whether the model explains the operations, at the consistency level that was asked for
   durability,  // acknowledged writes that are in no final read
-  nodes,       // exits, fatal log lines and recovery
+  nodes,       // exits, fatal log lines, assertions, recovery and the comparison of replicas
+  raft,        // Raft's invariants, on the samples of the status probe
 };
 
 }  // namespace faultline

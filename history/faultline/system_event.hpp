@@ -5,12 +5,25 @@
 // from any file: reading skips those that are malformed. Pure.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <faultline/history.hpp>
 
 namespace faultline {
+
+// What a node says of itself. A field that it does not report is empty.
+struct NodeStatus {
+  std::string role = {};  // in the system's own words; "leader" if it leads
+  std::optional<std::int64_t> term = {}, commit = {}, applied = {};
+  std::string digest = {};  // of its data
+
+  [[nodiscard]] bool leads() const { return role == "leader"; }
+  // "leader in term 3, commit 17"
+  [[nodiscard]] std::string to_string() const;
+  friend bool operator==(const NodeStatus&, const NodeStatus&) = default;
+};
 
 struct SystemEvent {
   enum class Kind : std::uint8_t {
@@ -20,26 +33,43 @@ struct SystemEvent {
     stalled,         // with all faults healed, nodes did not serve as they had before
     inconclusive,    // the run could not find out whether the system recovered, or what it had kept
     lost_writes,     // acknowledged appends are in no final read; see durability.hpp
+    diverged,        // with clients stopped, replicas have different digests, or one does not catch up
+    invariant,       // status samples break an invariant of Raft; see raft_invariants.hpp
+    asserted,        // the system, or a user's `check` command, reports a broken property
+    // These are observations, not failures.
+    status,    // a sample of the status probe
+    declared,  // the system has an assertion that should hold at some time
+    reached,   // and it did
   };
 
   Kind kind = Kind::exited;
   std::vector<std::string> nodes = {};
   Instant time = no_time;  // when it was observed; its note may be recorded later
   // exited, restart_failed: how, as "killed by signal 6 (Aborted)". stalled: what was not served, as "writes".
-  // inconclusive: why, as a sentence. lost_writes: how many, as a clause.
+  // inconclusive: why, as a sentence. lost_writes: how many, as a clause. diverged, invariant: which rule. asserted,
+  // declared, reached: the name of the property.
   std::string what = {};
   std::string line = {};              // the fatal or error line of the log; stalled: the last error of a probe
   std::vector<std::string> log = {};  // the log around that line, or its end; stalled: the last answer of each node
   std::string excuse = {};            // not empty: why this is no finding, as "its disk was made to fail"
   bool while_starting = false;        // exited: it had not become ready since its start
   bool whole_cluster = false;         // stalled: no node served
-  Duration waited = {};               // stalled
+  Duration waited = {};               // stalled, diverged
+  NodeStatus status = {};             // status
+  std::int64_t start = 0, wipes = 0;  // status: how often the node had been started, and its data emptied
+
+  [[nodiscard]] bool is_observation() const { return kind >= Kind::status; }
+  [[nodiscard]] bool is_finding() const { return excuse.empty() && kind != Kind::inconclusive && !is_observation(); }
 
   friend bool operator==(const SystemEvent&, const SystemEvent&) = default;
 };
 
 Event to_note(const SystemEvent& event);
-// In the order of their notes.
+// In the order of their notes, without the observations, of which there may be many.
 std::vector<SystemEvent> system_events(const History& history);
+// Those of one kind.
+std::vector<SystemEvent> system_events(const History& history, SystemEvent::Kind kind);
+// Whether a note with this `f` records a SystemEvent, rather than a fault.
+bool is_system_note(std::string_view f);
 
 }  // namespace faultline

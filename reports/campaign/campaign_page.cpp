@@ -369,15 +369,18 @@ void write_coverage(HtmlWriter& html, const CampaignReport& report) {
     }
     close_table(html);
   }
-  if (!c.probes.empty()) {
-    html.open("details").element("summary", {},
-                                 fmt::format("{} rare situations reached in simulated runs", c.probes.size()));
+  std::size_t gaps = 0;
+  for (const auto& [name, hits] : c.probes) {
+    if (hits == 0 && gaps++ < most_probes) html.value_element("p", {}, "No run reached " + outside(name));
+  }
+  if (c.probes.size() > gaps) {
+    html.open("details").element("summary", {}, fmt::format("{} rare situations reached", c.probes.size() - gaps));
     open_table(html);
     heads(html, {"situation", "times"});
     html.open("tbody");
     std::size_t shown = 0;
     for (const auto& [name, hits] : c.probes) {
-      if (shown++ < most_probes)
+      if (hits > 0 && shown++ < most_probes)
         html.open("tr")
             .value_element("td", {}, outside(name))
             .element("td", {{"class", "num"}}, grouped(hits))

@@ -78,7 +78,7 @@ struct CampaignCoverage {
   std::uint64_t operations = 0, ok = 0, info = 0, under_fault = 0, leader_changes = 0;
   std::size_t live_runs = 0, simulated_runs = 0, vacuous = 0;
   std::map<std::string, CampaignFault> faults;
-  std::map<std::string, std::uint64_t> probes;  // of simulated runs: how often each situation occurred
+  std::map<std::string, std::uint64_t> probes;  // how often each situation occurred; 0: an assertion was never reached
 };
 
 struct CampaignRunNote {  // of a slow, undecided, broken or retried run

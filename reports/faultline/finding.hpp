@@ -33,8 +33,8 @@ struct Finding {
   [[nodiscard]] bool is_of_nodes() const { return !signature.empty(); }
 };
 
-// The findings in the SystemEvents of a history, the earliest first: crashed, no-restart, logged, stalled and
-// lost-write.
+// The findings in the SystemEvents of a history, the earliest first, with the invariants that its status samples
+// break. docs/findings.md has the classes.
 std::vector<Finding> node_findings(const History& history);
 std::vector<Finding> node_findings(const History& history, std::vector<SystemEvent> events);
 // Only those of these analyses.

@@ -180,7 +180,7 @@ struct ReportInput {
   std::string expected = {};  // not empty: why theory predicts this violation
 };
 
-// Calls lost what is lost: a write that is missed after a crash, and that nobody has seen since. Such anomalies become `lost-write`, name
+// Calls lost what is lost: a write that is missed after a crash, or by the final reads, and that nobody has seen since. Such anomalies become `lost-write`, name
 // the fault in their sentence, and come first. Once for a verdict.
 void name_lost_data(const History& history, Verdict& verdict);
 

@@ -7,7 +7,7 @@
 #include <map>
 
 #include <faultline/finding.hpp>
-#include <faultline/system_event.hpp>
+#include <faultline/raft_invariants.hpp>
 #include <faultline/text.hpp>
 
 #include "faults.hpp"
@@ -81,6 +81,13 @@ Finding stall_finding(const SystemEvent& event) {
           .signature = what + (event.whole_cluster ? ", all nodes" : ", some nodes")};
 }
 
+// An event whose `what` names the rule, and whose `line` says how it was broken.
+Finding named_finding(std::string detector, const SystemEvent& event) {
+  return {.detector = std::move(detector),
+          .sentence = reports::outside(event.line, 400) + ".",
+          .signature = event.what.empty() ? "unnamed" : reports::outside(event.what, 200)};
+}
+
 // Class, sentence and signature.
 Finding finding_of(const SystemEvent& event) {
   const std::string node = node_list(event.nodes), what = reports::outside(event.what), line = log_template(event.line);
@@ -99,8 +106,15 @@ Finding finding_of(const SystemEvent& event) {
               .sentence = fmt::format("{} logged a fatal error: {}", node, reports::outside(event.line, 300)),
               .signature = line.empty() ? "no log line" : line};
     case EventKind::stalled: return stall_finding(event);
-    case EventKind::lost_writes: return {.detector = "lost-write", .sentence = what + ".", .signature = "appends"};
-    case EventKind::inconclusive: break;
+    case EventKind::lost_writes:
+      return {.detector = "lost-write", .sentence = what + ".", .signature = line.empty() ? "appends" : line};
+    case EventKind::diverged: return named_finding("diverged", event);
+    case EventKind::invariant: return named_finding("invariant", event);
+    case EventKind::asserted: return named_finding("asserted", event);
+    case EventKind::inconclusive:
+    case EventKind::status:
+    case EventKind::declared:
+    case EventKind::reached: break;
   }
   FL_ASSERT(false && "no finding");
 }
@@ -129,6 +143,39 @@ std::vector<SystemEvent> without_forerunners(std::vector<SystemEvent> events) {
   std::ranges::reverse(kept);
   std::ranges::stable_sort(kept, {}, &SystemEvent::time);
   return kept;
+}
+
+std::vector<Finding> findings_of_events(const History& history, std::vector<SystemEvent> events) {
+  std::erase_if(events, [](const SystemEvent& one) { return !one.is_finding(); });
+  if (events.empty()) return {};
+  const std::vector<reports::FaultBand> bands = reports::fault_bands(history);
+  std::vector<Finding> found;
+  for (const SystemEvent& event : without_forerunners(std::move(events))) {
+    Finding finding = finding_of(event);
+    const auto same = std::ranges::find_if(found, [&](const Finding& earlier) {
+      return earlier.detector == finding.detector && earlier.signature == finding.signature;
+    });
+    if (same != found.end()) {
+      ++same->count;
+      for (const std::string& node : event.nodes) {
+        if (std::ranges::count(same->nodes, node) == 0 && same->nodes.size() < most_node_findings)
+          same->nodes.push_back(node);
+      }
+    }
+    if (same != found.end() || found.size() == most_node_findings) continue;
+    finding.nodes = event.nodes;
+    finding.time = event.time;
+    if (event.kind == EventKind::lost_writes) {
+      finding.sentence += loss_after(history, bands, event.time);
+    } else {
+      finding.fault_before = fault_before(history, bands, event);
+    }
+    finding.evidence.assign(event.log.begin(), event.log.begin() + static_cast<std::ptrdiff_t>(std::min(
+                                                                       event.log.size(), most_evidence_lines)));
+    finding.key_line = event.line;
+    found.push_back(std::move(finding));
+  }
+  return found;
 }
 
 }  // namespace
@@ -163,47 +210,19 @@ std::string log_template(std::string_view line) {
 
 std::vector<Finding> node_findings(const History& history) { return node_findings(history, system_events(history)); }
 
-std::vector<Finding> observed_findings(const History& history, const std::vector<Analysis>& analyses) {
-  std::vector<SystemEvent> events = system_events(history);
-  std::erase_if(events, [&](const SystemEvent& event) {
-    return std::ranges::count(analyses,
-                              event.kind == EventKind::lost_writes ? Analysis::durability : Analysis::nodes) == 0;
-  });
-  return node_findings(history, std::move(events));
+std::vector<Finding> node_findings(const History& history, std::vector<SystemEvent> events) {
+  std::ranges::move(broken_invariants(history), std::back_inserter(events));
+  return findings_of_events(history, std::move(events));
 }
 
-std::vector<Finding> node_findings(const History& history, std::vector<SystemEvent> events) {
-  std::erase_if(events,
-                [](const SystemEvent& one) { return !one.excuse.empty() || one.kind == EventKind::inconclusive; });
-  if (events.empty()) return {};
-  const std::vector<reports::FaultBand> bands = reports::fault_bands(history);
-  std::vector<Finding> found;
-  for (const SystemEvent& event : without_forerunners(std::move(events))) {
-    Finding finding = finding_of(event);
-    const auto same = std::ranges::find_if(found, [&](const Finding& earlier) {
-      return earlier.detector == finding.detector && earlier.signature == finding.signature;
-    });
-    if (same != found.end()) {
-      ++same->count;
-      for (const std::string& node : event.nodes) {
-        if (std::ranges::count(same->nodes, node) == 0 && same->nodes.size() < most_node_findings)
-          same->nodes.push_back(node);
-      }
-    }
-    if (same != found.end() || found.size() == most_node_findings) continue;
-    finding.nodes = event.nodes;
-    finding.time = event.time;
-    if (event.kind == EventKind::lost_writes) {
-      finding.sentence += loss_after(history, bands, event.time);
-    } else {
-      finding.fault_before = fault_before(history, bands, event);
-    }
-    finding.evidence.assign(event.log.begin(), event.log.begin() + static_cast<std::ptrdiff_t>(std::min(
-                                                                       event.log.size(), most_evidence_lines)));
-    finding.key_line = event.line;
-    found.push_back(std::move(finding));
-  }
-  return found;
+std::vector<Finding> observed_findings(const History& history, const std::vector<Analysis>& analyses) {
+  const auto applies = [&](Analysis analysis) { return std::ranges::count(analyses, analysis) > 0; };
+  std::vector<SystemEvent> events = system_events(history);
+  std::erase_if(events, [&](const SystemEvent& event) {
+    return !applies(event.kind == EventKind::lost_writes ? Analysis::durability : Analysis::nodes);
+  });
+  if (applies(Analysis::raft)) std::ranges::move(broken_invariants(history), std::back_inserter(events));
+  return findings_of_events(history, std::move(events));
 }
 
 }  // namespace faultline

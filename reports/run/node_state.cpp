@@ -83,8 +83,24 @@ std::vector<Sighting> told_by_logs(const RunInfo& run) {
   return told;
 }
 
+std::vector<Sighting> seen_by_probe(const History& history) {
+  std::vector<Sighting> seen;
+  for (const SystemEvent& sample : system_events(history, SystemEvent::Kind::status)) {
+    if (!sample.status.term || sample.nodes.empty() || sample.time == no_time) continue;
+    const std::string node = outside(sample.nodes.front(), name_limit);
+    seen.push_back({.at = {.since = sample.time.time_since_epoch()},
+                    .term = *sample.status.term,
+                    .node = node,
+                    .leader = sample.status.leads() ? node : "",
+                    .role = outside(sample.status.role, name_limit)});
+  }
+  std::ranges::stable_sort(seen, {}, [](const Sighting& s) { return s.at.since; });
+  return seen;
+}
+
 std::vector<Sighting> all_sightings(const ReportInput& input) {
   const History& history = *input.history;
+  if (auto probed = seen_by_probe(history); !probed.empty() && history.has_times()) return probed;
   std::vector<Sighting> all = seen_by_clients(history);
   if (!input.run || !history.has_times()) return all;
   const auto time = [&history](const Sighting& s) {
@@ -116,7 +132,7 @@ Terms terms_seen(const ReportInput& input) {
     if (s.node.empty() || terms.by_node.size() >= max_points) continue;
     // A client that sees the term a node is known to be in learns nothing of its role; an answer from an older term is late.
     Known& node = known[s.node];
-    const bool news = s.role.empty() ? s.term > node.term : s.term != node.term || s.role != node.role;
+    const bool news = s.at.event != none ? s.term > node.term : s.term != node.term || s.role != node.role;
     if (!news) continue;
     node = {s.term, s.role};
     terms.by_node.push_back({s.node, s.at, s.term, s.role});

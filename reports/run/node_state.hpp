@@ -33,7 +33,8 @@ struct Terms {
 };
 
 // In order of time. Clients see a term in an answer ("raft_term", "leader"), logs say who became what: lines of etcd ("became leader at
-// term 3") and of the in-tree Raft's events. Logs count only if the history has times.
+// term 3") and of the in-tree Raft's events. Logs count only if the history has times. Samples of the status
+// probe, if there are any with a term, are used instead of both.
 Terms terms_seen(const ReportInput& input);
 
 }  // namespace faultline::reports

@@ -314,6 +314,18 @@ void write_findings(JsonWriter& json, const ReportInput& input) {
   if (const auto excused = excused_failures(*input.history); !excused.empty()) write_texts("excused", excused);
 }
 
+// The assertions of the system that should hold at some time, and whether they did.
+void write_assertions(JsonWriter& json, const History& history) {
+  std::map<std::string, bool> reached;
+  for (const SystemEvent& event : system_events(history, SystemEvent::Kind::declared)) reached[event.what] = false;
+  for (const SystemEvent& event : system_events(history, SystemEvent::Kind::reached)) reached[event.what] = true;
+  if (reached.empty()) return;
+  json.key("assertions").open_list();
+  for (const auto& [name, was] : reached)
+    json.open_object(true).key("name").string(outside(name, 200)).key("reached").boolean(was).close();
+  json.close();
+}
+
 // No answer of it could have been a violation, or hardly any.
 bool shows_nothing(const ReportInput& input) {
   return (input.verdict && untested(*input.verdict)) || !input.hardly_answered.empty();
@@ -361,6 +373,7 @@ std::string render_verdict_json(const ReportInput& input) {
   if (const Isolation* isolation = isolation_of(input)) write_isolation(json, *isolation);
   write_consistency(json, input);
   write_findings(json, input);
+  write_assertions(json, *input.history);
   if (!input.observed.empty()) {
     json.key("observed").open_list();
     for (const Finding& seen : input.observed)

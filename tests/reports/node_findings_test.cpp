@@ -70,6 +70,9 @@ TEST(NodeFindings, EveryFormatReportsEachClassThoughTheHistoryIsValid) {
   for (const auto& [name, words] : {std::pair("crashed", "out of range"),
                                     {"no-restart", "ends before its snapshot"},
                                     {"logged", "ThreadSanitizer"},
+                                    {"invariant", "both led in term 2"},
+                                    {"diverged", "hold different data"},
+                                    {"asserted", "failed its assertion"},
                                     {"stalled", "no leader"}}) {
     const samples::Sample sample = samples::failed_node(name);
     const ReportInput& input = sample.input;

@@ -31,6 +31,23 @@ SystemEvent node_failure(const std::string& name) {
             .what = "2 acknowledged appends are in no final read",
             .log = {"append 4 to key 0, acknowledged in event 17", "append 5 to key 0, acknowledged in event 19"}};
   }
+  if (name == "invariant")
+    return {.kind = status, .nodes = {"n2"}, .status = {.role = "leader", .term = 2}, .start = 2};
+  if (name == "diverged") {
+    return {
+        .kind = diverged,
+        .nodes = {"n1", "n2"},
+        .what = "different digests",
+        .line = "With all faults healed and the clients stopped, n1 and n2 hold different data at index 20",
+        .log = {"n1: leader in term 2, applied 20, digest 5f1c", "n2: follower in term 2, applied 20, digest 90ab"}};
+  }
+  if (name == "asserted") {
+    return {.kind = asserted,
+            .nodes = {"n2"},
+            .what = "the log is contiguous",
+            .line = R"(n2 failed its assertion "the log is contiguous")",
+            .log = {R"(location: {"file":"wal.go","begin_line":88})", R"(details: {"gap":17})"}};
+  }
   if (name == "excused")
     return {.kind = exited, .nodes = {"n2"}, .what = "exited with status 1", .excuse = "its disk was made to fail"};
   if (name == "inconclusive")
@@ -63,6 +80,11 @@ Sample failed_node(const std::string& name) {
     for (const EventType type : {EventType::invoke, EventType::info}) {
       if (i == 5 || i == 10)
         record({.type = type, .process = nemesis_process, .f = i == 5 ? "start-kill" : "stop-kill", .value = kill});
+    }
+    if (i == 1 && name == "invariant") {
+      for (const auto& [node, role] : {std::pair("n1", "leader"), {"n2", "follower"}, {"n3", "follower"}})
+        record(to_note(
+            {.kind = SystemEvent::Kind::status, .nodes = {node}, .status = {.role = role, .term = 2}, .start = 1}));
     }
     if (i == 12) record(to_note(node_failure(name)));
   }

@@ -1,11 +1,18 @@
-// The analyses that apply to the history of a workload.
+// The analyses that apply to the history of a workload. Pure.
 #pragma once
 
 #include <faultline/analysis.hpp>
+#include <faultline/durability.hpp>
 #include <faultline/workload.hpp>
 
 namespace faultline {
 
-std::vector<Analysis> analyses_of(const WorkloadInfo& workload);
+// `consistency`: the level that is checked; empty: the strictest.
+std::vector<Analysis> analyses_of(const WorkloadInfo& workload, std::string_view consistency);
+
+// The analysis `durability`: lost_appends() for transactions, and the same for the additions of `set` and the appends of
+// `kv-append`. An append that a put may have replaced is not counted. Other workloads overwrite what they write, and lose
+// nothing. Linear in the history, but for a logarithm.
+LostAppends lost_writes(const WorkloadInfo& workload, const History& history);
 
 }  // namespace faultline

@@ -77,6 +77,9 @@ class ServiceProbe {
   std::int64_t last_value_;
 };
 
+// Operations of the workload's kind that read these keys.
+std::vector<Invocation> reads_of_keys(const WorkloadInfo& workload, const std::vector<Value>& keys);
+
 // The keys that were written, or may have been, and that no read invoked at or after `since` has returned.
 struct UnreadKeys {
   std::vector<Invocation> reads;  // that cover them

@@ -131,6 +131,8 @@ void read_live(Record& record, const Json& object, std::string_view printed) {
   record.measured.peak_rss_bytes = number_in(object, "peak_rss_bytes");
   for (const Json& fault : list_in(object, "faults"))
     add_seen(record, {text_in(fault, "kind"), number_in(fault, "count"), flag_in(fault, "bit")});
+  for (const Json& assertion : list_in(object, "assertions"))
+    record.probes["assertion: " + text_in(assertion, "name")] = flag_in(assertion, "reached") ? 1 : 0;
   if (record.outcome != Outcome::valid) record.sentence = clip(text_in(object, "reason"), longest_sentence);
   for (Finding& finding : faultline::read_outcome(printed).findings) {
     // The class of a violation that could not be explained, as stored signatures have it.

@@ -18,6 +18,8 @@ Cluster::Cluster(LocalClusterOptions given)
   FL_ASSERT(options.node_spec);
   FL_ASSERT(options.ready);
   if (options.run_id.empty()) options.run_id = fresh_run_id();
+  if (!options.leads && options.status.in_log)
+    options.leads = [this](const NodePlace& node, Duration) { return supervisor && supervisor->leads(node.index); };
 }
 
 Cluster::~Cluster() = default;
@@ -126,6 +128,7 @@ Result<void> Cluster::start_daemon(std::size_t node) {
   spec.command = std::move(again.command);
   spec.environment = std::move(again.environment);
   spec.user = std::move(again.user);
+  if (supervisor) supervisor->direct_assertions(node, spec);
   if (at.disk) {
     const auto step = at.disk->prepare();
     if (!step) return node_error(node, step.error().message);
@@ -171,8 +174,8 @@ Result<Fields> Cluster::start_those_down(const Indices& which) {
 }
 
 Result<void> Cluster::tear_down() {
-  if (supervisor) supervisor->end();
   roles_.reset();
+  if (supervisor) supervisor->end();
   note_exits();
   // A frozen daemon might not stop when it is asked to. If this fails, it is killed.
   for (const ClusterNode& node : nodes) (void)node.clock->restore().ok();

@@ -68,6 +68,12 @@ void LocalCluster::observe_now() {
   const std::lock_guard lock(cluster_->mutex);
   for (std::size_t node = 0; cluster_->supervisor && node < cluster_->nodes.size(); ++node)
     cluster_->supervisor->observe(node);
+  if (cluster_->supervisor) cluster_->supervisor->fetch_assertions();
+}
+
+Result<void> LocalCluster::check_final_state(const std::function<bool()>& is_stopping) {
+  const std::lock_guard lock(cluster_->mutex);
+  return cluster_->supervisor ? cluster_->supervisor->check_final_state(is_stopping) : Result<void>();
 }
 
 std::vector<SystemEvent> LocalCluster::take_events(Instant now) {

@@ -9,8 +9,8 @@ bool sleep_unless_stopped(const std::stop_token& stop, Duration time) {
   return !stop.stop_requested();
 }
 
-LogFollower::LogFollower(const NodeDaemon& daemon, LogPatterns patterns, const std::filesystem::path& local_file)
-    : daemon_(daemon), is_local_(!local_file.empty()), scanner_(std::move(patterns)) {
+LogFollower::LogFollower(const NodeDaemon& daemon, LogScanner scanner, const std::filesystem::path& local_file)
+    : daemon_(daemon), is_local_(!local_file.empty()), scanner_(std::move(scanner)) {
   if (is_local_) arrivals_.open(local_file.string() + ".arrivals");  // without it, lines keep their own timestamps
   thread_ = std::jthread([this](const std::stop_token& stop) { follow(stop); });
 }

@@ -20,7 +20,7 @@ namespace faultline::live {
 class LogFollower {
  public:
   // `daemon` must outlive it. `local_file`: its log, if that is a file of this machine; else empty.
-  LogFollower(const NodeDaemon& daemon, LogPatterns patterns, const std::filesystem::path& local_file);
+  LogFollower(const NodeDaemon& daemon, LogScanner scanner, const std::filesystem::path& local_file);
 
   // Reads what is left now; of a daemon that has ended also a last line without its end.
   void catch_up(bool has_ended);

@@ -38,6 +38,7 @@ void LogScanner::add(std::string_view text, Instant now) {
 }
 
 void LogScanner::add_line(std::string line, Instant now) {
+  if (on_line_) on_line_(line);
   const bool is_fatal = patterns_.is_fatal(line);
   line = clip(line, longest_quote);
   const auto extend = [&line](LogExcerpt& excerpt) {

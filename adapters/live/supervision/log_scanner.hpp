@@ -4,6 +4,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,7 +23,11 @@ struct LogExcerpt {
 
 class LogScanner {
  public:
-  explicit LogScanner(LogPatterns patterns) : patterns_(std::move(patterns)) {}
+  using OnLine = std::function<void(std::string_view)>;
+
+  // `on_line` sees the first 4 KiB of every line that is not blank.
+  explicit LogScanner(LogPatterns patterns, OnLine on_line = {})
+      : patterns_(std::move(patterns)), on_line_(std::move(on_line)) {}
 
   // REQUIRES: `text` ends with a whole line.
   void add(std::string_view text, Instant now);
@@ -40,6 +45,7 @@ class LogScanner {
   void add_line(std::string line, Instant now);
 
   LogPatterns patterns_;
+  OnLine on_line_;
   std::deque<std::string> recent_;
   std::vector<LogExcerpt> pending_;
   std::optional<LogExcerpt> last_fatal_;

@@ -25,28 +25,36 @@ std::optional<std::uint64_t> count_oom_kills() {
 }  // namespace
 
 void Supervisor::follow_logs() {
-  const bool are_local = cluster_.machines->can(Ability::open_logs, {}).ok();
+  status_ = std::make_unique<StatusWatch>(cluster_.options.status, cluster_.places,
+                                          [this](SystemEvent sample) { record(std::move(sample)); });
+  excuses_.resize(cluster_.nodes.size());
   for (std::size_t node = 0; node < cluster_.nodes.size(); ++node) {
-    const std::filesystem::path file = are_local ? cluster_.places[node].log_file : "";
-    nodes_.push_back(
-        {.log = std::make_unique<LogFollower>(*cluster_.nodes[node].daemon, cluster_.options.log_patterns, file)});
+    const std::filesystem::path file = are_local() ? cluster_.places[node].log_file : "";
+    LogScanner scanner(cluster_.options.log_patterns, [this, node](std::string_view line) {
+      status_->read_line(node, line);
+      record_assertion(node, line);
+    });
+    nodes_.push_back({.log = std::make_unique<LogFollower>(*cluster_.nodes[node].daemon, std::move(scanner), file)});
   }
 }
 
 void Supervisor::begin() {
   oom_kills_ = count_oom_kills();
+  for (const Watched& watched : nodes_) watched.log->catch_up(/*has_ended=*/false);
+  status_->begin([this] { return cluster_.network->enter().ok(); }, cluster_.options.attempt_limit);
   thread_ = std::jthread([this](const std::stop_token& stop) { watch(stop); });
 }
 
 void Supervisor::end() {
   thread_ = {};
   nodes_.clear();
+  status_.reset();
 }
 
 void Supervisor::watch(const std::stop_token& stop) {
   // As the nemesis does, from whose thread daemons are restarted otherwise.
   if (auto entered = cluster_.network->enter(); !entered) return blame_harness(entered.error());
-  const Duration pause = milliseconds(cluster_.machines->can(Ability::open_logs, {}) ? 50 : 250);
+  const Duration pause = milliseconds(are_local() ? 50 : 250);
   for (unsigned round = 0; sleep_unless_stopped(stop, pause); ++round) {
     const std::unique_lock lock(cluster_.mutex, std::try_to_lock);
     if (!lock || cluster_.stopping) continue;
@@ -62,6 +70,8 @@ void Supervisor::look_after(std::size_t node) {
     became_ready(node);
   if (!watched.is_dismissed && !watched.has_exited && cluster_.nodes[node].daemon->ended_unasked()) observe(node);
   record_fatal_lines(node, steady_now() - time_for_a_stack_trace);
+  tell_status_watch(node);
+  read_assertions(node, /*has_ended=*/false);
   if (watched.restart_at != no_time && steady_now() >= watched.restart_at) {
     watched.restart_at = no_time;
     ++watched.restarts;
@@ -82,7 +92,9 @@ void Supervisor::observe(std::size_t node) {
   const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
   // In this order, so that the log of a daemon that has ended is whole.
   const bool has_ended = daemon.state() == State::down;
+  tell_status_watch(node);
   watched.log->catch_up(has_ended);
+  read_assertions(node, has_ended);
   record_fatal_lines(node, Instant::max());
   if (has_ended && !watched.is_dismissed && !watched.has_exited && daemon.ended_unasked()) record_exit(node);
 }
@@ -90,6 +102,18 @@ void Supervisor::observe(std::size_t node) {
 void Supervisor::before_start(std::size_t node) {
   dismiss(node);
   nodes_[node].log->with_scanner([](LogScanner& scanner) { scanner.restart(); });
+  for (std::size_t other = 0; other < nodes_.size(); ++other) tell_status_watch(other);
+  status_->restart(node, cluster_.nodes[node].is_new);
+  tell_status_watch(node);
+}
+
+void Supervisor::tell_status_watch(std::size_t node) {
+  status_->set_running(node, cluster_.nodes[node].state() != State::down);
+  const std::string excuse = excuse_of(node);
+  if (!excuse.empty() || cluster_.is_under("slow_disk", node))
+    status_->excuse(node, excuse.empty() ? "its disk was made slow" : excuse);
+  const std::lock_guard lock(mutex_);
+  excuses_[node] = excuse;
 }
 
 void Supervisor::started(std::size_t node) {
@@ -98,9 +122,11 @@ void Supervisor::started(std::size_t node) {
   watched.is_dismissed = watched.is_ready = watched.has_exited = false;
   watched.has_joined = watched.has_joined && !cluster_.nodes[node].is_new;
   watched.restart_at = no_time;
+  if (are_local()) tell_status_watch(node);  // a container's new address is not known yet
 }
 
 void Supervisor::became_ready(std::size_t node) {
+  tell_status_watch(node);
   if (nodes_[node].has_exited) return;
   nodes_[node].is_ready = nodes_[node].has_joined = true;
   nodes_[node].failed_starts = 0;

@@ -1,16 +1,18 @@
-// Supervisor: watches the daemons of a Cluster during a run. It records exits and fatal log lines as SystemEvents, and
-// restarts what has crashed. Private to adapters/live.
+// Supervisor: watches the daemons of a Cluster during a run. It records exits, fatal log lines, assertions and status
+// samples as SystemEvents, and restarts what has crashed. Private to adapters/live.
 //
-// Thread rules: take() and harness_error() from any thread; everything else under the cluster's lock, which the
+// Thread rules: take(), harness_error() and leads() from any thread; everything else under the cluster's lock, which the
 // supervisor's own thread takes whenever it is free. Times are those of steady_now().
 #pragma once
 
 #include <future>
+#include <set>
 
 #include <faultline/system_event.hpp>
 
 #include "cluster/cluster.hpp"
 #include "log_follower.hpp"
+#include "status_watch.hpp"
 
 namespace faultline::live {
 
@@ -28,6 +30,8 @@ class Supervisor {
   // Records what has happened to the node until now, with the excuses that hold now.
   void observe(std::size_t node);
   void before_start(std::size_t node);
+  // Tells the daemon that is about to start where its assertions go.
+  void direct_assertions(std::size_t node, DaemonSpec& spec);
   void started(std::size_t node);
   void became_ready(std::size_t node);
   // What the daemon does from now until its next start is no finding: it is being stopped, or leaves the cluster.
@@ -37,6 +41,13 @@ class Supervisor {
   // come back, and returns those of them that are down. The error is the harness's.
   Result<Indices> bring_back_members();
 
+  // See Target::check_final_state().
+  Result<void> check_final_state(const std::function<bool()>& is_stopping);
+  // The files of assertions on other machines are read only then.
+  void fetch_assertions();
+
+  // By the last status in its log.
+  [[nodiscard]] bool leads(std::size_t node) const { return status_ && status_->leads(node); }
   std::vector<SystemEvent> take();
   // A daemon has ended for a reason that is not the system's: a full disk, a port in use, no memory.
   [[nodiscard]] std::optional<Error> harness_error() const;
@@ -49,13 +60,20 @@ class Supervisor {
     bool is_dismissed = true, is_ready = false, has_exited = false, has_joined = false;
     unsigned starts = 0, failed_starts = 0, restarts = 0;
     Instant restart_at = no_time;
-    std::future<unsigned> readiness = {};  // the start that was seen to be ready; 0: not yet
+    std::future<unsigned> readiness = {};   // the start that was seen to be ready; 0: not yet
+    std::filesystem::path assertions = {};  // of this start; empty: it has none
+    std::uint64_t assertions_read = 0;
   };
 
   void watch(const std::stop_token& stop);
   void look_after(std::size_t node);
   void record_fatal_lines(std::size_t node, Instant until);
   void record_exit(std::size_t node);
+  void read_assertions(std::size_t node, bool has_ended);
+  void record_assertion(std::size_t node, std::string_view line);  // from any thread
+  void tell_status_watch(std::size_t node);
+  void compare_replicas(const std::function<bool()>& is_stopping);
+  [[nodiscard]] bool are_local() const { return cluster_.machines->can(Ability::open_logs, {}).ok(); }
   void record(SystemEvent event);
   void blame_harness(Error error);
   [[nodiscard]] std::string excuse_of(std::size_t node) const;
@@ -68,12 +86,15 @@ class Supervisor {
 
   Cluster& cluster_;
   const Duration recovery_limit_;
+  std::unique_ptr<StatusWatch> status_;  // the log followers call it
   std::vector<Watched> nodes_;
   std::optional<std::uint64_t> oom_kills_;
   Instant last_oom_kill_ = no_time;
-  mutable std::mutex mutex_;  // guards the next two
+  mutable std::mutex mutex_;  // guards the next four
   std::vector<SystemEvent> events_;
   std::optional<Error> harness_error_;
+  std::set<std::tuple<SystemEvent::Kind, std::string, std::string>> seen_assertions_;  // with their name and excuse
+  std::vector<std::string> excuses_;  // by node, for the threads of the logs
   std::jthread thread_;
 };
 

@@ -151,7 +151,7 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
   const bool was_interrupted = interrupts() > 0 || input.ending == Ending::interrupted;
   const auto schedule = to_json(to_value(schedule_to_repeat(*history, config.seed))) + "\n";
   keep_or_tell(write_file(directory.file("schedule.json"), schedule), input, console);
-  input.observed = observed_findings(*history, analyses_of(config.workload));
+  input.observed = observed_findings(*history, analyses_of(config.workload, config.check.consistency));
   if (!broke) write_unchecked(directory, input, console);
   if (is_abandoned) input.ending = Ending::interrupted;
   const auto certificate =

@@ -6,6 +6,7 @@
 #include <faultline/effects.hpp>
 #include <faultline/run.hpp>
 #include <faultline/sim/sim_world.hpp>
+#include <faultline/verified.hpp>
 #include <faultline/workload.hpp>
 
 #include <fmt/format.h>
@@ -195,6 +196,16 @@ class Simulation {
     }
   }
 
+  // A violation cannot be verified without its explanation.
+  [[nodiscard]] Result<Verdict> check_history(std::string_view model) const {
+    const CheckOptions options{
+        .memory_limit = 1ULL << 30, .explain = run_.explain, .consistency = run_.consistency.value_or("")};
+    if (!run_.explain) return check(result_.history, model, options);
+    auto checked = check_and_verify(result_.history, model, options);
+    if (!checked) return checked.error();
+    return std::move(checked.value().verdict);
+  }
+
   void judge(std::string_view model) {
     if (target_.workloads.empty()) {
       result_.verdict = {.kind = run_.detectors == Detectors::all ? VerdictKind::valid : VerdictKind::unknown,
@@ -203,9 +214,7 @@ class Simulation {
         result_.vacuous = "none had an effect";
       return;
     }
-    auto verdict =
-        check(result_.history, model,
-              {.memory_limit = 1ULL << 30, .explain = run_.explain, .consistency = run_.consistency.value_or("")});
+    auto verdict = check_history(model);
     if (!verdict) return fail(verdict.error());
     result_.verdict = std::move(verdict).value();
     std::vector<std::string> kinds;

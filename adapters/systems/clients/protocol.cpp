@@ -50,24 +50,6 @@ Value filled_json(const Value& json, const Arguments& arguments, const Texts& va
   return filled(json.as_text(), values);
 }
 
-// RFC 6901; "json" is the whole.
-std::optional<Value> pointed_at(Value json, std::string_view pointer) {
-  for (std::string step : split(pointer == "json" ? "" : pointer.substr(1), '/')) {
-    for (std::size_t at = 0; (at = step.find('~', at)) != step.npos; ++at)
-      step.replace(at, 2, step[at + 1] == '1' ? "/" : "~");
-    std::size_t index = SIZE_MAX;
-    std::from_chars(step.data(), step.data() + step.size(), index);
-    if (json.is_list() && index < json.as_list().size()) {
-      json = json.as_list()[index];
-    } else if (json.is_map() && std::ranges::count(json.as_map(), Value(step), &Value::Entry::first) > 0) {
-      json = json.get(step);
-    } else {
-      return std::nullopt;
-    }
-  }
-  return json;
-}
-
 // Stores keep text, and all workloads but that of `get` write numbers.
 Value as_written(const Value& value) {
   if (value.is_list()) {
@@ -113,6 +95,23 @@ Value lease_result(const Question& question, const Value& said, Duration asked, 
 }
 
 }  // namespace
+
+std::optional<Value> pointed_at(Value json, std::string_view pointer) {
+  for (std::string step : split(pointer == "json" ? "" : pointer.substr(1), '/')) {
+    for (std::size_t at = 0; (at = step.find('~', at)) != step.npos; ++at)
+      step.replace(at, 2, step[at + 1] == '1' ? "/" : "~");
+    std::size_t index = SIZE_MAX;
+    std::from_chars(step.data(), step.data() + step.size(), index);
+    if (json.is_list() && index < json.as_list().size()) {
+      json = json.as_list()[index];
+    } else if (json.is_map() && std::ranges::count(json.as_map(), Value(step), &Value::Entry::first) > 0) {
+      json = json.get(step);
+    } else {
+      return std::nullopt;
+    }
+  }
+  return json;
+}
 
 bool has_result(const Question& question) {
   const std::string& f = question.f;

@@ -45,6 +45,9 @@ HttpRequest request_of(const Mapping& mapping, const Question& question, Texts v
 Answer answer_of(const http::Reply& reply, const Question& question, const Mapping& mapping,
                  const std::set<unsigned>& certainly_not);
 
+// RFC 6901; "json" is the whole.
+std::optional<Value> pointed_at(Value json, std::string_view pointer);
+
 // Whether its answer has a value.
 bool has_result(const Question& question);
 // `asked`, `answered`: since any moment that is the same for all clients.

@@ -39,7 +39,7 @@ class DescriptionReader {
     system_.name = top.text("name", {}, system_.file.stem());
     system_.is_durable = top.find("durable") == nullptr || top.flag("durable");
     read_node(top.section("node"));
-    system_.form = top.section("cluster").commands("form", of_cluster_);
+    read_cluster(top.section("cluster"));
     read_membership(top.section("membership"));
     read_client(top.section("client"));
     read_workloads(top.section("workloads"));
@@ -118,6 +118,41 @@ class DescriptionReader {
       const Probe& probe = system_.node.leader.emplace(read_probe(leader));
       if (!probe.http && probe.run.empty()) leader.complain("run", "leader needs `http` or `run` to ask the node");
     }
+    if (Section status = section.section("status")) system_.node.status = read_status(status);
+  }
+
+  StatusDescription read_status(Section& section) {
+    StatusDescription status;
+    if (const Value leader = section.value("leader", {}); !leader.is_null())
+      status.leader = leader.is_string() ? std::string(leader.as_text()) : to_json(leader);
+    if (section.find("log") != nullptr) {
+      const std::vector<std::string> patterns = section.patterns("log");
+      status.log = patterns.empty() ? "" : patterns.front();
+      const auto names = [&](const char* group) { return status.log.find(group) != std::string::npos; };
+      if (patterns.size() > 1 || (!patterns.empty() && !names("<role>") && !names("<term>") && !names("<commit>")))
+        section.complain("log", R"(log is one pattern with named groups, as 'now (?<role>\w+) in term (?<term>\d+)')");
+      return status;
+    }
+    const Probe& probe = status.probe.emplace(read_probe(section));
+    if (!probe.http && probe.run.empty()) section.complain("run", "status needs `http`, `run` or `log`");
+    bool has_field = false;
+    for (const auto& [key, pointer] : {std::pair("role", &status.role),
+                                       {"term", &status.term},
+                                       {"commit", &status.commit},
+                                       {"applied", &status.applied},
+                                       {"digest", &status.digest}}) {
+      if (section.find(key) == nullptr) continue;
+      has_field = true;
+      *pointer = section.text(key);
+      if (!pointer->starts_with('/')) section.complain(key, fmt::format(R"({0} is a JSON pointer, as "/{0}")", key));
+    }
+    if (!has_field) section.complain("role", R"(status needs a field to read, as role = "/role" or term = "/term")");
+    return status;
+  }
+
+  void read_cluster(Section section) {
+    system_.form = section.commands("form", of_cluster_);
+    system_.checks = section.commands("check", of_cluster_);
   }
 
   void read_node(Section section) {

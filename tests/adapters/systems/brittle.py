@@ -3,6 +3,7 @@
 usage: brittle.py NAME HOST:PORT SHARED
 """
 import http.server
+import json
 import os
 import pathlib
 import signal
@@ -31,12 +32,30 @@ def panic(*_):
     os._exit(2)
 
 
+def status():
+    """n1 leads term 2 for good, and all have applied the same."""
+    defects = {'two-leaders': {'role': 'LEADER'}, 'forgets-term': {'role': 'follower', 'term': 0} if RESTARTS else {}, 'lags': {'applied': 3},
+               'diverges': {'hash': 'b'}, 'uncommits': {'commit': 9 - served // 10}}
+    healthy = {'role': 'LEADER' if NAME == 'n1' else 'follower', 'term': '2', 'commit': 9, 'applied': 9, 'hash': 'a'}
+    return healthy | (defects.get(PLANT, {}) if NAME == ('n1' if PLANT == 'forgets-term' else 'n2') else {})
+
+
+def assertion(name, kind, condition):
+    """As the Antithesis SDKs write it."""
+    with open(os.environ['ANTITHESIS_SDK_LOCAL_OUTPUT'], 'a') as file:
+        fields = {'id': name, 'assert_type': kind, 'hit': True, 'must_hit': True, 'condition': condition, 'details': {'gap': 17}}
+        print(json.dumps({'antithesis_assert': fields}), file=file)
+
+
 def misbehave():
     """After some requests, so that it happens during the run however slow the machine is."""
     if NAME != 'n2' or RESTARTS or served != 10:
         return
     if PLANT == 'panic':
         panic()
+    if PLANT in ('asserts', 'asserts-rightly'):
+        assertion('the log is contiguous', 'always', PLANT == 'asserts-rightly')
+        assertion('a snapshot is sent', 'sometimes', False)
     if PLANT == 'race':
         say('WARNING: DATA RACE')
     if PLANT == 'own-words':
@@ -58,6 +77,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def answer(self):
         global served
+        if self.path == '/status':
+            return 200, json.dumps(status())
         served += 1
         misbehave()
         value = self.rfile.read(int(self.headers.get('Content-Length', 0))).decode()
@@ -78,6 +99,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 say('ERROR no panic: starting with assertions on')
+say('now {role} in term {term}'.format(**status()))
 if PLANT == 'panic-on-stop':
     signal.signal(signal.SIGTERM, panic)
 if PLANT == 'no-restart' and RESTARTS or PLANT == 'second-try' and RESTARTS == 1:

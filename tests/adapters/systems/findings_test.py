@@ -13,6 +13,8 @@ certainly-not = [503]
 '''
 RUN = 'faultline run --system s.toml --rate 60/s --concurrency 3 --keys 2 --seed 1 --operation-timeout 20s --time-limit 3s '
 KILL_N2 = (0.5, 0.5, {'kind': 'kill', 'nodes': ['n2']})
+STATUS = 'status = { http = "GET /status", role = "/role", term = "/term", commit = "/commit", applied = "/applied", digest = "/hash" }'
+STATUS_IN_LOG = r"status = { log = 'now (?<role>\w+) in term (?<term>\d+)' }"
 
 
 class Findings(AsAUser):
@@ -68,6 +70,48 @@ class Findings(AsAUser):
     def test_slow_nodes_and_followers_that_refuse_clients_recover(self):
         for control in ('slow', 'leader-only'):
             self.assertEqual(self.found(control, self.schedule(KILL_N2) + ' --concurrency 6'), [])
+
+    def test_two_leaders_break_an_invariant_and_stop_an_online_run(self):
+        self.plant('two-leaders', STATUS)
+        self.expect(RUN + '--nemesis none --online --time-limit 10m', 1, 'Raft invariant broken')
+        self.expect('faultline check runs/latest/history.jsonl', 1, 'Raft invariant broken.*both led in term 2')
+
+    def test_status_finds_a_forgotten_term_and_a_falling_commit_index(self):
+        kill_the_leader = self.schedule((1.5, 0.5, {'kind': 'kill', 'parameters': {'target': 'primaries'}}))
+        for keys in (STATUS, STATUS_IN_LOG):
+            self.assertEqual(self.found('', kill_the_leader, keys), [])
+            self.assertEqual(self.read('runs/latest/nodes/n1/daemon.log').count('starting'), 2, 'status names the leader')
+        self.assertEqual(self.found('forgets-term', kill_the_leader, STATUS), [('invariant', 'term went back after a restart')])
+        self.assertEqual(self.found('two-leaders', keys=STATUS_IN_LOG), [('invariant', 'two leaders in a term')])
+        self.assertEqual(self.found('uncommits', keys=STATUS), [('invariant', 'commit index went back')])
+
+    def test_status_finds_replicas_that_differ_or_lag(self):
+        self.assertEqual(self.found('diverges', keys=STATUS), [('diverged', 'different digests')])
+        self.assertEqual(self.found('lags', '--nemesis none --recovers-within 8s', STATUS), [('diverged', 'never caught up')])
+
+    def test_status_that_does_not_work_is_never_valid(self):
+        self.plant('', STATUS.replace('/hash', '/typo'))
+        self.expect(RUN + '--nemesis none --recovers-within 8s', 2, 'status probe of n1 does not work .no /typo')
+        self.plant('', STATUS_IN_LOG.replace('now', 'never'))
+        self.expect(RUN + '--nemesis none', 2, 'matched no line')
+        self.plant('', 'status = { http = "GET /status", term = "term" }')
+        self.expect(RUN, 64, 's.toml:3:.*JSON pointer')
+
+    def test_assertions_of_an_antithesis_sdk_are_findings_and_coverage(self):
+        self.assertEqual(self.found('asserts'), [('asserted', 'the log is contiguous')])
+        self.plant('asserts-rightly')
+        self.write('c.toml', 'name = "c"\ntargets.s = { system = "s.toml", time-limit = "3s", rate = "60/s" }\n'
+                             'matrix = { target = "s", workload = "register", nemesis = "none", seeds = "1..1" }\n')
+        self.sh('faultline campaign c.toml --out night', 0)
+        self.assertIn('No run reached assertion: a snapshot is sent', self.read('night/index.html'))
+
+    def test_assertions_of_a_check_command_are_findings(self):
+        check = '[cluster]\ncheck = [["true"], ["sh", "-c", "echo $0 differ; exit CODE", "{nodes}"]]'
+        self.assertEqual(self.found('', keys=check.replace('CODE', '0')), [])
+        self.assertEqual(self.found('', keys=check.replace('CODE', '4')), [('asserted', 'sh -c echo $0 differ; exit 4 {nodes}')])
+        self.assertRegex(self.result['reason'], r'exited with status 4: \S+:\d+,\S+:\d+,\S+ differ')
+        self.plant('', '[cluster]\ncheck = [["./missing"]]')
+        self.expect(RUN + '--nemesis none', 3, 'check: ./missing')
 
     def test_a_full_disk_is_an_error_of_the_harness(self):
         self.plant('full-disk')

@@ -13,6 +13,7 @@
 #include <faultline/etcd/codec.hpp>
 #include <faultline/live/network.hpp>
 #include <faultline/result.hpp>
+#include <faultline/system_event.hpp>
 #include <faultline/time.hpp>
 
 namespace faultline::etcd {
@@ -26,6 +27,13 @@ Result<std::string> ask_version(const Gateway& gateway, Duration limit);
 // The node's status, if it knows a leader and answers a linearizable read; else the error says what it lacks. A user who may not ask
 // for the status learns `member_id` alone.
 Result<MemberStatus> ask_whether_it_serves(const Gateway& gateway, Duration limit);
+
+// Role, term, commit and applied index, as the status call has them. With a prefix, also a digest of the store's revision and
+// of the first 5,000 keys under that prefix, read from this node alone.
+Result<NodeStatus> ask_node_status(const Gateway& gateway, const std::optional<std::string>& digest_prefix,
+                                   Duration limit);
+// The role and term in a line that etcd's Raft library logs: "8e9e05c5 became leader at term 3".
+std::optional<NodeStatus> status_in_log(std::string_view line);
 
 // Deletes every key that starts with the prefix; how many there were.
 Result<std::int64_t> delete_keys(const Gateway& gateway, const std::string& prefix, Duration limit);

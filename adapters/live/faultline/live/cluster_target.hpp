@@ -52,6 +52,9 @@ class ClusterTarget : public Target {
   [[nodiscard]] std::optional<Error> lost() const override { return cluster_->lost(); }
   void supervise(Duration recovery_limit) override { cluster_->supervise(recovery_limit); }
   void observe_now() override { cluster_->observe_now(); }
+  Result<void> check_final_state(const std::function<bool()>& is_stopping) override {
+    return cluster_->check_final_state(is_stopping);
+  }
   std::vector<SystemEvent> take_events(Instant now) override { return cluster_->take_events(now); }
   Result<void> tear_down() override { return cluster_->tear_down(); }
 
@@ -83,6 +86,7 @@ struct SystemControl {
   // Those of this run, through that node, where data outlives it.
   std::function<Result<void>(const Endpoint& node)> remove_keys;
   // See LocalClusterOptions.
+  StatusProbe status;
   MakeFramer framer;
   std::function<std::unique_ptr<RoleSource>(const NodePlace& node)> roles;
   std::optional<MembershipControl> membership;

@@ -28,6 +28,7 @@
 #include <faultline/live/log_patterns.hpp>
 #include <faultline/live/machines.hpp>
 #include <faultline/live/network.hpp>
+#include <faultline/live/status_probe.hpp>
 #include <faultline/rng.hpp>
 #include <faultline/system_event.hpp>
 #include <faultline/time.hpp>
@@ -112,7 +113,12 @@ struct LocalClusterOptions {
   std::function<bool(const NodePlace& node)> listens;
   // Waits, once all nodes are ready after heal_all(), until clients are served.
   std::function<Result<void>()> serves;
-  LogPatterns log_patterns{};  // for supervise()
+  // For supervise().
+  LogPatterns log_patterns{};
+  StatusProbe status{};
+  bool fetches_assertions = false;  // also from other machines, by a command at the end of the run
+  // The user's checks of the final state, from a thread in the client network: an event for each that fails.
+  std::function<Result<std::vector<SystemEvent>>(const std::function<bool()>& is_stopping)> final_checks{};
 };
 
 // Whether DiskOptions::images works here, by trying; the error says what is missing.
@@ -127,9 +133,10 @@ class LocalCluster final : public FaultPort, public EventPort {
   LocalCluster(const LocalCluster&) = delete;
   LocalCluster& operator=(const LocalCluster&) = delete;
 
-  // See Target for these three.
+  // See Target for these four.
   void supervise(Duration recovery_limit);
   void observe_now();
+  Result<void> check_final_state(const std::function<bool()>& is_stopping);
   std::vector<SystemEvent> take_events(Instant now);
 
   // Opens the leftovers journal, builds the network, starts every daemon and waits until each is ready. The error names the node, its

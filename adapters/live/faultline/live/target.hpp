@@ -47,6 +47,9 @@ struct Target {
   virtual void supervise(Duration /*recovery_limit*/) {}
   // Looks at every daemon and log once more. Waits for a fault that is being applied.
   virtual void observe_now() {}
+  // After recovery, with the clients stopped: compares the replicas and runs the user's checks. What they find is recorded; the
+  // error is the harness's.
+  virtual Result<void> check_final_state(const std::function<bool()>& /*is_stopping*/) { return {}; }
   // What was recorded since the last call, on the clock on which it is `now`. Never waits.
   virtual std::vector<SystemEvent> take_events(Instant /*now*/) { return {}; }
   // Stops daemons, removes namespaces, rules and scratch folders; logs stay. Idempotent; also after a half-done set_up.

@@ -39,6 +39,14 @@ struct Probe {
   std::string says;  // a part of the right answer
 };
 
+// [node] status: a question whose answer is JSON, or a pattern of log lines.
+struct StatusDescription {
+  std::optional<Probe> probe;
+  std::string log;                                  // instead: a regular expression with named groups
+  std::string role, term, commit, applied, digest;  // JSON pointers; empty: the answer does not have it
+  std::string leader = "leader";                    // the role of a leader
+};
+
 struct NodeDescription {
   std::vector<Command> versions;  // `start`, then those of `upgrade`
   std::string peers = "{peer}", separator = ",";
@@ -49,6 +57,7 @@ struct NodeDescription {
   Duration recovery_limit = ready_limit;     // recovers-within
   std::vector<std::string> fatal, harmless;  // patterns of log lines
   std::optional<Probe> leader;
+  std::optional<StatusDescription> status;
   std::vector<std::string> files;
   std::string user;
   std::vector<Command> first;
@@ -83,6 +92,7 @@ struct Description {
   bool is_durable = true;  // it promises to keep acknowledged writes
   NodeDescription node;
   std::vector<Command> form;
+  std::vector<Command> checks;  // of the final state
   std::optional<MembershipDescription> membership;
   ClientDescription client;
   std::vector<WorkloadInfo> workloads;  // that may be asked for, the default first; never empty

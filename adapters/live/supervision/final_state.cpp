@@ -1,0 +1,62 @@
+// The end of a supervised run, after recovery and the final reads: replicas and the user's checks.
+#include <faultline/recovery.hpp>
+
+#include "replicas.hpp"
+#include "supervisor.hpp"
+
+namespace faultline::live {
+
+Result<void> Supervisor::check_final_state(const std::function<bool()>& is_stopping) {
+  compare_replicas(is_stopping);
+  if (!cluster_.options.final_checks || is_stopping()) return {};
+  Result<std::vector<SystemEvent>> failed = Error::environment("cannot enter the client network");
+  cluster_.visit({0}, [&](std::size_t) { failed = cluster_.options.final_checks(is_stopping); });
+  if (!failed) return failed.error();
+  for (SystemEvent& event : failed.value()) {
+    event.time = steady_now();
+    record(std::move(event));
+  }
+  return {};
+}
+
+void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
+  constexpr Duration pause = std::chrono::milliseconds(100);
+  const StatusProbe& probe = cluster_.options.status;
+  if (probe.is_required && !probe.ask && !status_->has_samples()) {
+    return record({.kind = SystemEvent::Kind::inconclusive,
+                   .time = steady_now(),
+                   .what = "The status probe matched no line of any log; check [node] status."});
+  }
+  Indices sound = cluster_.members();
+  const std::size_t members = sound.size();
+  std::erase_if(
+      sound, [&](std::size_t node) { return cluster_.nodes[node].state() == State::down || !excuse_of(node).empty(); });
+  // Without a majority, a node that is behind has nobody to catch up from.
+  if (!probe.ask || 2 * sound.size() <= members || !(probe.is_required || status_->has_samples())) return;
+  ReplicaComparison comparison;
+  Patience patience(steady_now(), recovery_limit_);
+  for (;;) {
+    ReplicaComparison::Answers answers;
+    for (const std::size_t node : sound)
+      answers.emplace(cluster_.places[node].name, Error::environment("it was not asked"));
+    cluster_.visit(sound, [&](std::size_t node) {
+      answers.at(cluster_.places[node].name) = probe.ask(cluster_.places[node], cluster_.options.attempt_limit, true);
+    });
+    const Instant now = steady_now();
+    comparison.add(std::move(answers), now);
+    if (is_stopping()) return;
+    if (comparison.is_decided() || patience.is_over(now)) break;
+    std::this_thread::sleep_for(pause);
+    patience.slept(pause, steady_now() - now);
+  }
+  auto failure = comparison.failure();
+  if (!failure || (failure->kind == SystemEvent::Kind::inconclusive && !probe.is_required)) return;
+  if (!comparison.is_decided() && patience.is_starved()) {
+    failure = SystemEvent{.kind = SystemEvent::Kind::inconclusive,
+                          .time = steady_now(),
+                          .what = "The replicas did not converge, but this machine was starved of CPU time."};
+  }
+  record(std::move(*failure));
+}
+
+}  // namespace faultline::live

@@ -1,0 +1,36 @@
+#include <faultline/live/status_probe.hpp>
+
+#include <boost/regex.hpp>
+
+#include <algorithm>
+#include <charconv>
+
+namespace faultline::live {
+
+std::string normal_role(std::string role, std::string_view leader_role) {
+  const auto lower = [](unsigned char c) { return std::tolower(c); };
+  if (std::ranges::equal(role, leader_role, {}, lower, lower)) return "leader";
+  return role == "leader" ? "not leader" : role;
+}
+
+StatusInLog status_by_pattern(const std::string& pattern, std::string leader_role) {
+  return [regex = boost::regex(pattern),
+          leader_role = std::move(leader_role)](std::string_view line) -> std::optional<NodeStatus> {
+    boost::cmatch found;
+    try {
+      if (!boost::regex_search(line.data(), line.data() + line.size(), found, regex)) return std::nullopt;
+    } catch (const std::runtime_error&) {
+      return std::nullopt;  // it backtracks too much on this line
+    }
+    const auto number = [&found](const char* name) -> std::optional<std::int64_t> {
+      const auto& group = found[name];
+      std::int64_t value = 0;
+      if (!group.matched || std::from_chars(group.first, group.second, value).ec != std::errc()) return std::nullopt;
+      return value;
+    };
+    return NodeStatus{
+        .role = normal_role(found["role"].str(), leader_role), .term = number("term"), .commit = number("commit")};
+  };
+}
+
+}  // namespace faultline::live

@@ -1,0 +1,124 @@
+#include "status_watch.hpp"
+
+#include "log_follower.hpp"
+
+namespace faultline::live {
+
+StatusWatch::StatusWatch(StatusProbe probe, std::vector<NodePlace> places, Record record)
+    : probe_(std::move(probe)), record_(std::move(record)) {
+  for (NodePlace& place : places) nodes_.push_back({.place = std::move(place)});
+}
+
+StatusWatch::~StatusWatch() {
+  for (std::jthread& thread : threads_) thread.request_stop();
+}
+
+void StatusWatch::begin(const std::function<bool()>& enter, Duration attempt_limit) {
+  const std::lock_guard lock(mutex_);
+  has_begun_ = true;
+  for (std::size_t node = 0; node < nodes_.size(); ++node) {
+    if (nodes_[node].logged) take(nodes_[node], *nodes_[node].logged);
+    if (!probe_.ask) continue;
+    threads_.emplace_back([this, enter, node, attempt_limit](const std::stop_token& stop) {
+      if (enter()) poll(stop, node, attempt_limit);
+    });
+  }
+}
+
+// A node that has forgotten its term learns it again with the first heartbeat, so a new daemon is asked more often.
+void StatusWatch::poll(const std::stop_token& stop, std::size_t node, Duration attempt_limit) {
+  for (Duration pause{}; sleep_unless_stopped(stop, pause);)
+    pause = ask_once(node, attempt_limit) || probe_.in_log ? probe_.interval : probe_.interval / 5;
+}
+
+bool StatusWatch::ask_once(std::size_t index, Duration attempt_limit) {
+  std::unique_lock lock(mutex_);
+  Node& node = nodes_[index];
+  if (!node.is_running) return false;
+  const std::int64_t start = node.start;
+  const NodeStatus known = node.last ? node.last->status : NodeStatus();
+  lock.unlock();
+  auto answer = probe_.ask(node.place, attempt_limit, false);
+  const auto is_same = [](const NodeStatus& a, const NodeStatus& b) { return a.role == b.role && a.term == b.term; };
+  // A server may read its role and its term at different moments, so a new claim to lead has to be repeated.
+  if (answer && answer.value().leads() && !is_same(answer.value(), known) && !probe_.in_log) {
+    const auto again = probe_.ask(node.place, attempt_limit, false);
+    if (!again || !is_same(again.value(), answer.value())) return false;
+  }
+  lock.lock();
+  if (answer && node.start == start && node.is_running) {
+    NodeStatus& status = answer.value();
+    if (probe_.in_log) {
+      status.role = node.logged ? node.logged->role : "";
+      status.term = node.logged ? node.logged->term : std::nullopt;
+    }
+    take(node, std::move(status));
+  }
+  return node.last.has_value();
+}
+
+void StatusWatch::read_line(std::size_t node, std::string_view line) {
+  auto status = probe_.in_log ? probe_.in_log(line) : std::nullopt;
+  if (!status) return;
+  const std::lock_guard lock(mutex_);
+  nodes_[node].logged = status;
+  if (has_begun_) take(nodes_[node], std::move(*status));
+}
+
+void StatusWatch::take(Node& node, NodeStatus status) {
+  constexpr Duration time_to_settle = std::chrono::milliseconds(1100);  // a little more than RaftInvariants asks for
+  const Instant now = steady_now();
+  const NodeStatus* last = node.last ? &node.last->status : nullptr;
+  const bool is_news = last == nullptr || last->role != status.role || last->term != status.term;
+  const bool has_fallen = last != nullptr && last->commit && status.commit && *status.commit < *last->commit;
+  // A line of the log has no commit index to compare the next one with.
+  const bool hides_commit = last != nullptr && last->commit && !status.commit;
+  if ((has_fallen || hides_commit) && !node.is_last_recorded) record_(*node.last);
+  const bool is_first_commit = status.commit && (last == nullptr || !last->commit);
+  if (is_news) node.same_since = now;
+  const bool has_settled = now - node.same_since >= time_to_settle;
+  node.is_last_recorded = is_news || has_fallen || is_first_commit || has_settled != node.has_settled;
+  node.has_settled = has_settled;
+  node.last = SystemEvent{.kind = SystemEvent::Kind::status,
+                          .nodes = {node.place.name},
+                          .time = now,
+                          .excuse = node.excuse,
+                          .status = std::move(status),
+                          .start = node.start,
+                          .wipes = node.wipes};
+  has_samples_ = true;
+  if (node.is_last_recorded) record_(*node.last);
+}
+
+void StatusWatch::restart(std::size_t index, bool is_wiped) {
+  const std::lock_guard lock(mutex_);
+  Node& node = nodes_[index];
+  node.wipes += is_wiped && node.start > 0 ? 1 : 0;
+  ++node.start;
+  node.is_running = false;
+  node.excuse.clear();
+  node.logged.reset();
+  node.last.reset();
+}
+
+void StatusWatch::set_running(std::size_t node, bool is_running) {
+  const std::lock_guard lock(mutex_);
+  nodes_[node].is_running = is_running;
+}
+
+void StatusWatch::excuse(std::size_t node, std::string why) {
+  const std::lock_guard lock(mutex_);
+  nodes_[node].excuse = std::move(why);
+}
+
+bool StatusWatch::leads(std::size_t node) const {
+  const std::lock_guard lock(mutex_);
+  return nodes_[node].logged && nodes_[node].logged->leads();
+}
+
+bool StatusWatch::has_samples() const {
+  const std::lock_guard lock(mutex_);
+  return has_samples_;
+}
+
+}  // namespace faultline::live

@@ -1,0 +1,60 @@
+// StatusWatch: samples the status of each node, in a thread per node and from its log, and passes on the samples that matter:
+// a new role or term, the same one again once it has settled, and a commit index that fell, with the sample before it.
+//
+// Thread rules: any thread; a lock inside, which is never held while a node is asked. Times are those of steady_now().
+#pragma once
+
+#include <mutex>
+#include <thread>
+
+#include <faultline/live/local_cluster.hpp>
+
+namespace faultline::live {
+
+class StatusWatch {
+ public:
+  using Record = std::function<void(SystemEvent)>;
+
+  StatusWatch(StatusProbe probe, std::vector<NodePlace> places, Record record);
+  ~StatusWatch();  // waits for the attempts in flight
+
+  // Nothing is recorded before: a container's log may begin with earlier starts. `enter` takes a thread into the client network.
+  void begin(const std::function<bool()>& enter, Duration attempt_limit);
+  // From now on, what the node says is said by a new daemon. REQUIRES: the old one is down, and its log has been read.
+  void restart(std::size_t node, bool is_wiped);
+  // Only a node that runs is asked: the address of one that is down may be another's.
+  void set_running(std::size_t node, bool is_running);
+  // Until its next start, its disk need not keep what it is given.
+  void excuse(std::size_t node, std::string why);
+  void read_line(std::size_t node, std::string_view line);
+
+  [[nodiscard]] bool leads(std::size_t node) const;
+  // Whether any node has given a status yet.
+  [[nodiscard]] bool has_samples() const;
+
+ private:
+  struct Node {
+    NodePlace place;
+    std::int64_t start = 0, wipes = 0;
+    bool is_running = false;
+    std::string excuse = {};
+    std::optional<NodeStatus> logged = {};  // the last in its log, since its start
+    std::optional<SystemEvent> last = {};   // sample, since its start
+    bool is_last_recorded = false, has_settled = false;
+    Instant same_since = {};
+  };
+
+  void poll(const std::stop_token& stop, std::size_t node, Duration attempt_limit);
+  // Whether the node has given an answer since its start.
+  bool ask_once(std::size_t node, Duration attempt_limit);
+  void take(Node& node, NodeStatus status);
+
+  const StatusProbe probe_;
+  const Record record_;
+  mutable std::mutex mutex_;  // guards the next three
+  std::vector<Node> nodes_;
+  bool has_begun_ = false, has_samples_ = false;
+  std::vector<std::jthread> threads_;
+};
+
+}  // namespace faultline::live
