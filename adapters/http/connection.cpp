@@ -170,19 +170,24 @@ asio::awaitable<Exchange> Connection::exchange(std::shared_ptr<Connection> self,
   const bool is_unsent = written == 0 && !self->tls_;
   if (write_error) co_return self->failed(is_unsent ? End::not_sent : End::lost, "sending", write_error);
 
-  Parser parser;
-  parser.body_limit(self->reply_bytes_max_);
-  parser.header_limit(header_bytes_max);
-  self->stream_.expires_at(deadline);
-  const auto [read_error, read] = co_await self->receive(parser);
-  if (read_error) co_return self->failed(End::lost, "waiting for the reply", read_error);
+  std::optional<Parser> parser;
+  // Replies 1xx come before the real one; the deadline bounds their number.
+  do {
+    parser.emplace().body_limit(self->reply_bytes_max_);
+    parser->header_limit(header_bytes_max);
+    parser->skip(message.starts_with("HEAD "));
+    self->stream_.expires_at(deadline);
+    const auto [read_error, read] = co_await self->receive(*parser);
+    if (read_error) co_return self->failed(End::lost, "waiting for the reply", read_error);
+  } while (parser->get().result_int() / 100 == 1);
   self->stream_.expires_never();
-  const bool reusable = parser.keep_alive();
-  auto response = parser.release();
+  const bool reusable = parser->keep_alive(), may_be_cut = parser->need_eof();
+  auto response = parser->release();
   Exchange done = self->replied(
       {response.result_int(), text_of(response[beast::http::field::content_type]), std::move(response.body())},
       reusable);
   done.location = text_of(response[beast::http::field::location]);
+  done.may_be_cut = may_be_cut;
   co_return done;
 }
 

@@ -34,10 +34,11 @@ struct Exchange {
     lost,      // it may have arrived, the reply did not
   };
   End end = End::lost;
-  Reply reply;                         // if replied
-  std::string error;                   // else
-  std::string remedy{};                // if more can be said
-  std::string location{};              // the header of that name, if replied
+  Reply reply;              // if replied
+  std::string error;        // else
+  std::string remedy{};     // if more can be said
+  std::string location{};   // the header of that name, if replied
+  bool may_be_cut = false;  // replied: the body has no stated length, so a broken connection looks like its end
   bool is_about_certificates = false;  // the error: one side refused the other's, so the server speaks TLS
 };
 

@@ -59,7 +59,7 @@ TEST(LostData, AnElementIsGoneOnlyIfAFinalReadSaysSo) {
 }
 
 TEST(LostData, AWriteThatTheFinalReadsMissAfterAFailoverIsLostNotStale) {
-  std::vector<std::pair<std::string, Value>> steps{{"write", 1}, {"start-pause", {}}, {"write", 2},
+  std::vector<std::pair<std::string, Value>> steps{{"write", 1}, {"start-pause", {}}, {"write", 2}, {"read", 2},
                                                    {"read", 1},  {"stop-pause", {}},  {"read", 1}};
   EXPECT_EQ(first_anomaly_of("register", steps).name, "stale-read") << "one replica may lag";
   steps.emplace_back("read", 1);

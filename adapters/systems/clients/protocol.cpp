@@ -77,6 +77,46 @@ std::optional<Value> result_in(std::string body, const Question& question, const
   return !result || question.f == "get" ? result : as_written(*result);
 }
 
+std::string lower_case(std::string text) {
+  std::ranges::transform(text, text.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+  return text;
+}
+
+bool states_an_error(const Value& value) {
+  if (value.is_list()) return !value.as_list().empty();
+  if (value.is_map()) return !value.as_map().empty();
+  if (!value.is_string()) return !value.is_null() && value != Value(false) && value != Value(0);
+  const std::string text = lower_case(std::string(value.as_text()));
+  return !text.empty() && text != "ok" && text != "none" && text != "success";
+}
+
+// The first member, at any depth, that is named like an error and states one.
+std::optional<Value> error_member(const Value& json) {
+  for (const Value& item : json.is_list() ? json.as_list() : std::span<const Value>()) {
+    if (auto error = error_member(item)) return error;
+  }
+  if (!json.is_map()) return std::nullopt;
+  for (const auto& [name, item] : json.as_map()) {
+    const std::string word = lower_case(plain_text(name));
+    if ((word == "error" || word == "errors" || word == "err") && states_an_error(item)) return item;
+    if (auto error = error_member(item)) return error;
+  }
+  return std::nullopt;
+}
+
+// Whether the body of a 2xx reports an error, other than that of a key that may be missing.
+bool reports_an_error(const std::string& body, const Mapping& mapping) {
+  if (body.find_first_of("{[") == std::string::npos) return false;
+  const auto json = parse_json(body);
+  if (!json) return false;
+  const auto error = mapping.error.empty() ? error_member(json.value()) : pointed_at(json.value(), mapping.error);
+  if (!error || !states_an_error(*error)) return false;
+  const std::string text = lower_case(plain_text(*error));
+  const auto says = [&text](const char* words) { return text.find(words) != std::string::npos; };
+  const bool is_absent = says("key not found") || says("no such key") || text == "not found" || text == "not_found";
+  return !(mapping.may_be_missing && is_absent);
+}
+
 std::string_view object_field(Objects objects) {
   if (objects == Objects::sets) return R"(,"object":"set")";
   if (objects == Objects::accounts) return R"(,"object":"bank")";
@@ -144,7 +184,7 @@ Answer answer_of(const Value& said, const Question& question) {
 }
 
 std::string HttpRequest::bytes(std::string_view host) const {
-  return fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n{}", method, path, host, rest);
+  return fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n{}", method, path, own_host.empty() ? host : own_host, rest);
 }
 
 HttpRequest request_of(const Mapping& mapping, const Question& question, Texts values) {
@@ -159,11 +199,18 @@ HttpRequest request_of(const Mapping& mapping, const Question& question, Texts v
   for (const std::string& name : placeholders_in(mapping.path)) in_path[name] = percent_encoded(values[name]);
   const std::string body =
       mapping.json.is_null() ? filled(mapping.body, values) : to_json(filled_json(mapping.json, arguments, values));
-  Texts headers = filled(mapping.headers, values);
-  if (!mapping.json.is_null() && !headers.contains("content-type")) headers.emplace("Content-Type", "application/json");
-  if (!body.empty() || mapping.method != "GET") headers["Content-Length"] = std::to_string(body.size());
   HttpRequest request{.method = mapping.method, .path = filled(mapping.path, in_path)};
-  for (const auto& [name, text] : headers) request.rest += fmt::format("{}: {}\r\n", name, text);
+  bool has_type = false;
+  for (const auto& [name, text] : filled(mapping.headers, values)) {
+    const std::string known = lower_case(name);
+    has_type = has_type || known == "content-type";
+    if (known == "host") request.own_host = text;
+    // Only the sender knows how long the body is.
+    if (known != "host" && known != "content-length" && known != "transfer-encoding")
+      request.rest += fmt::format("{}: {}\r\n", name, text);
+  }
+  if (!body.empty() || mapping.method != "GET") request.rest += fmt::format("Content-Length: {}\r\n", body.size());
+  if (!mapping.json.is_null() && !has_type) request.rest += "Content-Type: application/json\r\n";
   request.rest += "\r\n" + body;
   return request;
 }
@@ -182,6 +229,7 @@ Answer answer_of(const http::Reply& reply, const Question& question, const Mappi
     return has_result(question) ? Answer{.type = EventType::ok, .is_own = true} : refused;
   if (reply.status / 100 != 2)
     return unclear(certainly_not.contains(reply.status) ? EventType::fail : EventType::info, "");
+  if (reports_an_error(reply.body, mapping)) return unclear(EventType::info, " with an error:");
   if (mapping.done) {
     const auto json = parse_json(reply.body);
     if (!json) return unclear(EventType::info, " without JSON:");

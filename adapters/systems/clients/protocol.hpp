@@ -36,7 +36,8 @@ Answer answer_of(const Value& said, const Question& question);
 
 struct HttpRequest {
   std::string method, path;
-  std::string rest;  // what follows the header Host
+  std::string own_host;  // the header Host, if the description has one
+  std::string rest;      // what follows that header
 
   [[nodiscard]] std::string bytes(std::string_view host) const;
 };

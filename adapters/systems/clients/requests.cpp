@@ -5,6 +5,17 @@
 namespace faultline::systems {
 namespace {
 
+// Where a Location header leads from this path: "host:port", or nothing for the same server; and the new path.
+std::pair<std::string, std::string> redirection(const std::string& path, const std::string& location) {
+  if (location.starts_with("http://") || location.starts_with("https://") || location.starts_with("//")) {
+    const std::size_t begin = location.find("//") + 2, end = location.find('/', begin);
+    return {location.substr(begin, end - begin), end == std::string::npos ? path : location.substr(end)};
+  }
+  if (location.starts_with('/')) return {"", location};
+  const std::string plain = path.substr(0, path.find('?'));
+  return {"", (location.starts_with('?') ? plain : plain.substr(0, plain.rfind('/') + 1)) + location};
+}
+
 class Requests final : public Channel {
  public:
   Requests(asio::any_io_executor executor, const Description& system, Site site, FindSite find)
@@ -27,16 +38,25 @@ class Requests final : public Channel {
       // These say "not here"; 302 and 303 may say "done, look there".
       const unsigned status = exchange.reply.status;
       const bool moves = redirections < most_redirections && (status == 301 || status == 307 || status == 308);
-      const std::string& url = exchange.location;
-      const std::size_t begin = url.find("//") + 2, path = url.find('/', begin);
-      const auto next = moves && url.starts_with("http") ? find_(url.substr(begin, path - begin)) : std::nullopt;
-      if (!next) co_return answer_of(exchange.reply, question, mapping->second, client_.certainly_not);
-      if (path != url.npos) request.path = url.substr(path);
-      connection = connection_to(*next);
+      const auto [authority, path] = redirection(request.path, exchange.location);
+      const auto next = moves && !authority.empty() ? find_(authority) : std::nullopt;
+      if (!moves || exchange.location.empty() || (!authority.empty() && !next))
+        co_return answer_of(exchange, question, mapping->second);
+      request.path = path;
+      if (next) connection = connection_to(*next);
     }
   }
 
  private:
+  Answer answer_of(const http::Exchange& exchange, const Question& question, const Mapping& mapping) const {
+    const http::Reply& reply = exchange.reply;
+    // Unless an empty body is how this server says that a key is absent.
+    if (exchange.may_be_cut && reply.body.empty() && reply.status / 100 == 2 && has_result(question) &&
+        !mapping.absent.empty() && !mapping.absent.contains(reply.status))
+      return {.error = "the server closed the connection before the body of its reply"};
+    return systems::answer_of(reply, question, mapping, client_.certainly_not);
+  }
+
   std::shared_ptr<http::Connection> connection_to(const Site& site) {
     constexpr std::size_t longest_reply = 16 << 20;
     auto& connection = connections_[site.route.to.to_string()];

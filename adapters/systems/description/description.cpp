@@ -31,6 +31,26 @@ Mapping request_at(Section& section, std::string_view key, const Allowed& allowe
   return {};
 }
 
+// With those of `common` that it does not replace. Names are compared in any case.
+Texts headers_at(Section& section, const Allowed& allowed, const Texts& common = {}) {
+  Texts headers;
+  const auto add = [&headers](const std::string& name, const std::string& text) {
+    const auto lower = [](unsigned char c) { return std::tolower(c); };
+    const auto is_same = [&](const auto& header) { return std::ranges::equal(header.first, name, {}, lower, lower); };
+    if (std::ranges::none_of(headers, is_same)) headers.emplace(name, text);
+  };
+  for (const auto& [name, text] : section.texts("headers", allowed)) {
+    if (name.empty() || name.find_first_of("\r\n: ") != std::string::npos ||
+        text.find_first_of("\r\n") != std::string::npos)
+      section.complain("headers",
+                       fmt::format("headers: '{}' must be one word with one line of text; give each header a key",
+                                   escape_controls(name)));
+    add(name, text);
+  }
+  for (const auto& [name, text] : common) add(name, text);
+  return headers;
+}
+
 class DescriptionReader {
  public:
   explicit DescriptionReader(const fs::path& file) { system_.file = fs::absolute(file).lexically_normal(); }
@@ -204,8 +224,10 @@ class DescriptionReader {
     for (const std::string& name : f == "cas" ? Allowed{"key", "from", "to"} : Allowed{"key", "value"})
       allowed = with(allowed, {name, name + ".text", name + ".base64"});
     Mapping mapping = request_at(section, "request", allowed);
-    mapping.headers = section.texts("headers", allowed);
-    mapping.headers.insert(headers.begin(), headers.end());
+    mapping.headers = headers_at(section, allowed, headers);
+    mapping.error = section.text("error");
+    if (!mapping.error.empty() && !mapping.error.starts_with('/'))
+      section.complain("error", R"(error is a JSON pointer, as "/status/message")");
     mapping.body = section.text("body", allowed);
     mapping.json = section.value("json", allowed);
     if (!mapping.json.is_null() && !mapping.body.empty())
@@ -233,7 +255,7 @@ class DescriptionReader {
     client.reconnects = section.flag("reconnects");
     Section http = section.section("http");
     client.certainly_not = http.numbers("certainly-not", 300, 599);
-    const Texts headers = http.texts("headers", of_cluster_);
+    const Texts headers = headers_at(http, of_cluster_);
     std::set<std::string> functions{"delete"};
     for (const WorkloadInfo& workload : workloads()) {
       for (const std::string& f : split(workload.functions, '|')) functions.insert(f);

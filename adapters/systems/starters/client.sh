@@ -17,7 +17,7 @@ perform() {
     read:*' 200 0') echo '"type":"ok","value":'"${reply%% *}" ;; # ok: it was done; a read has a number,
     read:*' 404 0') echo '"type":"ok","value":null' ;;           # or null
     *' 200 0') echo '"type":"ok"' ;;
-    *' 409 0' | *' 503 0') echo '"type":"fail","error":"refused"' ;; # fail: the server says that it changed nothing
+    *' 409 0') echo '"type":"fail","error":"refused"' ;; # fail: the server says that it changed nothing
     *' 7') echo '"type":"fail","error":"no connection"' ;;           # fail: nothing was sent
     *) echo '"type":"info","error":"no answer"' ;;                   # info: perhaps it was done, or will be
   esac

@@ -27,6 +27,7 @@ struct Mapping {
   std::string value = "text";       // where the result is: "text", "json" or a JSON pointer
   bool is_base64 = false;           // the result
   std::optional<std::string> done;  // a JSON pointer to what is true if it was done
+  std::string error;                // a JSON pointer to the error in a 2xx; empty: any member named like one
   std::set<unsigned> absent, refused;
   bool may_be_missing = false;  // nothing at `value` means absent, too
 };
