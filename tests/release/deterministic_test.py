@@ -3,7 +3,7 @@ import json
 import os
 import unittest
 
-from as_a_user import AsAUser
+from as_a_user import ROOT, AsAUser
 
 KERNEL = os.environ['FAULTLINE_KERNEL']
 RUN = 'faultline run --deterministic --rate 30/s --concurrency 6 --keys 2 --operation-timeout 1s'
@@ -43,6 +43,14 @@ class Deterministic(AsAUser):
         self.sh('faultline init mykv --client http')
         self.edit('mykv/server.py', "def answer(line: str) -> str:\n", "def answer(line: str) -> str:\n    assert len(data) < 5 or os._exit(7)\n")
         self.expect(f'{RUN} --system mykv --nemesis none --time-limit 2s --recovers-within 2s --seed 1', 1, 'Node crashed.*status 7')
+        self.expect('faultline replay runs/latest', 1, SAME)
+
+    def test_a_broken_invariant_is_found_and_repeats(self):
+        self.write('brittle.py', (ROOT / 'tests/adapters/systems/brittle.py').read_text())
+        self.write('s.toml', '[node]\nstart = ["python3", "brittle.py", "{name}", "{client}", "/run/shared"]\nenvironment.PLANT = "two-leaders"\n'
+                             'status = { http = "GET /status", role = "/role", term = "/term" }\n'
+                             '[client.http]\nread = { request = "GET /{key}", absent = 404 }\nwrite = { request = "PUT /{key}", body = "{value}" }\n')
+        self.expect(f'{RUN} --system s.toml --nemesis none --time-limit 1s --seed 1', 1, 'Raft invariant broken.*both led in term 2')
         self.expect('faultline replay runs/latest', 1, SAME)
 
     def test_a_program_that_spins_is_named(self):

@@ -3,7 +3,7 @@ import json
 import os
 import subprocess
 
-from as_a_user import needs_root
+from as_a_user import ROOT, needs_root
 from hosts import HOSTS, OnHosts
 
 THERE = '--target etcd --inventory nodes.toml --yes'
@@ -107,6 +107,15 @@ class Neighbours(OnHosts):
         [finding] = json.loads(self.read('runs/latest/verdict.json'))['findings']
         self.assertEqual((finding['class'], finding['nodes'], finding['signature']), ('crashed', ['n2'], 'exited with status 2'))
         self.assertTrue(finding['evidence'])
+
+    def test_status_and_assertions_of_a_described_system_come_from_the_hosts(self):
+        self.write('brittle.py', (ROOT / 'tests/adapters/systems/brittle.py').read_text())
+        self.write('nodes.toml', self.read('nodes.toml').replace('[targets.etcd]', ''))
+        for defect, found in (('asserts', 'Assertion failed n2'), ('diverges', 'Replicas diverged')):
+            self.write('s.toml', '[node]\nstart = ["python3", "brittle.py", "{name}", "{client}", "{here}/shared-{run}"]\n'
+                                 f'environment.PLANT = "{defect}"\nstatus = {{ http = "GET /status", applied = "/applied", digest = "/hash" }}\n'
+                                 '[client.http]\nread = { request = "GET /{key}", absent = 404 }\nwrite = { request = "PUT /{key}", body = "{value}" }\n')
+            self.expect('faultline run --system s.toml --inventory nodes.toml --yes --nemesis none --rate 60/s --concurrency 3 --time-limit 3s', 1, found)
 
     def test_the_first_run_asks_and_hosts_bear_one_at_a_time(self):
         self.inventory('setup = "touch /run/was-here"')
