@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <fstream>
 
+#include "adapters/live/leftovers/mounts.hpp"
 #include "history/base/descriptor.hpp"
 #include "wire/disk_json.hpp"
 
@@ -209,9 +210,7 @@ Result<std::vector<std::string>> DiskService::end() {
     fs::remove(folder_ / edits_name, ignored);
   }
   if (scratch_) {
-    std::error_code error;
-    fs::remove_all(beside_, error);
-    if (error) return Error::environment("cannot remove " + beside_.string() + ": " + error.message());
+    if (auto removed = remove_tree(beside_); !removed) return removed.error();
     journal_.healed(*scratch_);
     scratch_.reset();
   }

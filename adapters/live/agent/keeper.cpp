@@ -13,6 +13,7 @@
 
 #include <faultline/text.hpp>
 #include <faultline/time.hpp>
+#include "adapters/live/leftovers/mounts.hpp"
 
 namespace faultline::live::agent {
 namespace {
@@ -121,8 +122,7 @@ Json Keeper::end() {
   const HealedLeftovers report = service_->end();
   service_.reset();
   ended_ = true;
-  std::error_code ignored;
-  if (report.remaining.empty()) std::filesystem::remove_all(folder_, ignored);
+  if (report.remaining.empty()) (void)remove_tree(folder_).ok();
   return {{"done", report.done}, {"remaining", report.remaining}};
 }
 

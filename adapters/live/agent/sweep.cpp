@@ -10,6 +10,7 @@
 #include <cstdlib>
 #include <fstream>
 
+#include "adapters/live/leftovers/mounts.hpp"
 #include "disk_service.hpp"
 #include "keeper.hpp"
 #include "relay.hpp"
@@ -76,8 +77,7 @@ HealedLeftovers undo_all(const fs::path& folder) {
 void heal_dead(const fs::path& folder, Json& found) {
   const Descriptor turn = lock_folder(folder);
   const HealedLeftovers report = undo_all(folder);
-  std::error_code ignored;
-  if (report.remaining.empty()) fs::remove_all(folder, ignored);
+  if (report.remaining.empty()) (void)remove_tree(folder).ok();
   found["done"] = report.done;
   found["remaining"] = report.remaining;
 }
@@ -135,7 +135,7 @@ void rescue(const fs::path& folder) {
   for (const std::string& line : report.done) lapsed << line << '\n' << std::flush;
   for (const auto& entry : fs::directory_iterator(folder)) {
     if (report.remaining.empty() && entry.path().filename() != info_name && entry.path().filename() != lapsed_name)
-      fs::remove_all(entry);
+      (void)remove_tree(entry).ok();
   }
 }
 

@@ -7,7 +7,10 @@
 
 #include <faultline/live/daemon.hpp>
 
+#include "adapters/live/leftovers/signals.hpp"
+#include "adapters/live/local/pidfd.hpp"
 #include "adapters/live/local/procfs.hpp"
+#include "history/base/descriptor.hpp"
 
 namespace faultline::live::containers {
 
@@ -61,8 +64,9 @@ Result<void> Container::stop(Duration grace) {
 
 bool Container::signal_all(int signal) const {
   const ProcessIdentity first = identity();
-  if (!is_alive(first) || ::kill(first.pid, signal) != 0) return false;
-  for (const pid_t pid : family_of(first.pid)) ::kill(pid, signal);
+  const Descriptor pinned(open_pidfd(first.pid));
+  if (!is_alive(first) || signal_pidfd(pinned.get(), signal) != 0) return false;
+  for (const pid_t pid : family_of(first.pid)) signal_member({.root = first.pid}, pid, signal);
   return true;
 }
 

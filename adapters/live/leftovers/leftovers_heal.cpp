@@ -289,7 +289,9 @@ class Healer {
 
   // What used it was killed above, and lets go of it a moment later. Its loop device goes with it.
   void unmount(const fs::path& folder) {
-    const auto gone = unmount_folder(folder);
+    // Images lie in the scratch directory of their run. Anything else was mounted there since.
+    const auto gone = unmount_image(
+        folder, [&](const fs::path& image) { return image.parent_path().filename() == "faultline-" + claims_.run_id; });
     if (!gone) return failed(gone.error().message);
     if (gone.value()) done("unmounted " + folder.string());
   }
@@ -303,7 +305,7 @@ class Healer {
 
   void remove_folder(const fs::path& folder) {
     std::error_code error;
-    if (!fs::exists(fs::symlink_status(folder, error))) return;
+    if (!fs::is_directory(fs::symlink_status(folder, error))) return;
     if (fs::is_empty(folder, error) && !error) {
       if (!fs::remove(folder, error)) return failed("cannot remove " + folder.string() + ": " + error.message());
       return done("removed empty folder " + folder.string());
@@ -311,11 +313,10 @@ class Healer {
     if (!is_ours(folder)) return;  // it was there before: the harness died between the intent and its failure
     // The marker goes last, so that a healer that is killed halfway leaves what the next one still recognises.
     for (const auto& entry : fs::directory_iterator(folder, error)) {
-      if (entry.path().filename() != scratch_marker) fs::remove_all(entry.path(), error);
-      if (error) return failed("cannot remove " + entry.path().string() + ": " + error.message());
+      if (entry.path().filename() == scratch_marker) continue;
+      if (const auto removed = remove_tree(entry.path()); !removed) return failed(removed.error().message);
     }
-    fs::remove_all(folder, error);
-    if (error) return failed("cannot remove " + folder.string() + ": " + error.message());
+    if (const auto removed = remove_tree(folder); !removed) return failed(removed.error().message);
     done("removed folder " + folder.string());
   }
 

@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <sys/wait.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <condition_variable>
 #include <cstring>
@@ -13,6 +14,7 @@
 #include <faultline/text.hpp>
 
 #include "history/base/descriptor.hpp"
+#include "leftovers/signals.hpp"
 #include "pidfd.hpp"
 #include "ports.hpp"
 #include "procfs.hpp"
@@ -109,16 +111,19 @@ struct Daemon::Run {
 
 std::vector<pid_t> Daemon::Run::family() const {
   if (family_mark.empty()) return {};
-  std::set<pid_t> all;
-  for (const auto& some : {family_of(identity.pid), processes_with_environment(family_mark)})
-    all.insert(some.begin(), some.end());
-  return {all.begin(), all.end()};
+  std::vector<pid_t> all = family_of(identity.pid);
+  for (const pid_t marked : processes_with_environment(family_mark)) {
+    if (std::ranges::count(all, marked) == 0) all.push_back(marked);
+  }
+  return all;
 }
 
 // REQUIRES: the caller holds the lock and the process is not reaped, so neither its pid nor its group can have been recycled.
 int Daemon::Run::signal_group(int number) {
-  for (const pid_t member : family()) {
-    if (::getpgid(member) != identity.pid) ::kill(member, number);
+  // Children first: the end of its parent takes a process out of the family.
+  const std::vector<pid_t> members = family();
+  for (auto member = members.rbegin(); member != members.rend(); ++member) {
+    if (::getpgid(*member) != identity.pid) signal_member({identity.pid, family_mark}, *member, number);
   }
   const bool leader = pinned ? signal_pidfd(pinned.get(), number) == 0 : ::kill(identity.pid, number) == 0;
   const int error = leader ? 0 : errno;
@@ -155,7 +160,7 @@ void Daemon::Run::reap(pid_t pid) {
   }
   const std::lock_guard lock(mutex);
   const std::vector<pid_t> orphans = family();
-  for (const pid_t orphan : orphans) ::kill(orphan, SIGKILL);
+  for (const pid_t orphan : orphans) signal_member({pid, family_mark}, orphan, SIGKILL);
   ::kill(-pid, SIGKILL);  // what it started and did not take along; the zombie still keeps the group's number ours
   int status = 0;
   ::waitpid(pid, &status, 0);

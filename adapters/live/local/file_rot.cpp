@@ -22,6 +22,16 @@ Error failed(const char* what, const fs::path& file) {
   return Error::environment(std::string("cannot ") + what + " " + file.string() + ": " + errno_text(errno));
 }
 
+// Fails with ELOOP if a symbolic link anywhere in the path leads to another file than the path names.
+Descriptor open_without_links(const fs::path& file, int flags) {
+  Descriptor open(::open(file.c_str(), flags | O_NOFOLLOW | O_CLOEXEC));
+  std::error_code unknown;
+  if (!open || fs::read_symlink("/proc/self/fd/" + std::to_string(open.get()), unknown) == file) return open;
+  open.reset();
+  errno = ELOOP;
+  return open;
+}
+
 std::set<fs::path> open_files(pid_t process) {
   std::set<fs::path> open;
   std::error_code error;
@@ -73,6 +83,7 @@ std::optional<fs::path> rotting_file(const fs::path& folder, const std::string& 
   for (auto at = fs::recursive_directory_iterator(data, error); !error && at != fs::recursive_directory_iterator();
        at.increment(error)) {
     std::error_code gone;
+    if (at->is_symlink(gone)) continue;  // it may lead out of the data directory
     if (!at->is_regular_file(gone) || at->file_size(gone) == 0 || gone || open.contains(at->path())) continue;
     if (disk_file_matches(glob, at->path().lexically_relative(data).string())) found.push_back(at->path());
   }
@@ -82,7 +93,7 @@ std::optional<fs::path> rotting_file(const fs::path& folder, const std::string& 
 }
 
 Result<std::vector<FileEdit>> plan_rot(const fs::path& data, const RotSpec& plan, const fs::path& file, Rng& rng) {
-  const Descriptor open(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  const Descriptor open = open_without_links(file, O_RDONLY);
   struct stat status{};
   if (!open || ::fstat(open.get(), &status) != 0) return failed("open", file);
   std::error_code ignored;
@@ -92,13 +103,15 @@ Result<std::vector<FileEdit>> plan_rot(const fs::path& data, const RotSpec& plan
                 .after = {},
                 .size_before = static_cast<std::uint64_t>(status.st_size),
                 .cuts = plan.cuts};
+  if (edit.name.starts_with("../"))
+    return Error::environment("will not change " + file.string() + ": it is outside " + data.string());
   if (edit.size_before == 0) return Error::environment("cannot change " + file.string() + ": it is empty by now");
   return plan.cuts ? plan_cut(open, std::move(edit), plan.amount) : plan_flips(open, std::move(edit), plan.amount, rng);
 }
 
 Result<void> make_edits(const std::vector<FileEdit>& edits) {
   for (const FileEdit& edit : edits) {
-    const Descriptor open(::open(edit.file.c_str(), O_WRONLY | O_CLOEXEC));
+    const Descriptor open = open_without_links(edit.file, O_WRONLY);
     if (!open) return failed("open", edit.file);
     const auto offset = static_cast<off_t>(edit.offset);
     if (edit.cuts && ::ftruncate(open.get(), offset) != 0) return failed("truncate", edit.file);
@@ -110,8 +123,8 @@ Result<void> make_edits(const std::vector<FileEdit>& edits) {
 }
 
 Result<bool> take_back(const FileEdit& edit) {
-  const Descriptor open(::open(edit.file.c_str(), O_RDWR | O_CLOEXEC));
-  if (!open && errno == ENOENT) return false;
+  const Descriptor open = open_without_links(edit.file, O_RDWR);
+  if (!open && (errno == ENOENT || errno == ELOOP)) return false;
   struct stat status{};
   if (!open || ::fstat(open.get(), &status) != 0) return failed("open", edit.file);
   const auto offset = static_cast<off_t>(edit.offset);

@@ -1,6 +1,7 @@
 #include "this_machine.hpp"
 
 #include "cpu_pressure.hpp"
+#include "leftovers/mounts.hpp"
 #include "node_clock.hpp"
 #include "node_disk.hpp"
 #include "procfs.hpp"
@@ -148,18 +149,7 @@ class ThisMachine final : public Machines {
     return {};
   }
 
-  Result<void> empty_data(const NodePlace& place) override {
-    const fs::path& folder = place.data_directory;
-    // The folder itself stays: it may be a mount point.
-    std::error_code error;
-    std::vector<fs::path> inside;
-    for (const auto& entry : fs::directory_iterator(folder, error)) inside.push_back(entry.path());
-    for (const auto& path : inside) {
-      if (!error) fs::remove_all(path, error);
-    }
-    if (!error) return {};
-    return Error::environment("cannot empty " + folder.string() + ": " + error.message());
-  }
+  Result<void> empty_data(const NodePlace& place) override { return empty_tree(place.data_directory); }
 
   void stop_waiting() override { is_stopping_ = true; }
   std::optional<Error> lost() const override { return std::nullopt; }
@@ -172,10 +162,7 @@ class ThisMachine final : public Machines {
     }
     if (!unmounted || scratch_.empty()) return unmounted;
     volumes_.clear();
-    std::error_code error;
-    fs::remove_all(scratch_, error);
-    if (error)
-      return Error::environment("cannot remove " + scratch_.string() + ": " + error.message(), "remove it by hand");
+    if (auto removed = remove_tree(scratch_); !removed) return removed;
     journal_->healed(scratch_entry_);
     scratch_.clear();
     return {};

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -93,19 +94,40 @@ Result<std::unique_ptr<Volume>> Volume::make(const fs::path& image, const fs::pa
   std::error_code error;
   const fs::path real = fs::canonical(folder, error);
   if (error) return Error::environment("cannot use the folder " + folder.string() + ": " + error.message());
+  if (const auto points = mount_points_in(real); !points.empty())
+    return Error::environment("will not cover " + real.string() + ": a file system is mounted at " +
+                              points.front().string());
   auto id = journal.intend_mount(real);
   if (!id) return id.error();
   std::unique_ptr<Volume> volume(new Volume(image, real, journal, id.value()));
   if (auto mounted = volume->mount(); !mounted) return mounted.error();
-  fs::remove(real / "lost+found", error);
+  const auto root = volume->open_root();
+  if (!root) return root.error();
+  ::unlinkat(root.value().get(), "lost+found", AT_REMOVEDIR);
   // Or it would come back with the first loss, and count.
-  if (const Descriptor root(::open(real.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-      !root || ::syncfs(root.get()) != 0)
+  if (::syncfs(root.value().get()) != 0)
     return Error::environment("cannot sync " + real.string() + ": " + errno_text(errno));
   return volume;
 }
 
 Volume::~Volume() { (void)unmount().ok(); }
+
+bool Volume::is_image(const fs::path& file) const {
+  std::error_code missing;
+  return fs::equivalent(file, image_, missing);
+}
+
+// The descriptor pins the file system, so the check still holds when the descriptor is used.
+Result<Descriptor> Volume::open_root() const {
+  Descriptor root(::open(folder_.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  struct stat status{};
+  if (!root || ::fstat(root.get(), &status) != 0)
+    return Error::environment("cannot open " + folder_.string() + ": " + errno_text(errno));
+  if (is_image(image_of(status.st_dev))) return root;
+  return Error::environment(
+      "the file system at " + folder_.string() + " is not the image " + image_.string() + ", so it is not shut down",
+      "mount nothing on the data of a node, or leave `power` out");
+}
 
 Result<void> Volume::mount() {
   auto mounted =
@@ -123,23 +145,25 @@ Result<void> Volume::unmount() {
     journal_.healed(id_);
     return {};
   }
-  if (auto gone = unmount_folder(folder_); !gone) return gone.error();
+  if (auto gone = unmount_image(folder_, std::bind_front(&Volume::is_image, this)); !gone) return gone.error();
   is_mounted_ = false;
   journal_.healed(id_);
   return {};
 }
 
 Result<LossReport> Volume::lose() {
-  const Pages before = pages_in(folder_);
+  Pages before;
   {
-    const Descriptor root(::open(folder_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!root || ::ioctl(root.get(), shutdown_request, &without_log_flush) != 0) {
+    const auto root = open_root();
+    if (!root) return root.error();
+    before = pages_in(folder_);
+    if (::ioctl(root.value().get(), shutdown_request, &without_log_flush) != 0) {
       return Error::environment("cannot shut down the file system of " + folder_.string() + ": " + errno_text(errno),
                                 "run as root");
     }
   }
-  // The intent stays open: whatever kills us, what is mounted there is ours.
-  if (auto gone = unmount_folder(folder_); !gone) return gone.error();
+  // The intent stays open, for the next mount.
+  if (auto gone = unmount_image(folder_, std::bind_front(&Volume::is_image, this)); !gone) return gone.error();
   is_mounted_ = false;
   if (auto parted = part_from_holders(image_); !parted) return parted.error();
   if (auto mounted = mount(); !mounted) return mounted.error();
@@ -171,8 +195,7 @@ Result<void> volumes_work() {
       }
     }
   }
-  fs::remove_all(folder, error);
-  if (!error) journal.value()->healed(made.value());
+  if (remove_tree(folder)) journal.value()->healed(made.value());
   return outcome;
 }
 

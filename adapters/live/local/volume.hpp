@@ -18,6 +18,8 @@
 #include <faultline/live/disk.hpp>
 #include <faultline/live/leftovers.hpp>
 
+#include "history/base/descriptor.hpp"
+
 namespace faultline::live {
 
 class Volume {
@@ -30,6 +32,7 @@ class Volume {
   Volume& operator=(const Volume&) = delete;
 
   // The power goes, and comes back. REQUIRES: nothing uses the folder. The error: something does.
+  // A file system other than the image is never shut down or unmounted: that is an error, too.
   Result<LossReport> lose();
   Result<void> unmount();
 
@@ -37,6 +40,8 @@ class Volume {
   Volume(std::filesystem::path image, std::filesystem::path folder, Leftovers& journal, Leftovers::Id id)
       : image_(std::move(image)), folder_(std::move(folder)), journal_(journal), id_(id) {}
   Result<void> mount();
+  [[nodiscard]] bool is_image(const std::filesystem::path& file) const;
+  [[nodiscard]] Result<Descriptor> open_root() const;
 
   std::filesystem::path image_, folder_;
   Leftovers& journal_;
