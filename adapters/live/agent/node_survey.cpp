@@ -37,6 +37,25 @@ Json probe(const Json& request) {
   return {{"silent", silent}};
 }
 
+// One attempt at each target, all at the same time.
+Json knock_at_all(const Json& request) {
+  const Duration limit(request.at("limit_ns").get<std::int64_t>());
+  const auto targets = request.at("targets").get<std::vector<std::pair<std::string, std::uint16_t>>>();
+  std::vector<std::string> outcomes(targets.size());
+  std::vector<std::jthread> threads;
+  for (std::size_t i = 0; i < targets.size(); ++i) {
+    threads.emplace_back([&, i] {
+      const int error = knock({targets[i].first, targets[i].second}, limit);
+      outcomes[i] = error == 0              ? "connected"
+                    : error == ECONNREFUSED ? "refused"
+                    : error == ETIMEDOUT    ? "silent"
+                                            : "failed";
+    });
+  }
+  threads.clear();
+  return {{"outcomes", outcomes}};
+}
+
 Json list_logs(const Json& request) {
   auto paths = request.at("files").get<std::vector<std::string>>();
   for (const auto& entry : fs::directory_iterator(request.value("folder", ""))) paths.push_back(entry.path());
@@ -62,6 +81,7 @@ Json zone(const Json& request) {
 
 std::optional<Json> NodeSurvey::perform(const std::string& what, const Json& request) {
   if (what == "probe") return probe(request);
+  if (what == "knock") return knock_at_all(request);
   if (what == "logs") return list_logs(request);
   if (what == "zone") return zone(request);
   if (what == "read")

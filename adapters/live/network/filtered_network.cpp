@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "cut_probe.hpp"
 #include "history/base/descriptor.hpp"
 #include "local/spawn.hpp"
 #include "sounding.hpp"
@@ -98,7 +99,11 @@ Result<void> FilteredNetwork::install(std::vector<Site> sites, const std::string
   FL_ASSERT(filters_.empty());
   sites_ = std::move(sites);
   FilterSpec plan{.name = filter_name(), .harness = harness, .sources = {}};
-  for (const Site& site : sites_) plan.sources.push_back(site.address);
+  for (const Site& site : sites_) {
+    plan.sources.push_back(site.address);
+    plan.ipv6_sources.push_back(site.ipv6_addresses);
+  }
+  dropped_probes_ = 0;
   for (const Site& site : sites_) filters_.emplace_back(tool_, plan, site.name_space);
   dropped_.assign(sites_.size(), Cuts());
   for (PacketFilter& filter : filters_) {
@@ -173,6 +178,23 @@ Result<void> FilteredNetwork::apply(const Grudge& grudge) {
     }
   }
   return load_filters();
+}
+
+Result<std::int64_t> FilteredNetwork::probe_cut(const Grudge& grudge) {
+  std::vector<ProbedNode> nodes;
+  for (std::size_t i = 0; i < sites_.size(); ++i) {
+    nodes.push_back({options_.nodes[i], sites_[i].name_space, sites_[i].ipv6_addresses});
+    nodes.back().addresses.push_back(sites_[i].address);
+  }
+  Pairs pairs;
+  for (const auto& [deaf, sources] : grudge) {
+    for (const NodeName& source : sources) pairs.emplace(index_of(source), index_of(deaf));
+  }
+  const auto probe = probe_pairs(nodes, pairs);
+  if (!probe) return probe.error();
+  dropped_probes_ += probe.value().datagrams - std::ssize(probe.value().crossed);
+  if (!probe.value().crossed.empty()) return partition_leaks(probe.value().crossed);
+  return probe.value().pairs;
 }
 
 Result<void> FilteredNetwork::cut_clients(const ClientCuts& cuts) {
@@ -320,7 +342,7 @@ NetworkCounters FilteredNetwork::counters() {
   for (auto& filter : filters_) {
     if (const auto dropped = filter.dropped_packets(); dropped.ok()) sum += dropped.value();
   }
-  NetworkCounters counters{{"dropped_packets", sum}};
+  NetworkCounters counters{{"dropped_packets", std::max<std::int64_t>(sum - dropped_probes_, 0)}};
   if (!queue_) return counters;
   TrafficCounters traffic = queue_->counters();
   if (netem_) traffic += netem_->counters();

@@ -18,6 +18,7 @@ class FilteredNetwork : public Network {
  public:
   [[nodiscard]] const std::vector<NodeName>& nodes() const override { return options_.nodes; }
   Result<void> apply(const Grudge& grudge) override;
+  Result<std::int64_t> probe_cut(const Grudge& grudge) override;
   Result<void> shape(const Traffic& traffic) override;
   [[nodiscard]] Result<void> can_shape(const PacketRules& rules) const override;
   Result<void> cut_clients(const ClientCuts& cuts) override;
@@ -32,6 +33,7 @@ class FilteredNetwork : public Network {
     std::string name_space;  // a path
     std::string address;
     std::string bridge_port;  // with bridge_
+    std::vector<std::string> ipv6_addresses;
   };
 
   FilteredNetwork(NetworkOptions options, FilterTool tool);
@@ -74,6 +76,7 @@ class FilteredNetwork : public Network {
   std::unique_ptr<PacketNetem> netem_;                    // none where the kernel is not to shape
   std::set<std::pair<std::size_t, std::size_t>> shaped_;  // since the last probe
   Duration baseline_{};                                   // of a probe, before any fault
+  std::int64_t dropped_probes_ = 0;                       // since install()
 };
 
 }  // namespace faultline::live

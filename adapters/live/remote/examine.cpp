@@ -57,7 +57,7 @@ class Examination {
            node_.other_address.empty() || target_of(options_).start.empty()
                ? ""
                : "its name also means " + node_.other_address +
-                     ", which is not cut; give the address that its peers use");
+                     ", which only partitions affect; give the address that its peers use");
     }
   }
 

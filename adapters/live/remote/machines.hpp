@@ -25,6 +25,7 @@ struct RemoteNode {
 
   NodeLink link;
   Json hello;
+  Json survey;                // of its service, before the run
   std::string address;        // numeric
   std::string other_address;  // of IPv6, if its name has both
   std::atomic<bool> is_cut = false, is_shaped = false;
@@ -186,6 +187,7 @@ class RemoteNetwork final : public Network {
   [[nodiscard]] std::filesystem::path name_space(const NodeName&) const override { return {}; }
   Result<void> daemon_started(const NodeName&, pid_t) override { return {}; }
   Result<void> apply(const Grudge& grudge) override;
+  Result<std::int64_t> probe_cut(const Grudge& grudge) override;
   Result<void> shape(const Traffic& traffic) override;
   [[nodiscard]] Result<void> can_shape(const PacketRules& rules) const override;
   Result<void> cut_clients(const ClientCuts& cuts) override;
@@ -233,7 +235,7 @@ class RemoteNetwork final : public Network {
   std::map<NodeName, std::optional<Cuts>> dropped_;        // nullopt: nobody knows
   std::map<NodeName, std::set<std::size_t>> clients_cut_;  // since the last probe
   std::map<NodeName, std::int64_t> packets_;               // as last heard
-  std::map<NodeName, std::int64_t> packets_tried_;         // of them, before any fault
+  std::map<NodeName, std::int64_t> packets_tried_;         // of them, probes
   // By node, those that reach it, by the position of who sends them. Nullopt: nobody knows.
   std::map<NodeName, std::optional<std::map<std::size_t, LinkFaults>>> links_;
   std::map<NodeName, TrafficCounters> traffic_;  // as last heard

@@ -9,6 +9,7 @@
 
 #include "adapters/live/agent/wire/traffic_json.hpp"
 #include "adapters/live/local/ports.hpp"
+#include "adapters/live/network/cut_probe.hpp"
 #include "adapters/live/network/sounding.hpp"
 #include "adapters/live/network/traffic_counters.hpp"
 #include "client_ports.hpp"
@@ -42,6 +43,10 @@ Result<void> RemoteNetwork::declare_filter(RemoteNode& node, const std::vector<s
                                            const Json& ports) const {
   if (!node.hello.contains("filter")) return {};
   Json request{{"do", "filter"}, {"sources", sources}, {"address", node.address}, {"ports", ports}};
+  for (const auto& other : nodes_) {
+    Json& addresses = request["ipv6_sources"].emplace_back(Json::array());
+    if (!other->other_address.empty()) addresses.push_back(other->other_address);
+  }
   if (!ports_.empty()) {
     const auto here = address_towards(node.address);
     if (!here) return here.error();
@@ -172,6 +177,45 @@ Result<void> RemoteNetwork::apply(const Grudge& grudge) {
     }
   }
   return load_filters();
+}
+
+// Each source connects to the peer port of the nodes that drop it. A refusal has crossed the partition, too; by a node's
+// second address only a connection counts, since the system may not use that address.
+Result<std::int64_t> RemoteNetwork::probe_cut(const Grudge& grudge) {
+  constexpr Duration flight_time = std::chrono::milliseconds(250);
+  std::vector<std::string> crossed;
+  std::int64_t pairs = 0;
+  const auto probed = on_each(nodes_, [&](RemoteNode& source) -> Result<void> {
+    const NodeName& name = source.link.node().name;
+    std::vector<std::pair<RemoteNode*, std::string>> sinks;
+    Json targets = Json::array();
+    for (const auto& [deaf, sources] : grudge) {
+      RemoteNode& sink = node_of(deaf);
+      for (const std::string& address : {sink.address, sink.other_address}) {
+        if (!sources.contains(name) || address.empty()) continue;
+        sinks.emplace_back(&sink, address);
+        targets.push_back(Json::array({address, sink.link.node().peer_port}));
+      }
+    }
+    if (sinks.empty()) return {};
+    const auto reply = source.link.ask({{"do", "knock"}, {"targets", targets}, {"limit_ns", flight_time.count()}});
+    if (!reply) return reply.error();
+    const auto outcomes = reply.value().value("outcomes", std::vector<std::string>());
+    const std::lock_guard lock(mutex_);
+    for (std::size_t i = 0; i < std::min(sinks.size(), outcomes.size()); ++i) {
+      const auto& [sink, address] = sinks[i];
+      const bool is_first = address == sink->address;
+      pairs += is_first ? 1 : 0;
+      if (outcomes[i] == "silent") ++packets_tried_[sink->link.node().name];
+      if (outcomes[i] == "connected" || (is_first && outcomes[i] == "refused"))
+        crossed.push_back(fmt::format("{}->{} ({})", name, sink->link.node().name, address));
+    }
+    return {};
+  });
+  if (!probed) return probed.error();
+  std::ranges::sort(crossed);
+  if (!crossed.empty()) return partition_leaks(crossed);
+  return pairs;
 }
 
 Result<void> RemoteNetwork::can_shape(const PacketRules&) const {
@@ -393,7 +437,7 @@ NetworkCounters RemoteNetwork::counters() {
   }).ok();
   std::int64_t sum = 0;
   for (const auto& [name, packets] : packets_) sum += packets - packets_tried_[name];
-  NetworkCounters counters{{"dropped_packets", sum}};
+  NetworkCounters counters{{"dropped_packets", std::max<std::int64_t>(sum, 0)}};
   TrafficCounters all;
   for (const auto& [name, traffic] : traffic_) all += traffic;
   if (!traffic_.empty()) add_counters(counters, all);

@@ -78,6 +78,7 @@ Result<Json> PacketService::filter(const Json& request) {
   if (!intent) return intent.error();
   filter_intent_ = intent.value();
   FilterSpec plan{.name = name_, .sources = sources_, .ports = ports_};
+  plan.ipv6_sources = request.value("ipv6_sources", plan.ipv6_sources);
   if (request.contains("clients")) {
     plan.clients = request["clients"].at("from").get<std::string>();
     plan.client_port = request["clients"].at("port").get<std::uint16_t>();

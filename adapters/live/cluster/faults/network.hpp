@@ -28,11 +28,14 @@ class NetworkHandler : public FaultHandler {
   Result<Value> begin(const Fields& done) {
     before_ = cluster_.network->counters();
     const auto loaded = load();
-    if (loaded) return to_value(done);
-    // Back to what was in force; if that fails too, heal_all() finds it and says so.
+    return loaded ? Result<Value>(to_value(done)) : take_back(loaded.error());
+  }
+
+  // Back to what was in force; if that fails too, heal_all() finds it and says so.
+  Error take_back(Error why) {
     burden_ = {};
     (void)load().ok();
-    return loaded.error();
+    return why;
   }
 
   [[nodiscard]] Error unavailable(const Error& why) const {
@@ -84,7 +87,8 @@ class NetworkHandler : public FaultHandler {
   NetworkCounters before_;
 };
 
-// {"dropped_pairs":4}, and {"cut_clients":2} if it cuts clients from nodes.
+// {"dropped_pairs":4,"probed_pairs":4}, and {"cut_clients":2} if it cuts clients from nodes. A partition that a probe
+// crosses is taken back and reported as an error, so that it does not count as applied.
 template <>
 class Handler<action::Partition> final : public NetworkHandler {
  public:
@@ -106,7 +110,11 @@ class Handler<action::Partition> final : public NetworkHandler {
     Fields done{{"dropped_pairs", 0}};
     for (const auto& [deaf, sources] : burden_.grudge) add_count(done, "dropped_pairs", sources.size());
     for (const auto& [from, workers] : burden_.clients) add_count(done, "cut_clients", workers.size());
-    return begin(done);
+    if (auto begun = begin(done); !begun || burden_.grudge.empty()) return begun;
+    const auto probed = cluster_.network->probe_cut(burden_.grudge);
+    if (!probed) return take_back(probed.error());
+    done["probed_pairs"] = probed.value();
+    return to_value(done);
   }
 };
 

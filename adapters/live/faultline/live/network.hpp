@@ -118,6 +118,9 @@ struct Network {
 
   // Makes `grudge` the whole truth about who drops whom; an empty one heals. In force for every packet or byte when it returns.
   virtual Result<void> apply(const Grudge& grudge) = 0;
+  // Sends a probe across every directed pair of the grudge and returns how many pairs were probed. The error names the
+  // pairs that a probe crossed. Probes do not show in counters(). REQUIRES: the grudge is in force.
+  virtual Result<std::int64_t> probe_cut(const Grudge& grudge) = 0;
   // Makes `traffic` the whole truth about what packets suffer; an empty one heals, and what was under way arrives at once (from netem:
   // when it is due, within 2 s).
   virtual Result<void> shape(const Traffic& traffic) = 0;

@@ -1,5 +1,6 @@
 #include "packet_filter.hpp"
 
+#include <algorithm>
 #include <cctype>
 #include <sstream>
 
@@ -12,6 +13,18 @@ std::string counter_name(std::size_t source) { return "from_" + std::to_string(s
 
 std::string ip_family(const FilterSpec& plan) {
   return !plan.sources.empty() && plan.sources[0].find(':') != std::string::npos ? "ip6" : "ip";
+}
+
+std::string table_family(const FilterSpec& plan) {
+  const auto has_some = [](const auto& addresses) { return !addresses.empty(); };
+  return std::ranges::any_of(plan.ipv6_sources, has_some) ? "inet" : ip_family(plan);
+}
+
+std::vector<std::string> source_matches(const FilterSpec& plan, std::size_t source) {
+  std::vector<std::string> matches{" " + ip_family(plan) + " saddr " + plan.sources[source]};
+  if (source >= plan.ipv6_sources.size()) return matches;
+  for (const std::string& address : plan.ipv6_sources[source]) matches.push_back(" ip6 saddr " + address);
+  return matches;
 }
 
 constexpr std::string_view and_table = "+table";
@@ -54,7 +67,7 @@ Result<FilterTool> choose_filter_tool() {
 const char* to_string(FilterTool tool) { return tool == FilterTool::nft ? "nft" : "iptables"; }
 
 std::string nft_setup(const FilterSpec& plan) {
-  std::string text = "table " + ip_family(plan) + " " + plan.name + " {\n";
+  std::string text = "table " + table_family(plan) + " " + plan.name + " {\n";
   for (std::size_t i = 0; i < plan.sources.size(); ++i) text += "  counter " + counter_name(i) + " { }\n";
   text += "  counter from_others { }\n";
   text += "  chain input { type filter hook input priority -300; policy accept; }\n";
@@ -63,8 +76,8 @@ std::string nft_setup(const FilterSpec& plan) {
 }
 
 std::string nft_rules(const FilterSpec& plan, const Dropped& dropped) {
-  const std::string chain = ip_family(plan) + " " + plan.name + " input";
-  const std::string output = "ip " + plan.name + " output";
+  const std::string chain = table_family(plan) + " " + plan.name + " input";
+  const std::string output = table_family(plan) + " " + plan.name + " output";
   std::string text = "flush chain " + chain + "\n";
   if (!plan.clients.empty()) text += "flush chain " + output + "\n";
   if (dropped.empty()) return text;
@@ -77,10 +90,14 @@ std::string nft_rules(const FilterSpec& plan, const Dropped& dropped) {
             " counter name \"from_others\" drop\n";
   }
   if (!plan.harness.empty()) text += "add rule " + chain + " ip saddr " + plan.harness + " accept\n";
+  // Neighbour discovery passes, as ARP does, so that a one-way cut stays one-way.
+  if (table_family(plan) == "inet")
+    text += "add rule " + chain + " icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept\n";
   for (const auto i : dropped.sources) {
-    for (const std::string& match : port_matches(plan.ports, FilterTool::nft))
-      text += "add rule " + chain + " " + ip_family(plan) + " saddr " + plan.sources[i] + match + " counter name \"" +
-              counter_name(i) + "\" drop\n";
+    for (const std::string& source : source_matches(plan, i)) {
+      for (const std::string& match : port_matches(plan.ports, FilterTool::nft))
+        text += "add rule " + chain + source + match + " counter name \"" + counter_name(i) + "\" drop\n";
+    }
   }
   for (const auto& address : dropped.others)
     text += "add rule " + chain + " ip saddr " + address + " counter name \"from_others\" drop\n";
@@ -144,12 +161,13 @@ Result<bool> remove_filter(const std::string& tool, const std::string& name) {
   if (tool == to_string(FilterTool::nft)) {
     auto tables = run_checked({"nft", "list", "tables"}, "", "");
     if (!tables) return tables.error();
-    const std::string table =
-        (tables.value().find("ip6 " + name + "\n") == std::string::npos ? "table ip " : "table ip6 ") + name + "\n";
-    if (tables.value().find(table) == std::string::npos) return false;
-    auto removed = run_checked({"nft", "-f", "-"}, "delete " + table, "");
-    if (!removed) return removed.error();
-    return true;
+    for (const std::string family : {"ip", "ip6", "inet"}) {
+      const std::string table = "table " + family + " " + name + "\n";
+      if (tables.value().find(table) == std::string::npos) continue;
+      auto removed = run_checked({"nft", "-f", "-"}, "delete " + table, "");
+      return removed ? Result<bool>(true) : removed.error();
+    }
+    return false;
   }
   const std::string table = table_of(tool);
   auto rules = run_checked({"iptables-save", "-t", table}, "", "");
@@ -196,7 +214,7 @@ Result<void> PacketFilter::drop(const Dropped& dropped) {
 
 Result<std::int64_t> PacketFilter::dropped_packets() {
   if (tool_ == FilterTool::nft) {
-    auto listing = run_checked({"nft", "list", "counters", "table", ip_family(plan_), plan_.name}, "", name_space_);
+    auto listing = run_checked({"nft", "list", "counters", "table", table_family(plan_), plan_.name}, "", name_space_);
     if (!listing) return listing.error();
     return nft_packets(listing.value());
   }
@@ -208,7 +226,7 @@ Result<std::int64_t> PacketFilter::dropped_packets() {
 
 Result<bool> PacketFilter::has_rules() const {
   const bool nft = tool_ == FilterTool::nft;
-  auto listing = nft ? run_checked({"nft", "list", "chain", ip_family(plan_), plan_.name, "input"}, "", name_space_)
+  auto listing = nft ? run_checked({"nft", "list", "chain", table_family(plan_), plan_.name, "input"}, "", name_space_)
                      : run_checked({"iptables-save", "-t", "filter"}, "", name_space_);
   if (!listing) return listing.error();
   return listing.value().find(nft ? "drop" : "-j DROP") != std::string::npos;

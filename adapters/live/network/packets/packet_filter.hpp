@@ -36,6 +36,8 @@ struct FilterSpec {
   std::string clients;
   std::uint16_t client_port = 0;
   PortSet ports;  // of the sources, only packets from or to these are touched; empty: all
+  // By source, or empty: the IPv6 addresses that it has besides. Only nft drops them.
+  std::vector<std::vector<std::string>> ipv6_sources;
 };
 
 // What is dropped: in, and of connections of clients also out.

@@ -142,7 +142,7 @@ struct Proxy::Core {
 };
 
 void Proxy::Core::count_cut(Connection& connection) {
-  if (!connection.counted_cut) ++counts.cut_connections;
+  if (!connection.counted_cut && !connection.is_probe) ++counts.cut_connections;
   connection.counted_cut = true;
 }
 

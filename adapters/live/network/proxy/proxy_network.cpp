@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <thread>
 
+#include "network/cut_probe.hpp"
 #include "network/sounding.hpp"
 #include "network/traffic_counters.hpp"
 
@@ -199,19 +200,48 @@ ClientRoute ProxyNetwork::client_route(const NodeName& node, std::size_t worker)
   return {.to = {loopback, advertised_[options_.nodes.size() + index_of(node)]}, .from = Proxy::client_address(worker)};
 }
 
-Result<ProxyNetwork::Line> ProxyNetwork::connect_line(std::size_t from, std::size_t to, Duration limit) {
+Result<ProxyNetwork::Line> ProxyNetwork::dial_line(std::size_t from, std::size_t to) {
   auto sink = bound_socket(0);
   if (!sink) return sink.error();
   if (::listen(sink.value().first.get(), 1) != 0) return Error::environment("cannot listen: " + errno_text(errno));
   auto source = bound_socket(0);
   if (!source) return source.error();
   if (auto told = proxy_->expect_probe(source.value().second, from, sink.value().second); !told) return told.error();
-  Line line{.source = std::move(source.value().first), .sink = {}};
+  Line line{.source = std::move(source.value().first), .sink = std::move(sink.value().first)};
   const sockaddr_in listener = loopback_address(advertised_[to]);
   if (::connect(line.source.get(), reinterpret_cast<const sockaddr*>(&listener), sizeof listener) != 0)
     return Error::environment("cannot connect to the fault proxy: " + errno_text(errno));
-  if (wait_readable(sink.value().first.get(), Clock::now() + limit))
-    line.sink = Descriptor(::accept4(sink.value().first.get(), nullptr, nullptr, SOCK_CLOEXEC));
+  return line;
+}
+
+// The proxy leads a connection to its sink only while the gates are open.
+Result<std::int64_t> ProxyNetwork::probe_cut(const Grudge& grudge) {
+  if (!proxy_) return Error::environment("the network is not set up");
+  std::vector<std::pair<std::string, Line>> lines;
+  for (const auto& [deaf, sources] : grudge) {
+    for (const NodeName& source : sources) {
+      auto line = dial_line(index_of(source), index_of(deaf));
+      if (!line) return line.error();
+      lines.emplace_back(source + "->" + deaf, std::move(line).value());
+    }
+  }
+  const auto until = Clock::now() + std::chrono::milliseconds(20);
+  std::vector<std::string> crossed;
+  for (const auto& [name, line] : lines) {
+    if (wait_readable(line.sink.get(), std::max(until, Clock::now() + std::chrono::milliseconds(1))))
+      crossed.push_back(name);
+  }
+  if (!crossed.empty()) return partition_leaks(crossed);
+  return std::ssize(lines);
+}
+
+Result<ProxyNetwork::Line> ProxyNetwork::connect_line(std::size_t from, std::size_t to, Duration limit) {
+  auto dialled = dial_line(from, to);
+  if (!dialled) return dialled;
+  Line line = std::move(dialled).value();
+  const Descriptor listener = std::exchange(line.sink, {});
+  if (wait_readable(listener.get(), Clock::now() + limit))
+    line.sink = Descriptor(::accept4(listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
   if (!line.sink) {
     return Error::environment("no byte crossed within " + to_text(limit) + ": " + options_.nodes[from] + "->" +
                               options_.nodes[to]);

@@ -26,6 +26,7 @@ class ProxyNetwork final : public Network {
   [[nodiscard]] std::filesystem::path name_space(const NodeName&) const override { return {}; }
   Result<void> daemon_started(const NodeName& node, pid_t pid) override;
   Result<void> apply(const Grudge& grudge) override;
+  Result<std::int64_t> probe_cut(const Grudge& grudge) override;
   Result<void> shape(const Traffic& traffic) override;
   [[nodiscard]] Result<void> can_shape(const PacketRules& rules) const override;
   Result<void> cut_clients(const ClientCuts& cuts) override;
@@ -54,6 +55,8 @@ class ProxyNetwork final : public Network {
     Descriptor source;
     Descriptor sink;
   };
+  // Its sink still listens.
+  Result<Line> dial_line(std::size_t from, std::size_t to);
   Result<Line> connect_line(std::size_t from, std::size_t to, Duration limit);
   Result<void> probe_pair(std::size_t from, std::size_t to, Duration limit);
   Result<Sounding> sound(std::size_t from, std::size_t to, std::int64_t count, Duration pace, Duration limit);

@@ -178,3 +178,12 @@ class Neighbours(OnHosts):
         self.expect(doctor, 0, 'ok n3 daemon --target raft')
         self.edit('nodes.toml', '[targets', '[nodes.n2]\naddress = "fd77::2"\n[targets')
         self.expect(doctor, 3, 'different families')
+
+    def test_a_partition_that_a_probe_crosses_is_no_effect(self):
+        # The packets of n2 come from another address than the inventory has.
+        self.on(2, 'ip address add 10.77.0.22/24 dev eth0; ip route add 10.77.0.1 dev eth0 src 10.77.0.22')
+        cut = self.schedule((0.5, 2, {'kind': 'partition', 'grudge': {'n1': ['n2', 'n3']}}))
+        result = json.loads(self.sh(f'faultline run --json --target etcd --inventory nodes.toml --yes --rate 50/s --time-limit 4s {cut}', None))
+        self.assertNotEqual(self.code, 0)
+        self.assertRegex(json.dumps(result), r'a probe crossed the partition: n2->n1 \(10.77.0.1\)[^,]')
+        self.assertFalse(any(fault['bit'] for fault in result['faults']))

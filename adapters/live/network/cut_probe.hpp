@@ -1,0 +1,33 @@
+// The probe of a partition between network namespaces: datagrams that must not arrive. Also the error that all back ends
+// report when a probe crosses a partition.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <faultline/result.hpp>
+
+namespace faultline::live {
+
+struct ProbedNode {
+  std::string name;
+  std::string name_space;              // a path
+  std::vector<std::string> addresses;  // of both families
+};
+
+struct CutProbe {
+  std::int64_t pairs = 0;            // over which a datagram was sent; a node that is down has no address to send from
+  std::int64_t datagrams = 0;        // that were sent
+  std::vector<std::string> crossed;  // "n1->n2 (fd00::2)"
+};
+
+// Sends one datagram from each address of a pair's first node to each address of the same family of its second node.
+Result<CutProbe> probe_pairs(const std::vector<ProbedNode>& nodes,
+                             const std::set<std::pair<std::size_t, std::size_t>>& pairs);
+
+Error partition_leaks(const std::vector<std::string>& crossed);
+
+}  // namespace faultline::live
