@@ -106,6 +106,11 @@ class Collector {
       ++mine.count;
     } else {
       ++mine.failed;
+      // A partition that failed was taken back, so a later election is not its effect.
+      if (kind == "partition" && mine.count == 0) {
+        mine.leader_changes = 0;
+        active_.erase(kind);
+      }
       if (mine.error.empty())
         mine.error = event.error().is_string() ? event.error().as_text() : event.error().to_string();
     }

@@ -97,6 +97,14 @@ TEST(Effects, LeaderChangesBelongToTheFaultsActiveThen) {
   EXPECT_EQ(leader_changes(script.history), 4U);
 }
 
+TEST(Effects, APartitionThatAProbeCrossedIsNotCreditedWithAnElection) {
+  Script script;
+  script.read(EventType::ok, "raft_term", 2);
+  script.note("start-partition", {}, "a probe crossed");
+  script.read(EventType::ok, "raft_term", 3);
+  EXPECT_EQ(vacuous(script.history, partition_only), "partition: never applied: a probe crossed");
+}
+
 TEST(Effects, TermsMayBeText) {
   Script script;
   script.read(EventType::ok, "raft_term", "9");
