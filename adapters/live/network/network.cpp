@@ -8,7 +8,10 @@
 #include <set>
 #include <thread>
 
+#include <faultline/live/leftovers.hpp>
+
 #include "history/base/descriptor.hpp"
+#include "leftovers/namespaces.hpp"
 #include "local/spawn.hpp"
 #include "namespace_network.hpp"
 #include "network/packets/packet_netem.hpp"
@@ -64,6 +67,20 @@ Result<void> try_namespace(FilterTool tool) {
                     : run_checked({"iptables-restore", "--noflush"}, iptables_setup(plan), "");
   if (!filter) return Error::environment(filter.error().message, "load the kernel module nf_tables");
   return {};
+}
+
+// The namespaces of a run have names, and a name is a mount. AppArmor's default profile for containers denies mounts.
+Result<void> try_named_namespace() {
+  const auto journal = Leftovers::open(fresh_run_id());
+  if (!journal) return {};  // a run fails on this before it comes to its network
+  const std::string name = "fl-" + journal.value()->run_id() + "-try";
+  const auto intent = journal.value()->intend_namespace(name);
+  if (!intent) return intent.error();
+  const auto made = create_namespace(name);
+  if (!namespace_exists(name) || delete_namespace(name)) journal.value()->healed(intent.value());
+  if (made) return {};
+  return Error::environment("cannot name a network namespace: " + made.error().message,
+                            "allow mount(2); in a container, make its AppArmor profile unconfined");
 }
 
 }  // namespace
@@ -127,7 +144,7 @@ Result<void> namespaces_work() {
   } catch (const std::system_error& e) {
     return Error::environment(std::string("cannot start a thread: ") + e.what());
   }
-  return tried;
+  return tried ? try_named_namespace() : tried;
 }
 
 Result<std::unique_ptr<Network>> make_network(NetworkOptions options) {

@@ -9,3 +9,7 @@ endforeach()
 faultline_tests(live WAITS DEPENDS live PRIVATE fmt::fmt)
 add_dependencies(live_test live_gossip live_victim)
 target_compile_definitions(live_test PRIVATE FL_GOSSIP="$<TARGET_FILE:live_gossip>" FL_VICTIM="$<TARGET_FILE:live_victim>")
+
+add_executable(live_no_mount no_mount/no_mount.cpp)
+target_link_libraries(live_no_mount PRIVATE faultline_flags)
+faultline_user_tests(live confined ENVIRONMENT NO_MOUNT=${CMAKE_CURRENT_BINARY_DIR}/live_no_mount)
