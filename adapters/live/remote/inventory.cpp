@@ -197,7 +197,7 @@ class Parser {
     if (key == "user")
       read_.read(value, name, node.ssh.user);
     else if (key == "check-host-key")
-      read_.read(value, name, node.ssh.check_host_key);
+      read_.read(value, name, node.ssh.check_host_key), node.names_host_key_check = true;
     else if (key == "port")
       read_.read(value, name, node.ssh.port), node.names_port = true;
     else if (key == "sudo")

@@ -66,7 +66,28 @@ std::string fingerprint(ssh_session session) {
   return found;
 }
 
+std::string key_in_base64(ssh_session session) {
+  ssh_key raw = nullptr;
+  if (ssh_get_server_publickey(session, &raw) != SSH_OK) return {};
+  const KeyHandle key(raw);
+  char* text = nullptr;
+  if (ssh_pki_export_pubkey_base64(key.get(), &text) != SSH_OK) return {};
+  const std::string found = text;
+  ssh_string_free_char(text);
+  return found;
+}
+
 }  // namespace
+
+std::string host_key_algorithms(const Address& address) {
+  std::string algorithms;
+  for (const HostKey& known : address.host_keys) {
+    if (!known.is_revoked) algorithms += (known.type == "ssh-rsa" ? "rsa-sha2-512,rsa-sha2-256" : known.type) + ",";
+  }
+  if (algorithms.empty()) return {};
+  return algorithms +
+         "ssh-ed25519,ecdsa-sha2-nistp256,ecdsa-sha2-nistp384,ecdsa-sha2-nistp521,rsa-sha2-512,rsa-sha2-256";
+}
 
 std::string Address::to_string() const { return (user.empty() ? "" : user + "@") + host + ":" + std::to_string(port); }
 
@@ -100,6 +121,16 @@ Result<int> connect_to(const Address& address) {
 
 Result<void> check_host_key(ssh_session session, const Address& address) {
   if (!address.check_host_key) return {};
+  const std::string shown = key_in_base64(session), shown_fingerprint = fingerprint(session);
+  bool is_listed = false;
+  for (const HostKey& known : address.host_keys) {
+    if (known.key.empty() || (known.key != shown && known.key != shown_fingerprint)) continue;
+    if (known.is_revoked)
+      return Error::bad_input(address.to_string() + ": its host key " + shown_fingerprint + " is marked @revoked",
+                              "give the node a new host key");
+    is_listed = true;
+  }
+  if (is_listed) return {};
   const std::string file = known_hosts_file(address);
   const std::string port = address.port == 22 ? "" : "-p " + std::to_string(address.port) + " ";
   const std::string add = "if that is its key, run: ssh-keyscan " + port + address.host + " >> " + file;

@@ -29,11 +29,17 @@ std::string receive_packet(int socket) {
   return ::recv(socket, body.data(), body.size(), MSG_WAITALL) == std::ssize(body) ? body : "";
 }
 
-std::string ask_agent(std::string_view request) {
+// Empty: there is none.
+std::string agent_socket(const Address& address) {
+  if (!address.agent.empty()) return address.agent == "none" ? "" : address.agent;
   const char* path = std::getenv("SSH_AUTH_SOCK");
-  if (path == nullptr) return {};
+  return path == nullptr ? "" : path;
+}
+
+std::string ask_agent(const std::string& path, std::string_view request) {
+  if (path.empty()) return {};
   sockaddr_un address{.sun_family = AF_UNIX};
-  std::string_view(path).copy(address.sun_path, sizeof address.sun_path - 1);
+  path.copy(address.sun_path, sizeof address.sun_path - 1);
   const Descriptor agent(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const timeval limit{.tv_sec = 30};
   ::setsockopt(agent.get(), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
@@ -43,15 +49,15 @@ std::string ask_agent(std::string_view request) {
 }
 
 // Each is two strings, key and comment.
-void add_keys_of_agent(std::vector<Credential>& all) {
-  const std::string list = ask_agent(list_keys);
+void add_keys_of_agent(std::vector<Credential>& all, const std::string& agent) {
+  const std::string list = ask_agent(agent, list_keys);
   const auto behind = [&](std::size_t at) {
     std::uint32_t size = 0;
     list.copy(reinterpret_cast<char*>(&size), sizeof size, std::min(at, list.size()));
     return at + sizeof size + ntohl(size);
   };
   for (std::size_t at = no_keys.size(), n = 0; at < list.size(); at = behind(behind(at))) {
-    if (n++ % 3 == 0) all.push_back({.of_agent = std::string(no_keys)});
+    if (n++ % 3 == 0) all.push_back({.of_agent = std::string(no_keys), .agent = agent});
     ++all.back().of_agent.append(list, at, behind(behind(at)) - at)[no_keys.size() - 1];
   }
 }
@@ -61,6 +67,24 @@ KeyHandle key_in(const std::string& file) {
   ssh_key key = nullptr;
   return KeyHandle(
       ssh_pki_import_privkey_file(file.c_str(), nullptr, no_passphrase, nullptr, &key) == SSH_OK ? key : nullptr);
+}
+
+// False if the file holds no certificate.
+bool attach_certificate(ssh_key key, const std::string& file) {
+  ssh_key certificate = nullptr;
+  if (key == nullptr || ssh_pki_import_cert_file(file.c_str(), &certificate) != SSH_OK) return false;
+  const KeyHandle owned(certificate);
+  return ssh_pki_copy_cert_to_privkey(certificate, key) == SSH_OK;
+}
+
+// The server checks the signature against the certificate, so a certificate of another key is only refused.
+void add_key_file(std::vector<Credential>& all, const std::string& file, std::vector<std::string> certificates) {
+  if (!key_in(file)) return;
+  certificates.push_back(file + "-cert.pub");
+  for (const std::string& certificate : certificates) {
+    if (attach_certificate(key_in(file).get(), certificate)) all.push_back({.file = file, .certificate = certificate});
+  }
+  all.push_back({file});
 }
 
 }  // namespace
@@ -75,10 +99,8 @@ Result<std::vector<Credential>> credentials_of(const Address& address) {
     for (const char* kind : {"ed25519", "ecdsa", "rsa"}) files.push_back(std::string(home) + "/.ssh/id_" + kind);
   }
   std::vector<Credential> all;
-  for (const std::string& file : files) {
-    if (key_in(file)) all.push_back({file});
-  }
-  if (named.empty() || all.empty()) add_keys_of_agent(all);
+  for (const std::string& file : files) add_key_file(all, file, address.certificates);
+  if (named.empty() || all.empty()) add_keys_of_agent(all, agent_socket(address));
   if (named.empty() || !all.empty()) return all;
   return Error::bad_input(
       address.to_string() + ": the key file " + named + " is not a private key, or needs a passphrase",
@@ -86,13 +108,18 @@ Result<std::vector<Credential>> credentials_of(const Address& address) {
 }
 
 int offer(ssh_session session, const Credential& credential) {
-  if (!credential.file.empty()) return ssh_userauth_publickey(session, nullptr, key_in(credential.file).get());
+  if (!credential.file.empty()) {
+    const KeyHandle key = key_in(credential.file);
+    if (!credential.certificate.empty() && !attach_certificate(key.get(), credential.certificate))
+      return SSH_AUTH_DENIED;
+    return ssh_userauth_publickey(session, nullptr, key.get());
+  }
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return SSH_AUTH_ERROR;
   const Descriptor ours(ends[0]), theirs(ends[1]);
   const std::jthread go_between([&] {
     for (std::string request; !(request = receive_packet(ours.get())).empty();)
-      send_packet(ours.get(), request == list_keys ? credential.of_agent : ask_agent(request));
+      send_packet(ours.get(), request == list_keys ? credential.of_agent : ask_agent(credential.agent, request));
   });
   ssh_set_agent_socket(session, theirs.get());
   const int outcome = ssh_userauth_agent(session, nullptr);

@@ -47,12 +47,16 @@ struct Session::Impl {
 Result<int> connect_to(const Address& address);
 // Compares the server's key with known_hosts.
 Result<void> check_host_key(ssh_session session, const Address& address);
+// The algorithms to offer for the host key, with those of Address::host_keys first; empty: libssh's choice.
+std::string host_key_algorithms(const Address& address);
 // The file that the address means.
 std::string known_hosts_file(const Address& address);
 
 // One way in: a key file, or some keys of ssh-agent as that lists them.
 struct Credential {
   std::string file, of_agent;
+  std::string certificate;  // of the key in `file`
+  std::string agent;        // the socket that lists `of_agent`
 };
 // In the order in which they are to be tried. Bad input: the key that is named cannot be used.
 Result<std::vector<Credential>> credentials_of(const Address& address);

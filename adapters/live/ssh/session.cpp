@@ -32,6 +32,7 @@ Result<void> configure(ssh_session session, const Address& address, int socket) 
       ssh_options_set(session, SSH_OPTIONS_PROCESS_CONFIG, &no_config) == SSH_OK &&
       set(session, SSH_OPTIONS_HOST, address.host) && ssh_options_set(session, SSH_OPTIONS_PORT, &port) == SSH_OK &&
       set(session, SSH_OPTIONS_USER, address.user) && set(session, SSH_OPTIONS_KNOWNHOSTS, known_hosts_file(address)) &&
+      set(session, SSH_OPTIONS_HOSTKEYS, host_key_algorithms(address)) &&
       ssh_options_set(session, SSH_OPTIONS_TIMEOUT, &seconds) == SSH_OK &&
       (socket < 0 ? set(session, SSH_OPTIONS_PROXYCOMMAND, address.proxy_command)
                   : ssh_options_set(session, SSH_OPTIONS_FD, &socket) == SSH_OK);
@@ -51,6 +52,23 @@ Result<SessionHandle> shake_hands(const Address& address) {
     return Error::environment(address.to_string() + ": cannot connect: " + ssh_get_error(session.get()));
   if (auto known = check_host_key(session.get(), address); !known) return known.error();
   return session;
+}
+
+Result<SessionHandle> log_in(const Address& address) {
+  const auto credentials = credentials_of(address);
+  if (!credentials) return credentials.error();
+  for (const Credential& credential : credentials.value()) {
+    auto session = shake_hands(address);
+    if (!session) return session;
+    const int outcome = offer(session.value().get(), credential);
+    if (outcome == SSH_AUTH_SUCCESS) return session;
+    if (outcome == SSH_AUTH_ERROR && &credential == &credentials.value().back())
+      return Error::environment(address.to_string() + ": cannot authenticate: " + ssh_get_error(session.value().get()));
+  }
+  return Error::bad_input(
+      address.to_string() + ": refused key: the server does not accept " +
+          (address.key.empty() ? "any key of ssh-agent or ~/.ssh" : "the key " + address.key.string()),
+      "add the public key to ~/.ssh/authorized_keys on the node, or name another key or user");
 }
 
 // How many bytes came, 0 if none did in time; negative: the connection is broken. Since 0.11 libssh tells a timeout by SSH_AGAIN.
@@ -129,21 +147,12 @@ Session::Session(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Session::~Session() = default;
 
 Result<std::unique_ptr<Session>> Session::connect(const Address& address) {
-  const auto credentials = credentials_of(address);
-  if (!credentials) return credentials.error();
-  for (const Credential& credential : credentials.value()) {
-    auto session = shake_hands(address);
-    if (!session) return session.error();
-    const int outcome = offer(session.value().get(), credential);
-    if (outcome == SSH_AUTH_SUCCESS)
-      return std::unique_ptr<Session>(new Session(std::make_unique<Impl>(Impl{address, std::move(session).value()})));
-    if (outcome == SSH_AUTH_ERROR && &credential == &credentials.value().back())
-      return Error::environment(address.to_string() + ": cannot authenticate: " + ssh_get_error(session.value().get()));
-  }
-  return Error::bad_input(
-      address.to_string() + ": refused key: the server does not accept " +
-          (address.key.empty() ? "any key of ssh-agent or ~/.ssh" : "the key " + address.key.string()),
-      "add the public key to ~/.ssh/authorized_keys on the node, or name another key or user");
+  auto session = log_in(address);
+  if (session)
+    return std::unique_ptr<Session>(new Session(std::make_unique<Impl>(Impl{address, std::move(session).value()})));
+  Error error = session.error();
+  if (!address.unsupported.empty()) error.message += "; libssh cannot use " + address.unsupported;
+  return error;
 }
 
 Result<ChannelHandle> Session::Impl::start(const std::string& command) {

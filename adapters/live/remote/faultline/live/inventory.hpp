@@ -28,6 +28,7 @@ struct InventoryNode {
   std::map<std::string, std::string> variables;  // with the secrets
   std::vector<std::string> secrets;              // values that must not be shown
   bool names_port = false;                       // of ssh
+  bool names_host_key_check = false;
 };
 
 struct InventoryTarget {

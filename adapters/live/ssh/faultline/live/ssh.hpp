@@ -23,6 +23,12 @@
 
 namespace faultline::live::ssh {
 
+struct HostKey {
+  std::string type;  // "ssh-ed25519"
+  std::string key;   // in base64, or its fingerprint: "SHA256:…"
+  bool is_revoked = false;
+};
+
 struct Address {
   std::string host;  // name or address
   std::uint16_t port = 22;
@@ -34,6 +40,10 @@ struct Address {
   std::string proxy_command;            // for /bin/sh, whose input and output are the connection; empty: TCP
   Duration connect_limit = std::chrono::seconds(3);  // for the connection alone; the handshake gets three times that
   Duration silence_limit = std::chrono::seconds(5);
+  std::vector<std::string> certificates;  // offered with their key files, as is KEY-cert.pub
+  std::string agent;                      // the socket of ssh-agent, or "none"; empty: $SSH_AUTH_SOCK
+  std::vector<HostKey> host_keys;         // consulted before known_hosts
+  std::string unsupported;                // settings of ssh_config that libssh cannot follow; a failed login names them
 
   // "root@10.0.0.1:22".
   [[nodiscard]] std::string to_string() const;
