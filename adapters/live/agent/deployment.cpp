@@ -24,6 +24,7 @@ namespace {
 using Clock = std::chrono::steady_clock;
 constexpr auto command_limit = std::chrono::minutes(1);
 constexpr auto wait_limit = std::chrono::seconds(10);
+constexpr auto start_patience = std::chrono::seconds(2);  // for a start command that does not wait for a quorum
 constexpr auto look_again = std::chrono::milliseconds(20);
 constexpr std::streamoff most_text = 4096;
 
@@ -63,11 +64,16 @@ bool is_resumed(const ProcessIdentity& process) {
   return !is_alive(process) || thread_states(process.pid).find_first_of("Tt") == std::string::npos;
 }
 
+std::string failure_text(const ShellResult& result) {
+  return "status " + std::to_string(result.status) + ": " + escape_controls(clip(result.output, 1000));
+}
+
 }  // namespace
 
 // The log, not a pipe: what the command leaves running would keep a pipe open.
-Result<ShellResult> run_shell(const std::string& command, const std::map<std::string, std::string>& environment,
-                              const std::filesystem::path& log, Duration limit) {
+Result<std::unique_ptr<ShellCommand>> ShellCommand::start(const std::string& command,
+                                                          const std::map<std::string, std::string>& environment,
+                                                          const std::filesystem::path& log) {
   const Descriptor output(::open(log.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600));
   if (!output) return Error::environment("cannot write " + log.string() + ": " + errno_text(errno));
   const auto begin = ::lseek(output.get(), 0, SEEK_END);
@@ -76,18 +82,32 @@ Result<ShellResult> run_shell(const std::string& command, const std::map<std::st
                       .output = output.get(),
                       .errors = output.get()});
   if (!child) return child.error();
-  const auto released = child.value().release();
-  const pid_t pid = child.value().pid();
-  int status = 0;
-  const bool ended = wait_until([&] { return ::waitpid(pid, &status, WNOHANG) != 0; }, limit);
-  if (!ended) {
-    ::kill(-pid, SIGKILL);
-    ::waitpid(pid, &status, 0);
-  }
-  if (!released) return released.error();
-  if (!ended) return Error::environment("it did not end within " + to_text(limit));
-  return ShellResult{.status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status),
-                     .output = text_from(log, begin)};
+  std::unique_ptr<ShellCommand> started(new ShellCommand(child.value().pid(), log, begin));
+  if (auto released = child.value().release(); !released) return released.error();
+  return started;
+}
+
+// Until the shell is reaped, the number of its process group cannot be reused.
+ShellCommand::~ShellCommand() {
+  if (result()) return;
+  for (const pid_t whom : {-pid_, pid_}) ::kill(whom, SIGKILL);
+  ::waitpid(pid_, nullptr, 0);
+}
+
+const std::optional<ShellResult>& ShellCommand::result() {
+  if (int status = 0; !result_ && ::waitpid(pid_, &status, WNOHANG) != 0)
+    result_ = {.status = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status),
+               .output = text_from(log_, begin_)};
+  return result_;
+}
+
+Result<ShellResult> run_shell(const std::string& command, const std::map<std::string, std::string>& environment,
+                              const std::filesystem::path& log, Duration limit) {
+  const auto started = ShellCommand::start(command, environment, log);
+  if (!started) return started.error();
+  ShellCommand& shell = *started.value();
+  if (wait_until([&] { return shell.result().has_value(); }, limit)) return *shell.result();
+  return Error::environment("it did not end within " + to_text(limit));
 }
 
 Deployment::Deployment(DeploymentSpec deployment, DaemonSpec spec, Leftovers* journal)
@@ -137,25 +157,49 @@ void Deployment::hold_down() {
   (void)(deployment_.stop.empty() ? pause() : kill()).ok();
 }
 
+Error Deployment::command_error(const char* what, const std::string& why) const {
+  return Error::environment("node " + spec_.name + ": the " + what + " command failed: " + why,
+                            "run it by hand on the node");
+}
+
 Result<void> Deployment::run(const std::string& command, const char* what) const {
-  const auto fail = [&](const std::string& why) {
-    return Error::environment("node " + spec_.name + ": the " + what + " command failed: " + why,
-                              "run it by hand on the node");
-  };
   auto done = run_shell(command, spec_.environment, spec_.log_file, command_limit);
-  if (!done) return fail(done.error().message);
-  if (done.value().status == 0) return {};
-  return fail("status " + std::to_string(done.value().status) + ": " +
-              escape_controls(clip(done.value().output, 1000)));
+  if (!done) return command_error(what, done.error().message);
+  return done.value().status == 0 ? Result<void>() : command_error(what, failure_text(done.value()));
+}
+
+// Ports count as well as the pid file, which some units write only once the daemon is ready.
+Result<void> Deployment::run_start_command() {
+  auto started = ShellCommand::start(deployment_.start, spec_.environment, spec_.log_file);
+  if (!started) return command_error("start", started.error().message);
+  ShellCommand& command = *started.value();
+  const auto patience = Clock::now() + start_patience;
+  const auto is_taken = [](const Endpoint& port) { return knock(port, look_again) == 0; };
+  const auto has_daemon = [&] { return !find().empty() || std::ranges::any_of(deployment_.ports, is_taken); };
+  if (!wait_until([&] { return command.result() || (Clock::now() > patience && has_daemon()); }, command_limit))
+    return command_error("start", "it did not end within " + to_text(command_limit));
+  if (const auto& result = command.result())
+    return result->status == 0 ? Result<void>() : command_error("start", failure_text(*result));
+  starting_ = std::move(started).value();
+  last_seen_starting_ = steady_now();
+  return {};
+}
+
+bool Deployment::is_unidentified() const {
+  if (!starting_ || leader_.pid != 0) return false;
+  if (const auto found = find(); !found.empty()) return leader_ = found.front(), false;
+  const auto& result = starting_->result();
+  if (!result) last_seen_starting_ = steady_now();
+  return !result || (result->status == 0 && steady_now() < last_seen_starting_ + wait_limit);
 }
 
 Result<void> Deployment::start(const Launch&) {
   spec_.environment[deployment_variable] = deployment_.mark;
+  starting_.reset();
   // Its files may have changed under one that is frozen; the supervisor starts another.
-  if (auto ran = is_supervised_ && deployment_.stop.empty() ? kill() : run(deployment_.start, "start"); !ran)
-    return ran;
+  if (auto ran = is_supervised_ && deployment_.stop.empty() ? kill() : run_start_command(); !ran) return ran;
   is_killed_ = false;
-  if (!wait_until([&] { return !find().empty(); }, 2 * wait_limit)) {
+  if (!starting_ && !wait_until([&] { return !find().empty(); }, 2 * wait_limit)) {
     std::string named;
     for (const pid_t pid : candidates()) named += process_text(pid) + ", ";
     return Error::environment(
@@ -167,7 +211,7 @@ Result<void> Deployment::start(const Launch&) {
                            : named + "which it did not start and which does not listen on the node's ports"),
         "correct pid-file, pattern or the ports in the inventory");
   }
-  leader_ = found_.front();
+  leader_ = found_.empty() ? ProcessIdentity() : found_.front();
   asked_ = paused_ = false;
   return {};
 }
@@ -189,6 +233,7 @@ Result<void> Deployment::wait_until_gone(const std::vector<ProcessIdentity>& all
 }
 
 Result<void> Deployment::kill() {
+  if (is_unidentified()) return Error::environment("cannot kill node " + spec_.name + ": it is still starting");
   const auto before = find();
   asked_ = true;
   if (!deployment_.kill.empty() && !before.empty()) {
@@ -197,6 +242,7 @@ Result<void> Deployment::kill() {
     return Error::environment("cannot kill node " + spec_.name + ": " + errno_text(error));
   }
   if (auto gone = wait_until_gone(before, wait_limit); !gone) return gone;
+  starting_.reset();
   is_killed_ = true;
   if (is_supervised_) tell_supervisor();
   paused_ = false;
@@ -238,6 +284,7 @@ Result<void> Deployment::stop(Duration grace) {
   signal_all(SIGCONT);  // another keeper may have paused it
   const auto before = find();
   asked_ = true;
+  const auto abandoned = std::move(starting_);  // is killed once the daemon has had its chance to stop
   if (before.empty()) return tell_supervisor(), Result<void>();
   if (!deployment_.stop.empty()) {
     if (auto ran = run(deployment_.stop, "stop"); !ran) return ran;
@@ -251,7 +298,7 @@ Result<void> Deployment::stop(Duration grace) {
 
 bool Deployment::is_alive_now() const {
   if (is_killed_) return false;
-  if (is_alive(leader_)) return true;
+  if (is_unidentified() || is_alive(leader_)) return true;
   // A supervisor of its own may have started it anew.
   const auto found = find();
   if (!found.empty()) leader_ = found.front();
@@ -264,7 +311,13 @@ NodeDaemon::State Deployment::state() const {
 }
 
 ProcessIdentity Deployment::identity() const { return leader_; }
-std::string Deployment::end() const { return is_alive_now() ? "" : asked_ ? "was ended" : "ended by itself"; }
+
+std::string Deployment::end() const {
+  if (is_alive_now()) return "";
+  if (asked_) return "was ended";
+  return leader_.pid == 0 ? "was never named by pid-file or pattern" : "ended by itself";
+}
+
 bool Deployment::ended_unasked() const { return !asked_ && !is_alive_now(); }
 
 }  // namespace faultline::live::agent

@@ -4,10 +4,14 @@
 // those that the start command has started or that listen on the node's ports, with their descendants; no other process is ever signalled.
 // Without a stop command they get SIGTERM, and SIGKILL after the grace; without a kill command SIGKILL.
 //
+// A start command may wait for a quorum, as `systemctl start` does for a unit of Type=notify. So once the daemon is there,
+// start() leaves the command running and returns: the nodes then start in parallel, and one can restart inside a partition.
+//
 // Thread rules: one owner. Every call is bounded: commands by a minute, waiting by 10 s.
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -33,6 +37,29 @@ struct ShellResult {
 Result<ShellResult> run_shell(const std::string& command, const std::map<std::string, std::string>& environment,
                               const std::filesystem::path& log, Duration limit);
 
+// A command for /bin/sh that runs while its owner does other work. Its output is appended to the log.
+class ShellCommand {
+ public:
+  static Result<std::unique_ptr<ShellCommand>> start(const std::string& command,
+                                                     const std::map<std::string, std::string>& environment,
+                                                     const std::filesystem::path& log);
+  ~ShellCommand();  // kills its process group if it still runs
+  ShellCommand(const ShellCommand&) = delete;
+  ShellCommand& operator=(const ShellCommand&) = delete;
+
+  // Nothing: it still runs.
+  const std::optional<ShellResult>& result();
+
+ private:
+  ShellCommand(pid_t pid, std::filesystem::path log, std::streamoff begin)
+      : pid_(pid), log_(std::move(log)), begin_(begin) {}
+
+  pid_t pid_;
+  std::filesystem::path log_;
+  std::streamoff begin_;
+  std::optional<ShellResult> result_;
+};
+
 class Deployment final : public NodeDaemon {
  public:
   // The journal outlives it; without one it must not be paused.
@@ -57,12 +84,16 @@ class Deployment final : public NodeDaemon {
   [[nodiscard]] std::vector<ProcessIdentity> find() const;
   // To be called often. What a supervisor starts while the daemon is to be dead is ended by the stop command, or else frozen until start().
   void hold_down();
+  // True while the daemon is starting, and pid file or pattern do not name it yet.
+  [[nodiscard]] bool is_unidentified() const;
 
  private:
   [[nodiscard]] std::vector<pid_t> candidates() const;
   void tell_supervisor() const;
   [[nodiscard]] bool is_alive_now() const;
   Result<void> run(const std::string& command, const char* what) const;
+  [[nodiscard]] Error command_error(const char* what, const std::string& why) const;
+  Result<void> run_start_command();
   // Signals every process of it; 0 or the last errno.
   int signal_all(int number) const;
   Result<void> wait_until_gone(const std::vector<ProcessIdentity>& all, Duration limit) const;
@@ -77,6 +108,8 @@ class Deployment final : public NodeDaemon {
   bool is_supervised_ = false;                  // it has come back by itself
   mutable std::vector<ProcessIdentity> found_;  // a daemon that shuts down has no ports any more
   std::vector<Leftovers::Id> pauses_;
+  std::unique_ptr<ShellCommand> starting_;  // a start command that start() left running
+  mutable Instant last_seen_starting_;
 };
 
 }  // namespace faultline::live::agent

@@ -11,9 +11,11 @@
 #include <fstream>
 #include <thread>
 
+#include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/live/local/procfs.hpp"
 #include "deployment.hpp"
 #include "history/base/descriptor.hpp"
+#include "takeover/checks.hpp"
 #include "tenancy.hpp"
 #include "wire/clock_json.hpp"
 #include "wire/hex.hpp"
@@ -32,19 +34,6 @@ Result<void> may_empty(const fs::path& folder) {
   if (folder.is_absolute() && depth >= least && folder.parent_path() != "/home") return {};
   return Error::environment("will not empty the folder " + folder.string(),
                             "name a data-directory of its own, by an absolute path");
-}
-
-Result<void> empty_folder(const fs::path& folder) {
-  std::error_code error;
-  fs::create_directories(folder, error);
-  if (!error) {
-    for (const auto& entry : fs::directory_iterator(folder, error)) {
-      fs::remove_all(entry.path(), error);
-      if (error) break;
-    }
-  }
-  if (!error) return {};
-  return Error::environment("cannot empty " + folder.string() + ": " + error.message());
 }
 
 std::map<std::string, std::string> environment_of(const Json& request) {
@@ -86,11 +75,15 @@ Result<Json> NodeService::dispatch(const std::string& what, const Json& request)
   if (what == "leave") return Json{{"remaining", end(request.value("others_are_down", false)).remaining}};
   if (what == "let_in") return fs::permissions(options_.folder, fs::perms(0711)), Json::object();
   if (what == "survey") {
-    const auto runs = survey(request.at("service"), options_.folder);
-    return runs ? Result<Json>(Json{{"runs", runs.value()}}) : runs.error();
+    const auto found = survey(request.at("service"), options_.folder);
+    if (!found) return found.error();
+    const auto& [runs, peers] = found.value();
+    return Json{{"runs", runs}, {"peers", peers}, {"addresses", own_addresses()}};
   }
   if (PacketService::knows(what)) return packets_.perform(what, request);
   if (what == "disk") return disk_.perform(request.at("what").get<std::string>(), request, daemon_.get());
+  if ((what == "press" || what == "change") && deployment_ != nullptr && deployment_->is_unidentified())
+    return Error::environment("its daemon is still starting");
   if (what == "press") return press(request);
   if (what == "pressed") return pressed(request);
   if (auto reply = survey_.perform(what, request)) return std::move(*reply);
@@ -181,8 +174,9 @@ Result<Json> NodeService::prepare(const Json& request) {
 }
 
 Result<Json> NodeService::empty() {
-  if (auto allowed = may_empty(data_); !allowed) return allowed.error();
-  if (auto emptied = empty_folder(data_); !emptied) return emptied.error();
+  if (auto allowed = may_empty(fs::weakly_canonical(data_)); !allowed) return allowed.error();
+  fs::create_directories(data_);
+  if (auto emptied = empty_tree(data_); !emptied) return emptied.error();
   return Json::object();
 }
 
@@ -218,7 +212,8 @@ Result<Json> NodeService::start(const Json& request) {
   const auto started = daemon_->start(at_exec ? NodeDaemon::Launch(launch) : NodeDaemon::Launch());
   disk_.started();
   if (!started) return started.error();
-  if (pressure_) (void)pressure_->join().ok();  // it runs at full speed, then
+  if (daemon_->identity().pid == 0) return state();  // its start command has yet to write the pid file
+  if (pressure_) (void)pressure_->join().ok();       // it runs at full speed, then
   if (deployment_ != nullptr && !options_.set_clock) {
     for (const ClockChange& change : changes) (void)clock_.change(daemon_->identity().pid, change).ok();
   }
@@ -350,10 +345,9 @@ HealedLeftovers NodeService::end(bool others_are_down) {
   daemon_.reset();
   deployment_ = nullptr;
   move_out(options_.folder, others_are_down, report);
-  std::error_code error;
-  if (data_is_ours_) fs::remove_all(data_intent_ ? data_.parent_path() : data_, error);
-  if (error)
-    report.remaining.push_back("cannot remove " + data_.string() + ": " + error.message());
+  const auto removed = data_is_ours_ ? remove_tree(data_intent_ ? data_.parent_path() : data_) : Result<void>();
+  if (!removed)
+    report.remaining.push_back(removed.error().message);
   else if (data_intent_)
     journal_->healed(*data_intent_);
   return report;

@@ -6,9 +6,12 @@
 
 #include <fmt/format.h>
 
+#include "adapters/live/leftovers/mounts.hpp"
+#include "adapters/live/leftovers/signals.hpp"
 #include "adapters/live/local/ports.hpp"
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "takeover/checks.hpp"
 #include "tenancy.hpp"
 
 namespace faultline::live::agent {
@@ -89,6 +92,18 @@ Result<void> stop_deployment(const Json& service, const fs::path& folder) {
       .stop(std::chrono::seconds(10));
 }
 
+Result<Survey> survey_takeover(const Json& service, const std::vector<ProcessIdentity>& daemon) {
+  const fs::path data = data_of(service);
+  if (auto copyable = check_data_can_be_copied(data); !copyable) return copyable.error();
+  if (daemon.empty() && fs::exists(data) && !fs::is_empty(data))
+    return Error::environment("the service has data in " + data.string() +
+                                  " but does not run, so its members and its open files cannot be checked",
+                              "start it, or test without takes-over on an empty data-directory");
+  const auto logs = service.value("log_files", std::vector<std::string>());
+  if (auto inside = check_writes_stay_inside(daemon, data, {logs.begin(), logs.end()}); !inside) return inside.error();
+  return Survey{!daemon.empty(), peers_of(daemon, service.at("ports").get<std::vector<std::uint16_t>>())};
+}
+
 }  // namespace
 
 std::optional<DeploymentSpec> deployment_of(const Json& service, const fs::path& folder) {
@@ -98,7 +113,7 @@ std::optional<DeploymentSpec> deployment_of(const Json& service, const fs::path&
                         text("pattern"), ports_of(service), folder.filename()};
 }
 
-Result<bool> survey(const Json& service, const fs::path& folder) {
+Result<Survey> survey(const Json& service, const fs::path& folder) {
   constexpr std::uintmax_t least_room = 16 << 20;
   if (fs::exists(original_of(service)))
     return Error::environment(original_of(service).string() + " holds the data from before an earlier run",
@@ -111,7 +126,7 @@ Result<bool> survey(const Json& service, const fs::path& folder) {
   const auto running =
       takes_over ? Deployment(*deployment_of(service, folder), {}, nullptr).find() : std::vector<ProcessIdentity>();
   const std::string stranger = occupant(service, running);
-  if (stranger.empty()) return !running.empty();
+  if (stranger.empty()) return takes_over ? survey_takeover(service, running) : Survey();
   if (takes_over)
     return Error::environment(stranger + ", and is not the daemon that pid-file or pattern names",
                               "correct the inventory");
@@ -121,14 +136,15 @@ Result<bool> survey(const Json& service, const fs::path& folder) {
 }
 
 Result<void> move_in(Json service, const fs::path& folder) {
-  const auto runs = survey(service, folder);
-  if (!runs) return runs.error();
+  const auto found = survey(service, folder);
+  if (!found) return found.error();
+  const bool runs = found.value().runs;
   const fs::path data = data_of(service), original = original_of(service);
-  service.update({{"data", data.string()}, {"boot", boot_id()}, {"ran", runs.value()}, {"made", Json::array()}});
+  service.update({{"data", data.string()}, {"boot", boot_id()}, {"ran", runs}, {"made", Json::array()}});
   for (fs::path missing = data; !fs::exists(missing); missing = missing.parent_path())
     service["made"].push_back(missing.string());
   if (auto written = write_tenancy(service, folder); !written || !service.value("takes_over", false)) return written;
-  if (auto stopped = runs.value() ? stop_deployment(service, folder) : Result<void>(); !stopped) return stopped;
+  if (auto stopped = runs ? stop_deployment(service, folder) : Result<void>(); !stopped) return stopped;
   if (const std::string who = occupant(service, {}); !who.empty())
     return Error::environment("after the service was stopped, " + who, "correct `stop` in the inventory");
   fs::create_directories(data);
@@ -147,8 +163,8 @@ void stop_service(const fs::path& folder, HealedLeftovers& report) {
     return;
   if (auto stopped = stop_deployment(service, folder); !stopped)
     report.done.emplace_back("the stop command did not end the daemon");
-  for (const pid_t pid : processes_with_environment(fmt::format("{}={}", deployment_variable, deployment->mark)))
-    ::kill(pid, SIGKILL);
+  const ProcessFamily started{.mark = fmt::format("{}={}", deployment_variable, deployment->mark)};
+  for (const pid_t pid : processes_with_environment(started.mark)) signal_member(started, pid, SIGKILL);
 }
 
 void move_out(const fs::path& folder, bool others_are_down, HealedLeftovers& report) {
@@ -172,12 +188,13 @@ void move_out(const fs::path& folder, bool others_are_down, HealedLeftovers& rep
       report.remaining.push_back(ran.error().message);
   }
   if (fs::exists(original)) {
-    fs::remove_all(data, error);
+    if (const auto removed = remove_tree(data); !removed)
+      return report.remaining.push_back(removed.error().message + where);
     if (::rename(original.c_str(), data.c_str()) != 0) return report.remaining.push_back(errno_text(errno) + where);
     report.done.push_back("put the data in " + data.string() + " back");
   }
   if (service.value("ours", false) && service.at("made").size() > 1)
-    fs::remove_all(data.parent_path(), error);  // named for the run
+    (void)remove_tree(data.parent_path()).ok();  // named for the run
   for (const Json& made : service.at("made")) ::rmdir(made.get<std::string>().c_str());
   if (service.value("ran", false) && !others_are_down)
     std::this_thread::sleep_for(std::chrono::milliseconds(service.value("quiet_ms", 0)));

@@ -1,7 +1,7 @@
 // Tenancy: what a run does to a service and its data that are the user's, and how they become again what they were.
 //
 // A *service* is a JSON object: address, ports, data, ours (the data is), start, stop, kill, teardown, pid_file, pattern, takes_over, environment,
-// quiet_ms. Each step is on disk, in the run's folder, before it is taken, so that any process can finish what a dead one began. One at a time.
+// log_files, quiet_ms. Each step is on disk, in the run's folder, before it is taken, so that any process can finish what a dead one began. One at a time.
 #pragma once
 
 #include <filesystem>
@@ -15,8 +15,12 @@ namespace faultline::live::agent {
 // Nothing: its start command, if it has one, is the daemon itself.
 std::optional<DeploymentSpec> deployment_of(const nlohmann::json& service, const std::filesystem::path& folder);
 
-// Whether the service runs, and would be taken over. The error says what is in the way. Changes nothing.
-Result<bool> survey(const nlohmann::json& service, const std::filesystem::path& folder);
+struct Survey {
+  bool runs = false;            // the service does, and would be taken over
+  std::set<std::string> peers;  // see peers_of()
+};
+// The error says what is in the way. Changes nothing.
+Result<Survey> survey(const nlohmann::json& service, const std::filesystem::path& folder);
 // With `takes_over` it stops the service, and puts a copy in the place of its data.
 Result<void> move_in(nlohmann::json service, const std::filesystem::path& folder);
 

@@ -122,7 +122,10 @@ Json service_of(const RemoteOptions& options, const RemoteNode& node) {
   const std::string& data = environment["FAULTLINE_DATA"] = given.empty()          ? folder / "data"
                                                             : target.start.empty() ? given / folder.filename() / "data"
                                                                                    : (given / "").parent_path();
+  std::vector<std::string> logs;
+  for (const std::string& file : target.log_files) logs.push_back(node.link.path(file));
   return {{"address", node.address},
+          {"log_files", logs},
           {"ports", ports_of(node.link.node(), options.more_ports)},
           {"data", data},
           {"ours", target.start.empty()},

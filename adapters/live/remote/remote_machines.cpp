@@ -10,6 +10,7 @@
 
 #include "adapters/live/local/spawn.hpp"
 #include "machines.hpp"
+#include "takeover.hpp"
 
 namespace faultline::live::remote {
 namespace {
@@ -19,7 +20,13 @@ constexpr auto script_limit = std::chrono::minutes(2);
 
 // What heal_node() needs; no secrets.
 std::string connection_text(const InventoryNode& node, const std::string& state, const std::string& folder) {
+  Json host_keys = Json::array();
+  for (const auto& [type, key, is_revoked] : node.ssh.host_keys)
+    host_keys.push_back(Json::array({type, key, is_revoked}));
   return Json{{"host", node.ssh.host},
+              {"host_keys", host_keys},
+              {"certificates", node.ssh.certificates},
+              {"agent", node.ssh.agent},
               {"port", node.ssh.port},
               {"user", node.ssh.user},
               {"key", node.ssh.key.empty() ? "" : fs::absolute(node.ssh.key).string()},
@@ -37,6 +44,8 @@ class RemoteMachines final : public Machines {
  public:
   explicit RemoteMachines(RemoteOptions options) : options_(std::move(options)), target_(target_of(options_)) {}
   ~RemoteMachines() override { (void)close({}).ok(); }
+
+  void set_service_probe(const ServiceProbe& probe) override { takeover_ = Takeover(probe); }
 
   Result<void> open(const std::vector<NodeName>& names, const std::string& run_id, Leftovers& journal) override {
     auto nodes = nodes_of(options_, names, run_id, LinkOptions().attempts);
@@ -56,7 +65,8 @@ class RemoteMachines final : public Machines {
     journal_ = &journal;
     if (auto started = on_each(nodes_, [&](RemoteNode& node) { return start(node, journal); }); !started)
       return started;
-    return on_each(nodes_, [&](RemoteNode& node) { return survey(node); });
+    const auto surveyed = on_each(nodes_, [&](RemoteNode& node) { return survey(node); });
+    return surveyed && target_.takes_over ? takeover_.check_before(nodes_, options_.inventory.nodes.size()) : surveyed;
   }
 
   Result<std::unique_ptr<Network>> make_network(const std::vector<NodeName>& nodes,
@@ -157,6 +167,7 @@ class RemoteMachines final : public Machines {
     const bool are_down =
         !lost() && std::ranges::all_of(nodes_, [](const auto& node) { return node->state == NodeDaemon::State::down; });
     auto closed = on_each(nodes_, [&](RemoteNode& node) { return end(node, logs, are_down); });
+    if (closed && !lost()) closed = takeover_.check_after(nodes_);
     for (const auto& node : nodes_) {
       if (node->link.is_lost() && !node->hello.is_null() && options_.note) options_.note(how_it_was_left(*node));
     }
@@ -245,7 +256,9 @@ class RemoteMachines final : public Machines {
   // Before any of them is touched.
   Result<void> survey(RemoteNode& node) {
     const auto free = node.link.ask({{"do", "survey"}, {"service", service_of(options_, node)}});
-    return free ? Result<void>() : free.error();
+    if (!free) return free.error();
+    node.survey = free.value();
+    return {};
   }
 
   Result<void> leave(RemoteNode& node, bool others_are_down) {
@@ -336,6 +349,7 @@ class RemoteMachines final : public Machines {
   RemoteOptions options_;
   InventoryTarget target_;
   RemoteNodes nodes_;
+  Takeover takeover_{ServiceProbe()};
   Leftovers* journal_ = nullptr;
   std::mutex mutex_;  // guards the next two, which threads for each node fill
   std::map<NodeName, Leftovers::Id> intents_;
@@ -367,7 +381,11 @@ Result<std::vector<std::string>> heal_node(const std::string& run_id, const std:
                       .known_hosts = where.value("known_hosts", ""),
                       .check_host_key = where.value("check", true),
                       .identities = where.value("identities", std::vector<std::string>()),
-                      .proxy_command = where.value("proxy", "")};
+                      .proxy_command = where.value("proxy", ""),
+                      .certificates = where.value("certificates", std::vector<std::string>()),
+                      .agent = where.value("agent", "")};
+  for (const Json& known : where.value("host_keys", Json::array()))
+    options.node.ssh.host_keys.push_back({known.at(0), known.at(1), known.at(2)});
   NodeLink link(std::move(options));
   std::vector<std::string> lines;
   // Connecting sweeps: if its lease has lapsed, that has found the run.

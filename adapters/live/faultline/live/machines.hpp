@@ -145,8 +145,16 @@ enum class Ability : std::uint8_t {
   open_logs,  // the harness can read what a daemon writes while it runs
 };
 
+// Requests to a service that runs on the machines before and after the run, by its client port. Either may be empty.
+struct ServiceProbe {
+  std::function<Result<std::string>(const Endpoint& node, Duration limit)> serves;
+  std::function<Result<std::vector<std::string>>(const Endpoint& node, Duration limit)> members;  // their names
+};
+
 struct Machines {
   virtual ~Machines() = default;
+  // REQUIRES: before open().
+  virtual void set_service_probe(const ServiceProbe&) {}
   // Reaches every one of these nodes and readies it for the run; what is made there is journaled first, and undone by close().
   virtual Result<void> open(const std::vector<NodeName>& nodes, const std::string& run_id, Leftovers& journal) = 0;
   virtual Result<std::unique_ptr<Network>> make_network(const std::vector<NodeName>& nodes,

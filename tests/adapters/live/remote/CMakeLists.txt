@@ -5,4 +5,4 @@ target_compile_definitions(remote_test PRIVATE FL_GOSSIP="$<TARGET_FILE:live_gos
                                                FL_FAULTLINE="$<TARGET_FILE:faultline>" FL_RAFTD="$<TARGET_FILE:raftd>")
 # The part of the agent that a test reaches by itself.
 target_sources(remote_test PRIVATE ${PROJECT_SOURCE_DIR}/adapters/live/agent/settable_clock.cpp)
-faultline_user_tests(remote neighbours)
+faultline_user_tests(remote neighbours ssh_settings takeover)

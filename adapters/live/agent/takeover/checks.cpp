@@ -1,0 +1,147 @@
+#include "checks.hpp"
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <array>
+#include <sstream>
+
+#include <fmt/format.h>
+
+#include "adapters/live/leftovers/mounts.hpp"
+#include "adapters/live/local/ports.hpp"
+#include "adapters/live/local/procfs.hpp"
+
+namespace faultline::live::agent {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool is_inside(const fs::path& path, const fs::path& folder) {
+  return std::ranges::mismatch(folder, path).in1 == folder.end();
+}
+
+struct OpenFile {
+  std::string descriptor;
+  fs::path target;
+  bool is_written = false;
+};
+
+std::vector<OpenFile> files_open_in(pid_t pid) {
+  std::vector<OpenFile> files;
+  std::error_code error, gone;
+  for (fs::directory_iterator at(fmt::format("/proc/{}/fd", pid), error), end; !error && at != end;
+       at.increment(error)) {
+    const bool is_written = (at->symlink_status(gone).permissions() & fs::perms::owner_write) != fs::perms::none;
+    files.push_back({at->path().filename(), fs::read_symlink(*at, gone), is_written});
+  }
+  return files;
+}
+
+// An empty file is a lock, and a deleted one is scratch space.
+bool may_hold_state(const fs::path& file) {
+  std::error_code gone;
+  const auto has_it = [&](const char* folder) { return is_inside(file, folder); };
+  return fs::is_regular_file(file, gone) && fs::file_size(file, gone) > 0 && file.extension() != ".pid" &&
+         file.extension() != ".lock" && std::ranges::none_of(std::array{"/dev", "/proc", "/sys", "/var/log"}, has_it);
+}
+
+// From the hexadecimal words of /proc/net/tcp and tcp6.
+std::string address_in_table(const char* hexadecimal) {
+  std::array<unsigned, 4> words{};
+  const bool is_v4 = std::sscanf(hexadecimal, "%8x%8x%8x%8x", &words[0], &words[1], &words[2], &words[3]) == 1;
+  const bool is_mapped = words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff);
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  return ::inet_ntop(is_v4 || is_mapped ? AF_INET : AF_INET6, &words[is_mapped ? 3 : 0], text.data(), text.size());
+}
+
+}  // namespace
+
+Result<void> check_data_can_be_copied(const fs::path& data) {
+  if (!fs::exists(data)) return {};
+  if (const auto points = mount_points_in(data); !points.empty())
+    return Error::environment(
+        fmt::format("cannot set {} aside: {} is a mount point", data.string(), points.front().string()),
+        "name a data-directory that neither is nor holds a mount point");
+  std::uintmax_t bytes = 0;
+  std::error_code error, gone;
+  for (fs::recursive_directory_iterator at(data, error), end; !error && at != end; at.increment(error)) {
+    if (struct stat status{}; ::lstat(at->path().c_str(), &status) == 0)
+      bytes += static_cast<std::uintmax_t>(status.st_blocks) * S_BLKSIZE;
+    if (at->is_symlink(gone) && at->is_directory(gone) && !is_inside(fs::canonical(*at, gone), data))
+      return Error::environment(fmt::format("{} is a link to {}, which a copy of the data would share",
+                                            at->path().string(), fs::canonical(*at, gone).string()),
+                                "name a data-directory that holds both");
+  }
+  if (error && error != std::errc::no_such_file_or_directory)
+    return Error::environment("cannot read " + data.string() + ": " + error.message(), "set sudo = true");
+  constexpr std::uintmax_t mebibyte = 1 << 20, for_the_test = 64 * mebibyte;
+  const std::uintmax_t available = fs::space(data.parent_path()).available;
+  if (available >= bytes + for_the_test) return {};
+  return Error::environment(fmt::format("a copy of {} needs {} MiB of disk space, and {} MiB are free", data.string(),
+                                        (bytes + for_the_test) / mebibyte, available / mebibyte),
+                            "free some disk space on the node");
+}
+
+Result<void> check_writes_stay_inside(const std::vector<ProcessIdentity>& daemon, const fs::path& data,
+                                      const std::vector<fs::path>& logs) {
+  std::vector<fs::path> harmless = logs;
+  std::vector<std::pair<pid_t, fs::path>> written;
+  for (const ProcessIdentity& process : daemon) {
+    for (const OpenFile& file : files_open_in(process.pid)) {
+      if (file.descriptor == "1" || file.descriptor == "2") harmless.push_back(file.target);
+      if (file.is_written && !is_inside(file.target, data)) written.emplace_back(process.pid, file.target);
+    }
+  }
+  for (const auto& [pid, file] : written) {
+    std::error_code missing;
+    const auto is_same = [&, &path = file](const fs::path& log) { return fs::equivalent(log, path, missing); };
+    if (!may_hold_state(file) || std::ranges::any_of(harmless, is_same)) continue;
+    return Error::environment(fmt::format("{} writes {}, which is outside {} and would not be restored",
+                                          process_text(pid), file.string(), data.string()),
+                              "name a data-directory that holds it; if it is only a text log, list it in log-files");
+  }
+  return {};
+}
+
+std::set<std::string> peers_of(const std::vector<ProcessIdentity>& daemon, const std::vector<std::uint16_t>& ports) {
+  std::set<std::string> sockets, peers;
+  for (const ProcessIdentity& process : daemon) {
+    for (const OpenFile& file : files_open_in(process.pid)) sockets.insert(file.target);
+  }
+  std::istringstream lines(read_proc("/proc/net/tcp") + read_proc("/proc/net/tcp6"));
+  for (std::string line; std::getline(lines, line);) {
+    // Columns as in proc_net(5); the state 01 is "established".
+    std::array<char, 33> host{};
+    unsigned here = 0, there = 0;
+    unsigned long inode = 0;
+    if (std::sscanf(line.c_str(), "%*s %*[0-9A-F]:%x %32[0-9A-F]:%x 01 %*s %*s %*s %*s %*s %lu", &here, host.data(),
+                    &there, &inode) != 4 ||
+        !sockets.contains(fmt::format("socket:[{}]", inode)) || here == ports.front())
+      continue;
+    if (std::ranges::count(ports, here) + std::ranges::count(ports, there) > 0)
+      peers.insert(address_in_table(host.data()));
+  }
+  return peers;
+}
+
+std::set<std::string> own_addresses() {
+  std::set<std::string> addresses;
+  ifaddrs* first = nullptr;
+  if (::getifaddrs(&first) != 0) return addresses;
+  for (const ifaddrs* each = first; each != nullptr; each = each->ifa_next) {
+    const int family = each->ifa_addr == nullptr ? AF_UNSPEC : each->ifa_addr->sa_family;
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    if (family == AF_INET)
+      ::inet_ntop(family, &reinterpret_cast<const sockaddr_in*>(each->ifa_addr)->sin_addr, text.data(), text.size());
+    if (family == AF_INET6)
+      ::inet_ntop(family, &reinterpret_cast<const sockaddr_in6*>(each->ifa_addr)->sin6_addr, text.data(), text.size());
+    if (text[0] != 0) addresses.insert(text.data());
+  }
+  ::freeifaddrs(first);
+  return addresses;
+}
+
+}  // namespace faultline::live::agent
