@@ -11,6 +11,7 @@
 #include <faultline/etcd/client.hpp>
 #include <faultline/etcd/target.hpp>
 #include <faultline/live/local_cluster.hpp>
+#include <faultline/text.hpp>
 
 #include <faultline/etcd/probe.hpp>
 
@@ -128,10 +129,18 @@ live::SystemControl gateway_control(const live::TargetOptions& options) {
     own.ports = route.ports;
     return make_client(std::move(executor), std::move(own));
   };
+  const auto members = [at](const live::Endpoint& node, Duration limit) -> Result<std::vector<std::string>> {
+    const auto listed = ask_members(at(node), limit);
+    if (!listed) return listed.error();
+    std::vector<std::string> names;
+    for (const Member& member : listed.value()) names.push_back(escape_controls(member.name));
+    return names;
+  };
   return {.ready = [at](const live::Endpoint& node, Duration limit) { return version_if_it_serves(at(node), limit); },
           .leads = [at](const live::Endpoint& node, Duration limit) { return believes_it_leads(at(node), limit); },
           .client = client,
           .remove_keys = remove_keys,
+          .members = members,
           .status = {.ask = status}};
 }
 

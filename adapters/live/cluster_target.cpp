@@ -21,6 +21,7 @@ class BuiltInTarget final : public ClusterTarget {
   BuiltInTarget(const TargetFacts& facts, TargetOptions options, SystemControl system)
       : ClusterTarget(std::move(options)), facts_(facts), system_(std::move(system)) {
     cluster_.emplace(with_system(cluster_options()));
+    if (options_.machines) options_.machines->set_service_probe(service_probe());
     daemons_.programs = {options_.binary.empty() ? std::string(facts_.program) : options_.binary};
     daemons_.programs.insert(daemons_.programs.end(), options_.upgrades.begin(), options_.upgrades.end());
     narrow_faults();
@@ -67,6 +68,14 @@ class BuiltInTarget final : public ClusterTarget {
   }
 
  private:
+  // Not copies of the system's functions, which may own the machines.
+  ServiceProbe service_probe() const {
+    ServiceProbe probe{.serves = [this](const Endpoint& node, Duration limit) { return system_.ready(node, limit); }};
+    if (system_.members)
+      probe.members = [this](const Endpoint& node, Duration limit) { return system_.members(node, limit); };
+    return probe;
+  }
+
   // Other machines find their own.
   Result<void> find_programs() {
     if (options_.machines) return {};

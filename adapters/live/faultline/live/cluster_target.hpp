@@ -85,6 +85,7 @@ struct SystemControl {
   std::map<std::string, std::string> (*describe)(const TargetOptions& options, const Daemons& daemons);
   // Those of this run, through that node, where data outlives it.
   std::function<Result<void>(const Endpoint& node)> remove_keys;
+  decltype(ServiceProbe::members) members;
   // See LocalClusterOptions.
   StatusProbe status;
   MakeFramer framer;
