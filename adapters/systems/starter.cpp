@@ -25,15 +25,22 @@ std::string node_table(const StarterOptions& options) {
     constexpr std::string_view mark = "\"PROGRAM\"";
     return text.replace(text.find(mark), mark.size(), program);
   }
-  return fmt::format(R"([node]
+  std::vector<std::string> ports;
+  for (const auto& [service, port] : options.client_ports)
+    ports.push_back(fmt::format("{} = {}", to_json(service), port));
+  const std::string client_ports =
+      ports.empty()
+          ? ""
+          : fmt::format("client-ports = {{ {} }}   # of the nodes that have another\n", fmt::join(ports, ", "));
+  return fmt::format(
+      R"([node]
 compose = {}
 services = ["{}"]   # the nodes; other services are started, and left alone
 ports = {{ client = {} }}   # {}
-# leader = {{ http = "GET /role", says = "leader" }}   # lets faults aim at the leader
+{}# leader = {{ http = "GET /role", says = "leader" }}   # lets faults aim at the leader
 )",
-                     to_json(options.compose), fmt::join(options.services, "\", \""),
-                     options.port == 0 ? 8080 : options.port,
-                     options.port == 0 ? "FILL IN: the Compose file names no port" : "inside the container");
+      to_json(options.compose), fmt::join(options.services, "\", \""), options.port == 0 ? 8080 : options.port,
+      options.port == 0 ? "FILL IN: the Compose file names no port" : "inside the container", client_ports);
 }
 
 }  // namespace

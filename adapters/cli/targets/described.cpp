@@ -25,11 +25,12 @@ Result<containers::ContainerOptions> containers_of(const Settings& settings, con
       options.nodes.push_back({fmt::format("n{}", n), container_of(system, n)});
   } else {
     const auto services = containers::node_services(
-        options.compose, settings.given("nodes-of") ? settings.list("nodes-of") : node.services);
+        options.compose, settings.given("nodes-of") ? settings.list("nodes-of") : node.services, node.runtime);
     if (!services) return services.error();
-    options.nodes = containers::nodes_of(services.value());
-    if (const auto& ports = services.value().front().ports; !ports.empty()) numbers.emplace("client", ports.front());
+    options.nodes = containers::nodes_of(services.value().nodes, /*guess_ports=*/!numbers.contains("client"));
   }
+  if (auto set = containers::set_client_ports(options.nodes, node.client_ports); !set) return set.error();
+  if (std::ranges::count(options.nodes, 0, &containers::ContainerNode::client_port) == 0) numbers.emplace("client", 0);
   numbers.emplace("peer", 0);  // cuts go by address
   for (const std::string& port : node.ports) {
     if (!numbers.contains(port))

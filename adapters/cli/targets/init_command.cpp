@@ -5,6 +5,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+
 #include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
@@ -14,19 +16,54 @@ namespace {
 
 namespace fs = std::filesystem;
 
-Result<systems::StarterOptions> starter_options(const Settings& settings, const fs::path& folder) {
+using live::containers::NodeServices;
+
+Result<NodeServices> services_from(const Settings& settings) {
+  if (!settings.given("from")) return NodeServices();
+  return live::containers::node_services(settings.text("from"), settings.list("nodes-of"));
+}
+
+systems::StarterOptions starter_options(const Settings& settings, const fs::path& folder,
+                                        const NodeServices& services) {
   systems::StarterOptions options{.name = (fs::absolute(folder) / "").lexically_normal().parent_path().filename(),
                                   .client = settings.text("client"),
                                   .is_bare = settings.flag("bare")};
   if (!settings.given("from")) return options;
-  const auto services = live::containers::node_services(settings.text("from"), settings.list("nodes-of"));
-  if (!services) return services.error();
   options.compose = fs::proximate(settings.text("from"), fs::absolute(folder));
-  for (const auto& service : services.value()) {
+  options.port = services.nodes.front().client_port;
+  for (const auto& service : services.nodes) {
     options.services.push_back(service.name);
-    if (options.port == 0 && !service.ports.empty()) options.port = service.ports.front();
+    if (service.client_port != options.port) options.client_ports[service.name] = service.client_port;
   }
   return options;
+}
+
+// What the Compose file left open, what was chosen, and how to change it.
+std::vector<std::string> guesses_about(const NodeServices& services, bool are_named) {
+  if (services.nodes.empty()) return {};
+  std::vector<std::string> guesses, names, chosen, other_ports;
+  for (const auto& service : services.nodes) {
+    names.push_back(service.name);
+    chosen.push_back(fmt::format("{} for {}", service.client_port, service.name));
+    for (const std::uint16_t port : service.ports) {
+      if (port != service.client_port && std::ranges::count(other_ports, std::to_string(port)) == 0)
+        other_ports.push_back(std::to_string(port));
+    }
+  }
+  if (!are_named && !services.others.empty())
+    guesses.push_back(
+        fmt::format("Guessed the nodes by their image: {}; not {}. Change [node] services, or use --nodes-of.",
+                    join(names, ", "), join(services.others, ", ")));
+  const bool is_one_port = std::ranges::all_of(
+      services.nodes, [&](const auto& node) { return node.client_port == services.nodes.front().client_port; });
+  if (services.nodes.front().client_port == 0)
+    guesses.emplace_back("The nodes name no TCP port. Set the client port in [node] ports.");
+  else if (!other_ports.empty() || !is_one_port)
+    guesses.push_back(
+        fmt::format("Guessed the client port: {}{}. Change [node] ports, or client-ports for single nodes.",
+                    is_one_port ? std::to_string(services.nodes.front().client_port) : join(chosen, ", "),
+                    other_ports.empty() ? "" : "; not " + join(other_ports, ", ")));
+  return guesses;
 }
 
 }  // namespace
@@ -36,9 +73,10 @@ int init_command(const Settings& settings, Console& console) {
   if (folder.empty() && !settings.given("from"))
     return fail(Error::bad_input("faultline init: error: the folder has no name", "for example: faultline init mykv"),
                 console);
-  const auto options = starter_options(settings, folder.empty() ? "." : folder);
-  if (!options) return fail(options.error(), console);
-  const systems::Texts files = systems::starter_files(options.value());
+  const auto services = services_from(settings);
+  if (!services) return fail(services.error(), console);
+  const systems::Texts files =
+      systems::starter_files(starter_options(settings, folder.empty() ? "." : folder, services.value()));
   std::error_code ignored;  // writing tells
   std::vector<std::string> paths;
   for (const auto& file : files) {
@@ -52,9 +90,11 @@ int init_command(const Settings& settings, Console& console) {
   for (const auto& [name, text] : files) {
     if (auto written = write_file(folder / name, text); !written) return fail(written.error(), console);
   }
+  const auto guesses = guesses_about(services.value(), settings.given("nodes-of"));
+  for (const std::string& guess : guesses) console.note(guess);
   console.result(
       console.json()
-          ? nlohmann::ordered_json{{"schema", 1}, {"files", paths}}.dump(2) + "\n"
+          ? nlohmann::ordered_json{{"schema", 1}, {"files", paths}, {"guesses", guesses}}.dump(2) + "\n"
           : fmt::format(
                 "Wrote {0}. What to change is marked FILL IN.\n  {1} doctor --system {2}\n  {1} run --system {2}\n",
                 join(paths, ", "), called_as(), shell_word((folder / "system.toml").string())));

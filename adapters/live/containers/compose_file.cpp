@@ -1,6 +1,5 @@
-// What has to be known of a Compose file before anything starts. The rest of it is for the Compose tool.
+// The nodes of a Compose project, and their client ports.
 #include <fmt/ranges.h>
-#include <yaml-cpp/yaml.h>
 
 #include <algorithm>
 #include <charconv>
@@ -8,95 +7,137 @@
 #include <faultline/live/containers.hpp>
 #include <faultline/text.hpp>
 
+#include "compose_config.hpp"
+
 namespace faultline::live::containers {
 namespace {
 
-// Also through merge keys (`<<: *defaults`), by which nodes share their settings. Null if it is not there.
-YAML::Node member(const YAML::Node& node, const char* name, int depth = 0) {
-  constexpr int deepest = 8;
-  if (!node || depth > deepest) return {};
-  if (node.IsMap()) return node[name] ? node[name] : member(node["<<"], name, depth + 1);
-  for (const YAML::Node& merged : node) {
-    if (const YAML::Node found = member(merged, name, depth + 1); !found.IsNull()) return found;
-  }
-  return {};
+// The number that the text starts with, else `otherwise`.
+template <class Number>
+Number leading_number(std::string_view text, Number otherwise) {
+  std::from_chars(text.data(), text.data() + text.size(), otherwise);
+  return otherwise;
 }
 
-Service service_of(const std::string& name, const YAML::Node& node) {
-  const YAML::Node image = member(node, "image");
-  Service service{.name = name, .image = YAML::Dump(image.IsNull() ? member(node, "build") : image)};
-  service.replicas =
-      member(member(node, "deploy"), "replicas").as<std::size_t>(member(node, "scale").as<std::size_t>(1));
+Service service_of(const std::string& name, const Json& services) {
+  const Json& config = services[name];
+  Service service{.name = name,
+                  .image = field(config, config.contains("image") ? "image" : "build")
+                               .dump(-1, ' ', false, Json::error_handler_t::replace)};
+  service.replicas = leading_number(scalar_text(field(field(config, "deploy"), "replicas")),
+                                    leading_number(scalar_text(field(config, "scale")), std::size_t(1)));
   for (const char* list : {"ports", "expose"}) {
-    for (const YAML::Node& entry : member(node, list)) {
-      // "127.0.0.1:8080:80/tcp", or {target: 80}
-      const auto text = (entry.IsMap() ? member(entry, "target") : entry).as<std::string>("");
-      std::uint16_t port = 0;
-      std::from_chars(text.data() + (text.rfind(':') + 1), text.data() + text.size(), port);
-      if (port != 0) service.ports.push_back(port);
+    for (const Json& entry : field(config, list)) {
+      // "127.0.0.1:8080:80/tcp", or {target: 80, protocol: tcp}
+      const std::string text = scalar_text(entry.is_object() ? field(entry, "target") : entry);
+      const auto port = leading_number(text.substr(text.rfind(':') + 1), std::uint16_t(0));
+      const bool is_udp = text.ends_with("/udp") || field(entry, "protocol") == "udp";
+      if (port != 0 && !is_udp && std::ranges::count(service.ports, port) == 0) service.ports.push_back(port);
     }
   }
+  service.is_job = std::any_of(services.begin(), services.end(), [&](const Json& other) {
+    return field(field(field(other, "depends_on"), name), "condition") == "service_completed_successfully";
+  });
   return service;
 }
 
-Result<std::vector<Service>> read_services(const std::filesystem::path& file) {
+Result<std::vector<Service>> read_services(const std::filesystem::path& file, const std::string& runtime) {
+  const auto config = compose_config(file, "faultline", /*ask_docker=*/runtime != "podman");
+  if (!config) return config.error();
+  const Json& all = config.value()["services"];
   std::vector<Service> services;
-  try {
-    for (const auto& entry : member(YAML::LoadFile(file), "services"))
-      services.push_back(service_of(entry.first.as<std::string>(), entry.second));
-  } catch (const YAML::ParserException& error) {
-    return Error::bad_input(
-        fmt::format("{}:{}:{}: error: {}", file.string(), error.mark.line + 1, error.mark.column + 1, error.msg));
-  } catch (const std::exception&) {
-    return Error::bad_input(file.string() + ": error: it cannot be read as a Compose file",
-                            "check its path, and that `services` is a map");
-  }
+  for (const auto& entry : all.items()) services.push_back(service_of(entry.key(), all));
   constexpr std::size_t most_replicas = 100;
   std::erase_if(services,
                 [](const Service& service) { return service.replicas == 0 || service.replicas > most_replicas; });
   if (services.empty())
-    return Error::bad_input(file.string() + ": error: it has no service of 1 to 100 replicas", "name a Compose file");
+    return Error::bad_input(file.string() + ": error: it has no service of 1 to 100 replicas",
+                            "name a Compose file, and its profiles in COMPOSE_PROFILES");
   return services;
+}
+
+// Nothing: two images are equally common.
+std::optional<std::string> commonest_image(const std::vector<Service>& services) {
+  std::map<std::string, std::size_t> containers;
+  for (const Service& service : services) containers[service.image] += service.is_job ? 0 : service.replicas;
+  const auto count = [](const auto& group) { return group.second; };
+  const auto most = std::ranges::max_element(containers, {}, count);
+  return std::ranges::count(containers, most->second, count) == 1 ? std::optional(most->first) : std::nullopt;
+}
+
+// Nodes that start with different ports share a host in some setups, and each has its own. Otherwise a port that only
+// some nodes name, such as a dashboard, loses against one that all name. A node that names none is like the first.
+void guess_client_ports(std::vector<Service>& nodes) {
+  const auto first = std::ranges::find_if(nodes, [](const Service& node) { return !node.ports.empty(); });
+  if (first == nodes.end()) return;
+  const auto has_it = [](const Service& node, std::uint16_t port) {
+    return node.ports.empty() || std::ranges::count(node.ports, port) > 0;
+  };
+  const auto common = std::ranges::find_if(first->ports, [&](std::uint16_t port) {
+    return std::ranges::all_of(nodes, [&](const Service& node) { return has_it(node, port); });
+  });
+  const bool have_their_own = std::ranges::all_of(nodes, [&](const Service& node) {
+    return !node.ports.empty() &&
+           std::ranges::count_if(nodes, [&](const Service& other) { return has_it(other, node.ports[0]); }) == 1;
+  });
+  for (Service& node : nodes) {
+    const Service& model = node.ports.empty() ? *first : node;
+    node.client_port = have_their_own || common == first->ports.end() ? model.ports.front() : *common;
+  }
 }
 
 }  // namespace
 
-Result<std::vector<Service>> node_services(const std::filesystem::path& file, const std::vector<std::string>& named) {
-  auto read = read_services(file);
-  if (!read) return read;
-  std::vector<Service>& services = read.value();
-  std::map<std::string, std::size_t> by_image;
+Result<NodeServices> node_services(const std::filesystem::path& file, const std::vector<std::string>& named,
+                                   const std::string& runtime) {
+  const auto services = read_services(file, runtime);
+  if (!services) return services.error();
   std::vector<std::string> names;
-  std::string commonest = services.front().image;
-  for (const Service& service : services) {
-    names.push_back(service.name);
-    by_image[service.image] += service.replicas;
-    if (by_image[service.image] > by_image[commonest]) commonest = service.image;
-  }
+  for (const Service& service : services.value()) names.push_back(service.name);
   for (const std::string& name : named) {
     if (std::ranges::count(names, name) > 0) continue;
     return Error::bad_input(fmt::format("{} has no service '{}'", file.string(), escape_controls(name)),
-                            fmt::format("it has: {}", fmt::join(names, ", ")));
+                            fmt::format("it has: {}; COMPOSE_PROFILES enables more", fmt::join(names, ", ")));
   }
-  const auto ties =
-      std::ranges::count_if(by_image, [&](const auto& group) { return group.second == by_image[commonest]; });
-  if (named.empty() && ties > 1)
+  const auto image = commonest_image(services.value());
+  NodeServices chosen;
+  for (const Service& service : services.value()) {
+    const bool is_node =
+        named.empty() ? service.image == image && !service.is_job : std::ranges::count(named, service.name) > 0;
+    is_node ? chosen.nodes.push_back(service) : chosen.others.push_back(service.name);
+  }
+  if (chosen.nodes.empty())
     return Error::bad_input(file.string() + " does not show which services are the nodes",
                             fmt::format("name them with --nodes-of; it has: {}", fmt::join(names, ", ")));
-  std::erase_if(services, [&](const Service& service) {
-    return named.empty() ? service.image != commonest : std::ranges::count(named, service.name) == 0;
-  });
-  return read;
+  guess_client_ports(chosen.nodes);
+  return chosen;
 }
 
-std::vector<ContainerNode> nodes_of(const std::vector<Service>& services) {
+std::vector<ContainerNode> nodes_of(const std::vector<Service>& services, bool guess_ports) {
   std::vector<ContainerNode> nodes;
   for (const Service& service : services) {
     for (std::size_t i = 0; i < service.replicas; ++i)
-      nodes.push_back(
-          {service.replicas == 1 ? service.name : fmt::format("{}-{}", service.name, i + 1), service.name, i});
+      nodes.push_back({service.replicas == 1 ? service.name : fmt::format("{}-{}", service.name, i + 1), service.name,
+                       i, guess_ports ? service.client_port : std::uint16_t(0)});
   }
   return nodes;
+}
+
+Result<void> set_client_ports(std::vector<ContainerNode>& nodes, const std::map<std::string, std::uint16_t>& ports) {
+  std::vector<std::string> names;
+  for (const ContainerNode& node : nodes) names.push_back(node.name);
+  for (const auto& [name, port] : ports) {
+    bool is_known = false;
+    for (ContainerNode& node : nodes) {
+      if (node.name != name && node.source != name) continue;
+      node.client_port = port;
+      is_known = true;
+    }
+    if (!is_known)
+      return Error::bad_input(fmt::format("[node] client-ports names '{}', which is no node", escape_controls(name)),
+                              fmt::format("the nodes are: {}", fmt::join(names, ", ")));
+  }
+  return {};
 }
 
 }  // namespace faultline::live::containers

@@ -2,11 +2,13 @@
 
 #include <algorithm>
 #include <ctime>
+#include <fstream>
 
 #include "adapters/live/local/cpu_pressure.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/live/local/this_machine.hpp"
 #include "adapters/live/local/volume.hpp"
+#include "compose_copy.hpp"
 #include "container.hpp"
 #include "container_network.hpp"
 
@@ -42,10 +44,16 @@ class ContainerMachines final : public Machines {
     const auto tool = choose_filter_tool();
     if (!tool) return tool.error();
     std::vector<std::string> ids;
-    for (const NodeName& node : nodes) ids.push_back(containers_.at(node).id);
+    std::vector<std::vector<std::uint16_t>> ports;
+    for (const NodeName& node : nodes) {
+      ids.push_back(containers_.at(node).id);
+      const std::uint16_t own = std::ranges::find(options_.nodes, node, &ContainerNode::name)->client_port;
+      ports.push_back(options_.ports);
+      if (own != 0) ports.back().front() = own;
+    }
     return std::unique_ptr<Network>(
         std::make_unique<ContainerNetwork>(NetworkOptions{.nodes = nodes, .run_id = journal_->run_id(), .needs = needs},
-                                           tool.value(), *runtime_, ids, options_.ports));
+                                           tool.value(), *runtime_, ids, ports));
   }
 
   // The data directory stays empty: files of containers do not rot.
@@ -59,7 +67,7 @@ class ContainerMachines final : public Machines {
   Result<std::string> run(const DaemonSpec& command) override { return host_->run(command); }
   std::optional<Error> lost() const override { return std::nullopt; }
   void stop_waiting() override { is_stopping_ = true; }
-  bool keeps_data() const override { return !containers_.empty() && project_.empty(); }
+  bool keeps_data() const override { return !containers_.empty() && (project_.empty() || shares_data_); }
   bool keeps_daemons() const override { return true; }
   Result<void> empty_data(const NodePlace&) override { return can(Ability::joining, "wipe"); }
 
@@ -111,8 +119,9 @@ class ContainerMachines final : public Machines {
     std::vector<Result<void>> steps;
     for (const auto& [node, container] : std::exchange(containers_, {})) {
       const bool goes_on = project_.empty() && container.pid != 0;
-      const auto left = goes_on ? runtime_->call({"start", container.id})
-                                : runtime_->call({"stop", "-t", project_.empty() ? "10" : "0", container.id});
+      const auto left =
+          goes_on ? runtime_->call({"start", container.id})
+                  : runtime_->call({"stop", "-t", project_.empty() || shares_data_ ? "10" : "0", container.id});
       if (!left) steps.emplace_back(left.error());
       std::error_code ignored;
       fs::create_directories(logs / node, ignored);
@@ -200,20 +209,52 @@ class ContainerMachines final : public Machines {
   }
 
   Result<void> bring_up(const std::string& project) {
+    const bool is_podman_compose = runtime_->uses_podman_compose();
+    auto config = compose_config(options_.compose, project, /*ask_docker=*/!is_podman_compose);
+    if (!config) return config.error();
+    const ComposeCopy copy(std::move(config).value(), project, is_podman_compose);
+    if (auto own = options_.images ? copy.check_power_can_be_cut(options_.nodes) : Result<void>(); !own) return own;
+    const auto file = write_copy(copy);
+    if (!file) return file.error();
     if (auto noted = intend("removed Compose project " + project, runtime_->removal(project)); !noted) return noted;
     project_ = project;
-    if (options_.images) {
-      if (auto made = up("--no-start"); !made) return made;
-      for (const auto& [node, container] : containers_) {
-        if (auto mounted = mount_images(node, container); !mounted) return mounted;
-      }
+    shares_data_ = copy.keeps_data();
+    const bool adds_aliases = is_podman_compose && !copy.aliases().empty();
+    if (auto made = options_.images || adds_aliases ? up(file.value(), "--no-start") : Result<void>(); !made)
+      return made;
+    if (auto added = adds_aliases ? add_aliases(copy) : Result<void>(); !added) return added;
+    for (const auto& [node, container] : options_.images ? containers_ : ByNode()) {
+      if (auto mounted = mount_images(node, container); !mounted) return mounted;
     }
-    return up("-d");
+    return up(file.value(), "-d");
+  }
+
+  // Into the run's scratch directory, and for root alone: variables may have put secrets into it.
+  Result<fs::path> write_copy(const ComposeCopy& copy) {
+    NodePlace place{.name = options_.nodes.front().name};
+    if (auto prepared = host_->prepare(place); !prepared) return prepared.error();
+    const fs::path file = place.data_directory.parent_path() / ".compose.json";
+    std::ofstream out(file);
+    std::error_code error;
+    fs::permissions(file, fs::perms::owner_read | fs::perms::owner_write, error);
+    if (!error && out << copy.text() << std::flush) return file;
+    return Error::environment("cannot write " + file.string(), "free some disk space");
+  }
+
+  Result<void> add_aliases(const ComposeCopy& copy) const {
+    const auto all = runtime_->labelled(fmt::format("{}={}", project_label, project_));
+    if (!all) return all.error();
+    for (const Inspected& container : all.value()) {
+      const auto alias = copy.aliases().find(container.service);
+      if (alias == copy.aliases().end()) continue;
+      if (auto added = runtime_->add_alias(container, alias->second); !added) return added;
+    }
+    return {};
   }
 
   // Not every Compose tool ends with an error when it fails.
-  Result<void> up(const std::string& option) {
-    const auto said = runtime_->compose_up(options_.compose, project_, option, [this] { return is_stopping_.load(); });
+  Result<void> up(const fs::path& file, const std::string& option) {
+    const auto said = runtime_->compose_up(file, project_, option, [this] { return is_stopping_.load(); });
     const auto all = said ? runtime_->labelled(fmt::format("{}={}", project_label, project_)) : said.error();
     if (!all) return all.error();
     auto found = by_node(all.value());
@@ -232,6 +273,8 @@ class ContainerMachines final : public Machines {
       const auto users = std::ranges::count_if(
           containers_, [&](const auto& other) { return other.second.volumes.contains(entry.first); });
       if (!entry.first.starts_with(project_ + "_") || users > 1) continue;
+      const auto why = runtime_->why_not_private(entry.first);
+      if (!why || !why.value().empty()) return why ? power_refused(node, entry.first, why.value()) : why.error();
       const std::string& folder = entry.second;
       const std::string copy = place.data_directory.parent_path() / entry.first;
       auto copied = run_checked({"cp", "-aT", folder, copy}, "", "");
@@ -254,8 +297,9 @@ class ContainerMachines final : public Machines {
   std::atomic<bool> is_stopping_{false};
   Leftovers* journal_ = nullptr;
   std::vector<Leftovers::Id> intents_;
-  std::string project_;  // that is ours; empty: the containers are borrowed
-  ByNode containers_;    // as they were found
+  std::string project_;       // that is ours; empty: the containers are borrowed
+  bool shares_data_ = false;  // the copy writes to storage that outlives it
+  ByNode containers_;         // as they were found
   std::multimap<NodeName, std::unique_ptr<Volume>> volumes_;
 };
 

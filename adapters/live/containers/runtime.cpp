@@ -30,8 +30,12 @@ Inspected inspected(const Value& said) {
                       .vanishes = said.get("HostConfig").get("AutoRemove") == Value(true)};
   if (container.name.starts_with('/')) container.name.erase(0, 1);
   if (const Value& networks = said.get("NetworkSettings").get("Networks"); networks.is_map()) {
-    for (const auto& network : networks.as_map())
-      container.addresses.push_back(text_of(network.second.get("IPAddress")));
+    for (const auto& [name, network] : networks.as_map()) {
+      container.addresses.push_back(text_of(network.get("IPAddress")));
+      auto& aliases = container.aliases[text_of(name)];
+      if (!network.get("Aliases").is_list()) continue;
+      for (const Value& alias : network.get("Aliases").as_list()) aliases.push_back(text_of(alias));
+    }
   }
   std::erase(container.addresses, "");
   if (const Value& mounts = said.get("Mounts"); mounts.is_list()) {
@@ -92,6 +96,33 @@ void Runtime::save_log(const std::string& container, std::int64_t since, const s
       .ok();
 }
 
+Result<std::string> Runtime::why_not_private(const std::string& volume) const {
+  const auto text = call({"volume", "inspect", volume});
+  const auto said = text ? parse_json(text.value()) : text.error();
+  if (!said) return said.error();
+  if (!said.value().is_list() || said.value().as_list().size() != 1) return std::string("it cannot be inspected");
+  const Value& about = said.value().as_list()[0];
+  if (about.get("Driver") != Value("local")) return std::string("it has another driver than `local`");
+  if (about.get("Options").is_map() && !about.get("Options").as_map().empty())
+    return std::string("it has driver options");
+  const auto users = call({"ps", "-aq", "--filter", "volume=" + volume});
+  if (!users) return users;
+  return std::string(std::ranges::count(users.value(), '\n') == 1 ? "" : "another container uses it, too");
+}
+
+Result<void> Runtime::add_alias(const Inspected& container, const std::string& alias) const {
+  for (const auto& [network, aliases] : container.aliases) {
+    if (std::ranges::count(aliases, alias) > 0) continue;
+    auto done = call({"network", "disconnect", network, container.id});
+    if (done)
+      done = call({"network", "connect", "--alias", container.service, "--alias", alias, network, container.id});
+    if (!done) return done.error();
+  }
+  return {};
+}
+
+bool Runtime::uses_podman_compose() const { return program_ == "podman" && program_in("podman-compose"); }
+
 Result<std::string> Runtime::compose_up(const std::filesystem::path& file, const std::string& project,
                                         const std::string& option, const std::function<bool()>& is_stopping) const {
   std::vector<std::string> command{program_, "compose"};
@@ -112,7 +143,8 @@ for id in $ids; do "$0" rm -f -v "$id" || true; done
 for id in $("$0" ps -aq --filter "label=$2=$1"); do "$0" rm -f -v "$id"; done
 for kind in pod volume network; do
   for name in $("$0" $kind ls --format '{{.Name}}' | grep -E "^(pod_$1|$1_.*)$"); do "$0" $kind rm "$name"; done
-done)sh";
+done
+for image in $("$0" images --format '{{.Repository}}' | grep -E "^(localhost/)?$1_[0-9]+$"); do "$0" rmi "$image"; done)sh";
   return {"/bin/sh", "-c", script, program_, project, project_label};
 }
 

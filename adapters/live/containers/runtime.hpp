@@ -11,9 +11,10 @@ struct Inspected {
   std::string project, service, folder, files;  // as Compose labels it
   pid_t pid = 0;                                // 0: it does not run
   std::int64_t exit_code = 0;
-  bool vanishes = false;                       // when it stops: --rm
-  std::vector<std::string> addresses;          // IPv4, by the names of their networks
-  std::map<std::string, std::string> volumes;  // folders on this machine, by the names of the volumes
+  bool vanishes = false;                                    // when it stops: --rm
+  std::vector<std::string> addresses;                       // IPv4, by the names of their networks
+  std::map<std::string, std::vector<std::string>> aliases;  // by the names of its networks
+  std::map<std::string, std::string> volumes;               // folders on this machine, by the names of the volumes
 };
 
 class Runtime {
@@ -28,10 +29,15 @@ class Runtime {
   [[nodiscard]] Result<std::vector<Inspected>> labelled(const std::string& label) const;
   // Both of its outputs, since that second of the wall clock.
   void save_log(const std::string& container, std::int64_t since, const std::filesystem::path& file) const;
+  // Why the volume is not plain local storage that one container alone uses; empty if it is.
+  [[nodiscard]] Result<std::string> why_not_private(const std::string& volume) const;
+  // Makes the container known by this name on its networks, unless it is. REQUIRES: it does not run.
+  Result<void> add_alias(const Inspected& container, const std::string& alias) const;
+  [[nodiscard]] bool uses_podman_compose() const;
   // `option`: -d or --no-start. What the tool said.
   Result<std::string> compose_up(const std::filesystem::path& file, const std::string& project,
                                  const std::string& option, const std::function<bool()>& is_stopping) const;
-  // The command that removes the containers of a project, and the volumes and networks that are named after it.
+  // The command that removes the containers of a project, and the volumes, networks and images that are named after it.
   [[nodiscard]] std::vector<std::string> removal(const std::string& project) const;
 
  private:

@@ -198,6 +198,12 @@ class DescriptionReader {
       node.compose = system_.file.parent_path() / file;
     node.services = section.words("services");
     node.runtime = section.text("runtime");
+    Section client_ports = section.section("client-ports");
+    for (const std::string& name : client_ports.keys()) {
+      for (const unsigned port : client_ports.numbers(name, 1, UINT16_MAX))
+        node.client_ports[name] = static_cast<std::uint16_t>(port);
+    }
+    if (starts && client_ports) section.complain("client-ports", "client-ports is for containers, not for `start`");
     if (starts + !node.container.empty() + !node.compose.empty() > 1)
       section.complain("start", "a node has one of `start`, `container` and `compose`");
     if (starts && !node.port_numbers.empty())

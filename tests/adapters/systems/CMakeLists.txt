@@ -1,2 +1,2 @@
 faultline_tests(systems DEPENDS systems)
-faultline_user_tests(systems containers described findings http_tables misbehaving own_raft starters)
+faultline_user_tests(systems compose containers described findings http_tables misbehaving own_raft starters)

@@ -41,7 +41,7 @@ class Containers(AsAUser):
         self.write('client.toml', ''.join(requests[1:]))
 
     def things(self):
-        return sorted(self.sh('podman ps -a --format "{{.Names}}"; podman volume ls -q; podman network ls -q').split())
+        return sorted(self.sh('podman ps -a --format "{{.Names}}"; podman volume ls -q; podman network ls -q; podman images -qa').split())
 
     def test_a_project_is_started_broken_and_removed(self):
         before = self.things()
@@ -82,3 +82,80 @@ class Containers(AsAUser):
         for container in json.loads(self.sh('podman inspect $(podman ps -aq)')):
             self.assertTrue(container['State']['Running'], container['Name'])
             self.assertNotIn('faultline', self.sh(f'nsenter -n -t {container["State"]["Pid"]} nft list ruleset'))
+
+    def project(self, *replacements):
+        """The options of a run on the project, in whose file each pair of texts is replaced."""
+        text = COMPOSE
+        for old, new in replacements:
+            self.assertIn(old, text)
+            text = text.replace(old, new)
+        self.write('shop/docker-compose.yml', text)
+        return '--compose shop/docker-compose.yml --system client.toml --nodes-of a,b,c'
+
+    def on_network(self, options):
+        self.sh(f'podman network create {options} theirs')
+        return '\nvolumes: {a', '\nnetworks: {default: {external: true, name: theirs}}\nvolumes: {a'
+
+    def answers_between(self, start, stop):
+        """The successful operations that began and ended while the first such fault was in force."""
+        events = self.history()
+        begin = next(i for i, event in enumerate(events) if (event['f'], event['type']) == (start, 'info'))
+        end = max(i for i, event in enumerate(events) if (event['f'], event['type']) == (stop, 'invoke'))
+        invoked, answers = set(), []
+        for event in events[begin:end]:
+            if event['type'] == 'invoke':
+                invoked.add(event['process'])
+            elif event['type'] == 'ok' and event['process'] in invoked:
+                answers.append(event)
+        return answers
+
+    def test_power_is_refused_for_a_volume_that_is_not_the_nodes_alone(self):
+        before = self.things()
+        # Should a check fail, the most that is shut down is this scratch file system.
+        self.sh('truncate -s 64M scratch.img; mkfs.ext4 -q scratch.img; mkdir scratch; mount -o loop scratch.img scratch')
+        self.addCleanup(self.sh, 'umount scratch')
+        for change, reason in ((('b: {},', f'b: {{driver_opts: {{type: none, o: bind, device: {self.folder}/scratch}}}},'), 'it has driver options'),
+                               (('b: {},', 'b: {driver: remote},'), 'it has another driver'),
+                               (('"precious:/precious"', '"b:/backup:ro"'), 'the service bystander uses it'),
+                               (('volumes: ["precious:/precious"]', 'volumes_from: [b]'), 'the service bystander uses it')):
+            self.expect(f'faultline run {self.project(change)} --nemesis power', 3, f'will not cut the power of the volume b of node b: {reason}')
+            self.assertEqual(self.things(), before)
+        self.sh('touch scratch/still-works')
+
+    def test_no_keys_stay_in_bind_mounted_data(self):
+        self.valid(self.project(*((f'["{name}:/data"]', f'["./data/{name}:/data"]') for name in 'abc')) + ' --nemesis none', 2)
+        self.assertTrue((self.folder / 'shop/data/a/etcd').exists())
+        self.sh('cd shop; podman-compose up -d')
+        etcdctl = 'etcdctl --endpoints $(podman inspect -f "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}" shop_a_1):2379'
+        self.eventually(lambda: 'OK' in self.sh(f'{etcdctl} put theirs kept', None))
+        self.assertEqual(self.sh(f'{etcdctl} get --prefix ""').split(), ['theirs', 'kept'])
+
+    def test_a_partition_cuts_ipv6_too(self):
+        project = self.project(self.on_network('--ipv6'), ('http://0.0.0.0:2380', 'http://[::]:2380'))
+        cut = {'kind': 'partition', 'grudge': {'a': ['b', 'c'], 'b': ['a'], 'c': ['a']}}
+        self.valid(f'{project} {self.schedule((1, 8, cut))}', 10)
+        self.assertEqual({event['node'] for event in self.answers_between('start-partition', 'stop-partition')} - {'b', 'c'}, set())
+        self.expect(f'faultline run {project} --nemesis packet', 3, 'also has an IPv6 address')
+
+    def test_no_answer_is_booked_on_a_node_whose_address_was_given_away(self):
+        # Of five addresses four are taken, so the second restart of `a` gets the one that `c` had.
+        project = self.project(self.on_network('--subnet 10.93.0.0/29'))
+        kills = [(1, 24, {'kind': 'kill', 'nodes': ['c']}), *((at, 1, {'kind': 'kill', 'nodes': ['a']}) for at in (2, 8, 14))]
+        self.valid(f'{project} {self.schedule(*kills)}', 26)
+        self.assertEqual({event['node'] for event in self.answers_between('start-kill', 'stop-kill')} - {'a', 'b'}, set())
+
+    def test_copies_run_side_by_side_with_fresh_images_and_their_own_ports(self):
+        self.write('shop/Containerfile', 'FROM localhost/etcd\nCOPY version /\n')
+        self.write('shop/version', '1')
+        self.sh('podman tag localhost/etcd localhost/mine')
+        before = self.things()
+        changes = [('  image: localhost/etcd\n  expose: [2379]\n', '  image: localhost/mine\n  build: .\n')]
+        for n, name in enumerate('abc', 1):
+            changes += [(f'volumes: ["{name}:/data"]', f'container_name: kv-{name}\n    ports: ["127.0.0.1:700{n}:700{n}"]'),
+                        (f'{name} --data-dir /data/etcd --listen-client-urls http://0.0.0.0:2379', f'{name} --listen-client-urls http://0.0.0.0:700{n}'),
+                        (f'http://{name}:2380', f'http://kv-{name}:2380')]
+        options = f'{self.project(*changes)} --nemesis none --rate 20/s --time-limit 10s --operation-timeout 10s'
+        runs = [self.start(f'faultline run {options} --out {out} >{out}.log 2>&1') for out in ('one', 'two')]
+        self.eventually(lambda: self.sh('podman ps --format "{{.Image}}"').count('localhost/faultline') == 6, lambda: self.read('one.log'))
+        self.assertEqual([run.wait() for run in runs], [0, 0], self.read('one.log') + self.read('two.log'))
+        self.assertEqual(self.things(), before)

@@ -71,6 +71,7 @@ struct NodeDescription {
   std::filesystem::path compose;
   std::vector<std::string> services;
   std::map<std::string, std::uint16_t> port_numbers;
+  std::map<std::string, std::uint16_t> client_ports;  // by service or node
 };
 
 struct MembershipDescription {

@@ -13,6 +13,7 @@ struct StarterOptions {
   std::string compose;
   std::vector<std::string> services;
   std::uint16_t port = 0;
+  std::map<std::string, std::uint16_t> client_ports;  // of the services that have another one
 };
 
 // By the names of the files.

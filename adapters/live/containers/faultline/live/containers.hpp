@@ -13,18 +13,31 @@ struct Service {
   std::string name;
   std::string image;  // or what it is built from
   std::size_t replicas = 1;
-  std::vector<std::uint16_t> ports;  // inside the container: published ones, then exposed ones
+  std::vector<std::uint16_t> ports;  // TCP, inside the container: published ones, then exposed ones
+  bool is_job = false;               // another service waits for it to complete
+  std::uint16_t client_port = 0;     // a guess; 0: no node names a port
 };
 
-// The services of a Compose file that are nodes: those named, else the largest group with one image. Bad input, with line and column.
-Result<std::vector<Service>> node_services(const std::filesystem::path& file, const std::vector<std::string>& named);
+struct NodeServices {
+  std::vector<Service> nodes;
+  std::vector<std::string> others;  // the names of the remaining services
+};
+
+// The services of a Compose project that are nodes: those named, else the largest group with one image. `runtime`: as
+// in ContainerOptions. Errors are bad input.
+Result<NodeServices> node_services(const std::filesystem::path& file, const std::vector<std::string>& named,
+                                   const std::string& runtime = {});
 
 struct ContainerNode {
   NodeName name;
-  std::string source;       // the service; without a Compose file the container
-  std::size_t replica = 0;  // of the service
+  std::string source;             // the service; without a Compose file the container
+  std::size_t replica = 0;        // of the service
+  std::uint16_t client_port = 0;  // 0: the first of ContainerOptions::ports
 };
-std::vector<ContainerNode> nodes_of(const std::vector<Service>& services);
+// With `guess_ports` each node gets the client port of its service.
+std::vector<ContainerNode> nodes_of(const std::vector<Service>& services, bool guess_ports);
+// `ports` are by the name of a node or of its service. Bad input: a name that is neither.
+Result<void> set_client_ports(std::vector<ContainerNode>& nodes, const std::map<std::string, std::uint16_t>& ports);
 
 struct ContainerOptions {
   std::string runtime;            // docker or podman; empty: the first of them that answers
