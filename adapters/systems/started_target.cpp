@@ -65,7 +65,9 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
                            .workload = workload,
                            .concurrency = options_.concurrency,
                            .timeout = options_.operation_timeout,
-                           .are_cut_off = options_.needs.client_links}) {
+                           .are_cut_off = options_.needs.client_links,
+                           .address = [this](const NodeName& node,
+                                             std::size_t worker) { return cluster_->client_route(node, worker).to; }}) {
     cluster_.emplace(with_system(cluster_options()));
   }
   ~StartedTarget() override { (void)tear_down().ok(); }

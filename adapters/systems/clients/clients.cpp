@@ -47,19 +47,18 @@ class Clients::Worker {
     if (question.objects == Objects::locks && question.f == "write") {
       answer = write_behind_fence(invocation);
     } else {
-      if (!channel_) connect();
+      if (!channel_ || !is_at_address(node_)) connect();
       answer = co_await channel_->ask(question, asked + all_.options_.timeout);
     }
     const Deadline answered = Steady::now();
     if (!answer.is_ok() && !all_.mistake_) all_.mistake_ = all_.mistake_in(answer, question, number_);
-    if (!answer.is_ok() && all_.options_.site(node_, number_).route.to != address_) channel_.reset();
+    answer.extra.emplace_back("node", answering_node());
     if (answer.type == EventType::info && !all_.system_.client.reconnects) channel_.reset();
     if (answer.type == EventType::info || !answer.is_own) {
       timer_.expires_after(rest_after_trouble);
       co_await timer_.async_wait(awaited);
     }
     is_busy_ = false;
-    answer.extra.emplace_back("node", node_value_);
     co_return completion_of(std::move(invocation), question, std::move(answer), asked - all_.origin_,
                             answered - all_.origin_);
   }
@@ -83,7 +82,19 @@ class Clients::Worker {
     return {.type = EventType::fail, .error = "a newer token was seen", .is_own = true};
   }
 
+  [[nodiscard]] bool is_at_address(const NodeName& node) const {
+    return !all_.options_.address || all_.options_.address(node, number_) == address_;
+  }
+
+  // While a request was in flight, a restarted container may have been given the address of one that is down.
+  [[nodiscard]] Value answering_node() const {
+    if (is_at_address(node_)) return node_value_;
+    const auto heir = std::ranges::find_if(all_.options_.nodes, std::bind_front(&Worker::is_at_address, this));
+    return heir == all_.options_.nodes.end() ? node_value_ : Value(*heir);
+  }
+
   void connect() {
+    channel_.reset();
     Site site = all_.options_.site(node_, number_);
     address_ = site.route.to;
     if (all_.options_.are_cut_off && all_.system_.client.http.empty())

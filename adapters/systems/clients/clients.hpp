@@ -23,6 +23,8 @@ struct ClientsOptions {
   std::size_t concurrency = 1;
   Duration timeout{};
   bool are_cut_off = false;  // by some fault of this run
+  // The `route.to` of a site, cheap enough for each operation. Empty: addresses never change.
+  std::function<live::Endpoint(const NodeName& node, std::size_t worker)> address;
 };
 
 // A loop for whoever waits for answers. It outlives the channels on it.
