@@ -10,6 +10,16 @@ class Elsewhere(AsAUser):
         for manager in ('pacman', 'dnf'):
             self.expect(f'ln -s /bin/false bin/{manager}; {launch}', 3, f'sudo {manager} .*simdjson.* cmake --preset release')
 
+    def test_a_release_that_is_too_old_is_sent_to_the_static_archive_before_anything_is_installed(self):
+        self.sh(f'mkdir tree; cp {ROOT}/faultline tree/')
+        self.write('tree/.ci/install', '#!/bin/sh\necho installing; exit 9\n')
+        self.write('system/etc/os-release', 'PRETTY_NAME="Linux Mint 21"\nVERSION_CODENAME=vanessa\nUBUNTU_CODENAME=jammy\n')
+        self.write('system/usr/include/boost/version.hpp', '#define BOOST_VERSION 107400\n')
+        launch = 'chmod +x tree/.ci/install; DPKG_ROOT=$PWD/system tree/faultline run'
+        self.expect(launch, 3, '^faultline: Linux Mint 21 is too old .* Boost 1.81 .* static archive')
+        self.write('system/usr/local/include/boost/version.hpp', '#define BOOST_VERSION 108300\n')
+        self.expect(launch, 9, 'installing')
+
     def test_the_portable_program_simulates_without_anything_live(self):
         self.sh(f'faultline-portable sim --seeds 1..2; faultline-portable replay {ROOT}/tests/scenarios/m01.json')
         self.expect('faultline-portable run', 3, "built without the verb 'run'")
