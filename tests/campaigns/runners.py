@@ -14,6 +14,8 @@ import threading
 
 class Origin(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
+        if self.path.startswith('/dist/'):
+            return self.wfile.write(b'HTTP/1.0 200 OK\r\n\r\n' + (self.server.folder / self.path[1:]).read_bytes())
         body = self.rfile.read(int(self.headers.get('Content-Length', 0)))
         if self.headers.get('Authorization') not in (['write'] if 'receive-pack' in self.path else ['read', 'write']):
             return self.send_error(403)
@@ -35,7 +37,7 @@ def copy_tree(source, target):
 
 
 class Runner:
-    """With a user's repository: a Makefile, a campaign, and a package that links to the program under test."""
+    """With a user's repository: a Makefile, a campaign, and a package and a release whose programs start the one under test."""
 
     def __init__(self, bench):
         self.bench = bench
@@ -45,24 +47,34 @@ class Runner:
             printf 'Package: faultline\\nVersion: 1\\nArchitecture: all\\nMaintainer: -\\nDescription: -\\n' >package/DEBIAN/control
             ln -s "{bench.binary}" "{bench.template('faultline-nights')}" package/usr/bin/
             dpkg-deb -b package user/tools/faultline.deb
+            mkdir static; printf '#!/bin/sh\\nexec "%s" "$@"\\n' "{bench.binary}" | tee static/{{raftd,faultline-agent}} >static/faultline
+            chmod +x static/*; "{bench.source}/adapters/cli/package/archive" amd64 dist static
             cp "{bench.campaign}" user/faults/nightly.toml
             echo 'all: ; touch built' >user/Makefile
             git init -q -b main user; git -C user add .; git -C user -c user.name=u -c user.email=u@localhost commit -qm Begin
             printf '#!/bin/sh\\nfor word; do case $word in */*.deb) dpkg-deb -x "$word" "$RUNNER_TEMP/root";; esac; done\\n' >stubs/apt-get
-            printf '#!/bin/sh\\nexec "$@"\\n' >stubs/sudo; chmod +x stubs/*''', bench.folder) == 0
+            printf '#!/bin/sh\\necho sudo "$@" >>"{bench.folder}/sudo.log"; case $1 in -?) shift;; esac; exec "$@"\\n' >stubs/sudo; chmod +x stubs/*''', bench.folder) == 0
         self.server = http.server.ThreadingHTTPServer(('127.0.0.1', 0), Origin)
         self.server.folder = bench.folder
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
-        self.is_broken = False
+        self.archive = f'http://127.0.0.1:{self.server.server_port}/dist/faultline-linux-amd64.tar.gz'
+
+    def break_release(self, keep_checksum):
+        """Its faultline exits with 3 from now on."""
+        assert self.bench.shell(f'''
+            cp dist/*.sha256 before; printf '#!/bin/sh\\nexit 3\\n' >static/faultline
+            "{self.bench.source}/adapters/cli/package/archive" amd64 dist static
+            {'cp before dist/*.sha256' if keep_checksum else ''}''', self.bench.folder) == 0
+
+    def ran_as_root(self, command):
+        return re.search(f'^sudo -E .* {command}', (self.bench.folder / 'sudo.log').read_text(), flags=re.M)
 
     def machine(self):
         """Its working folder, and its variables."""
         temp = self.bench.folder / f'machine-{next(self.numbers)}'
         (temp / 'work').mkdir(parents=True)
-        if self.is_broken:
-            self.bench.shell("printf '#!/bin/sh\\nexit 3\\n' >faultline; chmod +x faultline", temp)
-        return temp / 'work', {'RUNNER_TEMP': str(temp), 'HOME': str(temp), 'GIT_TERMINAL_PROMPT': '0',
-                               'PATH': f'{temp}:{temp}/root/usr/bin:{self.bench.folder}/stubs:/usr/bin:/bin'}
+        return temp / 'work', {'RUNNER_TEMP': str(temp), 'HOME': str(temp), 'TMPDIR': str(temp), 'GIT_TERMINAL_PROMPT': '0',
+                               'PATH': f'{temp}/root/usr/bin:{self.bench.folder}/stubs:/usr/bin:/bin'}
 
     def check_out(self, cwd, variables, permission):
         url = f'http://127.0.0.1:{self.server.server_port}/'
@@ -74,7 +86,9 @@ class GitHub(Runner):
         """The exit code of the job, and its summary."""
         cwd, variables = self.machine()
         summary, artefacts = cwd.parent / 'summary.md', self.bench.folder / 'artefacts'
+        paths = cwd.parent / 'paths'
         summary.touch()
+        paths.touch()
         values = {**values, 'runner.temp': cwd.parent}
 
         def filled(text):
@@ -87,7 +101,8 @@ class GitHub(Runner):
             if code != 0 and step.get('if') != 'always()':
                 continue
             if 'run' in step:
-                code = self.bench.shell(filled(step['run']), cwd, {**variables, **own, 'GITHUB_STEP_SUMMARY': str(summary)}) or code
+                own.update(GITHUB_STEP_SUMMARY=str(summary), GITHUB_PATH=str(paths), PATH=':'.join([*paths.read_text().split(), variables['PATH']]))
+                code = self.bench.shell(filled(step['run']), cwd, {**variables, **own}) or code
             elif action == 'actions/upload-artifact':
                 shutil.rmtree(artefacts / options['name'], ignore_errors=True)
                 copy_tree(cwd / options['path'], artefacts / options['name'])
@@ -111,7 +126,8 @@ class GitLab(Runner):
         self.check_out(cwd, variables, 'read')
         for store in [*job.get('needs', []), *(['cache'] if 'cache' in job else [])]:
             copy_tree(self.bench.folder / store, cwd)
-        code = self.bench.shell('\n'.join(job['before_script'] + job['script']), cwd, {**variables, **job['variables'], **(own or {})})
+        code = self.bench.shell('\n'.join(job['before_script'] + job['script']), cwd,
+                                {**variables, **pipeline['variables'], **job.get('variables', {}), **(own or {})})
         for store, rule in ((name, job['artifacts']), ('cache', job.get('cache', {}))):
             for path in rule.get('paths', []) if code == 0 or rule.get('when') == 'always' else []:
                 copy_tree(cwd / path, self.bench.folder / store / path)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Executes each template under adapters/cli/ci with a small campaign and compares what it made with the campaign run in one piece.
 
-usage: templates_test.py FAULTLINE SOURCE github|action|gitlab|slurm|kubernetes
+usage: templates_test.py FAULTLINE SOURCE github|action|gitlab|slurm|slurm_account|kubernetes|release
 
 GitHub and GitLab: see runners.py.
 SLURM: a cluster of one node is started. Kubernetes: every field is checked against those of batch/v1,
@@ -63,6 +63,7 @@ def move_to_next_night(shards):
 
 def github(bench):
     runner, workflow = runners.GitHub(bench), yaml_documents(bench.template('github-actions.yml'))[0]
+    workflow['env']['PACKAGE'] = runner.archive
     shard, morning = workflow['jobs']['shard'], workflow['jobs']['morning']
     numbers = shard['strategy']['matrix']['shard']
     assert (morning['needs'], morning['if']) == ('shard', 'always()')
@@ -70,7 +71,7 @@ def github(bench):
     def play_shard(number):
         return runner.play(workflow, shard, {'matrix.shard': number, 'strategy.job-total': len(numbers)})[0]
 
-    assert not any(map(play_shard, numbers))
+    assert not any(map(play_shard, numbers)) and runner.ran_as_root('faultline campaign')
     whole = bench.whole()
     for night in (1, 2):
         code, summary = runner.play(workflow, morning, {})
@@ -78,39 +79,47 @@ def github(bench):
         assert (bench.folder / 'artefacts/night/campaign.json').read_bytes() == whole
         assert len(runner.nights()) == night
         move_to_next_night(bench.folder.glob('artefacts/shard-*/results.jsonl'))
-    runner.is_broken = True
+    runner.break_release(keep_checksum=False)
     assert play_shard(1) != 0
 
 
 def action(bench):
     runner, composite = runners.GitHub(bench), yaml_documents(bench.template('action.yml'))[0]
     inputs = {f'inputs.{name}': given.get('default') for name, given in composite['inputs'].items()}
-    inputs.update({'inputs.package': 'tools/faultline.deb', 'inputs.campaign': 'faults/nightly.toml'})
-    job = {'steps': [{'uses': 'actions/checkout@v4'}, *composite['runs']['steps']]}
+    inputs.update({'inputs.package': runner.archive, 'inputs.campaign': 'faults/nightly.toml'})
+    job = {'steps': [{'uses': 'actions/checkout@v6'}, *composite['runs']['steps']]}
     code, summary = runner.play({'permissions': {'contents': 'write'}}, job, inputs)
     assert code == 1 and len(re.findall('^## ', summary, flags=re.M)) == 1 and len(runner.nights()) == 1, (code, summary)
-    assert (bench.folder / 'artefacts/night/index.html').exists()
+    assert (bench.folder / 'artefacts/night/index.html').exists() and runner.ran_as_root('faultline campaign')
     # A push that is refused does not change the verdict.
     (bench.folder / 'green.toml').write_text('name = "green"\nmatrix = { target = "sim", nemesis = "none", time-limit = "2s", seeds = "1..1" }')
-    code, _ = runner.play({'permissions': {'contents': 'read'}}, job, {**inputs, 'inputs.campaign': bench.folder / 'green.toml'})
+    inputs['inputs.campaign'] = bench.folder / 'green.toml'
+    code, _ = runner.play({'permissions': {'contents': 'read'}}, job, {**inputs, 'inputs.package': 'tools/faultline.deb'})
     assert code == 0 and len(runner.nights()) == 1
+    # An archive with the wrong checksum is not unpacked.
+    runner.break_release(keep_checksum=True)
+    unpacked = list(bench.folder.glob('machine-*/faultline/bin'))
+    assert runner.play({'permissions': {'contents': 'read'}}, job, inputs)[0] == 3
+    assert list(bench.folder.glob('machine-*/faultline/bin')) == unpacked
 
 
 def gitlab(bench):
     runner, pipeline = runners.GitLab(bench), yaml_documents(bench.template('gitlab-ci.yml'))[0]
+    # The user's own file; GitLab ranks its variables below those of a job.
+    pipeline['variables'] = {'PACKAGE': runner.archive, 'BUILD': f'touch {bench.folder}/own-build'}
     total = pipeline['campaign']['parallel']
 
     def play_shard(index):
         return runner.play(pipeline, 'campaign', {'CI_NODE_INDEX': str(index), 'CI_NODE_TOTAL': str(total)})
 
-    assert not any(map(play_shard, range(1, total + 1)))
+    assert not any(map(play_shard, range(1, total + 1))) and (bench.folder / 'own-build').exists()
     whole, kept = bench.whole(), bench.folder / 'morning'
     for night in (1, 2):
         assert runner.play(pipeline, 'morning') == 1
         assert (kept / 'night/campaign.json').read_bytes() == whole and (kept / pipeline['morning']['artifacts']['reports']['junit']).exists()
         assert len(list(bench.folder.glob('cache/nights/*'))) == night and ('new' in (kept / 'night/summary.md').read_text()) == (night == 1)
         move_to_next_night(bench.folder.glob('campaign/shards/*/results.jsonl'))
-    runner.is_broken = True
+    runner.break_release(keep_checksum=False)
     assert play_shard(1) != 0
 
 
@@ -148,10 +157,43 @@ def slurm(bench):
     assert list((bench.folder / 'nights').glob('*-tiny.json'))
 
 
-# The fields of batch/v1 Job and what they hold that the template may use (Kubernetes API reference, v1.25 and later).
+def slurm_account(bench):
+    """With stand-ins for sbatch and squeue: a cluster that enforces accounts needs a database."""
+    assert bench.shell('''mkdir stubs; printf '#!/bin/sh\\nseq 2\\n' >stubs/squeue
+        printf '#!/bin/sh\\nprintf "%%s\\\\\\\\n" "$@" >submitted; grep -q ^--account= submitted\\n' >stubs/sbatch; chmod +x stubs/*''', bench.folder) == 0
+    variables = {'PATH': f'{bench.folder}/stubs:/usr/bin:/bin', 'FAULTLINE': str(bench.binary), 'CAMPAIGN': str(bench.campaign),
+                 'SLURM_ARRAY_JOB_ID': '7', 'SLURM_ARRAY_TASK_ID': '1', 'SLURM_ARRAY_TASK_COUNT': '2', 'SLURM_JOB_PARTITION': 'night'}
+    task = f'bash {bench.template("slurm-array.sh")}'
+    assert bench.shell(task, bench.folder, variables) == 3
+    assert bench.shell(task, bench.folder, {**variables, 'SLURM_JOB_ACCOUNT': 'storage', 'SLURM_JOB_QOS': 'low'}) == 0
+    assert {'--account=storage', '--partition=night', '--qos=low'} <= set((bench.folder / 'submitted').read_text().splitlines())
+
+
+def release(bench):
+    """The workflow's packing and publishing, around a stand-in for the static build, which takes too long."""
+    runner, workflow = runners.GitHub(bench), yaml_documents(bench.source / '.github/workflows/release.yml')[0]
+    archive, publish = workflow['jobs']['archive'], workflow['jobs']['publish']
+    [pack] = [step for step in archive['steps'] if 'package/archive' in step.get('run', '')]
+    steps = [{'run': f'{bench.source}/{pack["run"]} {bench.folder}/static'}, archive['steps'][-1]]
+    for arch in archive['strategy']['matrix']['arch']:
+        assert runner.play(workflow, {**archive, 'steps': steps}, {'matrix.arch': arch})[0] == 0
+    assert bench.shell('''printf '#!/bin/sh\\nmkdir "%s"; for f; do [ ! -f "$f" ] || cp "$f" "%s"; done\\n' "$PWD"/published{,} >stubs/gh
+        chmod +x stubs/gh''', bench.folder) == 0
+    assert runner.play(workflow, publish, {'github.token': '', 'github.repository': ''})[0] == 0
+    assert bench.shell('''for arch in amd64 arm64; do
+        sha256sum --check faultline-linux-$arch.tar.gz.sha256
+        tar -tf faultline-linux-$arch.tar.gz faultline/bin/{faultline,raftd,faultline-agent,faultline-nights}; done''', bench.folder / 'published') == 0
+    # Earlier versions of these actions run on Node.js 20, which GitHub has retired.
+    oldest = {'checkout': 5, 'upload-artifact': 6, 'download-artifact': 7}
+    for file in [*bench.source.glob('.github/workflows/*.yml'), *bench.template('').glob('*.yml')]:
+        for name, version in re.findall(r'uses: actions/(\S+)@v(\d+)', file.read_text()):
+            assert int(version) >= oldest[name], (file, name)
+
+
+# The fields of batch/v1 Job and what they hold that the template may use (Kubernetes API reference, v1.30 and later).
 ENV = [{'name': str, 'value': str}]
 CONTAINER = {'name': str, 'image': str, 'command': [str], 'args': [str], 'env': ENV,
-             'securityContext': {'capabilities': {'add': [str], 'drop': [str]}},
+             'securityContext': {'capabilities': {'add': [str], 'drop': [str]}, 'appArmorProfile': {'type': str}},
              'resources': {'requests': {'cpu': str, 'memory': str}, 'limits': {'cpu': str, 'memory': str}},
              'volumeMounts': [{'name': str, 'mountPath': str}]}
 JOB = {'apiVersion': str, 'kind': str, 'metadata': {'name': str, 'labels': {'step': str}},
@@ -201,6 +243,7 @@ def kubernetes(bench):
     container = spec['template']['spec']['containers'][0]
     given = {variable['name']: variable['value'] for variable in container['env']}
     assert spec['completionMode'] == 'Indexed' and given['JOB_COMPLETIONS'] == str(spec['completions'])
+    assert container['securityContext']['appArmorProfile'] == {'type': 'Unconfined'}
     night = bench.folder / 'night'
     night.mkdir()
     shutil.copy(bench.campaign, night / 'campaign.toml')
@@ -225,7 +268,8 @@ def kubernetes(bench):
 
 def main():
     bench = Bench(sys.argv[1], sys.argv[2])
-    {'github': github, 'action': action, 'gitlab': gitlab, 'slurm': slurm, 'kubernetes': kubernetes}[sys.argv[3]](bench)
+    {'github': github, 'action': action, 'gitlab': gitlab, 'slurm': slurm, 'slurm_account': slurm_account, 'kubernetes': kubernetes,
+     'release': release}[sys.argv[3]](bench)
     shutil.rmtree(bench.folder)
     print('ok')
 

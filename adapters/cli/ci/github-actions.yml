@@ -10,13 +10,15 @@ on:
 permissions:
   contents: read
 env:
-  PACKAGE: tools/faultline.deb # a path in your repository, or a URL; built on the runners' release
+  PACKAGE: https://example.com/releases/faultline-linux-amd64.tar.gz # the static archive of a release, with its .sha256 beside it
   BUILD: make # what builds your system
   CAMPAIGN: faults/nightly.toml
   INSTALL: |
-    if [ -e "$PACKAGE" ]; then cp "$PACKAGE" "$RUNNER_TEMP/faultline.deb"; else curl -fsSL -o "$RUNNER_TEMP/faultline.deb" "$PACKAGE"; fi
-    sudo apt-get update
-    sudo apt-get install -y "$RUNNER_TEMP/faultline.deb"
+    curl -fsSL -o "$RUNNER_TEMP/faultline.tar.gz" "$PACKAGE"
+    cd "$RUNNER_TEMP"
+    echo "$(curl -fsSL "$PACKAGE.sha256" | cut -c -64)  faultline.tar.gz" | sha256sum --check
+    tar -xzf faultline.tar.gz
+    echo "$PWD/faultline/bin" >>"$GITHUB_PATH"
 jobs:
   shard:
     runs-on: ubuntu-24.04
@@ -26,15 +28,17 @@ jobs:
       matrix:
         shard: [1, 2, 3, 4]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: sh -ec "$INSTALL"
       - run: sh -ec "$BUILD"
       - name: Run this shard
         run: |
           code=0
-          faultline campaign "$CAMPAIGN" --shard "${{ matrix.shard }}/${{ strategy.job-total }}" --out shard || code=$?
+          # Containers and network namespaces need root.
+          sudo -E env "PATH=$PATH" faultline campaign "$CAMPAIGN" --shard "${{ matrix.shard }}/${{ strategy.job-total }}" --out shard || code=$?
+          sudo chown -hR "$(id -u)" shard
           [ $code -le 2 ] && [ -s shard/campaign.json ]
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: shard-${{ matrix.shard }}
@@ -47,9 +51,9 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
       - run: sh -ec "$INSTALL"
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           pattern: shard-*
           path: shards
@@ -61,7 +65,7 @@ jobs:
           [ ! -e night/annotations.txt ] || cat night/annotations.txt
           faultline-nights push nights || echo "::warning::cannot push the branch nights"
           exit $code
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: always()
         with:
           name: night

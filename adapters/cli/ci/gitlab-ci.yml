@@ -1,31 +1,36 @@
-# A nightly campaign of your system on GitLab CI: four machines, one result. Include it from .gitlab-ci.yml, set the variables, and give the
-# pipeline a schedule.
+# A nightly campaign of your system on GitLab CI: four machines, one result. Include it from .gitlab-ci.yml, give the pipeline a
+# schedule, and set these under `variables` there:
+#
+#   PACKAGE    the URL of a release's static archive, with its .sha256 beside it: https://example.com/releases/faultline-linux-amd64.tar.gz
+#   BUILD      what builds your system; default: make
+#   CAMPAIGN   default: faults/nightly.toml
+#
+# The jobs set no variables themselves, since those would take precedence over yours.
 #
 # A shard is red if it could not test; what it finds makes the morning red. The cache carries earlier nights, so runners have to share it.
 .faultline:
   stage: test
   image: debian:12
-  variables:
-    PACKAGE: tools/faultline.deb # a path in your repository, or a URL; built on the image's release
-    BUILD: apt-get install -y build-essential && make # what builds your system
-    CAMPAIGN: faults/nightly.toml
   rules:
     - if: $CI_PIPELINE_SOURCE == "schedule" || $CI_PIPELINE_SOURCE == "web"
       when: always
   before_script:
     - apt-get update
-    - apt-get install -y curl ca-certificates
-    - if [ -e "$PACKAGE" ]; then cp "$PACKAGE" installed.deb; else curl -fsSL -o installed.deb "$PACKAGE"; fi
-    - apt-get install -y ./installed.deb
+    - apt-get install -y curl ca-certificates iproute2 nftables
+    - unpacked=$(mktemp -d)
+    - curl -fsSL -o "$unpacked/faultline.tar.gz" "${PACKAGE:?set it to the URL of the static archive}"
+    - echo "$(curl -fsSL "$PACKAGE.sha256" | cut -c -64)  $unpacked/faultline.tar.gz" | sha256sum --check
+    - tar -xzf "$unpacked/faultline.tar.gz" -C "$unpacked"
+    - export PATH="$unpacked/faultline/bin:$PATH"
 
 campaign:
   extends: .faultline
   parallel: 4
   timeout: 70 minutes
   script:
-    - sh -ec "$BUILD"
+    - sh -ec "${BUILD:-apt-get install -y build-essential && make}"
     - code=0
-    - faultline campaign "$CAMPAIGN" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --out "shards/$CI_NODE_INDEX" || code=$?
+    - faultline campaign "${CAMPAIGN:-faults/nightly.toml}" --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --out "shards/$CI_NODE_INDEX" || code=$?
     - test $code -le 2
     - test -s "shards/$CI_NODE_INDEX/campaign.json"
   artifacts:

@@ -25,10 +25,13 @@ if [ ! -e "$NIGHT/tasks" ]; then
 fi
 shard=$(grep -nx "$task" "$NIGHT/tasks") || refuse "$NIGHT had no task $task"
 
-# Queued by whichever task comes first; it waits for all of them, however they end.
+# Queued by whichever task comes first; it waits for all of them, however they end. sbatch inherits none of these settings by itself.
 if mkdir "$NIGHT/merge-$SLURM_ARRAY_JOB_ID" 2>/dev/null; then
   sbatch --job-name=faultline-merge --dependency="afterany:$SLURM_ARRAY_JOB_ID" --output="$NIGHT/merge.log" \
-    --wrap '"$FAULTLINE" merge "$NIGHT"/shards/* --out "$NIGHT/merged" --history "$HISTORY"'
+    ${SLURM_JOB_ACCOUNT:+"--account=$SLURM_JOB_ACCOUNT"} ${SLURM_JOB_PARTITION:+"--partition=$SLURM_JOB_PARTITION"} \
+    ${SLURM_JOB_QOS:+"--qos=$SLURM_JOB_QOS"} ${SLURM_JOB_RESERVATION:+"--reservation=$SLURM_JOB_RESERVATION"} \
+    --wrap '"$FAULTLINE" merge "$NIGHT"/shards/* --out "$NIGHT/merged" --history "$HISTORY"' ||
+    { rmdir "$NIGHT/merge-$SLURM_ARRAY_JOB_ID" && echo "the merge job was refused; the next task tries again" >&2 && exit 3; }
 fi
 code=0
 "$FAULTLINE" campaign "$CAMPAIGN" --shard "${shard%:*}/$(wc -l <"$NIGHT/tasks")" --out "$NIGHT/shards/$task" || code=$?

@@ -1,0 +1,48 @@
+# For each tag vX.Y.Z: the static archives with their checksums, as a release. Started by hand, it only builds and tests them.
+name: release
+on:
+  push:
+    tags: ["v*"]
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  archive:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      matrix:
+        arch: [amd64, arm64]
+    container:
+      image: debian:12
+      options: --privileged --init # for the namespaces of the test
+    env:
+      ARCH: ${{ matrix.arch }}
+    steps:
+      - uses: actions/checkout@v6
+      - run: .ci/install run
+      - if: matrix.arch == 'arm64'
+        run: apt-get install -y --no-install-recommends g++-aarch64-linux-gnu
+      - run: adapters/cli/package/static "$ARCH"
+      - run: adapters/cli/package/archive "$ARCH" dist
+      - if: matrix.arch == 'amd64'
+        run: tests/install/static-archive dist/faultline-linux-amd64.tar.gz
+      - uses: actions/upload-artifact@v6
+        with:
+          name: archive-${{ matrix.arch }}
+          path: dist
+  publish:
+    needs: archive
+    if: github.ref_type == 'tag'
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v7
+        with:
+          pattern: archive-*
+          path: archives
+      - run: gh release create "$GITHUB_REF_NAME" archives/*/* --verify-tag --generate-notes
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
