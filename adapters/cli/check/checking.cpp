@@ -8,6 +8,7 @@
 
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "choose_model.hpp"
 #include "files.hpp"
 #include "judge.hpp"
 #include "options/units.hpp"

@@ -1,4 +1,4 @@
-// The command line's part in checking a history: the limits and the model that the options ask for, and the printed result.
+// The command line's part in checking a history: the limits that the options ask for, and the printed result.
 #pragma once
 
 #include <faultline/certificate.hpp>
@@ -27,12 +27,6 @@ using runner::write_run_files;
 
 // From --threads, --memory-limit and the named time limit.
 Limits limits_of(const Settings& settings, std::string_view time_limit, Stopwatch since);
-
-// The simplest model of the catalogue that knows every operation of the history and can have given its results. The error lists
-// what the history does and which models there are.
-Result<std::string> choose_model(const History& history);
-// What else would suit, as "; also possible: unordered-queue, priority-queue"; empty if nothing would.
-std::string also_possible(const History& history, std::string_view chosen);
 
 // Under GitHub Actions: what is wrong, as annotations on stderr.
 void annotate(const ReportInput& input, Console& console);

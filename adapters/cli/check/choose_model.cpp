@@ -1,0 +1,106 @@
+#include "choose_model.hpp"
+
+#include <faultline/checker.hpp>
+#include <faultline/models.hpp>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace faultline::cli {
+
+namespace {
+
+// What the operations of a history tell about the object.
+struct Signs {
+  std::vector<std::string_view> functions;  // that were asked for, without faults
+  bool lists = false;                       // a read returned several elements
+  bool tokens = false;                      // an acquisition returned an integer
+  bool keys = false;                        // several keys were read or written at once
+};
+
+bool touches_keys(const Value& value) {
+  return value.is_list() && !value.as_list().empty() &&
+         (fits(Shape::snapshot, value) || fits(Shape::assignment, value));
+}
+
+Signs signs_of(const History& history) {
+  Signs signs;
+  std::vector<bool> asked(history.functions().size());
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const FunctionId id = history.operation_function(o);
+    const std::string_view f = history.functions()[id];
+    if (!asked[id]) signs.functions.push_back(f);
+    asked[id] = true;
+    if (f == "write") signs.keys = signs.keys || touches_keys(history.value(history.invoked(o)));
+    if (history.outcome(o) != Outcome::ok) continue;
+    const Value& result = history.value(history.completed(o));
+    if (f == "read") signs.lists = signs.lists || result.is_list() || result.is_tagged();
+    if (f == "read") signs.keys = signs.keys || touches_keys(result);
+    if (f == "acquire" || f == "try_acquire") signs.tokens = signs.tokens || result.is_integer();
+  }
+  return signs;
+}
+
+bool suits(std::string_view name, const Signs& signs) {
+  const auto asks = [&](std::string_view f) {
+    return std::find(signs.functions.begin(), signs.functions.end(), f) != signs.functions.end();
+  };
+  if ((name == "register" || name == "cas-register") && signs.keys) return false;
+  if (name == "mutex" && signs.tokens) return false;
+  if ((name == "fenced-mutex" || name == "fencing") && (asks("acquire") || asks("try_acquire")) && !signs.tokens)
+    return false;
+  // Both know add and read.
+  if (name == "set" && asks("read") && !signs.lists && !asks("contains") && !asks("remove")) return false;
+  if (name == "counter" && signs.lists) return false;
+  const auto model = make_model(name);
+  return model.ok() && std::all_of(signs.functions.begin(), signs.functions.end(), [&](std::string_view f) {
+           return std::visit([&](const auto& concrete) { return concrete.accepts(f); }, model.value());
+         });
+}
+
+// By the first operation. Jepsen calls those of some tests read, write and insert; steps named "read" and "write" are a multi-register's.
+bool has_transactions(const History& history) {
+  if (history.operation_count() == 0) return false;
+  const Operation first = history.operation(0);
+  if (first.f == "insert") return first.input.is_pair();
+  const Value step = first.input.is_list() && !first.input.as_list().empty() ? first.input.as_list().front() : Value();
+  const Value kind = step.is_list() && step.as_list().size() == 3 ? step.as_list().front() : Value();
+  const std::string_view word = kind.is_string() || kind.is_keyword() ? kind.as_text() : "";
+  return word == "r" || word == "w" || (first.f == "txn" && word != "read" && word != "write");
+}
+
+// The simplest first.
+std::vector<std::string_view> suitable_models(const Signs& signs) {
+  std::vector<std::string_view> suitable;
+  for (const std::string_view name :
+       {"register",        "cas-register",   "kv",      "mutex",      "fenced-mutex", "set",          "counter",
+        "append-list",     "fifo-queue",     "stack",   "unique-ids", "bank",         "bank-total",   "multi-register",
+        "unordered-queue", "priority-queue", "fencing", "lease",      "consensus",    "atomic-commit"}) {
+    if (suits(name, signs)) suitable.push_back(name);
+  }
+  return suitable;
+}
+
+}  // namespace
+
+Result<std::string> choose_model(const History& history) {
+  if (has_transactions(history)) return std::string(transactions_model);
+  const Signs signs = signs_of(history);
+  const auto suitable = suitable_models(signs);
+  if (!suitable.empty()) return std::string(suitable.front());
+  return Error::bad_input(
+      fmt::format("no model knows all operations of this history: {}", fmt::join(signs.functions, ", ")),
+      fmt::format("name one with --model: {}", fmt::join(model_names(), ", ")));
+}
+
+std::string also_possible(const History& history, std::string_view chosen) {
+  if (chosen == "register" || chosen == "cas-register" || chosen == transactions_model)
+    return "";  // others only know more
+  auto suitable = suitable_models(signs_of(history));
+  std::erase(suitable, chosen);
+  return suitable.empty() ? "" : fmt::format("; also possible: {}", fmt::join(suitable, ", "));
+}
+
+}  // namespace faultline::cli
