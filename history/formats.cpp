@@ -135,8 +135,12 @@ Result<Value> parse_json(std::string_view text) {
   const std::size_t size = padded.size();
   padded.append(ChunkReader::padding, '\0');
   auto parsed = JsonReader().value(std::string_view(padded).substr(0, size));
-  if (Complaint* complaint = std::get_if<Complaint>(&parsed))
-    return Error::bad_input(complaint->text, complaint->remedy);
+  if (const Complaint* complaint = std::get_if<Complaint>(&parsed)) {
+    // The reader's remedies are about histories, and this text may be anything.
+    const std::string_view before = std::string_view(padded).substr(0, std::min(complaint->offset, size));
+    const auto line = static_cast<std::uint32_t>(1 + std::ranges::count(before, '\n'));
+    return Error{ErrorKind::bad_input, complaint->text, {}, line, complaint->text};
+  }
   return std::get<Value>(std::move(parsed));
 }
 

@@ -147,9 +147,7 @@ class EventMap {
 
   bool finish() {
     if (!seen_[2]) {
-      std::vector<std::string_view> names;
-      for (const auto& [name, field] : extras_) names.push_back(name.as_text());
-      const std::string advice = fields_advice(names, {"type", "process", "f", "key", "value", "result"});
+      const std::string advice = fields_advice(extras_, {"type", "process", "f", "key", "value", "result"}, {"type"});
       return refuse(raw_.at, "expected an event with :type, found none",
                     advice.empty() ? "an event needs :type, :process, :f and :value"
                                    : "if they have other names, read the file with " + advice);

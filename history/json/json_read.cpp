@@ -326,9 +326,16 @@ class LineParser {
     return true;
   }
 
+  // A transaction needs no f. Its fail or info may omit the steps, too; the recorder takes the invocation's f.
+  static bool may_lack_f(const Event& event) {
+    return event.type == EventType::fail || event.type == EventType::info ||
+           (event.value.is_list() && !event.value.as_list().empty() && event.value.as_list()[0].is_list());
+  }
+
   bool finish(RawEvent& raw, std::vector<Value::Entry> extras) {
+    raw.has_f = seen_[static_cast<std::size_t>(Field::f)];
     for (const std::size_t needed : {std::size_t{2}, std::size_t{3}, std::size_t{4}}) {
-      if (seen_[needed]) continue;
+      if (seen_[needed] || (static_cast<Field>(needed) == Field::f && may_lack_f(raw.event))) continue;
       return refuse(raw.at, fmt::format("expected an event with the field \"{}\", found none", field_names[needed]),
                     remedy(extras)),
              false;
@@ -344,14 +351,12 @@ class LineParser {
 
   // The file may have the fields that are missing under names of its own.
   [[nodiscard]] std::string remedy(const std::vector<Value::Entry>& extras) const {
-    std::vector<std::string_view> names;
-    for (const auto& [name, field] : extras) names.push_back(name.as_text());
     std::vector<std::string_view> missing;
     for (std::size_t field = 2; field < field_names.size(); ++field) {
       if (!seen_[field]) missing.push_back(field_names[field]);
     }
     if (!seen_[static_cast<std::size_t>(Field::result)]) missing.emplace_back("result");
-    const std::string advice = fields_advice(names, missing);
+    const std::string advice = fields_advice(extras, missing, {"type", "process", "f"});
     if (advice.empty()) return "an event needs type, process, f and value";
     return "if they have other names, read the file with " + advice;
   }

@@ -56,20 +56,29 @@ std::string_view looks_like(std::string_view name) {
   return {};
 }
 
-std::string fields_advice(const std::vector<std::string_view>& names, const std::vector<std::string_view>& missing) {
+std::string fields_advice(std::span<const Value::Entry> extras, const std::vector<std::string_view>& missing,
+                          const std::vector<std::string_view>& required) {
   std::string pairs;
   for (const std::string_view field : missing) {
-    const auto found = std::find_if(names.begin(), names.end(), [&](auto name) { return looks_like(name) == field; });
-    if (found != names.end()) pairs += fmt::format("{}{}={}", pairs.empty() ? "" : ",", field, *found);
+    const auto found = std::ranges::find_if(extras, [&](const Value::Entry& extra) {
+      const auto& [name, value] = extra;
+      const bool is_word = value.is_string() || value.is_keyword();
+      const bool is_type = is_word && parse_event_type(value.as_text()).has_value();
+      if (field == "type") return is_type && (value.as_text() == "invoke" || looks_like(name.as_text()) == field);
+      return looks_like(name.as_text()) == field && (field != "f" || (is_word && !is_type));
+    });
+    if (found != extras.end()) pairs += fmt::format("{}{}={}", pairs.empty() ? "" : ",", field, found->first.as_text());
+    if (found == extras.end() && std::ranges::count(required, field) > 0) return {};
   }
   return pairs.empty() ? pairs : "--fields " + pairs;
 }
 
 bool is_usual_extra(std::string_view name) {
-  constexpr std::array<std::string_view, 24> usual{
-      "error",     "node", "process", "version",       "revision",  "mod_revision",  "create_revision", "member_id",
-      "raft_term", "lost", "found",   "harness_error", "exception", "clock-offsets", "clock_offsets",   "line",
-      "decision",  "on",   "leader",  "clock",         "debug",     "link",          "final?",          "read-path"};
+  constexpr std::array<std::string_view, 25> usual{
+      "error",         "node",      "process",   "version",  "revision",      "mod_revision", "create_revision",
+      "member_id",     "raft_term", "lost",      "found",    "harness_error", "exception",    "clock-offsets",
+      "clock_offsets", "line",      "decision",  "on",       "leader",        "clock",        "debug",
+      "link",          "final?",    "read-path", "continues"};
   return std::find(usual.begin(), usual.end(), name) != usual.end();
 }
 

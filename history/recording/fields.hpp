@@ -37,9 +37,10 @@ class FieldNames {
 // Which field a name of a file's own looks like: "client" like process, "ret" like result; empty if like none.
 std::string_view looks_like(std::string_view name);
 
-// "--fields process=client,value=arg" for those of `names` that look like one of the `missing` fields; empty if none
-// does.
-std::string fields_advice(const std::vector<std::string_view>& names, const std::vector<std::string_view>& missing);
+// "--fields process=client,value=arg" for those `extras` of an event that look like one of the `missing` fields and hold
+// what that field takes. Empty unless all that are `required` are found, since the event would be refused again.
+std::string fields_advice(std::span<const Value::Entry> extras, const std::vector<std::string_view>& missing,
+                          const std::vector<std::string_view>& required);
 
 // Whether the extra field is one that this product or Jepsen writes.
 bool is_usual_extra(std::string_view name);

@@ -12,6 +12,7 @@
 #include "recorder.hpp"
 #include "rewriting/copier.hpp"
 #include "rewriting/drains.hpp"
+#include "rewriting/independent.hpp"
 #include "rewriting/keyless.hpp"
 #include "rewriting/order.hpp"
 #include "rewriting/versions.hpp"
@@ -157,6 +158,18 @@ Result<void> Recorder::settle_values(std::string_view file) {
       only_pairs_ = false;
     }
   }
+  if (!options_.independent && !options_.versioned && !names_.tells("key") && has_independent_keys(history_)) {
+    auto split = split_into_keys(history_);
+    if (const auto* mixed = std::get_if<Doubt>(&split)) {
+      remark("mixed-pairs",
+             fmt::format("some values look like [key value], but all are read as plain values because of "
+                         "line {}: {}",
+                         mixed->line, mixed->text));
+    } else {
+      take(std::get<Rewritten>(std::move(split)), "independent");
+    }
+    only_pairs_ = false;
+  }
   if (auto dequeues = without_drains(history_)) take(std::move(*dequeues), "drains");
   return {};
 }
@@ -164,7 +177,8 @@ Result<void> Recorder::settle_values(std::string_view file) {
 void Recorder::settle_remarks() {
   if (renumbered_)
     remark("renumbered", "the indices do not count from 0 by one; events are numbered anew, in the order of lines");
-  if (only_pairs_ && pair_seen_ && !options_.independent && !options_.versioned) {
+  if (only_pairs_ && pair_seen_ && !options_.independent && !options_.versioned && !names_.tells("key") &&
+      std::holds_alternative<Rewritten>(split_into_keys(history_))) {
     remark("pairs", "every client value is a pair; if they are [key value], read the file with --independent");
   }
   if (auto twins = twin_keys(history_)) remark("twin-keys", *twins);

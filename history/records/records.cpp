@@ -29,6 +29,7 @@ struct Hands {
   using Free = std::pair<std::int64_t, Process>;  // since when
   std::priority_queue<Free, std::vector<Free>, std::greater<>> free;
   bool begun = false;
+  Process retired = nemesis_process;  // by an indeterminate operation, and not continued yet
 };
 
 }  // namespace
@@ -183,11 +184,13 @@ void Records::number_clients(Recorder& recorder) {
     } else {
       if (!hands.free.empty()) ++(hands.free.top().first == span.call ? touching : overlapping);
       span.process = !hands.begun && numbered ? records_[i].client.as_integer() : next++;
+      if (!records_[i].client.is_null()) span.continues = std::exchange(hands.retired, nemesis_process);
     }
     hands.begun = true;
     const Record::End end = records_[i].end;
     const bool retires = end == Record::End::info || end == Record::End::unsaid;
     if (!retires) hands.free.emplace(span.returned, span.process);
+    if (retires) hands.retired = span.process;
   }
   if (clients.size() == 1 && clients.contains(Value())) {
     recorder.remark("no-clients", "the file names no clients: operations that overlap are those of different ones");
@@ -227,6 +230,7 @@ RawEvent Records::invocation(std::uint32_t i) const {
                .time = instant(spans_[i].call),
                .line = record.line,
                .extra = record.extra};
+  if (spans_[i].continues != nemesis_process) raw.event = raw.event.with("continues", spans_[i].continues);
   if (!record.client.is_null() && !record.client.is_integer()) raw.event = raw.event.with("process", record.client);
   return raw;
 }

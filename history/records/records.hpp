@@ -68,6 +68,7 @@ class Records {
     std::int64_t call = 0;
     std::int64_t returned = 0;  // never_returned if it did not
     Process process = 0;
+    Process continues = nemesis_process;  // the same client's process before an indeterminate operation, if any
   };
   struct Step {
     std::int64_t time = 0;

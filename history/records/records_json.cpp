@@ -1,6 +1,7 @@
 // Records as JSON: one object for each operation, in a list or not.
 #include <set>
 
+#include "etcd_report.hpp"
 #include "json/json.hpp"
 #include "json/json_items.hpp"
 #include "readers.hpp"
@@ -53,8 +54,17 @@ Result<void> read_json_records(ChunkReader& input, Recorder& recorder, std::span
     if (!next) return next.error();
     const JsonItems::Item item = next.value();
     if (item.line == 0) break;
-    if (columns == nullptr) return items.error(std::get<Complaint>(made));
     auto parsed = json.value(item.text);
+    if (const Value* object = std::get_if<Value>(&parsed);
+        object != nullptr && given.empty() && is_etcd_operation(*object)) {
+      for (Record& record : etcd_records(*object, item.line)) records.add(std::move(record));
+      recorder.remark("etcd-report",
+                      "etcd's robustness report is checked key by key, without revisions, conditions and "
+                      "atomicity across keys",
+                      0);
+      continue;
+    }
+    if (columns == nullptr) return items.error(std::get<Complaint>(made));
     if (const Complaint* complaint = std::get_if<Complaint>(&parsed)) return items.error(*complaint);
     builder->begin(item.line);
     for (const auto& [name, value] : std::get<Value>(parsed).as_map()) {
@@ -64,7 +74,7 @@ Result<void> read_json_records(ChunkReader& input, Recorder& recorder, std::span
     if (!record) return items.error(builder->complaint());
     records.add(std::move(*record));
   }
-  if (columns == nullptr) return {};
+  if (columns == nullptr) return write_records_to(recorder, records, std::nullopt, input.name());
   if (items.ignored()) recorder.remark("beside-the-list", "what stands beside the list of operations is ignored");
   return write_records_to(recorder, records, columns->unit(), input.name());
 }

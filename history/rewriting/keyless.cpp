@@ -42,7 +42,7 @@ class Spreader {
       }
     }
     FL_ASSERT(!copy_.refusal());
-    return Rewritten{copy_.take(), remark(), left_out_ + spread_};
+    return Rewritten{copy_.take(), remark(), left_out_ + spread_ + keyed_by_answer_};
   }
 
  private:
@@ -76,6 +76,11 @@ class Spreader {
     const FunctionId f = history_.operation_function(o);
     const std::string& name = history_.functions()[f];
     const bool reads = name == "read" || name == "get";
+    if (reads && asked.is_null() && answer.is_pair() && !answer.as_list()[0].is_null()) {
+      parts_[o] = {{answer.as_list()[0], answer.as_list()[1], history_.process(history_.invoked(o))}};
+      ++keyed_by_answer_;
+      return std::nullopt;
+    }
     if ((with_key_[f] || reads) && !(asked.is_null() && answer.is_null()))
       return refused(o, asked.is_null() ? answer : asked);
     if (!with_key_[f] || reads) {
@@ -117,7 +122,9 @@ class Spreader {
     const Event whole = history_.event(i);
     const bool reads = reads_.contains(history_.operation_of(i));
     for (const Part& part : parts) {
-      Event event = whole.with("process", fmt::format("{}/{}", client_text(whole), part.process));
+      Event event = part.process == whole.process
+                        ? whole
+                        : whole.with("process", fmt::format("{}/{}", client_text(whole), part.process));
       event.process = part.process;
       event.key = part.key;
       if (reads) event.f = reader_;
@@ -130,6 +137,8 @@ class Spreader {
   [[nodiscard]] std::string remark() const {
     std::string text;
     if (spread_ > 0) text = fmt::format("{} operations without a key count for every key", spread_);
+    if (keyed_by_answer_ > 0)
+      text += fmt::format("{}{} reads name their key only in their answer", text.empty() ? "" : "; ", keyed_by_answer_);
     if (left_out_ > 0) {
       text += fmt::format("{}{} operations without a key ({}) say nothing about any one key: they are not judged",
                           text.empty() ? "" : "; ", left_out_,
@@ -148,6 +157,7 @@ class Spreader {
   std::set<std::string> names_;  // of functions left out
   std::uint64_t left_out_ = 0;
   std::uint64_t spread_ = 0;
+  std::uint64_t keyed_by_answer_ = 0;
   std::uint64_t copies_ = 0;
 };
 

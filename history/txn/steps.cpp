@@ -6,6 +6,8 @@
 
 #include <faultline/text.hpp>
 
+#include "completion.hpp"
+
 namespace faultline {
 
 void detail::PackedValues::add(EventIndex event, std::string_view bytes) {
@@ -99,6 +101,12 @@ std::string StepReader::place(OperationIndex o) const {
   return line != 0 ? fmt::format("line {}", line) : fmt::format("event {}", events_[o]);
 }
 
+Error StepReader::error_at(OperationIndex o, std::string problem, std::string remedy) const {
+  const std::uint32_t line = history_->line(events_[o]);
+  return line != 0 ? Error::at_line(line, std::move(problem), std::move(remedy))
+                   : Error::bad_input(place(o) + ": " + problem, std::move(remedy));
+}
+
 // `object`: the key of the whole operation; transactions on different ones have nothing in common.
 std::string StepReader::add_step(const Value& written, const Value& object) {
   const auto parts = written.is_list() ? written.as_list() : std::span<const Value>();
@@ -158,20 +166,25 @@ std::string StepReader::add(OperationIndex o) {
 Result<StepReader> StepReader::of(const History& history, const Value& initial) {
   StepReader reader;
   reader.history_ = &history;
-  if (!initial.is_null()) reader.initial_ = reader.token_of(initial);
   reader.events_.reserve(history.operation_count());
   reader.outcomes_.reserve(history.operation_count());
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
-    const Outcome outcome = reader.outcomes_.emplace_back(history.outcome(o));
-    const EventIndex event =
-        reader.events_.emplace_back(outcome == Outcome::ok ? history.completed(o) : history.invoked(o));
+    reader.outcomes_.push_back(history.outcome(o));
+    const auto [event, dropped] = compare_with_invocation(history, o);
+    reader.events_.push_back(event);
+    if (!dropped.is_null()) {
+      return reader.error_at(
+          o, fmt::format("the completion lacks the step {} of its invocation", clip(dropped.to_string(), 80)),
+          "a completion must repeat every write of its invocation, in the same order for each key");
+    }
     if (!history.packed(event).empty()) continue;
     reader.own_ends_.resize(o + 1, reader.own_.size());
     if (const std::string problem = reader.add(o); !problem.empty())
-      return Error::bad_input(reader.place(o) + ": " + problem,
-                              R"(a transaction is a list like [["r", "x", null], ["append", "y", 1], ["w", "z", 2]])");
+      return reader.error_at(o, problem,
+                             R"(a transaction is a list like [["r", "x", null], ["append", "y", 1], ["w", "z", 2]])");
     reader.own_ends_.push_back(reader.own_.size());
   }
+  if (auto applied = reader.apply_initial(initial); !applied) return applied.error();
   return reader;
 }
 

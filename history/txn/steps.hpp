@@ -88,29 +88,49 @@ class TokenNumbers {
 // The steps of every operation of a history, which outlives it and does not grow meanwhile.
 class StepReader {
  public:
-  // Bad input, with its line: what is no transaction.
+  // `initial`: nil, the first value of every register (or, if it is a list, of every list), or a map by key.
+  // Bad input, with its line: an operation that is no transaction, or whose completion contradicts its invocation.
   static Result<StepReader> of(const History& history, const Value& initial);
 
   [[nodiscard]] const History& history() const { return *history_; }
-  // As completed if it is ok; else as invoked, and then its reads say nothing.
+  // As completed if it is ok. Else as invoked, or as completed if that lists more writes; its reads say nothing then.
+  // A read of a list is without the list's initial elements.
   [[nodiscard]] std::string_view steps(OperationIndex o) const {
-    const std::string_view packed = history_->packed(events_[o]);
+    const std::string_view packed = initials_.empty() ? history_->packed(events_[o]) : std::string_view();
     return !packed.empty() ? packed : std::string_view(own_).substr(own_ends_[o], own_ends_[o + 1] - own_ends_[o]);
   }
   [[nodiscard]] Outcome outcome(OperationIndex o) const { return outcomes_[o]; }
   [[nodiscard]] bool is_ok(OperationIndex o) const { return outcomes_[o] == Outcome::ok; }
   // Whether a register was read before anybody wrote it.
   [[nodiscard]] bool saw_beginning(const Step& read) const {
-    return read.form == Step::nothing || read.value == initial_;
+    return read.form == Step::nothing || (!initials_.empty() && is_initial(read));
   }
+  // Whether a read found the initial value of its key missing. Such a step reads one value that no step can write.
+  [[nodiscard]] bool lost_initial(const Step& read) const { return read.form == Step::one && read.value == missing_; }
+  // Null if the key begins empty.
+  [[nodiscard]] Value initial_of(Token key) const;
+  // The elements of a read of a list, with the initial ones.
+  [[nodiscard]] std::vector<Token> recorded_elements(const Step& read) const;
   [[nodiscard]] Value value_of(Token token) const;
-  [[nodiscard]] Value value_of(std::string_view steps) const { return unpacked(steps, others_); }
+  [[nodiscard]] Value value_of(std::string_view steps) const;
   [[nodiscard]] std::optional<Token> find(const Value& value) const;
   // "line 12", or "event 11" where there are no lines.
   [[nodiscard]] std::string place(OperationIndex o) const;
+  // Bad input at that place.
+  [[nodiscard]] Error error_at(OperationIndex o, std::string problem, std::string remedy) const;
 
  private:
+  struct Initial {
+    Value value;
+    Token token = 0;            // of a register
+    std::string elements = {};  // of a list
+  };
+
   Token token_of(const Value& value);
+  [[nodiscard]] bool is_initial(const Step& read) const;
+  // In initial.cpp. Rewrites all steps into own_.
+  Result<void> apply_initial(const Value& initial);
+  [[nodiscard]] Step relative_to_initial(Step step) const;
   // What is wrong with it; empty: nothing.
   std::string add(OperationIndex o);
   std::string add_step(const Value& step, const Value& object);
@@ -123,7 +143,8 @@ class StepReader {
   std::vector<std::size_t> own_ends_;
   std::vector<Value> others_;
   std::unordered_map<Value, Token> tokens_;
-  Token initial_ = UINT64_MAX;
+  std::unordered_map<Token, Initial> initials_;  // by key
+  Token missing_ = UINT64_MAX;                   // the token of nil, if there are initial values
 };
 
 }  // namespace faultline::txn

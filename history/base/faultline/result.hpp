@@ -6,6 +6,7 @@
 
 #include <faultline/assert.hpp>
 
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <variant>
@@ -18,7 +19,12 @@ struct Error {
   ErrorKind kind = ErrorKind::environment;
   std::string message;  // "history.jsonl:3:17: error: expected a value, found end of line"; may hold several lines
   std::string remedy;   // what to do, one sentence; empty if nothing useful can be said
+  // Set by at_line(), for a caller that knows the file's name: the line, and the message without it.
+  std::uint32_t line = 0;
+  std::string problem = {};
 
+  // Bad input in a line (from 1) of a file whose name is not known here. The message is "line 12: PROBLEM".
+  static Error at_line(std::uint32_t line, std::string problem, std::string remedy = {});
   static Error bad_input(std::string message, std::string remedy = {}) {
     return {ErrorKind::bad_input, std::move(message), std::move(remedy)};
   }
