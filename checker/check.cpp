@@ -19,6 +19,7 @@
 #include "models/plain.hpp"
 #include "parallel.hpp"
 #include "prepare.hpp"
+#include "recording_hints.hpp"
 #include "register/register.hpp"
 #include "tested.hpp"
 #include "txn/judge.hpp"
@@ -460,11 +461,16 @@ ColumnEngine column_engine(const M& model, const History& history, const CheckOp
 
 }  // namespace
 
-Result<Verdict> check(const History& history, std::string_view model, const CheckOptions& options) {
-  if (model == transactions_model) return txn::judge(history, options);
-  if (!options.consistency.empty() && options.consistency != consistency_levels[0]) {
-    if (auto known = refuse_level(model, options.consistency); !known) return known.error();
-    return weak::judge(history, model, options);
+Result<Verdict> check(const History& history, std::string_view name, const CheckOptions& options) {
+  const std::string_view model = canonical_model(name);
+  const bool asks_for_less = !options.consistency.empty() && options.consistency != consistency_levels[0];
+  if (model == transactions_model || asks_for_less || std::ranges::count(convergence_models, model) > 0) {
+    if (model != transactions_model && !options.consistency.empty()) {
+      if (auto known = refuse_level(model, options.consistency); !known) return known.error();
+    }
+    auto verdict = model == transactions_model ? txn::judge(history, options) : weak::judge(history, model, options);
+    if (verdict && verdict.value().kind == VerdictKind::invalid) add_recording_hint(history, options, verdict.value());
+    return verdict;
   }
   const auto made =
       make_model(model, {.initial = options.initial, .least_first = options.least_first, .capacity = options.capacity});

@@ -1,11 +1,15 @@
 #include "hinges.hpp"
 
+#include <faultline/tested.hpp>
+
 namespace faultline {
 
 namespace {
 
 constexpr std::uint64_t most_hinge_polls = 2'000;  // of the budget, each some thousand steps apart
 constexpr std::size_t most_operations = 100'000;
+
+}  // namespace
 
 bool is_valid_otherwise(const History& history, std::string_view model, CheckOptions options) {
   std::uint64_t polls = 0;
@@ -18,8 +22,10 @@ bool is_valid_otherwise(const History& history, std::string_view model, CheckOpt
   options.engine = "auto";
   options.progress = {};
   const auto verdict = check(history, model, options);
-  return verdict && verdict.value().kind == VerdictKind::valid;
+  return verdict && searched(verdict.value()) == VerdictKind::valid;
 }
+
+namespace {
 
 std::string hinge_of_direction(const History& history, std::string_view model, CheckOptions options) {
   if (model != PriorityQueue::name) return {};

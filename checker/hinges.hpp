@@ -7,6 +7,9 @@
 
 namespace faultline {
 
+// Whether a short check, on one thread and without explanations, finds no violation and leaves nothing undecided.
+bool is_valid_otherwise(const History& history, std::string_view model, CheckOptions options);
+
 // Judges the history of a priority queue again with the other direction, and says so in the verdict's sentence if it is valid then.
 // Costs some seconds at most. REQUIRES: verdict.kind is invalid, and these are the history, model and options it is of.
 void tell_hinges(const History& history, std::string_view model, const CheckOptions& options, Verdict& verdict);

@@ -9,17 +9,14 @@
 
 #include <algorithm>
 #include <numeric>
+#include <set>
 
+#include "input_error.hpp"
 #include "models/concrete.hpp"
 
 namespace faultline {
 
 namespace {
-
-std::string place(const History& history, EventIndex event) {
-  const std::uint32_t line = history.line(event);
-  return line != 0 ? fmt::format("line {}", line) : fmt::format("event {}", event);
-}
 
 // What a function of a model of one's own means when the model does not say: the common names mean the common things.
 FunctionSpec assumed_spec(std::string_view f) {
@@ -63,6 +60,17 @@ bool says_done(const Value& answer) {
 
 // It returns what several keys hold.
 bool by_keys(const FunctionSpec& spec) { return spec.output == Shape::transaction || spec.output == Shape::snapshot; }
+
+bool adds_a_write(const Value& asked, const Value& answered) {
+  const auto before = micro_operations(asked, false), after = micro_operations(answered, false);
+  if (!before || !after) return false;
+  std::set<std::pair<std::string, Value>> written;
+  for (const MicroOperation& step : *before) {
+    if (step.writes) written.emplace(step.key, step.value);
+  }
+  return std::ranges::any_of(
+      *after, [&](const MicroOperation& step) { return step.writes && !written.contains({step.key, step.value}); });
+}
 
 std::string_view what_to_record(const FunctionSpec& spec) {
   if (spec.f == "cas" || spec.f == "cad")
@@ -155,10 +163,10 @@ Result<void> Preparation::learn(FunctionId id, EventIndex invoked) {
   if (const FunctionSpec* found = find_function(rules_->functions, f)) {
     specs_[id] = *found;
   } else if (rules_->catalogued) {
-    return unknown_function(rules_->model, f, place(*history_, invoked));
+    const Error unknown = unknown_function(rules_->model, f, {});
+    return input_error(*history_, invoked, unknown.message, unknown.remedy);
   } else if (rules_->accepts && !rules_->accepts(f)) {
-    return Error::bad_input(
-        fmt::format("{}: model {} does not know {}", place(*history_, invoked), rules_->model, escape_controls(f)));
+    return input_error(*history_, invoked, fmt::format("model {} does not know {}", rules_->model, escape_controls(f)));
   } else {
     specs_[id] = assumed_spec(f);
   }
@@ -227,25 +235,31 @@ Result<void> Preparation::check_shape(OperationIndex o, const Meaning& meaning, 
   const Value& output = meaning.output == nullptr ? null_value() : *meaning.output;
   const std::string& f = history_->functions()[history_->operation_function(o)];
   if (spec.argument != Argument::nothing && !fits(spec.input, input)) {
-    return Error::bad_input(fmt::format("{}: {} wants {}, found {}", place(*history_, history_->invoked(o)),
-                                        escape_controls(f), to_string(spec.input), clip(input.to_string(), 120)));
+    return input_error(
+        *history_, history_->invoked(o),
+        fmt::format("{} wants {}, found {}", escape_controls(f), to_string(spec.input), clip(input.to_string(), 120)));
+  }
+  if (spec.output == Shape::transaction && history_->outcome(o) == Outcome::info &&
+      adds_a_write(input, history_->value(history_->completed(o)))) {
+    return input_error(*history_, history_->completed(o), "the completion lists a write that its invocation lacks",
+                       "list every write of a transaction in its invocation");
   }
   if (!spec.returns || meaning.open || meaning.failed) return {};
   if (fits(spec.output, output)) {
     const Value& asked = history_->value(history_->invoked(o));
     if (spec.output != Shape::transaction || asked.is_null() || answers_transaction(asked, output)) return {};
-    return Error::bad_input(fmt::format("{}: {} must repeat {} and differ only in what was read, found {}",
-                                        place(*history_, history_->completed(o)), escape_controls(f),
-                                        clip(asked.to_string(), 120), clip(output.to_string(), 120)));
+    return input_error(*history_, history_->completed(o),
+                       fmt::format("{} must repeat {} and differ only in what was read, found {}", escape_controls(f),
+                                   clip(asked.to_string(), 120), clip(output.to_string(), 120)));
   }
   if (matches_anything(meaning, spec)) return {};
   const bool denied = output == Value(false) && !spec.reads;
-  return Error::bad_input(fmt::format("{}: {} returns {}, found {}", place(*history_, history_->completed(o)),
-                                      escape_controls(f), to_string(spec.output), clip(output.to_string(), 120)),
-                          denied ? std::string(what_to_record(spec))
-                          : spec.reads && output.is_null()
-                              ? "if nil stands for a value that is not known, pass --nil-read unknown"
-                              : "");
+  return input_error(
+      *history_, history_->completed(o),
+      fmt::format("{} returns {}, found {}", escape_controls(f), to_string(spec.output), clip(output.to_string(), 120)),
+      denied                           ? std::string(what_to_record(spec))
+      : spec.reads && output.is_null() ? "if nil stands for a value that is not known, pass --nil-read unknown"
+                                       : "");
 }
 
 // --- answers -----------------------------------------------------------------------------------------------
@@ -267,10 +281,10 @@ Result<void> Preparation::hear(OperationIndex o, const FunctionSpec& spec) {
   const bool full = spec.answer == Answer::room && is_full(answer);
   if (full && options_->capacity) return {};
   if (full || (answer == Value(false) && spec.answer != Answer::presence)) {
-    return Error::bad_input(
-        fmt::format("{}: {} was recorded as ok, but answered {}: it was not done",
-                    place(*history_, history_->completed(o)), escape_controls(spec.f), answer.to_string()),
-        std::string(what_to_record(spec)));
+    return input_error(*history_, history_->completed(o),
+                       fmt::format("{} was recorded as ok, but answered {}: it was not done", escape_controls(spec.f),
+                                   answer.to_string()),
+                       std::string(what_to_record(spec)));
   }
   Answers& answers = answers_[history_->operation_function(o)];
   if (answers.count++ == 0) answers.first = answer;
@@ -283,10 +297,10 @@ Result<void> Preparation::hear_replaced(OperationIndex o) const {
   const Value& answer = history_->value(history_->completed(o));
   const Value& asked = history_->value(history_->invoked(o));
   if (!asked.is_pair() || answer == asked.as_list()[0]) return {};
-  return Error::bad_input(
-      fmt::format("{}: cas {} was recorded as ok, but replaced {}", place(*history_, history_->completed(o)),
-                  clip(asked.to_string(), 120), clip(answer.to_string(), 120)),
-      "if it was refused, record it as fail, with error precondition-failed");
+  return input_error(*history_, history_->completed(o),
+                     fmt::format("cas {} was recorded as ok, but replaced {}", clip(asked.to_string(), 120),
+                                 clip(answer.to_string(), 120)),
+                     "if it was refused, record it as fail, with error precondition-failed");
 }
 
 void Preparation::tell_answers() {
@@ -369,9 +383,7 @@ Result<void> Preparation::look_for_lifetimes() {
   if (!mortal_) return {};
   for (OperationIndex o = 0; o < count; ++o) {
     const EventIndex invoked = history_->invoked(o), completed = history_->completed(o);
-    const auto wrong = [&](std::string_view what) {
-      return Error::bad_input(fmt::format("{}: {}", place(*history_, invoked), what));
-    };
+    const auto wrong = [&](std::string_view what) { return input_error(*history_, invoked, std::string(what)); };
     if (!ttl(o).is_null() && !lifetime_in(ttl(o)).ok()) {
       return wrong(fmt::format("ttl wants seconds, or a text like \"500ms\", found {}", clip(ttl(o).to_string(), 60)));
     }

@@ -30,7 +30,7 @@ struct CheckProgress {
 };
 
 struct CheckOptions {
-  Value initial;                           // of registers; null by default
+  Value initial;                           // see ModelOptions; of txn a value, or a map by key
   FailedCas failed_cas = FailedCas::drop;  // even then one with error "precondition-failed" is observed
   NilRead nil_read = NilRead::value;
   std::string engine = "auto";
@@ -53,8 +53,11 @@ struct CheckOptions {
 
 // Every model by name: register, cas-register, kv, mutex, set, counter, fifo-queue, unordered-queue, stack,
 // priority-queue, unique-ids, append-list, fenced-mutex, fencing, lease, bank, multi-register, bank-total, consensus,
-// atomic-commit. check() also takes txn (isolation.hpp).
+// atomic-commit, bank-overdraft, bank-total-overdraft. check() also takes txn (isolation.hpp) and the
+// convergence_models (consistency.hpp).
 std::span<const std::string_view> model_names();
+// The model that Elle, Jepsen or Maelstrom means by a name: txn for list-append. Any other name is returned as it is.
+std::string_view canonical_model(std::string_view name);
 
 // Judges with a model of the catalogue. The error is bad_input: unknown model or engine, an f the model does not know, a cas that is
 // no pair, …; it names the line and says what is known. A history without operations of clients is unknown

@@ -1,4 +1,4 @@
-// Levels of consistency below linearizability, for registers and key-value stores: CheckOptions::consistency asks for one.
+// Levels of consistency below linearizability, for registers, key-value stores, sets and counters: CheckOptions::consistency asks for one.
 //
 // Pure, for any thread. checker/weak/README.md defines them, after Lamport (1979, 1986), Bouajjani et al. (POPL 2017) and Terry et al. (1994).
 #pragma once
@@ -12,7 +12,13 @@ namespace faultline {
 inline constexpr std::array<std::string_view, 6> consistency_levels{"linearizable", "sequential", "causal",
                                                                     "regular",      "session",    "eventual"};
 
-// "sequentially consistent". REQUIRES: one of those.
+// Models that check() judges by their final state alone: sets and counters at the level `eventual`, under Maelstrom's
+// names, and a queue at the level `at-least-once`.
+inline constexpr std::array<std::string_view, 5> convergence_models{"broadcast", "g-set", "g-counter", "pn-counter",
+                                                                    "total-queue"};
+inline constexpr std::string_view at_least_once = "at-least-once";
+
+// "sequentially consistent". REQUIRES: one of the consistency_levels, or at_least_once.
 std::string_view consistency_words(std::string_view level);
 bool has_weaker_levels(std::string_view model);
 // Bad input: the model has no such level.

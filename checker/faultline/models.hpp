@@ -25,6 +25,7 @@
 //                    what it protects must not believe both
 //   lease            grant, keep, read → whether the key lives, and when that was asked and answered: see Lease
 //   bank             transfer {from to amount}: only if there is enough · read → the balance of every account
+//   bank-overdraft   as bank, but a balance may be negative
 //   multi-register   txn [[:w k v] [:r k nil] …] → the same with what was read · read → {k v …} · write {k v …}: many keys
 //                    at one moment
 //
@@ -505,8 +506,9 @@ using AnyModel = std::variant<Register, CasRegister, Kv, Mutex, Set, Counter, Fi
 struct ModelOptions {
   // The state before the first operation: any value for a register and for kv, an integer for a counter, a
   // boolean for a mutex (held), a list for sets, queues, stacks (top last), ids and append lists, the last token for a
-  // fenced mutex and for fencing, a map of accounts or keys for a bank or a multi-register; a lease has none. Null is each
-  // model's own beginning: nil, "", 0, free, empty, none; of a bank: whatever the first read shows.
+  // fenced mutex and for fencing, a map of accounts or their total for a bank, a map of keys or one value for all of them
+  // for a multi-register; a lease has none. Null is each model's own beginning: nil, "", 0, free, empty, none; of a bank:
+  // whatever the first read shows.
   Value initial;
   bool least_first = false;                    // of a priority queue
   std::optional<std::uint64_t> capacity = {};  // of queues and stacks: the elements they hold at most

@@ -1,4 +1,5 @@
-// A bank: money moves between accounts, and a read shows all of them at one moment. Nobody may be overdrawn.
+// A bank: money moves between accounts, and a read shows all of them at one moment. Nobody may be overdrawn, unless
+// overdrafts are allowed.
 //
 // Where no beginning is given, the first read tells it. Until then the state holds what came in or went out of each
 // account, and the least this ever was: the account must have held as much.
@@ -45,6 +46,24 @@ Balances balances_of(const Value& value) {
   return balances;
 }
 
+std::uint64_t total_of(const Value& balances) {
+  if (balances.is_integer()) return static_cast<std::uint64_t>(balances.as_integer());
+  std::uint64_t total = 0;
+  for (const auto& account : balances_of(balances)) total += static_cast<std::uint64_t>(account.second);
+  return total;
+}
+
+std::string total_text(std::uint64_t total) { return std::to_string(static_cast<std::int64_t>(total)); }
+
+bool has_nil_balance(const Value& read) {
+  if (read.is_list()) return std::ranges::any_of(read.as_list(), &Value::is_null);
+  return std::ranges::any_of(read.as_map(), [](const Value::Entry& entry) { return entry.second.is_null(); });
+}
+
+std::string nil_balance_text(const Value& read) {
+  return fmt::format("returned {}, in which an account has no balance.", shown(read));
+}
+
 std::int64_t in(const Balances& balances, const std::string& account) {
   const auto found = balances.find(account);
   return found == balances.end() ? 0 : found->second;
@@ -84,19 +103,26 @@ struct Bank {
     friend bool operator==(const State&, const State&) = default;
   };
 
-  Value initial;
+  Value initial;  // the balances, only their total, or nil
+  Overdraft overdraft;
 
   static std::span<const FunctionSpec> functions() { return bank_functions; }
+  [[nodiscard]] bool knows_balances() const { return !initial.is_null() && !initial.is_integer(); }
+  [[nodiscard]] bool has_wrong_total(const Value& read) const {
+    return initial.is_integer() && total_of(read) != total_of(initial);
+  }
   [[nodiscard]] State init() const {
-    if (initial.is_null()) return {};
+    if (!knows_balances()) return {};
     return {.known = true, .balances = balances_of(initial), .lowest = {}};
   }
 
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const {
     if (call.f == "transfer") return moved(state, call);
     if (!call.result_known) return state;
+    if (has_nil_balance(call.output) || has_wrong_total(call.output)) return std::nullopt;
     State shown{.known = true, .balances = balances_of(call.output), .lowest = {}};
     if (state.known) return shown == state ? std::optional(state) : std::nullopt;
+    if (overdraft == Overdraft::allowed) return shown;
     for (const Balances* moved : {&state.balances, &state.lowest}) {
       for (const auto& [account, ignored] : *moved) {
         const std::int64_t beginning = in(shown.balances, account) - in(state.balances, account);
@@ -106,14 +132,15 @@ struct Bank {
     return shown;
   }
 
-  [[nodiscard]] static std::optional<State> moved(const State& state, const Call& call) {
+  [[nodiscard]] std::optional<State> moved(const State& state, const Call& call) const {
     const Transfer transfer(call.input);
-    if (state.known && in(state.balances, transfer.from) < transfer.amount) {
+    const bool needs_cover = overdraft == Overdraft::forbidden;
+    if (needs_cover && state.known && in(state.balances, transfer.from) < transfer.amount) {
       return call.result_known ? std::nullopt : std::optional(state);
     }
     State next = state;
     change(next.balances, transfer.from, -transfer.amount);
-    if (!state.known) {
+    if (needs_cover && !state.known) {
       const std::int64_t left = in(next.balances, transfer.from);
       if (left < in(next.lowest, transfer.from)) next.lowest[transfer.from] = left;
     }
@@ -138,7 +165,7 @@ struct Bank {
   }
   // The first read tells the beginning.
   [[nodiscard]] bool observer(const Call& call) const {
-    return call.f == "read" && (!call.result_known || !initial.is_null());
+    return call.f == "read" && (!call.result_known || knows_balances());
   }
   // Neither gives or takes what the other needs.
   [[nodiscard]] bool commute(const Call& a, const Call& b) const {
@@ -162,6 +189,10 @@ struct Bank {
       return fmt::format("took {} from {}, which holds {}", transfer.amount, escape_controls(transfer.from),
                          in(state.balances, transfer.from));
     }
+    if (has_nil_balance(call.output)) return nil_balance_text(call.output);
+    if (has_wrong_total(call.output))
+      return fmt::format("returned {}, a total of {} instead of {}", shown(call.output),
+                         total_text(total_of(call.output)), initial.as_integer());
     return fmt::format("returned {}, but the accounts are {}", shown(call.output), describe(state));
   }
 };
@@ -171,20 +202,18 @@ struct BankTotal {
   using State = std::optional<std::uint64_t>;
 
   Value initial;
+  Overdraft overdraft;
 
-  static std::uint64_t total_of(const Value& read) {
-    std::uint64_t total = 0;
-    for (const auto& account : balances_of(read)) total += static_cast<std::uint64_t>(account.second);
-    return total;
-  }
-  static bool has_debt(const Value& read) {
-    return std::ranges::any_of(balances_of(read), [](const auto& account) { return account.second < 0; });
+  [[nodiscard]] bool has_debt(const Value& read) const {
+    return overdraft == Overdraft::forbidden &&
+           std::ranges::any_of(balances_of(read), [](const auto& account) { return account.second < 0; });
   }
 
   static std::span<const FunctionSpec> functions() { return bank_functions; }
   [[nodiscard]] State init() const { return initial.is_null() ? State() : total_of(initial); }
   [[nodiscard]] std::optional<State> step(const State& state, const Call& call) const {
     if (call.f == "transfer" || !call.result_known) return std::make_optional(state);
+    if (has_nil_balance(call.output)) return std::nullopt;
     const State total = total_of(call.output);
     return has_debt(call.output) || (state && state != total) ? std::nullopt : std::make_optional(total);
   }
@@ -196,18 +225,25 @@ struct BankTotal {
   }
   [[nodiscard]] bool commute(const Call&, const Call&) const { return true; }
   [[nodiscard]] std::string describe(const State& state) const {
-    return state ? fmt::format("a total of {}", *state) : "any total";
+    return state ? "a total of " + total_text(*state) : "any total";
   }
   [[nodiscard]] std::string explain(const State& state, const Call& call) const {
     if (step(state, call)) return {};
+    if (has_nil_balance(call.output)) return nil_balance_text(call.output);
     if (has_debt(call.output)) return fmt::format("returned {}, in which an account is overdrawn.", shown(call.output));
-    return fmt::format("returned {}, a total of {} instead of {}", shown(call.output), total_of(call.output), *state);
+    return fmt::format("returned {}, a total of {} instead of {}", shown(call.output),
+                       total_text(total_of(call.output)), total_text(*state));
   }
 };
 
 }  // namespace
 
-PlainModel make_bank_total(const Value& initial) { return plain("bank-total", BankTotal{initial}); }
-PlainModel make_bank(const Value& initial) { return plain("bank", Bank{initial}); }
+PlainModel make_bank_total(const Value& initial, Overdraft overdraft) {
+  return plain(overdraft == Overdraft::allowed ? "bank-total-overdraft" : "bank-total", BankTotal{initial, overdraft});
+}
+
+PlainModel make_bank(const Value& initial, Overdraft overdraft) {
+  return plain(overdraft == Overdraft::allowed ? "bank-overdraft" : "bank", Bank{initial, overdraft});
+}
 
 }  // namespace faultline

@@ -1,6 +1,7 @@
 // The catalogue: shapes, names, and how a model is made.
 #include <faultline/assert.hpp>
 #include <faultline/checker.hpp>
+#include <faultline/consistency.hpp>
 #include <faultline/models.hpp>
 #include <faultline/text.hpp>
 
@@ -21,13 +22,15 @@ using models::shown;
 namespace {
 
 constexpr std::string_view bank = "bank", multi_register = "multi-register", bank_total = "bank-total",
-                           consensus = "consensus", atomic_commit = "atomic-commit";
-constexpr std::array<std::string_view, 20> names{
+                           consensus = "consensus", atomic_commit = "atomic-commit", bank_overdraft = "bank-overdraft",
+                           bank_total_overdraft = "bank-total-overdraft";
+constexpr std::array<std::string_view, 22> names{
     Register::name,    CasRegister::name,   Kv::name,        Mutex::name,
     Set::name,         Counter::name,       FifoQueue::name, UnorderedQueue::name,
     Stack::name,       PriorityQueue::name, UniqueIds::name, AppendList::name,
     FencedMutex::name, Fencing::name,       Lease::name,     bank,
-    multi_register,    bank_total,          consensus,       atomic_commit};
+    multi_register,    bank_total,          consensus,       atomic_commit,
+    bank_overdraft,    bank_total_overdraft};
 
 // Far beyond any run, and so that sums of a few do not wrap around.
 bool is_moment(const Value& value) {
@@ -62,10 +65,13 @@ bool is_transfer(const Value& value) {
   return has("from", is_account) && has("to", is_account) && has("amount", is_amount);
 }
 
+// A read may show nil for a balance: that is the database's fault, which the model refuses.
+bool is_balance(const Value& value) { return value.is_null() || is_money(value); }
+
 bool are_balances(const Value& value) {
-  if (value.is_list()) return std::all_of(value.as_list().begin(), value.as_list().end(), is_money);
+  if (value.is_list()) return std::all_of(value.as_list().begin(), value.as_list().end(), is_balance);
   return value.is_map() && std::all_of(value.as_map().begin(), value.as_map().end(),
-                                       [](const Value::Entry& entry) { return is_money(entry.second); });
+                                       [](const Value::Entry& entry) { return is_balance(entry.second); });
 }
 
 // Of a snapshot nothing is written, of an assignment nothing read.
@@ -130,6 +136,20 @@ bool fits(Shape shape, const Value& value) {
 }
 
 std::span<const std::string_view> model_names() { return names; }
+
+std::string_view canonical_model(std::string_view name) {
+  constexpr std::pair<std::string_view, std::string_view> aliases[] = {{"list-append", transactions_model},
+                                                                       {"rw-register", transactions_model},
+                                                                       {"txn-list-append", transactions_model},
+                                                                       {"txn-rw-register", transactions_model},
+                                                                       {"long-fork", transactions_model},
+                                                                       {"lin-kv", CasRegister::name},
+                                                                       {"set-full", "g-set"}};
+  for (const auto& [alias, model] : aliases) {
+    if (alias == name) return model;
+  }
+  return name;
+}
 
 const FunctionSpec* find_function(std::span<const FunctionSpec> functions, std::string_view f) {
   const auto found =
@@ -212,10 +232,13 @@ std::optional<Error> misplaced_option(std::string_view name, const ModelOptions&
 
 Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) {
   if (std::ranges::count(names, name) == 0) {
-    const std::string_view guess = nearest(name, names);
+    std::vector<std::string_view> all(names.begin(), names.end());
+    all.push_back(transactions_model);
+    all.insert(all.end(), convergence_models.begin(), convergence_models.end());
+    const std::string_view guess = nearest(name, all);
     return Error::bad_input(
         fmt::format("unknown model {}", escape_controls(name)),
-        guess.empty() ? "models: " + joined(names) : fmt::format("did you mean {}? models: {}", guess, joined(names)));
+        guess.empty() ? "models: " + joined(all) : fmt::format("did you mean {}? models: {}", guess, joined(all)));
   }
   if (auto misplaced = misplaced_option(name, options)) return *misplaced;
   if (holds_elements(name)) return make_container(name, options);
@@ -240,15 +263,14 @@ Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) 
     return fits(Shape::optional_integer, initial)
                ? AnyModel(make_atomic_commit(initial.is_null() ? 1 : initial.as_integer()))
                : wrong("the number of participants");
-  if (name == bank || name == bank_total) {
-    if (initial.is_null() || fits(Shape::balances, initial))
-      return AnyModel(name == bank ? make_bank(initial) : make_bank_total(initial));
-    return wrong(to_string(Shape::balances));
+  if (name.starts_with(bank)) {
+    if (!initial.is_null() && !is_money(initial) && !fits(Shape::balances, initial))
+      return wrong("a map from accounts to balances, or their total");
+    const Overdraft overdraft = name == bank || name == bank_total ? Overdraft::forbidden : Overdraft::allowed;
+    return AnyModel(name.starts_with(bank_total) ? make_bank_total(initial, overdraft) : make_bank(initial, overdraft));
   }
-  if (name == multi_register) {
-    if (initial.is_null() || initial.is_map()) return AnyModel(make_multi_register(initial));
-    return wrong("a map of keys");
-  }
+  if (name == multi_register)
+    return initial.is_list() ? wrong("a map of keys, or one value for all") : AnyModel(make_multi_register(initial));
   if (name == Lease::name) return initial.is_null() ? AnyModel(Lease{}) : wrong("nil: a key begins without a lease");
   FL_ASSERT(name == FencedMutex::name || name == Fencing::name);
   if (!initial.is_null() && !initial.is_integer()) return wrong("an integer, the last token");
@@ -267,9 +289,9 @@ Error unknown_function(std::string_view model, std::string_view f, std::string_v
       elsewhere.empty()
           ? fmt::format("no model knows {}; models: {}", escape_controls(f), joined(names))
           : fmt::format("{} is known to {}: choose it with --model", escape_controls(f), joined(elsewhere));
-  return Error::bad_input(
-      fmt::format("{}: model {} does not know {}; it knows {}", place, model, escape_controls(f), joined(known)),
-      std::move(remedy));
+  return Error::bad_input(fmt::format("{}{}model {} does not know {}; it knows {}", place, place.empty() ? "" : ": ",
+                                      model, escape_controls(f), joined(known)),
+                          std::move(remedy));
 }
 
 }  // namespace faultline

@@ -78,28 +78,30 @@ Value without_nil_reads(const Value& answered) {
 namespace {
 
 struct MultiRegister {
-  using State = std::map<std::string, Value>;  // without nil
+  using State = std::map<std::string, Value>;  // without the keys that hold the default
 
   Value initial;
 
   static std::span<const FunctionSpec> functions() { return multi_register_functions; }
   [[nodiscard]] State init() const {
     State state;
-    if (initial.is_null()) return state;
+    if (!initial.is_map()) return state;
     const auto first = micro_operations(initial, true);
     for (const MicroOperation& one : *first) set(state, one);
     return state;
   }
-  static void set(State& state, const MicroOperation& one) {
-    if (one.value.is_null()) {
+  // An initial value that is no map is that of every key.
+  [[nodiscard]] Value by_default() const { return initial.is_map() ? Value() : initial; }
+  void set(State& state, const MicroOperation& one) const {
+    if (one.value == by_default()) {
       state.erase(one.key);
     } else {
       state[one.key] = one.value;
     }
   }
-  static Value get(const State& state, const std::string& key) {
+  [[nodiscard]] Value get(const State& state, const std::string& key) const {
     const auto found = state.find(key);
-    return found == state.end() ? Value() : found->second;
+    return found == state.end() ? by_default() : found->second;
   }
   // What a call does, with what it read if that is known.
   static std::vector<MicroOperation> parts(const Call& call) {

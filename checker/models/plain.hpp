@@ -95,8 +95,9 @@ PlainModel plain(std::string_view name, M model) {
 
 // The kinds that are judged as plain models only; each REQUIRES an initial value that make_model has found to fit.
 PlainModel make_store(const Value& initial);  // kv of any values, with everything a kv can do
-PlainModel make_bank(const Value& initial);
-PlainModel make_bank_total(const Value& initial);
+enum class Overdraft : std::uint8_t { forbidden, allowed };
+PlainModel make_bank(const Value& initial, Overdraft overdraft = Overdraft::forbidden);
+PlainModel make_bank_total(const Value& initial, Overdraft overdraft = Overdraft::forbidden);
 PlainModel make_consensus();
 PlainModel make_atomic_commit(std::int64_t participants);
 PlainModel make_multi_register(const Value& initial);

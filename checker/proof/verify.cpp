@@ -17,8 +17,8 @@
 #include "digest.hpp"
 #include "duties.hpp"
 #include "judged_model.hpp"
-#include "quick_replay.hpp"
 #include "txn/verifier/verify.hpp"
+#include "weak/updates.hpp"
 #include "weak/weak.hpp"
 
 namespace faultline {
@@ -394,13 +394,8 @@ Result<Verification> verify(const History& history, const Certificate& certifica
     result.reason = "the verdict is unknown: there is nothing to verify";
     return result;
   }
-  if (certificate.isolation && has_weaker_levels(certificate.model)) {
-    const CheckOptions meaning{.initial = certificate.initial,
-                               .failed_cas = certificate.failed_cas,
-                               .nil_read = certificate.nil_read,
-                               .returns = certificate.returns};
-    return weak::verify(history, certificate.model, meaning, *certificate.isolation, certificate.kind, options);
-  }
+  if (certificate.isolation && (has_weaker_levels(certificate.model) || weak::has_updates(certificate.model)))
+    return weak::verify_stored(history, certificate, options);
   if (certificate.isolation && certificate.model == transactions_model)
     return txn::verifier::verify(history, *certificate.isolation, certificate.kind, certificate.initial, /*all=*/true,
                                  options);
@@ -431,12 +426,6 @@ Result<Verification> verify(const History& history, const Verdict& verdict, cons
   const auto model = judged_model(claim, history);
   if (!model) return model.error();
   if (verdict.kind == VerdictKind::invalid) return Verifier(history, claim, options, model.value()).run();
-  const Duties duties(history, claim, model.value().functions);
-  if (replays_quickly(history, verdict.model, reached_with, verdict.by_key, duties, options.stop)) {
-    return Verification{.outcome = Verification::Outcome::confirmed,
-                        .kind = VerdictKind::valid,
-                        .reason = "a legal order of every key was replayed"};
-  }
   return Verifier(history, claim, options, model.value()).run(verdict.by_key);
 }
 

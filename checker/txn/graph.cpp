@@ -65,10 +65,13 @@ void Graph::arcs_into(Id node, Visit visit) const {
     const Id node = stack.back();
     if (positions_[node] == none) {
       positions_[node] = being_placed;
-      arcs_into(node, [&](const Arc& arc) {
+      const auto follow = [&](const Arc& arc) {
         if (positions_[arc.from] == being_placed) on_cycle = arc.from;
         if (positions_[arc.from] == none) stack.push_back(arc.from);
-      });
+      };
+      arcs_into(node, follow);
+      for (Id a = first_added_.empty() ? none : first_added_[node]; a != none; a = added_[a].next)
+        follow(added_[a].arc);
       continue;
     }
     stack.pop_back();
@@ -154,6 +157,16 @@ Arcs Graph::add(const Arc& arc, bool is_certain) {
   return {};
 }
 
+Arcs Graph::add_all(const Arcs& arcs) {
+  first_added_.resize(positions_.size(), none);
+  for (const Arc& arc : arcs)
+    added_.push_back({arc, std::exchange(first_added_[arc.to], static_cast<Id>(added_.size())), true});
+  std::ranges::fill(positions_, none);
+  order_.clear();
+  moved_.clear();
+  return sort();
+}
+
 void Graph::remove(Id node, Id cause) {
   if (first_added_.empty()) return;
   for (Id* link = &first_added_[node]; *link != none;) {
@@ -186,7 +199,7 @@ Cycle Graph::dependencies(const Arcs& arcs, const std::function<void(const Arc&,
       const bool is_listed = key.is_list && (write.before != none || level_.rule == Level::uncommitted);
       if (is_listed && (arc.kind == ww || arc.kind == rw)) edge.witnesses = {key.longest_reader};
     }
-    if (arc.kind == known) fill_known(arc, edge);
+    if (arc.kind == known && fill_known) fill_known(arc, edge);
     // One edge will do for a client's order, and for versions that follow each other.
     Dependency* last = cycle.empty() ? nullptr : &cycle.back();
     const bool is_later = last != nullptr && edge.kind == ww && edge.key == last->key && arc.cause == none &&

@@ -20,6 +20,7 @@ class Budget {
     if (before >> 18 != left_ >> 18 && stop_()) left_ = 0;
   }
   [[nodiscard]] bool is_spent() const { return left_ == 0; }
+  [[nodiscard]] std::uint64_t left() const { return left_; }
 
  private:
   std::uint64_t left_;
@@ -53,6 +54,8 @@ class Graph {
   Arcs sort();
   // The cycle that it would close, with few arcs that are not certain; else it is added.
   Arcs add(const Arc& arc, bool is_certain = true);
+  // Adds many arcs in linear time, by sorting again. After a cycle, the graph has no order any more.
+  Arcs add_all(const Arcs& arcs);
   void remove(Id node, Id cause);
   // The nodes that were pulled forward since the last time.
   std::vector<Id> take_moved() { return std::exchange(moved_, {}); }

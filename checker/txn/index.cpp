@@ -54,7 +54,7 @@ class Indexer {
   std::string shown(Token token) const { return clip(reader_.value_of(token).to_string(), 60); }
 
   void refuse(Id txn, const std::string& problem, std::string remedy) {
-    if (!error_) error_ = Error::bad_input(reader_.place(txn) + ": " + problem, std::move(remedy));
+    if (!error_) error_ = reader_.error_at(txn, problem, std::move(remedy));
   }
 
   void found(std::string_view anomaly, Id key, std::initializer_list<Id> transactions,
@@ -99,6 +99,10 @@ class Indexer {
     for (std::string_view steps = reader_.steps(txn); !steps.empty();) {
       const Step step = take_step(steps);
       if (step.kind == Step::read && !is_ok) continue;
+      if (reader_.lost_initial(step)) {
+        found("unwritten-read", key_of({.key = step.key}, txn), {txn});
+        continue;
+      }
       const Id key = key_of(step, txn);
       Notes& notes = notes_[key];
       const Id own = notes.last_writer == txn ? notes.last_write : none;
@@ -178,6 +182,7 @@ class Indexer {
     }
   }
 
+  bool has_lists() const { return std::ranges::any_of(index_.keys, &Index::Key::is_list); }
   bool has_failed(Id write) const { return reader_.outcome(index_.writer(write)) == Outcome::fail; }
   std::span<Id> writes_to(Id key) {
     return {sorted_.data() + notes_[key].first_sorted, sorted_.data() + notes_[key + 1].first_sorted};
@@ -203,7 +208,7 @@ class Indexer {
       return refuse(index_.writer(twice[1]),
                     fmt::format("{} is written to the key {} twice, also at {}", shown(values_[*twice]),
                                 shown(index_.keys[key].token), reader_.place(index_.writer(*twice))),
-                    std::string(write_each_value_once));
+                    has_lists() ? "write each value to a key once" : std::string(write_each_value_once));
     }
   }
 

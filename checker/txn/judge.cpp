@@ -22,6 +22,11 @@ std::string_view name_for_knowledge(const Level& level) {
 
 // Adya's name for the cycles, and the weakest level that they are known to refute.
 LevelProof classified(Cycles cycles, const Level& tried) {
+  if (const Dependency& edge = cycles[0][0]; edge.kind == Dependency::known && edge.from == edge.to) {
+    // A client read a write of its own before it made it.
+    return {std::string(tried.name),
+            Refutation{std::string(name_for_knowledge(tried)), edge.key, {edge.witnesses.front(), edge.to}}};
+  }
   std::array<std::size_t, 6> most{};  // of each kind, in one cycle
   bool has_adjacent_rw = false, rests_on_isolation = cycles.size() > 1;
   for (const Cycle& cycle : cycles) {
@@ -103,10 +108,10 @@ std::optional<LevelProof> decide(const Index& index, const Level& level, const s
   return budget.is_spent() ? std::nullopt : std::optional(graph.proof());
 }
 
-bool breaks(const History& history, const Level& level, const Value& initial) {
+bool breaks(const History& history, const Level& level, const Value& initial, const std::function<bool()>& stop) {
   const auto reader = StepReader::of(history, initial);
   const auto index = reader ? make_index(reader.value()) : reader.error();
-  const auto proof = index ? decide(index.value(), level, [] { return false; }) : std::nullopt;
+  const auto proof = index ? decide(index.value(), level, stop) : std::nullopt;
   return proof && proof->refutation;
 }
 

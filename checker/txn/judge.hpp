@@ -16,6 +16,8 @@ Result<Verdict> judge(const History& history, const CheckOptions& options);
 // One level alone. Nothing: undecided. A refutation may be of a weaker level.
 std::optional<LevelProof> decide(const Index& index, const Level& level, const std::function<bool()>& stop);
 // Whether it is proved that the history breaks the level.
-bool breaks(const History& history, const Level& level, const Value& initial);
+bool breaks(
+    const History& history, const Level& level, const Value& initial,
+    const std::function<bool()>& stop = [] { return false; });
 
 }  // namespace faultline::txn

@@ -36,7 +36,17 @@ std::span<const Level> levels() {
 }
 
 const Level* find_level(std::string_view name) {
+  // Adya's and Elle's names for the same levels.
+  constexpr std::pair<std::string_view, std::string_view> aliases[] = {
+      {"PL-1", "read-uncommitted"},    {"PL-2", "read-committed"},
+      {"PL-2.99", "repeatable-read"},  {"PL-3", "serializable"},
+      {"PL-SI", "snapshot-isolation"}, {"PL-SS", "strict-serializable"},
+      {"1SR", "serializable"},         {"strict-1SR", "strict-serializable"},
+      {"causal-cerone", "causal"}};
   std::string own(name);
+  for (const auto& [alias, level] : aliases) {
+    if (alias == name) own = level;
+  }
   if (own.starts_with("strong-")) own = own.starts_with("strong-session-") ? own.substr(7) : "strict" + own.substr(6);
   for (const Level& level : levels()) {
     if (level.name == own) return &level;

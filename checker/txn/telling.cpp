@@ -39,7 +39,7 @@ class Teller {
         wrong_.cycles.empty() ? direct_sentence(token(wrong_.key)) : cycle_sentence(wrong_.cycles.front());
     cited_.insert(introduced_.begin(), introduced_.end());
     anomaly_.doubt = "it was not shrunk";
-    if (options.explain) shrink(options.initial);
+    if (options.explain) shrink(options);
     anomaly_.core.assign(cited_.begin(), cited_.end());
     if (!cited_.contains(anomaly_.culprit)) anomaly_.culprit = anomaly_.contradicted = none;
     return std::move(anomaly_);
@@ -50,25 +50,34 @@ class Teller {
 
   Token token(const Value& key) const { return *reader_.find(key); }
 
+  // Of the cited keys that it has not seen yet.
   void find_writers() {
-    std::vector<bool> is_cited;
-    for (const Index::Key& key : index_.keys) is_cited.push_back(keys_.contains(key.token));
+    std::vector<bool> is_new;
+    for (const Index::Key& key : index_.keys)
+      is_new.push_back(keys_.contains(key.token) && !keys_with_writers_.contains(key.token));
+    Id scanned = none;
     for (const Index::Write& write : index_.writes) {
-      if (write.txn == none || !is_cited[write.key]) continue;
-      const Token key = index_.keys[write.key].token;
-      for (const Step& step : steps(write.txn, key, false)) {
-        if (reader_.outcome(write.txn) != Outcome::fail || !writers_.contains({key, step.value}))
-          writers_[{key, step.value}] = write.txn;
+      if (write.txn == none || !is_new[write.key] || std::exchange(scanned, write.txn) == write.txn) continue;
+      for (const Step& step : steps_in(reader_.steps(write.txn))) {
+        if (step.kind == Step::read || !keys_.contains(step.key) || keys_with_writers_.contains(step.key)) continue;
+        if (reader_.outcome(write.txn) != Outcome::fail || !writers_.contains({step.key, step.value}))
+          writers_[{step.key, step.value}] = write.txn;
       }
     }
+    keys_with_writers_ = keys_;
   }
 
   // --- words ---
 
-  std::vector<Step> steps(Id txn, Token key, bool reads) const {
-    std::vector<Step> all = steps_in(reader_.steps(txn));
-    std::erase_if(all, [&](const Step& step) { return step.key != key || (step.kind == Step::read) != reads; });
-    return all;
+  // Each transaction is taken apart once.
+  const std::vector<Step>& steps(Id txn, Token key, bool reads) const {
+    const auto [its, is_new] = steps_.try_emplace(txn);
+    for (const Step& step : is_new ? steps_in(reader_.steps(txn)) : std::vector<Step>()) {
+      auto& alike = its->second[{step.key, step.kind == Step::read}];
+      if (step.kind != Step::read) write_places_.try_emplace({txn, step.key, step.value}, alike.size());
+      alike.push_back(step);
+    }
+    return its->second[{key, reads}];
   }
   std::vector<Token> seen_by(const Step& read) const {
     return read.form == Step::one && !reader_.saw_beginning(read) ? std::vector{read.value}
@@ -88,7 +97,7 @@ class Teller {
   std::string text_of(const Step& read) const {
     if (read.form != Step::list)
       return key_text(read.key) + (read.form == Step::one ? " = " + shown(read.value) : " as empty");
-    const std::vector<Token> all = elements_in(read.elements);
+    const std::vector<Token> all = reader_.recorded_elements(read);
     std::vector<std::string> words(all.size() > 3 ? 1 : 0, "…");
     for (std::size_t i = all.size() > 3 ? all.size() - 2 : 0; i < all.size(); ++i) words.push_back(shown(all[i]));
     return fmt::format("{} = [{}]", key_text(read.key), fmt::join(words, " "));
@@ -96,7 +105,7 @@ class Teller {
 
   // The read in which it saw the key as the writer had left it.
   std::string read_text(Id txn, const Value& key, Id writer) const {
-    const std::vector<Step> reads = steps(txn, token(key), true);
+    const std::vector<Step>& reads = steps(txn, token(key), true);
     for (const Step& read : reads) {
       const std::vector<Token> seen = seen_by(read);
       if ((seen.empty() ? none : writer_of(read.key, seen.back())) == writer) return text_of(read);
@@ -132,19 +141,16 @@ class Teller {
     const std::string& name = wrong_.anomaly;
     const Id writer = writer_of(read.key, seen[at]);
     if (name == "duplicate-elements" && is_repeated) return cited_.insert(writer == none ? txn : writer), " twice";
-    if (writer == none)
-      return name == "unwritten-read"
-                 ? ", which no transaction wrote; if the key had a value before the test, name it with --initial"
-                 : "";
+    if (writer == none) return name == "unwritten-read" ? ", which no transaction wrote" : "";
     if (name == "G1a" && reader_.outcome(writer) == Outcome::fail)
       return ", which " + introduce(writer) + " wrote, although that failed";
     if (name == "future-read" && writer == txn) return " before it wrote that itself";
     const bool ends_its_part = at + 1 == seen.size() || writer_of(read.key, seen[at + 1]) != writer;
-    const std::vector<Step> writes = steps(writer, read.key, false);
+    const std::vector<Step>& writes = steps(writer, read.key, false);
     if (name == "G1b" && writer != txn && ends_its_part && writes.back().value != seen[at])
       return fmt::format(", a state in the middle of {}, which went on to write {}", introduce(writer),
                          shown(writes.back().value));
-    const auto nth = std::ranges::find(writes, seen[at], &Step::value);
+    const auto nth = writes.begin() + static_cast<std::ptrdiff_t>(write_places_.at({writer, read.key, seen[at]}));
     const bool is_split = (nth != writes.begin() && (at == 0 || nth[-1].value != seen[at - 1])) ||
                           (nth + 1 != writes.end() && at + 1 < seen.size() && nth[1].value != seen[at + 1]);
     return name == "split-appends" && is_split
@@ -153,11 +159,17 @@ class Teller {
   }
 
   std::string fork_sentence(const std::string& who, Token key) {
+    // The second read was the longest of its time.
+    std::vector<Step> longest_reads;
+    for (const Step& read : steps(wrong_.transactions[1], key, true)) {
+      if (longest_reads.empty() || read.elements.size() > longest_reads.back().elements.size())
+        longest_reads.push_back(read);
+    }
     for (const Step& one : steps(wrong_.transactions[0], key, true)) {
-      for (const Step& other : steps(wrong_.transactions[1], key, true)) {
-        const std::vector<Token> a = seen_by(one), b = seen_by(other);
+      for (const Step& other : longest_reads) {
+        if (one.elements.starts_with(other.elements) || other.elements.starts_with(one.elements)) continue;
+        const std::vector<Token> a = reader_.recorded_elements(one), b = reader_.recorded_elements(other);
         const auto differ = std::ranges::mismatch(a, b);
-        if (differ.in1 == a.end() || differ.in2 == b.end()) continue;
         cited_.insert({writer_of(key, *differ.in1), writer_of(key, *differ.in2)});
         cited_.erase(none);
         return fmt::format("{} read {} as element {} of {}, and {} read {} there.", who, shown(*differ.in1),
@@ -171,12 +183,19 @@ class Teller {
   std::string direct_sentence(Token key) {
     const Id txn = wrong_.transactions.front();
     const std::string who = introduce(txn), &name = wrong_.anomaly;
-    const std::vector<Step> reads = steps(txn, key, true);
+    const std::vector<Step>& reads = steps(txn, key, true);
     if (name == "incompatible-order") return fork_sentence(who, key);
     if (name == "lost-update")
       return fmt::format("{} and {} both read {}, and both changed it.", who, introduce(wrong_.transactions[1]),
                          text_of(reads.front()));
+    if (name == "write-behind-read")
+      return fmt::format("{} read {}, although the same client made that {} only later, in {}.", who,
+                         read_text(txn, wrong_.key, wrong_.transactions[1]),
+                         write_text(wrong_.transactions[1], wrong_.key), introduce(wrong_.transactions[1]));
     for (const Step& read : reads) {
+      if (name == "unwritten-read" && reader_.lost_initial(read))
+        return fmt::format("{} read {} without its initial value {}, which no transaction removed.", who, key_text(key),
+                           clip(reader_.initial_of(key).to_string(), 40));
       const std::vector<Token> seen = seen_by(read);
       std::set<Token> before;
       for (std::size_t at = 0; at < seen.size(); ++at) {
@@ -202,7 +221,7 @@ class Teller {
     for (const Index::Read& read : index_.reads_of(knower)) {
       if (index_.writer(read.version) != known) continue;
       const Token key = index_.keys[index_.writes[read.version].key].token;
-      if (keys_.insert(key).second) find_writers();
+      keys_.insert(key);
       return fmt::format("T{} saw T{}'s {}", knower, known, write_text(known, reader_.value_of(key)));
     }
     return fmt::format("one client did T{} and then T{}", known, knower);
@@ -213,6 +232,7 @@ class Teller {
     Id known = edge.from;
     for (const Id witness : edge.witnesses) hops.push_back(acquaintance(std::exchange(known, witness), witness));
     hops.push_back(acquaintance(known, edge.via));
+    if (keys_.size() > keys_with_writers_.size()) find_writers();
     if (hops.size() > 4) hops = {hops.front(), "…", hops.back()};
     if (edge.via == edge.to)
       return fmt::format("{}, before the {}", fmt::join(hops, ", "), write_text(edge.to, edge.key));
@@ -292,18 +312,35 @@ class Teller {
                        is_skew   ? "Write skew: "
                        : is_fork ? "Long fork: "
                                  : "",
-                       one, other, fmt::join(reasons, "; "), cases);
+                       one, other, fmt::join(reasons, "; "), order_evidence(cycle) + cases);
+  }
+
+  // A cycle of writes alone proves nothing without a read that shows their order.
+  std::string order_evidence(const Cycle& cycle) {
+    if (std::ranges::any_of(cycle, [](const Dependency& edge) {
+          return edge.kind == Dependency::wr || edge.kind == Dependency::rw || edge.kind == Dependency::known;
+        }))
+      return {};
+    std::string text;
+    std::set<std::pair<Id, Value>> told;
+    for (const Dependency& edge : cycle) {
+      if (edge.witnesses.empty() || told.size() == 3 || !told.emplace(edge.witnesses[0], edge.key).second) continue;
+      const auto& reads = steps(edge.witnesses[0], token(edge.key), true);
+      const auto longest = std::ranges::max_element(reads, {}, &Step::count);
+      text += fmt::format(" {} read {}.", introduce(edge.witnesses[0]), text_of(*longest));
+    }
+    return text;
   }
 
   // --- shrinking ---
 
-  bool keep_if_wrong(const std::set<Id>& transactions, const Value& initial) {
+  bool keep_if_wrong(const std::set<Id>& transactions, const Value& initial, const std::function<bool()>& stop) {
     std::set<Written> hidden;
     for (const auto& [written, writer] : writers_) {
       if (!transactions.contains(writer)) hidden.insert(hidden.end(), written);
     }
     std::vector<Event> events = excerpt(reader_, transactions, keys_, hidden);
-    if (!breaks(history_of(events), *find_level(proof_.level), initial)) return false;
+    if (!breaks(history_of(events), *find_level(proof_.level), initial, stop)) return false;
     anomaly_.excerpt = std::move(events);
     cited_ = transactions;
     return true;
@@ -325,31 +362,40 @@ class Teller {
         const Index::Key& key = index_.keys[write.key];
         if (reader_.is_ok(txn) || (write.first_read == none && write.before == none)) return;
         cited_.insert(write.first_read != none ? index_.reads[write.first_read].txn : key.longest_reader);
-        if (keys_.insert(key.token).second) find_writers();
+        keys_.insert(key.token);
       });
     }
+    if (keys_.size() > keys_with_writers_.size()) find_writers();
     cited_.erase(none);
   }
 
-  void shrink(const Value& initial) {
+  void shrink(const CheckOptions& options) {
     constexpr std::size_t most_to_try = 200;
+    const auto now = [&] { return options.elapsed ? options.elapsed() : Duration(); };
+    const std::function<bool()> stop = [&, began = now()] {
+      const bool is_over = (options.cancelled && options.cancelled()) || now() >= options.time_limit ||
+                           now() - began > options.explain_limit;
+      if (is_over) anomaly_.doubt = "there was no time to shrink it";
+      return is_over;
+    };
     anomaly_.doubt = "there are too many to try without each";
-    if (cited_.size() > 10 * most_to_try) return;
+    if (cited_.size() > 10 * most_to_try || stop()) return;
     std::set<Id> needed = introduced_;
     for (const auto& cycle : anomaly_.cycles) {
       for (const ToldDependency& told : cycle)
         needed.insert({told.edge.from, told.edge.to, told.edge.kind == Dependency::known ? told.edge.via : none});
     }
-    for (std::size_t round = 0; !keep_if_wrong(cited_, initial); ++round) {
+    for (std::size_t round = 0; !keep_if_wrong(cited_, options.initial, stop); ++round) {
       const std::size_t before = cited_.size() + keys_.size();
       widen();
-      if (round == most_to_try || before == cited_.size() + keys_.size()) return;
+      if (stop() || round == most_to_try || before == cited_.size() + keys_.size()) return;
     }
     if (cited_.size() > most_to_try) return;
     for (const Id txn : std::set(cited_)) {
       std::set<Id> fewer = cited_;
       fewer.erase(txn);
-      if (!needed.contains(txn)) keep_if_wrong(fewer, initial);
+      if (stop()) return;
+      if (!needed.contains(txn)) keep_if_wrong(fewer, options.initial, stop);
     }
     anomaly_.doubt = "what the explanation names was kept";
   }
@@ -360,8 +406,10 @@ class Teller {
   const LevelProof& proof_;
   const Refutation& wrong_;
   std::set<Id> cited_, introduced_;
-  std::set<Token> keys_;
-  std::map<Written, Id> writers_;  // of these keys
+  std::set<Token> keys_, keys_with_writers_;
+  mutable std::map<Id, std::map<std::pair<Token, bool>, std::vector<Step>>> steps_;  // see steps()
+  mutable std::map<std::tuple<Id, Token, Token>, std::size_t> write_places_;         // among the writes of one to a key
+  std::map<Written, Id> writers_;                                                    // of these keys
   Anomaly anomaly_;
 };
 

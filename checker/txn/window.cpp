@@ -4,6 +4,7 @@
 #include <set>
 
 #include "judge.hpp"
+#include "models/plain.hpp"
 
 namespace faultline::txn {
 namespace {
@@ -17,14 +18,30 @@ bool is_append(const Value& step) { return step.as_list()[0].as_text() == "appen
 const Value& key_in(const Value& step) { return step.as_list()[1]; }
 const Value& value_in(const Value& step) { return step.as_list()[2]; }
 
+// An interactive transaction may list a write only in its completion.
+void add_new_writes(std::vector<Value>& steps, std::span<const Value> completed) {
+  const std::set<Value> invoked(steps.begin(), steps.end());
+  std::ranges::copy_if(completed, std::back_inserter(steps),
+                       [&](const Value& step) { return !is_read(step) && !invoked.contains(step); });
+}
+
+// How many elements the list under this key begins with.
+std::size_t initial_length(const Value& initial, const Value& key) {
+  for (const auto& [name, value] : initial.is_map() ? initial.as_map() : std::span<const Value::Entry>()) {
+    if (value.is_list() && name_of_key(name) == name_of_key(key)) return value.as_list().size();
+  }
+  return initial.is_list() ? initial.as_list().size() : 0;
+}
+
 }  // namespace
 
 std::optional<OnlineViolation> Window::feed(const Event& event) {
   const EventIndex at = next_event_++;
   if (event.process < 0 || is_over_) return std::nullopt;
   const bool has_steps = event.type == EventType::invoke || event.type == EventType::ok;
+  const bool is_list_of_steps = event.value.is_list() && std::ranges::all_of(event.value.as_list(), is_step);
   const bool fits = event.key.is_null() && running_.contains(event.process) == (event.type != EventType::invoke) &&
-                    (!has_steps || (event.value.is_list() && std::ranges::all_of(event.value.as_list(), is_step)));
+                    (!has_steps || is_list_of_steps);
   if (!fits || recent_.size() > options_.most_waiting) {
     status_.given_up = 1;
     status_.reason = fits ? "too many transactions overlap" : "an event is no transaction";
@@ -35,6 +52,7 @@ std::optional<OnlineViolation> Window::feed(const Event& event) {
   Transaction& txn = recent_[invoked];
   txn.invoked = invoked;
   if (has_steps) txn.steps.assign(event.value.as_list().begin(), event.value.as_list().end());
+  if (event.type == EventType::info && is_list_of_steps) add_new_writes(txn.steps, event.value.as_list());
   if (event.type == EventType::invoke) return std::nullopt;
   running_.erase(event.process);
   txn.completed = at;
@@ -87,8 +105,10 @@ History Window::excerpt() {
         return writer.end == EventType::ok && writer.completed < txn.invoked;
       };
       if (is_read(step) && value_in(step).is_list()) {
-        std::vector<Value> elements;
-        std::ranges::copy_if(value_in(step).as_list(), std::back_inserter(elements), is_known);
+        const auto read = value_in(step).as_list();
+        const auto preloaded = read.first(std::min(read.size(), initial_length(options_.initial, key_in(step))));
+        std::vector<Value> elements(preloaded.begin(), preloaded.end());
+        std::ranges::copy_if(read.subspan(preloaded.size()), std::back_inserter(elements), is_known);
         steps.push_back(Value::list({step.as_list()[0], key_in(step), Value::list(std::move(elements))}));
       } else if (is_known(value_in(step)) || std::ranges::any_of(by_key_[key_in(step)].writers, is_settled)) {
         steps.push_back(step);

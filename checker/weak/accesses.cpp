@@ -7,6 +7,8 @@
 
 #include <faultline/text.hpp>
 
+#include "input_error.hpp"
+
 namespace faultline::weak {
 namespace {
 
@@ -20,19 +22,28 @@ class AccessReader {
     std::map<Value, std::uint32_t> keys;
     for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
       const Operation operation = history_.operation(o);
+      if (const Value& earlier = history_.extra(operation.invoked).get("continues");
+          earlier.is_integer() && clients.contains(earlier.as_integer()))
+        clients.try_emplace(operation.process, clients.at(earlier.as_integer()));
       read_.all.push_back({.client = clients.try_emplace(operation.process, o).first->second,
                            .key = keys.try_emplace(operation.key, o).first->second,
                            .is_ok = operation.is_ok()});
-      if (operation.is_open()) clients.erase(operation.process);
       if (operation.outcome == Outcome::fail || add(o, operation)) continue;
-      return Error::bad_input(
-          fmt::format("line {}: levels below linearizability cannot judge {} {}", history_.line(operation.invoked),
-                      escape_controls(clip(operation.f, 40)), clip(operation.input.to_string(), 60)),
+      return input_error(
+          history_, operation.invoked,
+          fmt::format("levels below linearizability cannot judge {} {}", escape_controls(clip(operation.f, 40)),
+                      clip(operation.input.to_string(), 60)),
           "they know read, get, write, put, delete, append TEXT and cas [from to]; record a refusal as fail");
     }
     for (const auto& [name, key] : keys) written(version(key, options_.initial), none);
+    for (const auto& [place, id] : versions_) {
+      if (!appends_.empty() && place.second.is_string() && !read_.writers[id].empty())
+        bases_[{place.first, place.second.as_text()}] = id;
+    }
     for (const auto& [place, id] : appends_.empty() ? Versions() : versions_) {
-      if (read_versions_.contains(id) && place.second.is_string()) divide(place.first, place.second.as_text());
+      if (!readers_.contains(id) || !place.second.is_string()) continue;
+      options_.consistency == "eventual" ? compose(place.first, place.second.as_text())
+                                         : divide(place.first, place.second.as_text(), readers_.at(id));
     }
     for (auto& writers : read_.writers) std::ranges::sort(writers);
     return std::move(read_);
@@ -72,7 +83,7 @@ class AccessReader {
     } else {
       return f == "append" && is_kv_ && argument.is_string() && (add_append(o, argument.as_text()), true);
     }
-    if (is_kv_) read_versions_.insert(access.reads);
+    if (is_kv_) readers_.try_emplace(access.reads, o);
     return true;
   }
 
@@ -85,18 +96,38 @@ class AccessReader {
     written(static_cast<std::uint32_t>(read_.writers.size() - 1), o);
   }
 
+  // The appends that a text may end with, each with its length.
+  std::vector<std::pair<OperationIndex, std::size_t>> ends_of(std::uint32_t key, std::string_view text) const {
+    std::vector<std::pair<OperationIndex, std::size_t>> ends;
+    for (auto length = lengths_.begin(); length != lengths_.upper_bound(text.size()); ++length) {
+      if (const auto found = appends_.find({key, std::string(text.substr(text.size() - *length))});
+          found != appends_.end())
+        ends.emplace_back(found->second, *length);
+    }
+    return ends;
+  }
+
+  // A text that holds an append twice, or anything that nobody wrote, gets no composition.
+  void compose(std::uint32_t key, std::string_view whole) {
+    std::set<OperationIndex> used;
+    for (std::string_view text = whole;;) {
+      const auto ends = ends_of(key, text);
+      const auto base = bases_.find({key, text});
+      read_.is_ambiguous |= ends.size() > (base == bases_.end() ? 1U : 0U);
+      if (base != bases_.end()) read_.compositions[version(key, whole)] = {base->second, {used.begin(), used.end()}};
+      if (base != bases_.end() || ends.empty() || !used.insert(ends[0].first).second) return;
+      text.remove_suffix(ends[0].second);
+    }
+  }
+
   // From its end. An append that was seen after another text does not count again, so nobody has written this one.
-  void divide(std::uint32_t key, std::string_view text) {
+  void divide(std::uint32_t key, std::string_view text, OperationIndex reader) {
     for (std::uint32_t whole = version(key, text); divided_.insert(whole).second;) {
-      std::vector<std::pair<OperationIndex, std::size_t>> ends;
-      for (auto length = lengths_.begin(); length != lengths_.upper_bound(text.size()); ++length) {
-        if (const auto found = appends_.find({key, std::string(text.substr(text.size() - *length))});
-            found != appends_.end())
-          ends.emplace_back(found->second, *length);
-      }
+      const auto ends = ends_of(key, text);
       read_.is_ambiguous |= ends.size() > (read_.writers[whole].empty() ? 1U : 0U);
       if (ends.empty() || read_.all[ends[0].first].reads != none) return;
       written(whole, ends[0].first);
+      read_.all[ends[0].first].shown_by = reader;
       text.remove_suffix(ends[0].second);
       whole = read_.all[ends[0].first].reads = version(key, text);
     }
@@ -109,7 +140,9 @@ class AccessReader {
   Versions versions_;
   std::map<std::pair<std::uint32_t, std::string>, OperationIndex> appends_;
   std::set<std::size_t> lengths_;
-  std::set<std::uint32_t> read_versions_, divided_;
+  std::map<std::uint32_t, OperationIndex> readers_;  // by version: the first
+  std::set<std::uint32_t> divided_;
+  std::map<std::pair<std::uint32_t, std::string_view>, std::uint32_t> bases_;  // the texts that were put
 };
 
 }  // namespace
@@ -124,6 +157,22 @@ std::optional<OperationIndex> Accesses::source(OperationIndex read, const Source
   if (all[read].reads == none) return std::nullopt;
   if (candidates(read).size() == 1) return candidates(read)[0];
   return chosen.contains(read) ? std::optional(chosen.at(read)) : std::nullopt;
+}
+
+Accesses::Composition Accesses::composition(OperationIndex read) const {
+  const auto found = compositions.find(all[read].reads);
+  return found != compositions.end() ? found->second : Composition{.base = all[read].reads};
+}
+
+Accesses Accesses::with_sessions_cut() const {
+  Accesses cut = *this;
+  std::map<Process, std::uint32_t> clients;
+  for (OperationIndex o = 0; o < all.size(); ++o) {
+    const Process process = history->process(history->invoked(o));
+    cut.all[o].client = clients.try_emplace(process, o).first->second;
+    if (!all[o].is_ok && history->outcome(o) != Outcome::fail) clients.erase(process);
+  }
+  return cut;
 }
 
 EventIndex Accesses::quiet_since() const {
@@ -156,6 +205,37 @@ bool Accesses::had_time(OperationIndex read, EventIndex quiet) const {
   return began == no_time || began - std::chrono::seconds(1) >= history->time(quiet);
 }
 
+namespace {
+
+// Where an operation stands in the translation's sessions.
+struct SessionPlace {
+  Process process = 0;
+  OperationIndex after = none;  // of an indeterminate operation with a process of its own: its session's last one
+  bool is_awaited = false;      // it is the `after` of another
+};
+
+std::vector<SessionPlace> session_places(const Accesses& accesses, bool by_key, const std::vector<bool>& happened) {
+  std::map<std::uint32_t, OperationIndex> last_of_client;
+  for (OperationIndex o = 0; o < accesses.all.size(); ++o) last_of_client[accesses.all[o].client] = o;
+  std::map<std::pair<std::uint32_t, std::uint32_t>, std::pair<Process, OperationIndex>> sessions;  // with the last ok
+  std::vector<SessionPlace> places(accesses.all.size());
+  Process next = 0;
+  for (OperationIndex o = 0; o < accesses.all.size(); ++o) {
+    const Accesses::Access& access = accesses.all[o];
+    const auto [found, is_new] = sessions.try_emplace({access.client, by_key ? access.key : 0}, next, none);
+    next += is_new ? 1 : 0;
+    auto& [process, last_ok] = found->second;
+    places[o].process = process;
+    if (access.is_ok) last_ok = o;
+    if (access.is_ok || !happened[o] || last_of_client[access.client] == o) continue;
+    places[o] = {.process = next++, .after = last_ok};
+    if (last_ok != none) places[last_ok].is_awaited = true;
+  }
+  return places;
+}
+
+}  // namespace
+
 Translation translate(const Accesses& accesses, std::string_view level, const Sources& chosen) {
   // The four guarantees of a session are causality for each key by itself.
   Translation made{.level = find_level(level == "sequential" ? "session-serializable" : "causal")};
@@ -166,24 +246,22 @@ Translation translate(const Accesses& accesses, std::string_view level, const So
          o = accesses.source(o, chosen).value_or(none))
       happened[o] = true;
   }
-  std::map<std::pair<std::uint32_t, std::uint32_t>, Process> sessions;
+  const std::vector<SessionPlace> places = session_places(accesses, level == "session", happened);
   for (OperationIndex o = 0; o < count; ++o) {
     const Accesses::Access& access = accesses.all[o];
     std::vector<Value> steps;
-    const auto add = [&](const char* kind, OperationIndex value) {
-      steps.push_back(
-          Value::list({kind, std::int64_t{access.key}, value == none ? Value() : Value(std::int64_t{value})}));
+    const auto add = [&](const char* kind, std::int64_t key, OperationIndex value) {
+      steps.push_back(Value::list({kind, key, value == none ? Value() : Value(std::int64_t{value})}));
     };
     if (happened[o] && access.reads != none) {
       const auto source = accesses.candidates(o).empty() ? count : accesses.source(o, chosen);
-      source ? add("r", *source) : made.undecided.push_back(o);
+      source ? add("r", access.key, *source) : made.undecided.push_back(o);
     }
-    if (access.writes != none) add("w", o);
-    Event event{
-        .process =
-            sessions.try_emplace({access.client, level == "session" ? access.key : 0}, sessions.size()).first->second,
-        .f = "txn",
-        .value = Value::list(std::move(steps))};
+    if (access.writes != none) add("w", access.key, o);
+    // A key that nothing else uses carries the order from a session to its indeterminate operation.
+    if (places[o].after != none) add("r", std::int64_t{count} + places[o].after, places[o].after);
+    if (places[o].is_awaited) add("w", std::int64_t{count} + o, o);
+    Event event{.process = places[o].process, .f = "txn", .value = Value::list(std::move(steps))};
     FL_ASSERT(made.history.append(event).ok());
     event.type = happened[o] ? EventType::ok : EventType::fail;
     FL_ASSERT(made.history.append(std::move(event)).ok());

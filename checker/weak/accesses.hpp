@@ -15,22 +15,33 @@ using Sources = std::map<OperationIndex, OperationIndex>;
 
 struct Accesses {
   struct Access {
-    std::uint32_t client = 0, key = 0;          // a client that goes on after an unknown outcome counts as a new one
+    std::uint32_t client = 0, key = 0;
     std::uint32_t reads = none, writes = none;  // versions; of what failed, neither
     bool is_ok = false;
+    OperationIndex shown_by = none;  // of an append: the read from whose text `reads` was taken
+  };
+  // A text as a value that was put, or the beginning, followed by appends.
+  struct Composition {
+    std::uint32_t base = none;            // a version
+    std::vector<OperationIndex> appends;  // ascending
   };
 
   const History* history = nullptr;
   std::vector<Access> all;                           // by operation
   std::vector<std::vector<OperationIndex>> writers;  // by version, ascending; `none` last
   bool is_ambiguous = false;                         // a text can be divided into appends in several ways
+  // By version that was read, at the level `eventual`. Replicas may apply appends in any order there, so none reads.
+  std::map<std::uint32_t, Composition> compositions = {};
 
-  // Bad input: functions or options that these levels do not know.
+  // For the level options.consistency. Bad input: functions or options that these levels do not know.
   static Result<Accesses> of(const History& history, std::string_view model, const CheckOptions& options);
 
   [[nodiscard]] const std::vector<OperationIndex>& candidates(OperationIndex read) const {
     return writers[all[read].reads];
   }
+  [[nodiscard]] Composition composition(OperationIndex read) const;
+  // The same history with a new client after each indeterminate operation, as older certificates assume.
+  [[nodiscard]] Accesses with_sessions_cut() const;
   [[nodiscard]] std::optional<OperationIndex> source(OperationIndex read, const Sources& chosen) const;
   // When it ended; `none`, the latest of all, if its outcome is unknown.
   [[nodiscard]] EventIndex end(OperationIndex o) const { return all[o].is_ok ? history->completed(o) : none; }
@@ -43,6 +54,7 @@ struct Accesses {
 };
 
 // One transaction for each operation, in which every write has a value of its own. What has an unknown outcome and is nobody's source fails.
+// An indeterminate operation follows the earlier ones of its session; the later ones need not follow it.
 struct Translation {
   History history;
   const Level* level = nullptr;           // of transactions, that says the same

@@ -111,29 +111,47 @@ Proofs decide_regular(const Accesses& accesses) {
   return {proof};
 }
 
+// An acknowledged update that no order of the updates lets this read miss; none if there is no such update. Only a read
+// that begins with the initial value has one, because a write replaces whatever is ordered before it.
+OperationIndex missed_update(const Accesses& accesses, OperationIndex read,
+                             const std::vector<OperationIndex>& updates) {
+  const Accesses::Composition parts = accesses.composition(read);
+  if (accesses.writers[parts.base][0] != none) return none;
+  const auto missed =
+      std::ranges::find_if(updates, [&](OperationIndex o) { return !std::ranges::binary_search(parts.appends, o); });
+  return missed == updates.end() ? none : *missed;
+}
+
 Proofs decide_eventual(const Accesses& accesses) {
+  std::map<std::uint32_t, std::vector<OperationIndex>> updates;  // the acknowledged ones, by key
   for (OperationIndex o = 0; o < accesses.all.size(); ++o) {
-    if (accesses.all[o].is_ok && accesses.all[o].reads != none && accesses.candidates(o).empty())
+    const Accesses::Access& access = accesses.all[o];
+    if (access.is_ok && access.writes != none) updates[access.key].push_back(o);
+    if (access.is_ok && access.reads != none && accesses.candidates(o).empty() &&
+        !accesses.compositions.contains(access.reads))
       return refuted("eventual", "unwritten-read", {o});
   }
   const EventIndex quiet = accesses.quiet_since();
+  const auto is_indeterminate = [&](OperationIndex w) { return w != none && !accesses.all[w].is_ok; };
   bool is_compared = false, is_in_doubt = false;
   for (auto [key, reads] : accesses.last_reads()) {
     std::ranges::sort(reads);
     is_compared |= reads.size() > 1;
+    OperationIndex first = none;  // of the reads that are compared
     for (const OperationIndex read : reads) {
-      is_in_doubt |= accesses.all[read].reads != accesses.all[reads[0]].reads || accesses.candidates(read)[0] == none;
-    }
-    // A write with an unknown outcome may take effect between two reads.
-    std::erase_if(reads, [&](OperationIndex read) {
-      return !accesses.had_time(read, quiet) || std::ranges::any_of(accesses.candidates(read), [&](OperationIndex w) {
-        return w != none && !accesses.all[w].is_ok;
-      });
-    });
-    for (const OperationIndex read : reads) {
-      if (accesses.all[read].reads != accesses.all[reads[0]].reads)
-        return refuted("eventual", "divergence", {read, reads[0]});
-      if (accesses.candidates(read)[0] == none) return refuted("eventual", "lost-write", {read});
+      const OperationIndex missed = missed_update(accesses, read, updates[key]);
+      is_in_doubt |= accesses.all[read].reads != accesses.all[reads[0]].reads || missed != none;
+      if (!accesses.had_time(read, quiet)) continue;
+      // A write with an unknown outcome may take effect between two reads.
+      const Accesses::Composition parts = accesses.composition(read);
+      if (std::ranges::none_of(accesses.writers[parts.base], is_indeterminate) &&
+          std::ranges::none_of(parts.appends, is_indeterminate)) {
+        if (first == none) first = read;
+        if (accesses.all[read].reads != accesses.all[first].reads)
+          return refuted("eventual", "divergence", {read, first});
+      }
+      if (missed != none)
+        return refuted("eventual", "lost-write", parts.appends.empty() ? std::vector{read} : std::vector{read, missed});
     }
   }
   return is_compared && !is_in_doubt ? Proofs{{"eventual"}} : Proofs();

@@ -1,10 +1,11 @@
-// The verifier of the weaker levels. With their checker it shares accesses.hpp, and nothing else.
+// The verifier of the weaker levels. With their checker it shares accesses.hpp and updates.hpp, and nothing else.
 #include <algorithm>
 #include <set>
 
 #include <faultline/consistency.hpp>
 
 #include "txn/verifier/verify.hpp"
+#include "updates.hpp"
 #include "weak.hpp"
 
 namespace faultline::weak {
@@ -63,7 +64,15 @@ bool shows_regular(const Accesses& accesses, const LevelProof& proof) {
   };
   if (proof.refutation) {
     const OperationIndex read = proof.refutation->transactions[0];
-    return std::ranges::none_of(accesses.candidates(read), [&](OperationIndex write) { return may_see(read, write); });
+    const auto& writes = accesses.candidates(read);
+    const auto had_begun = [&](OperationIndex write) {
+      return write == none || history.invoked(write) < accesses.end(read);
+    };
+    const std::string_view name = writes.empty()                           ? "unwritten-read"
+                                  : std::ranges::any_of(writes, had_begun) ? "stale-read"
+                                                                           : "future-read";
+    return proof.refutation->anomaly == name &&
+           std::ranges::none_of(writes, [&](OperationIndex write) { return may_see(read, write); });
   }
   const Sources sources(proof.sources.begin(), proof.sources.end());
   for (OperationIndex o = 0; o < accesses.all.size(); ++o) {
@@ -73,29 +82,46 @@ bool shows_regular(const Accesses& accesses, const LevelProof& proof) {
   return true;
 }
 
+// Whether the read shows the initial value under its appends, and yet not every acknowledged update of its key.
+bool lacks_an_update(const Accesses& accesses, OperationIndex read,
+                     const std::map<std::uint32_t, std::size_t>& updates) {
+  const Accesses::Composition parts = accesses.composition(read);
+  const auto shown = std::ranges::count_if(parts.appends, [&](OperationIndex o) { return accesses.all[o].is_ok; });
+  return accesses.writers[parts.base] == std::vector{none} && std::cmp_less(shown, updates.at(accesses.all[read].key));
+}
+
 bool shows_eventual(const Accesses& accesses, const LevelProof& proof) {
   auto last = accesses.last_reads();
+  std::map<std::uint32_t, std::size_t> updates;  // how many were acknowledged, by key
+  for (const auto& one : accesses.all) updates[one.key] += one.is_ok && one.writes != none ? 1 : 0;
   const auto differ = [&](OperationIndex a, OperationIndex b) {
-    return accesses.all[a].reads != accesses.all[b].reads || accesses.candidates(a)[0] == none;
+    return accesses.all[a].reads != accesses.all[b].reads;
+  };
+  const auto lacks = [&](OperationIndex read) { return lacks_an_update(accesses, read, updates); };
+  const auto is_unwritten = [&](const Accesses::Access& one) {
+    return one.is_ok && one.reads != none && accesses.writers[one.reads].empty() &&
+           !accesses.compositions.contains(one.reads);
   };
   if (proof.refutation) {
-    const auto& cited = proof.refutation->transactions;
+    const auto& [name, key, cited, cycles] = *proof.refutation;
+    const auto& its_last = last[accesses.all[cited[0]].key];
     const auto is_final = [&](OperationIndex read) {
-      return std::ranges::count(last[accesses.all[cited[0]].key], read) > 0 &&
-             accesses.had_time(read, accesses.quiet_since()) &&
-             std::ranges::all_of(accesses.candidates(read),
-                                 [&](OperationIndex w) { return w == none || accesses.all[w].is_ok; });
+      return std::ranges::count(its_last, read) > 0 && accesses.had_time(read, accesses.quiet_since());
     };
-    return accesses.candidates(cited[0]).empty() ||
-           (is_final(cited[0]) && is_final(cited.back()) && differ(cited[0], cited.back()));
+    const auto is_certain = [&](OperationIndex read) {
+      const auto is_ok = [&](OperationIndex w) { return w == none || accesses.all[w].is_ok; };
+      const Accesses::Composition parts = accesses.composition(read);
+      return is_final(read) && std::ranges::all_of(accesses.writers[parts.base], is_ok) &&
+             std::ranges::all_of(parts.appends, is_ok);
+    };
+    if (name == "unwritten-read") return is_unwritten(accesses.all[cited[0]]);
+    if (name == "lost-write") return is_final(cited[0]) && lacks(cited[0]);
+    return name == "divergence" && is_certain(cited[0]) && is_certain(cited.back()) && differ(cited[0], cited.back());
   }
-  if (std::ranges::any_of(accesses.all, [&](const auto& one) {
-        return one.is_ok && one.reads != none && accesses.writers[one.reads].empty();
-      }))
-    return false;
+  if (std::ranges::any_of(accesses.all, is_unwritten)) return false;
   std::size_t most = 0;
   for (const auto& [key, reads] : last) {
-    if (differ(reads[0], reads[0]) || std::ranges::adjacent_find(reads, differ) != reads.end()) return false;
+    if (lacks(reads[0]) || std::ranges::adjacent_find(reads, differ) != reads.end()) return false;
     most = std::max(most, reads.size());
   }
   return most > 1;
@@ -126,16 +152,30 @@ Objection objection_to(const Accesses& accesses, const Isolation& claim, Verdict
 
 }  // namespace
 
+Verification verification_of(const std::string& objection, std::string_view level, VerdictKind kind) {
+  using enum Verification::Outcome;
+  if (!objection.empty()) return {objection == txn::verifier::out_of_time ? not_confirmed : rejected, kind, objection};
+  return {
+      confirmed, kind,
+      (kind == VerdictKind::valid ? "the history is " : "the history is not ") + std::string(consistency_words(level))};
+}
+
+Verification verify(const Accesses& accesses, const Isolation& proofs, VerdictKind kind, const VerifyOptions& options) {
+  return verification_of(objection_to(accesses, proofs, kind, options), proofs.asked, kind);
+}
+
 Result<Verification> verify(const History& history, std::string_view model, const CheckOptions& meaning,
                             const Isolation& proofs, VerdictKind kind, const VerifyOptions& options) {
-  using enum Verification::Outcome;
-  const auto accesses = Accesses::of(history, model, meaning);
+  if (has_updates(model)) {
+    const auto updates = Updates::of(history, model, meaning);
+    if (!updates) return updates.error();
+    return verification_of(objection_to_convergence(updates.value(), proofs, kind, options.stop), proofs.asked, kind);
+  }
+  CheckOptions of_level = meaning;
+  of_level.consistency = proofs.asked;
+  const auto accesses = Accesses::of(history, model, of_level);
   if (!accesses) return accesses.error();
-  const Objection wrong = objection_to(accesses.value(), proofs, kind, options);
-  if (!wrong.empty()) return Verification{wrong == txn::verifier::out_of_time ? not_confirmed : rejected, kind, wrong};
-  return Verification{confirmed, kind,
-                      (kind == VerdictKind::valid ? "the history is " : "the history is not ") +
-                          std::string(consistency_words(proofs.asked))};
+  return verify(accesses.value(), proofs, kind, options);
 }
 
 }  // namespace faultline::weak

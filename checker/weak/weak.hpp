@@ -10,12 +10,21 @@
 
 namespace faultline::weak {
 
-// See check(). REQUIRES: has_weaker_levels(model).
+// See check(). REQUIRES: has_weaker_levels(model), or has_updates(model).
 Result<Verdict> judge(const History& history, std::string_view model, const CheckOptions& options);
 // Empty: undecided. `effort`: how many operations it may look at while it tries sources.
 std::vector<LevelProof> decide(const Accesses& accesses, std::string_view level, std::uint64_t effort,
                                const std::function<bool()>& stop);
 Result<Verification> verify(const History& history, std::string_view model, const CheckOptions& meaning,
                             const Isolation& proofs, VerdictKind kind, const VerifyOptions& options);
+Verification verify(const Accesses& accesses, const Isolation& proofs, VerdictKind kind, const VerifyOptions& options);
+// As verify(), for a stored certificate. One that was written when a timeout ended a session may have a proof that only
+// holds under that rule. It is confirmed if a new proof of its verdict is found, and verified.
+Result<Verification> verify_stored(const History& history, const Certificate& certificate,
+                                   const VerifyOptions& options);
+// The anomaly that the proofs refute the level with. REQUIRES: they do.
+Anomaly tell(const Accesses& accesses, const Isolation& claim);
+// "read x = 1 (line 4)"
+std::string deed_text(const History& history, OperationIndex o);
 
 }  // namespace faultline::weak

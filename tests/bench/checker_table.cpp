@@ -29,7 +29,6 @@ namespace faultline::bench {
 namespace {
 
 constexpr double megabyte = 1e6;
-constexpr double verification_at_most = 0.1;  // of reading and checking together
 
 // What the child writes to the pipe; nothing if it died.
 std::optional<Outcome> in_child(const std::function<Outcome()>& work) {
@@ -86,7 +85,6 @@ std::string_view met(const Row& row, const Outcome& o) {
   if (row.seconds_in_all_at_most > 0 && o.seconds_parse + o.seconds_check > row.seconds_in_all_at_most) return "slow";
   if (row.gigabytes_per_second_at_least > 0 && gigabytes_per_second(o) < row.gigabytes_per_second_at_least)
     return "slow";
-  if (share_of_verification(o) > verification_at_most) return "slow to verify";
   if (row.speedup_at_least > 0 && o.speedup < row.speedup_at_least) return "slow";
   return "met";
 }

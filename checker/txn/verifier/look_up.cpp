@@ -39,6 +39,7 @@ class Ledger {
   void add(Txn txn, const Step& step) {
     if (step.kind == Step::read ? !reader_.is_ok(txn) : reader_.outcome(txn) == Outcome::fail) return;
     steps_[txn].push_back(step);
+    if (step.kind != Step::read) writes_[txn].push_back(step.value);
     is_list |= step.kind == Step::append || step.form == Step::list;
     if (step.kind != Step::read)
       is_ambiguous |=
@@ -56,16 +57,17 @@ class Ledger {
   }
   Txn writer(Token value) const { return writers_.contains(value) ? writers_.at(value) : none; }
 
-  std::vector<Token> writes(Txn txn) const {
-    std::vector<Token> all;
-    for (const Step& step : steps(txn)) {
-      if (step.kind != Step::read) all.push_back(step.value);
-    }
-    return all;
+  std::span<const Token> writes(Txn txn) const {
+    return writes_.contains(txn) ? std::span(writes_.at(txn)) : std::span<const Token>();
   }
 
   // Whose versions it has read, in order; none: the beginning. Nothing: a read shows no committed state followed by its own writes.
-  std::optional<std::vector<Txn>> sources(Txn txn) const {
+  const std::optional<std::vector<Txn>>& sources(Txn txn) const {
+    const auto [found, is_new] = sources_.try_emplace(txn);
+    if (is_new) found->second = derive_sources(txn);
+    return found->second;
+  }
+  std::optional<std::vector<Txn>> derive_sources(Txn txn) const {
     std::vector<Txn> all;
     std::vector<Token> own;
     for (const Step& step : steps(txn)) {
@@ -75,7 +77,7 @@ class Ledger {
         continue;
       }
       std::vector<Token> rest = seen(step);
-      const auto take_off = [&](const std::vector<Token>& end) {
+      const auto take_off = [&](std::span<const Token> end) {
         return end.size() <= rest.size() && std::equal(end.rbegin(), end.rend(), rest.rbegin()) &&
                (rest.resize(rest.size() - end.size()), true);
       };
@@ -84,23 +86,24 @@ class Ledger {
       for (std::set<Txn> met{none}; !rest.empty();) {
         const Txn other = writer(rest.back());
         if (!met.insert(other).second || (other == txn && (met.size() == 2 || !own.empty()))) return std::nullopt;
-        if (!take_off(is_list ? writes(other) : std::vector{writes(other).back()})) return std::nullopt;
+        if (!take_off(is_list ? writes(other) : writes(other).last(1))) return std::nullopt;
       }
     }
     return all;
   }
 
-  bool has_read(Txn txn, Txn source) const {
-    return std::ranges::count(sources(txn).value_or(std::vector<Txn>()), source) > 0;
-  }
+  bool has_read(Txn txn, Txn source) const { return sources(txn) && std::ranges::count(*sources(txn), source) > 0; }
 
   bool is_seen(Txn txn) const {
-    for (const auto& entry : steps_) {
-      for (const Step& step : entry.second) {
-        if (std::ranges::count(seen(step), txn, [&](Token value) { return writer(value); }) > 0) return true;
+    if (!seen_writers_) {
+      seen_writers_.emplace();
+      for (const auto& entry : steps_) {
+        for (const Step& step : entry.second) {
+          for (const Token value : seen(step)) seen_writers_->insert(writer(value));
+        }
       }
     }
-    return false;
+    return seen_writers_->contains(txn);
   }
 
   // Of its client before `txn`: the last that was ok and read a version, or wrote.
@@ -121,16 +124,21 @@ class Ledger {
  private:
   const StepReader& reader_;
   std::map<Txn, std::vector<Step>> steps_;
+  std::map<Txn, std::vector<Token>> writes_;
   std::map<Token, Txn> writers_;
+  // Derived on demand, after the last add().
+  mutable std::map<Txn, std::optional<std::vector<Txn>>> sources_;
+  mutable std::optional<std::set<Txn>> seen_writers_;
 };
 
 class LookUp {
  public:
-  LookUp(const StepReader& reader, const Level& level, const Refutation& claim)
+  LookUp(const StepReader& reader, const Level& level, const Refutation& claim, const std::function<bool()>& stop)
       : reader_(reader),
         history_(reader.history()),
         level_(level),
         claim_(claim),
+        stop_(stop),
         nothing_(reader),
         is_isolated_(level.rule == Level::snapshot || level.rule == Level::serial) {}
 
@@ -142,6 +150,7 @@ class LookUp {
     for (const Cycle& cycle : claim_.cycles) {
       if (cycle.empty()) return "a cycle is empty";
       for (std::size_t i = 0; i < cycle.size(); ++i) {
+        if (is_out_of_time(1000)) return Objection(out_of_time);
         const Dependency &edge = cycle[i], &next = cycle[(i + 1) % cycle.size()];
         const bool to_beginning = edge.to == none && edge.kind == Dependency::known;
         if (edge.from == edge.to || !has_committed(edge.from) || (edge.to != next.from && !to_beginning))
@@ -159,6 +168,12 @@ class LookUp {
   }
 
  private:
+  // A small proof is finished whatever the clock says.
+  bool is_out_of_time(std::uint64_t work) {
+    const std::uint64_t before = std::exchange(work_, work_ + work);
+    return before >> 16 != work_ >> 16 && stop_ && stop_();
+  }
+
   // Of all keys that a cited transaction has touched.
   Objection open_ledgers() {
     std::vector<Txn> cited = claim_.transactions;
@@ -168,12 +183,13 @@ class LookUp {
         cited.insert(cited.end(), edge.witnesses.begin(), edge.witnesses.end());
       }
     }
-    for (const Txn txn : cited) {
+    for (const Txn txn : std::set(cited.begin(), cited.end())) {
       if (txn >= history_.operation_count()) return fmt::format("there is no T{}", txn);
       for (const Step& step : steps_in(reader_.steps(txn))) ledgers_.try_emplace(step.key, reader_);
     }
     for (Txn txn = 0; txn < history_.operation_count(); ++txn) {
       for (std::string_view steps = reader_.steps(txn); !steps.empty();) {
+        if (is_out_of_time(1)) return Objection(out_of_time);
         const Step step = take_step(steps);
         if (const auto found = ledgers_.find(step.key); found != ledgers_.end()) found->second.add(txn, step);
       }
@@ -195,14 +211,12 @@ class LookUp {
     for (const Step& step : key.steps(one)) {
       const std::vector<Token> elements = key.seen(step);
       if (std::set(elements.begin(), elements.end()).size() < elements.size()) return true;
-      for (const Step& its : key.steps(other)) {
-        if (level_.rule != Level::uncommitted && !step.elements.starts_with(its.elements) &&
-            !its.elements.starts_with(step.elements))
-          return true;
-      }
     }
-    const auto sources = key.sources(one);
+    if (level_.rule != Level::uncommitted && have_forked({key.steps(one), key.steps(other)})) return true;
+    const auto& sources = key.sources(one);
     if (!sources || (is_isolated_ && !key.sources(other))) return level_.rule != Level::uncommitted;
+    if (level_.rule == Level::writes_follow_reads && !sources->empty() && sources->back() == other)
+      return key.last_before(other, true) == one && key.sources(other) == std::vector<Txn>();
     if (level_.rule >= Level::atomic && level_.rule <= Level::serial &&
         std::set(sources->begin(), sources->end()).size() > 1)
       return true;
@@ -304,6 +318,8 @@ class LookUp {
   const History& history_;
   const Level& level_;
   const Refutation& claim_;
+  const std::function<bool()>& stop_;
+  std::uint64_t work_ = 0;
   const Ledger nothing_;
   const bool is_isolated_;
   std::map<Token, Ledger> ledgers_;
@@ -315,7 +331,8 @@ class LookUp {
 
 Objection look_up(const StepReader& reader, const Level& level, const Refutation& refutation,
                   const VerifyOptions& options) {
-  return LookUp(reader, level, refutation).run(options.max_steps);
+  const Objection wrong = LookUp(reader, level, refutation, options.stop).run(options.max_steps);
+  return !wrong.empty() || is_named_rightly(reader, level, refutation) ? wrong : Objection(wrong_name);
 }
 
 }  // namespace faultline::txn::verifier

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "causal_past.hpp"
 #include "verify.hpp"
 
 namespace faultline::txn::verifier {
@@ -29,11 +30,11 @@ class Replay {
       if (now % 1024 == 0 && options_.stop && options_.stop()) return Objection(out_of_time);
       if (const char* wrong = commit(now)) return fmt::format("T{} {}", txn_at(now), wrong);
     }
+    if (level_.rule == Level::causal) return check_causality();
     return level_.rule > Level::serial ? check_guarantee() : "";
   }
 
  private:
-  using Commit = std::uint32_t;  // from 1; 0 is the beginning
   struct Version {
     Token content = 0;  // the value, or the bytes of the list so far
     Commit commit = 0;
@@ -42,10 +43,7 @@ class Replay {
   struct Cell {
     Version newest;
     std::string list;
-  };
-  struct Access {
-    std::uint32_t cell;
-    Commit version;  // that was read; its own: it wrote
+    std::uint32_t number = 0;
   };
 
   OperationIndex txn_at(Commit commit) const { return proof_.order[commit - 1]; }
@@ -126,6 +124,9 @@ class Replay {
       if (level_.rule != Level::serial) {
         older_.push_back(cell.newest);
         cell.newest.before = static_cast<std::uint32_t>(older_.size() - 1);
+        const bool is_beginning = older_.back().commit == 0;
+        if (finds_by_content())
+          by_content_[{cell.number, is_beginning ? of_beginning : older_.back().content}] = cell.newest.before;
       }
     }
     if (cell.newest.commit != 0 && cell.list.empty() != (step.kind == Step::write))
@@ -136,13 +137,25 @@ class Replay {
     return nullptr;
   }
 
+  // At these levels a read may see any older version, and walking back to it would cost as much as it lags.
+  bool finds_by_content() const { return !is_isolated_ && level_.rule != Level::atomic; }
+
+  const Version* older_version_read(const Step& step, const Cell& cell) const {
+    for (const Token content : {cell.list.empty() ? step.value : Token{step.elements.size()}, of_beginning}) {
+      const auto found = by_content_.find({cell.number, content});
+      if (found != by_content_.end() && shows(step, cell, older_[found->second])) return &older_[found->second];
+    }
+    return nullptr;
+  }
+
   // Null: it cannot have read that.
   const Version* version_read(const Step& step, const Cell& cell, Commit now) {
     for (const Version* version = &cell.newest;; version = &older_[version->before]) {
       const bool is_due = version->commit == now || version->commit <= (is_isolated_ ? snapshot_of(now) : 0);
       if ((is_due || !is_isolated_) && shows(step, cell, *version)) return version;
       if (is_due) return nullptr;
-      if (level_.rule == Level::atomic || level_.rule == Level::causal) missed_.insert(version->commit);
+      if (finds_by_content()) return older_version_read(step, cell);
+      if (level_.rule == Level::atomic) missed_.insert(version->commit);
     }
   }
 
@@ -151,7 +164,7 @@ class Replay {
     for (std::string_view steps = reader_.steps(txn_at(now)); !steps.empty();) {
       const Step step = take_step(steps);
       const std::uint32_t number = cell_numbers_(step.key);
-      Cell& cell = number < cells_.size() ? cells_[number] : cells_.emplace_back();
+      Cell& cell = number < cells_.size() ? cells_[number] : cells_.emplace_back(Cell{.number = number});
       if (step.kind != Step::read) {
         if (const char* wrong = write(step, cell, now)) return wrong;
         if (!accesses_.empty()) accesses_[now].push_back({number, now});
@@ -169,17 +182,21 @@ class Replay {
   }
 
   bool knows_one_of(Commit now, const std::set<Commit>& missed) const {
-    std::set<Commit> known;
-    for (Commit at = now; at >= *missed.begin(); at = known.extract(std::prev(known.end())).value()) {
-      if (missed.contains(at)) return true;
-      known.insert(level_.rule == Level::causal ? predecessors_[at] : 0);
-      for (const Access& access : accesses_[at]) {
-        if (access.version != at && (at == now || level_.rule == Level::causal)) known.insert(access.version);
-      }
-    }
+    if (std::ranges::any_of(accesses_[now], [&](const Access& access) { return missed.contains(access.version); }))
+      return true;
     return level_.timing == Level::session && std::ranges::any_of(missed, [&](Commit at) {
              return reader_.is_ok(txn_at(at)) && client_at(at) == client_at(now);
            });
+  }
+
+  Objection check_causality() const {
+    // A client's later transactions need not know an indeterminate one, so that is a session by itself.
+    std::vector<Commit> sessions(predecessors_.size());
+    for (Commit now = 1; now < sessions.size(); ++now)
+      sessions[now] = predecessors_[now] != 0 && reader_.is_ok(txn_at(now)) ? sessions[predecessors_[now]] : now;
+    const std::optional<Commit> wrong = first_causality_violation({accesses_, predecessors_, sessions}, options_.stop);
+    if (!wrong) return Objection(out_of_time);
+    return *wrong == 0 ? "" : fmt::format("T{} misses a write of a transaction that it knows of", txn_at(*wrong));
   }
 
   Objection check_guarantee() {
@@ -191,7 +208,8 @@ class Replay {
         for (const Access& access : accesses_[commit]) {
           if (reads != (access.version != commit)) continue;
           Commit& floor = floors[{client_at(commit), access.cell}];
-          if (reads == of_reads && access.version < floor)
+          const bool was_read_ahead = !reads && after_reads && access.version == floor;
+          if (reads == of_reads && (access.version < floor || was_read_ahead))
             return fmt::format("T{} goes back behind T{}", txn_at(commit), txn_at(floor));
           if (reads == after_reads && reader_.is_ok(txn_at(commit))) floor = access.version;
         }
@@ -211,6 +229,8 @@ class Replay {
   TokenNumbers cell_numbers_;
   std::vector<Cell> cells_;
   std::vector<Version> older_;
+  static constexpr Token of_beginning = UINT64_MAX;
+  std::map<std::pair<std::uint32_t, Token>, std::uint32_t> by_content_;  // places in older_, by cell and content
   std::vector<std::vector<Access>> accesses_;  // by commit, at the levels that ask who knows what
   std::set<Commit> missed_;                    // newer than what the transaction under way has read
 };

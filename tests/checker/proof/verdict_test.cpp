@@ -1,11 +1,10 @@
-// Verdicts that are verified as they were reached: what holds is confirmed, by the quick replay or the slow one; what does not is refused.
+// Verdicts that are verified as they were reached: what holds is confirmed; what does not is refused.
 #include <gtest/gtest.h>
 
 #include <faultline/rng.hpp>
 
 #include <algorithm>
 
-#include "checker/proof/quick_replay.hpp"
 #include "support.hpp"
 #include "tests/checker/histories/by_construction.hpp"
 
@@ -24,13 +23,6 @@ Verification verified(const History& history, const Verdict& verdict, const Veri
   auto verification = verify(history, verdict, with_orders, options);
   FL_ASSERT(verification.ok());
   return std::move(verification).value();
-}
-
-bool quick(const History& history, const Verdict& verdict) {
-  const Certificate claim = make_claim(history, verdict.model, with_orders, verdict.kind, {});
-  const auto model = make_model(verdict.model);
-  const auto functions = std::visit([](const auto& concrete) { return concrete.functions(); }, model.value());
-  return replays_quickly(history, verdict.model, with_orders, verdict.by_key, Duties(history, claim, functions), {});
 }
 
 History of(std::string_view model, std::uint64_t seed, std::size_t operations = 300) {
@@ -54,9 +46,8 @@ TEST(VerdictVerification, ConfirmsWhatIsValidForEveryModel) {
   }
 }
 
-// Swapping, dropping or repeating operations of an order makes most orders illegal. Whatever the quick replay then still confirms, the slow
-// one, which steps the models themselves, must confirm too.
-TEST(VerdictVerification, TheQuickReplayConfirmsNothingThatTheSlowOneRefuses) {
+// Swapping, dropping or repeating operations of an order makes most orders illegal.
+TEST(VerdictVerification, AVerdictIsConfirmedExactlyIfItsCertificateIs) {
   std::size_t refused = 0, confirmed = 0;
   for (const std::string_view model :
        {"register", "cas-register", "kv", "set", "counter", "fifo-queue", "unordered-queue", "stack", "priority-queue",
@@ -65,7 +56,6 @@ TEST(VerdictVerification, TheQuickReplayConfirmsNothingThatTheSlowOneRefuses) {
       const History history = of(model, seed, 40);
       Verdict verdict = verdict_on(history, model);
       ASSERT_EQ(verdict.kind, VerdictKind::valid) << model << ", seed " << seed << ": " << verdict.reason;
-      ASSERT_TRUE(quick(history, verdict)) << model << ", seed " << seed;
       Rng rng(seed);
       auto& order = verdict.by_key[rng.below(verdict.by_key.size())].order;
       const std::size_t at = rng.below(order.size() - 1);
@@ -76,7 +66,6 @@ TEST(VerdictVerification, TheQuickReplayConfirmsNothingThatTheSlowOneRefuses) {
       }
       const Certificate certificate = make_certificate(history, verdict, with_orders);
       const bool holds = verify(history, certificate).value().outcome == Verification::Outcome::confirmed;
-      ASSERT_EQ(quick(history, verdict), holds) << model << ", seed " << seed;
       ASSERT_EQ(verified(history, verdict).outcome,
                 holds ? Verification::Outcome::confirmed : Verification::Outcome::rejected)
           << model << ", seed " << seed;

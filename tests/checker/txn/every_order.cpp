@@ -158,7 +158,7 @@ class OneOrder {
         const std::pair place(at(now).client, deed.key);
         if (deed.kind == 'r') continue;
         if ((rule == Level::monotonic_writes && now < written[place]) ||
-            (rule == Level::writes_follow_reads && now < read[place]))
+            (rule == Level::writes_follow_reads && now <= read[place]))
           return false;
         if (at(now).is_ok) written[place] = now;
       }

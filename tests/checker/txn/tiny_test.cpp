@@ -8,6 +8,8 @@
 #include <faultline/formats.hpp>
 #include <faultline/rng.hpp>
 
+#include "checker/txn/judge.hpp"
+#include "checker/txn/verifier/verify.hpp"
 #include "database.hpp"
 #include "every_order.hpp"
 
@@ -35,10 +37,11 @@ Value misread(const Value& seen, Rng& rng) {
 // From a database of any kind; then, perhaps, with wrong reads, and with transactions at the times of others.
 History tiny_transactions(std::uint64_t seed) {
   Rng rng(mix64(seed));
+  const std::size_t transactions = 2 + rng.below(4), clients = 1 + rng.below(4);
   const History honest =
       database_history({.seed = seed,
-                        .transactions = 2 + rng.below(4),
-                        .clients = 1 + rng.below(4),
+                        .transactions = transactions,
+                        .clients = clients,
                         .keys = 1 + rng.below(3),
                         .data = static_cast<DatabaseOptions::Data>(rng.below(4) % 3),
                         .reads = static_cast<DatabaseOptions::Reads>(std::min<std::uint64_t>(3, 1 + rng.below(4))),
@@ -47,11 +50,12 @@ History tiny_transactions(std::uint64_t seed) {
   while (instead.size() < honest.operation_count()) instead.push_back(static_cast<OperationIndex>(instead.size()));
   while (rng.chance(0.4)) std::swap(instead[rng.below(instead.size())], instead.back());
   const double wrong = rng.chance(0.3) ? 0.25 : 0;
+  const bool clients_go_on = rng.chance(0.5);  // after a timeout
   History history;
   for (EventIndex i = 0; i < honest.size(); ++i) {
     const OperationIndex other = instead[honest.operation_of(i)];
     Event event = honest.event(honest.type(i) == EventType::invoke ? honest.invoked(other) : honest.completed(other));
-    event.process = honest.process(i);
+    event.process = clients_go_on ? honest.process(i) % static_cast<Process>(clients) : honest.process(i);
     event.time = honest.time(i);
     std::vector<Value> steps;
     for (const Value& step : event.value.as_list()) {
@@ -96,6 +100,78 @@ TEST(TinyTransactions, EveryLevelIsJudgedAsByTryingEveryOrderAndProved) {
     EXPECT_TRUE(count > tiny_histories() / 200 && count < tiny_histories() * 3 / 4) << level << ' ' << count;
 }
 
+// The same transactions on preloaded keys, from clients that decide some steps only after the invocation.
+History preloaded_and_interactive(const History& history, const Value& initial, Rng& rng) {
+  History changed;
+  for (EventIndex i = 0; i < history.size(); ++i) {
+    Event event = history.event(i);
+    std::vector<Value> steps;
+    for (const Value& step : event.value.as_list()) {
+      const auto parts = step.as_list();
+      const Value& first = initial.get(parts[1].to_string());
+      Value value = parts[2];
+      if (event.type == EventType::ok && parts[0].as_text() == "r" && (value.is_null() || value.is_list())) {
+        std::vector<Value> list{first.is_list() ? first.as_list()[0] : Value()};
+        if (value.is_list()) list.insert(list.end(), value.as_list().begin(), value.as_list().end());
+        value = value.is_list() ? Value::list(list) : first;
+      }
+      steps.push_back(Value::list({parts[0], parts[1], value}));
+    }
+    if (event.type == EventType::invoke) steps.resize(rng.below(steps.size() + 1));
+    event.value = Value::list(std::move(steps));
+    FL_ASSERT(changed.append(event).ok());
+  }
+  return changed;
+}
+
+TEST(TinyTransactions, InitialValuesAndStepsListedOnlyByCompletionsChangeNoLevel) {
+  for (std::uint64_t seed = 0; seed < tiny_histories() / 3; ++seed) {
+    const History plain = tiny_transactions(seed);
+    bool has_lists = false;
+    for (EventIndex i = 0; i < plain.size(); ++i) {
+      for (const Value& step : plain.value(i).as_list())
+        has_lists |= step.as_list()[0] == Value("append") || step.as_list()[2].is_list();
+    }
+    std::vector<Value::Entry> by_key;
+    for (const int key : {0, 1, 2})
+      by_key.emplace_back(std::to_string(key), has_lists ? Value::list({100 + key}) : Value(100 + key));
+    const CheckOptions options{.initial = Value::map(by_key), .explain = false};
+    Rng rng(seed);
+    const History history = preloaded_and_interactive(plain, options.initial, rng);
+    const auto holding = levels_by_every_order(plain);
+    const auto verdict = check(history, "txn", options);
+    ASSERT_TRUE(verdict.ok()) << verdict.error().message << lines_of(history);
+    for (const Level& level : levels()) {
+      ASSERT_EQ(!verdict.value().isolation->proof_of(level)->refutation, holding.contains(level.name))
+          << "seed " << seed << ", " << level.name << lines_of(history);
+    }
+    ASSERT_NE(verify(history, make_certificate(history, verdict.value(), options)).value().outcome,
+              Verification::Outcome::rejected)
+        << seed;
+  }
+}
+
+// A reader that lags on a key of its own uses up the allowance of the search, so vector clocks decide the rest.
+TEST(TinyTransactions, CausalityBehindALaggingReaderIsJudgedAsByTryingEveryOrder) {
+  std::uint64_t broken = 0;
+  for (std::uint64_t seed = 0; seed < tiny_histories() / 2; ++seed) {
+    const History tiny = tiny_transactions(seed);
+    History history;
+    for (int i = 0; i < 50; ++i) {
+      const Value step = i < 25 ? Value::list({"w", 9, i}) : Value::list({"r", 9, 0});
+      history.ok(history.invoke(100 + i / 25, "txn", Value::list({step})), Value::list({step}));
+    }
+    for (EventIndex i = 0; i < tiny.size(); ++i) ASSERT_TRUE(history.append(tiny.event(i)).ok());
+    const txn::StepReader reader = txn::StepReader::of(history, {}).value();
+    const LevelProof proof =
+        txn::decide(txn::make_index(reader).value(), *find_level("causal"), [] { return false; }).value();
+    ASSERT_EQ(!proof.refutation, levels_by_every_order(tiny).contains("causal")) << seed << lines_of(tiny);
+    ASSERT_EQ(verified_alone(history, proof).outcome, Verification::Outcome::confirmed) << seed << lines_of(tiny);
+    broken += proof.refutation && proof.refutation->anomaly == "causality-violation" ? 1 : 0;
+  }
+  EXPECT_GT(broken, tiny_histories() / 200);
+}
+
 void tamper_with(LevelProof& proof, std::size_t transactions, Rng& rng) {
   const auto anyone = [&] { return static_cast<OperationIndex>(rng.below(transactions + 2)) - 1; };
   if (!proof.order.empty()) {
@@ -131,9 +207,13 @@ TEST(TinyTransactions, NoProofOfWhatIsFalseIsAccepted) {
       for (LevelProof proof : proofs) {
         proof.level = level.name;
         for (int i = 0; i < 4 && proof.refutation.has_value() == holding.contains(level.name);
-             ++i, tamper_with(proof, history.operation_count(), rng))
-          ASSERT_EQ(verified_alone(history, proof).outcome, Verification::Outcome::rejected)
+             ++i, tamper_with(proof, history.operation_count(), rng)) {
+          // The name is checked last, so that objection would mean that the proof itself had passed.
+          const Verification said = verified_alone(history, proof);
+          ASSERT_TRUE(said.outcome == Verification::Outcome::rejected &&
+                      !said.reason.ends_with(txn::verifier::wrong_name))
               << "seed " << seed << ", " << level.name << lines_of(history);
+        }
       }
     }
   }

@@ -29,16 +29,27 @@ Deed draw_deed(const Deeds& earlier, Process client, std::int64_t keys, std::int
   if (rng.chance(0.1 + 0.15 * static_cast<double>(earlier.size())))
     deed.reads = rng.chance(0.05) ? fresh : rng.pick(there);
   if (!deed.reads || (deed.reads != fresh && rng.chance(0.1))) deed.writes = fresh;
-  deed.is_ok = !deed.writes || rng.chance(0.85);
+  deed.is_ok = rng.chance(deed.writes ? 0.85 : 0.95);
+  if (!deed.is_ok && !deed.writes) deed.reads.reset();
   return deed;
 }
 
-History tiny_history(std::uint64_t seed, Deeds& deeds) {
+Value initial_of(std::uint64_t seed) { return seed % 3 == 0 ? Value("preloaded") : Value(); }
+
+// A reader that lags on a key of its own. It keeps the causal levels, and makes vector clocks decide them.
+History lagging_reader() {
+  History history;
+  for (int i = 0; i < 25; ++i) history.ok(history.invoke(100, "write", i, 9));
+  for (int i = 0; i < 25; ++i) history.ok(history.invoke(101, "read", {}, 9), 0);
+  return history;
+}
+
+// Half of the clients go on after a timeout.
+History tiny_history(std::uint64_t seed, Deeds& deeds, History history) {
   Rng rng(mix64(seed));
   const std::int64_t keys = rng.between(1, 2), clients = rng.between(2, 3), count = rng.between(3, 7),
                      values = rng.chance(0.5) ? 2 : 1000;
-  const auto value = [](std::int64_t number) { return number == 0 ? Value() : Value(number); };
-  History history;
+  const auto value = [&](std::int64_t number) { return number == 0 ? initial_of(seed) : Value(number); };
   std::map<std::int64_t, Process> crashes;
   std::map<std::int64_t, std::size_t> busy;
   while (std::ssize(deeds) < count || !busy.empty()) {
@@ -57,7 +68,7 @@ History tiny_history(std::uint64_t seed, Deeds& deeds) {
     event.value = event.f == "cas" ? Value::list({value(*deed.reads), *deed.writes})
                                    : value(deed.writes.value_or(begins ? 0 : deed.reads.value_or(0)));
     EXPECT_TRUE(history.append(event).ok());
-    if (!begins) busy.erase(worker), crashes[worker] += deed.is_ok ? 0 : 1;
+    if (!begins) busy.erase(worker), crashes[worker] += deed.is_ok || rng.chance(0.5) ? 0 : 1;
   }
   return history;
 }
@@ -90,7 +101,7 @@ class EveryOrder {
  private:
   [[nodiscard]] bool precedes(const Deed& a, const Deed& b) const {
     return level_ == "regular" ? a.is_ok && a.end < b.begin
-                               : a.client == b.client && (level_ != "session" || a.key == b.key);
+                               : a.is_ok && a.client == b.client && (level_ != "session" || a.key == b.key);
   }
 
   bool goes_on(unsigned placed, std::size_t next, unsigned seen) {
@@ -128,14 +139,14 @@ bool is_eventual(const Deeds& deeds) {
   const auto is_last = [&](const Deed& read) {
     return some([&](const Deed& d) { return d.key == read.key && d.writes && d.is_ok; }) && !some([&](const Deed& d) {
              return d.writes ? d.end > read.begin
-                             : d.client == read.client && d.key == read.key && d.begin > read.begin;
+                             : d.is_ok && d.client == read.client && d.key == read.key && d.begin > read.begin;
            });
   };
   return !some([&](const Deed& read) {
     if (!read.is_ok || !read.reads || (read.reads == 0 && !is_last(read))) return false;
     return !some([&](const Deed& d) { return d.key == read.key && d.writes == read.reads; }) ||
            (is_last(read) &&
-            some([&](const Deed& d) { return d.key == read.key && is_last(d) && d.reads != read.reads; }));
+            some([&](const Deed& d) { return d.is_ok && d.key == read.key && is_last(d) && d.reads != read.reads; }));
   });
 }
 
@@ -149,12 +160,13 @@ using WeakerLevel = testing::TestWithParam<std::string_view>;
 TEST_P(WeakerLevel, AgreesWithEveryOrderAndNoProofOfAnotherHistoryShowsTheOpposite) {
   const char* wanted = std::getenv("FL_TINY");
   const std::uint64_t count = wanted != nullptr ? std::stoull(wanted) : 2000;
-  const CheckOptions options{.certify = true, .consistency = std::string(GetParam())};
   std::map<std::pair<std::size_t, bool>, Verdict> last;
   std::map<bool, std::uint64_t> decided;
   for (std::uint64_t seed = 0; seed < count; ++seed) {
     Deeds deeds;
-    const History history = tiny_history(seed, deeds);
+    const CheckOptions options{.initial = initial_of(seed), .certify = true, .consistency = std::string(GetParam())};
+    const bool lags = (GetParam() == "causal" || GetParam() == "session") && seed % 4 == 0;
+    const History history = tiny_history(seed, deeds, lags ? lagging_reader() : History());
     const bool holds = GetParam() == "regular"    ? is_regular(deeds)
                        : GetParam() == "eventual" ? is_eventual(deeds)
                                                   : EveryOrder(deeds, GetParam()).has_one();
@@ -168,8 +180,8 @@ TEST_P(WeakerLevel, AgreesWithEveryOrderAndNoProofOfAnotherHistoryShowsTheOpposi
     ASSERT_TRUE(is_confirmed(history, parse_certificate(to_json(make_certificate(history, verdict, options))).value()))
         << seed;
     ++decided[holds];
-    if (verdict.consistency) last[{deeds.size(), holds}] = verdict;
-    const auto opposite = last.find({deeds.size(), !holds});
+    if (verdict.consistency) last[{history.operation_count(), holds}] = verdict;
+    const auto opposite = last.find({history.operation_count(), !holds});
     ASSERT_FALSE(opposite != last.end() && is_confirmed(history, make_certificate(history, opposite->second, options)))
         << seed;
   }

@@ -1,0 +1,166 @@
+#include "recording_hints.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <faultline/formats.hpp>
+#include <faultline/text.hpp>
+
+#include "explain/alike.hpp"
+#include "explain/facts.hpp"
+#include "explain/recording.hpp"
+#include "hinges.hpp"
+#include "history/txn/steps.hpp"
+#include "models/plain.hpp"
+
+namespace faultline {
+namespace {
+
+class RecordingHints {
+ public:
+  RecordingHints(const History& history, const CheckOptions& options, const Verdict& verdict)
+      : history_(history), options_(options), model_(verdict.model), anomaly_(verdict.anomalies.front()) {}
+
+  [[nodiscard]] std::string first() const {
+    for (const auto hint : {&RecordingHints::timeouts, &RecordingHints::types, &RecordingHints::initial}) {
+      if ((options_.cancelled && options_.cancelled()) ||
+          (options_.elapsed && options_.elapsed() >= options_.time_limit))
+        break;
+      if (std::string text = (this->*hint)(); !text.empty()) return text;
+    }
+    return {};
+  }
+
+ private:
+  template <class Change>
+  [[nodiscard]] bool passes_with(Change change) const {
+    History changed;
+    for (EventIndex i = 0; i < history_.size(); ++i) {
+      if (!changed.append(change(i, history_.event(i)))) return false;
+    }
+    return is_valid_otherwise(changed, model_, options_);
+  }
+
+  [[nodiscard]] std::string timeouts() const {
+    std::map<EventIndex, Value> errors;  // by completion
+    EventIndex named = none;
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      const std::string& f = history_.functions()[history_.operation_function(o)];
+      if (history_.outcome(o) != Outcome::fail || f == "read" || f == "get") continue;
+      const EventIndex completed = history_.completed(o);
+      for (const std::string_view name : {"error", "exception", "reason", "message", "cause", "status", "code"}) {
+        if (const Value& error = history_.extra(completed).get(name); proves_nothing(error))
+          errors.emplace(completed, error);
+      }
+      const Value answer = history_.copy_of_value(completed);
+      if (answer != history_.copy_of_value(history_.invoked(o)) && proves_nothing(answer))
+        errors.emplace(completed, answer);
+      if (errors.contains(completed) && (named == none || std::ranges::binary_search(anomaly_.core, o)))
+        named = completed;
+    }
+    const auto as_info = [&](EventIndex i, Event event) {
+      if (errors.contains(i)) event.type = EventType::info;
+      return event;
+    };
+    if (errors.empty() || !passes_with(as_info)) return {};
+    return fmt::format(
+        "{} recorded as fail ({}{}), but {} does not prove that it had no effect: record such outcomes as info, and "
+        "the "
+        "history passes.",
+        errors.size() == 1 ? "An operation is" : fmt::format("{} operations are", errors.size()),
+        errors.size() == 1 ? "" : "one in ", place(history_, named), clip(errors.at(named).to_string(), 60));
+  }
+
+  [[nodiscard]] std::string types() const {
+    const auto untyped = [](EventIndex, Event event) {
+      event.value = plainly(event.value);
+      return event;
+    };
+    if (anomaly_.name != "unwritten-read" || !passes_with(untyped)) return {};
+    return R"(Values such as 1 and "1" differ by their type: if they mean the same, record them alike, and the history passes.)";
+  }
+
+  // For each key, what a transaction read there although none wrote it.
+  [[nodiscard]] std::vector<Value::Entry> unwritten_by_key() const {
+    const txn::StepReader reader = txn::StepReader::of(history_, {}).value();
+    std::set<std::pair<txn::Token, txn::Token>> written;
+    std::vector<txn::Step> reads;
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      for (const txn::Step& step : txn::steps_in(reader.steps(o))) {
+        if (step.kind != txn::Step::read) written.emplace(step.key, step.value);
+        if (step.kind == txn::Step::read && reader.is_ok(o)) reads.push_back(step);
+      }
+    }
+    std::map<Value, Value> found;
+    for (const txn::Step& read : reads) {
+      std::vector<Value> prefix;
+      for (const txn::Token value :
+           read.form == txn::Step::one ? std::vector{read.value} : txn::elements_in(read.elements)) {
+        if (written.contains({read.key, value})) break;
+        prefix.push_back(reader.value_of(value));
+      }
+      if (!prefix.empty())
+        found.try_emplace(name_of_key(reader.value_of(read.key)),
+                          read.form == txn::Step::one ? prefix[0] : Value::list(prefix));
+    }
+    return {found.begin(), found.end()};
+  }
+
+  [[nodiscard]] std::vector<Value> initial_candidates() const {
+    if (model_ == transactions_model) {
+      const std::vector<Value::Entry> by_key =
+          anomaly_.name == "unwritten-read" ? unwritten_by_key() : std::vector<Value::Entry>();
+      return by_key.empty() ? std::vector<Value>() : std::vector{by_key[0].second, Value::map(by_key)};
+    }
+    // What the refuted operation saw, and what the history saw first.
+    std::vector<Value> seen;
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      if ((!seen.empty() && o != anomaly_.culprit) || history_.outcome(o) != Outcome::ok) continue;
+      const Operation operation = history_.operation(o);
+      if (operation.f == "read" || operation.f == "get") seen.push_back(operation.output);
+      if (operation.f == "cas" && operation.input.is_pair()) seen.push_back(operation.input.as_list()[0]);
+    }
+    return seen;
+  }
+
+  [[nodiscard]] std::string initial() const {
+    constexpr std::size_t longest_option = 200;
+    // An initial value could explain a lost update away, but nothing suggests one there.
+    if (!options_.initial.is_null() || anomaly_.name == "lost-write" || anomaly_.name == "divergence") return {};
+    for (const Value& value : initial_candidates()) {
+      CheckOptions named = options_;
+      named.initial = value;
+      if (value.is_null() || !is_valid_otherwise(history_, model_, named)) continue;
+      const std::string json = to_json(value);
+      const bool is_typable = json.size() <= longest_option && json.find('\'') == std::string::npos;
+      return fmt::format("If {} was there before the test, say so with --initial{}: then the history passes.",
+                         clip(value.to_string(), 60),
+                         value.is_integer() ? " " + json
+                         : is_typable       ? " '" + json + "'"
+                                            : "");
+    }
+    return {};
+  }
+
+  const History& history_;
+  const CheckOptions& options_;
+  const std::string& model_;
+  const Anomaly& anomaly_;
+};
+
+}  // namespace
+
+void add_recording_hint(const History& history, const CheckOptions& options, Verdict& verdict) {
+  // A hint needs a few copies of the history.
+  const std::uint64_t most = std::min<std::uint64_t>(100'000, options.memory_limit / 4000);
+  if (!options.explain || verdict.anomalies.empty() || history.operation_count() > most) return;
+  const std::string hint = RecordingHints(history, options, verdict).first();
+  if (hint.empty()) return;
+  verdict.reason += " " + hint;
+  verdict.anomalies.front().sentence += " " + hint;
+}
+
+}  // namespace faultline

@@ -1,0 +1,15 @@
+// Hints for violations of transactions and weaker levels that come from the recording: a timeout recorded as `fail`, an
+// initial value that was not named, values that differ in type alone. Private to checker/.
+//
+// A hint is given only if the history, changed as it advises, passes the same check. explain/recording.hpp does the
+// same for linearizability, one key at a time.
+#pragma once
+
+#include <faultline/checker.hpp>
+
+namespace faultline {
+
+// Appends at most one hint to the verdict's reason. REQUIRES: the verdict is invalid, and of this history and options.
+void add_recording_hint(const History& history, const CheckOptions& options, Verdict& verdict);
+
+}  // namespace faultline
