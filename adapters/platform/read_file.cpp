@@ -35,4 +35,10 @@ std::string beside(const std::string& path, const std::string& file) {
   return std::filesystem::exists(found, ignored) ? found.string() : file;
 }
 
+Error in_file(const std::string& path, Error error) {
+  error.message = error.line != 0 ? fmt::format("{}:{}: error: {}", path, error.line, error.problem)
+                                  : fmt::format("{}: error: {}", path, error.message);
+  return error;
+}
+
 }  // namespace faultline::inline platform

@@ -29,7 +29,8 @@ Result<Schedule> read_schedule(const std::filesystem::path& file, const Nodes& n
   const auto bytes = read_file(file);
   if (!bytes) return bytes.error();
   const auto value = parse_json(bytes.value());
-  auto schedule = value ? schedule_from_value(value.value(), nodes) : Result<Schedule>(value.error());
+  if (!value) return in_file(file.string(), value.error());
+  auto schedule = schedule_from_value(value.value(), nodes);
   if (!schedule)
     return Error::bad_input(fmt::format("{}: {}", file.string(), schedule.error().message), schedule.error().remedy);
   return schedule;

@@ -10,6 +10,7 @@
 #include "commands.hpp"
 #include "judge.hpp"
 #include "options/units.hpp"
+#include "store_directory.hpp"
 
 namespace faultline::cli {
 
@@ -84,7 +85,12 @@ Checked without_memory(const std::string& path, const Settings& settings, Consol
 }
 
 // Judges one history; several paths are its parts.
-Result<Checked> check_one(const std::vector<std::string>& paths, const Settings& settings, Console& console) {
+Result<Checked> check_one(std::vector<std::string> paths, const Settings& settings, Console& console) {
+  for (std::string& path : paths) {
+    auto file = history_file(path);
+    if (!file) return file.error();
+    path = std::move(file).value();
+  }
   const std::string& path = paths.front();
   const Stopwatch since;
   const Limits limits = limits_of(settings, "time-limit", since);
@@ -109,6 +115,8 @@ Result<Checked> check_one(const std::vector<std::string>& paths, const Settings&
   }
   if (!judged) return in_file(join(paths, " + "), judged.error());
   Judgement& judgement = judged.value();
+  if (const auto ambiguous = refuse_ambiguous_pairs(read, judgement.verdict, settings, limits); !ambiguous)
+    return in_file(path, ambiguous.error());
   for (const Remark& remark : read.remarks) judgement.verdict.ignored.push_back(remark.text);
   if (const auto twins = twin_keys(read.remarks); twins && untested(judgement.verdict)) return in_file(path, *twins);
   input.verdict = std::move(judgement.verdict);

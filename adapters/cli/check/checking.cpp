@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <set>
+
 #if defined(__linux__)
 #include <sys/prctl.h>
 #endif
@@ -10,8 +13,10 @@
 #include "adapters/platform/spelling.hpp"
 #include "choose_model.hpp"
 #include "files.hpp"
+#include "history/rewriting/independent.hpp"
 #include "judge.hpp"
 #include "options/units.hpp"
+#include "store_directory.hpp"
 
 namespace faultline::cli {
 
@@ -20,6 +25,21 @@ namespace {
 bool nil_is_unknown(const Settings& settings, Format format) {
   const std::string nil_read = settings.text("nil-read");
   return nil_read == "unknown" || (nil_read == "auto" && format == Format::jepsen_edn);
+}
+
+// Only txn and multi-register take a map as one value for each key. To give every register the whole map would refute a
+// correct history.
+Result<void> refuse_initial_by_key(const Value& initial, const History& history, std::string_view model) {
+  if (!initial.is_map() || (model != "register" && model != "cas-register" && model != "kv")) return {};
+  const auto name = [](const Value& key) {
+    return key.is_string() || key.is_keyword() ? std::string(key.as_text()) : key.to_string();
+  };
+  std::set<std::string> named;
+  for (const auto& entry : initial.as_map()) named.insert(name(entry.first));
+  if (std::ranges::none_of(history.keys().subspan(1), [&](const Value& key) { return named.contains(name(key)); }))
+    return {};
+  return Error::bad_input(fmt::format("--initial: the model {} takes one value for all keys, not a map by key", model),
+                          "begin the history with a write of each key's value");
 }
 
 }  // namespace
@@ -62,14 +82,20 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
   const bool surprising = read.value().format == Format::records;
   surprising ? console.note(fmt::format("{}: {}", path, read.value().chosen)) : console.log(read.value().chosen);
   for (const Remark& remark : read.value().remarks) console.note(fmt::format("{}: {}", path, remark.text));
-  std::string model = settings.text("model");
-  if (model == "auto") {
+  std::string model(canonical_model(settings.text("model")));
+  if (const std::string stored = model_of_store(paths.front());
+      model == "auto" && !stored.empty() && !settings.given("consistency")) {
+    model = stored;
+    console.note(fmt::format("{}: model {}, as the test is named (--model names another)", path, model));
+  } else if (model == "auto") {
     auto chosen = choose_model(read.value().history);
     if (!chosen) return chosen.error();
     model = std::move(chosen).value();
     console.note(
         fmt::format("{}: model {} (--model names another{})", path, model, also_possible(read.value().history, model)));
   }
+  if (auto fits = refuse_initial_by_key(settings.value("initial"), read.value().history, model); !fits)
+    return fits.error();
   if (interrupts() > 0) return Loaded{.read = {}, .model = std::move(model), .unfinished = "interrupted"};
   return Loaded{.read = std::move(read).value(), .model = std::move(model), .unfinished = {}};
 }
@@ -81,6 +107,28 @@ Verdict unread(const Loaded& loaded) {
   verdict.unfinished = loaded.unfinished;
   verdict.reason = fmt::format("The search stopped: {}, while the history was being read.", loaded.unfinished);
   return verdict;
+}
+
+Result<void> refuse_ambiguous_pairs(const ReadResult& read, const Verdict& verdict, const Settings& settings,
+                                    const Limits& limits) {
+  if (verdict.kind != VerdictKind::invalid) return {};
+  if (const auto mixed = std::ranges::find(read.remarks, "mixed-pairs", &Remark::kind); mixed != read.remarks.end()) {
+    return Error::bad_input(
+        mixed->text, "for --independent keys, correct that line; pass --fields key=key if the pairs are plain values");
+  }
+  if (std::ranges::count(read.remarks, "pairs", &Remark::kind) == 0) return {};
+  const auto split = split_into_keys(read.history);
+  if (!std::holds_alternative<Rewritten>(split)) return {};
+  CheckOptions options = check_options(settings, read.format);
+  options.explain = false;
+  options.memory_limit = limits.memory - std::min(limits.memory, rss_now());
+  options.time_limit = limits.time.value_or(Duration::max());
+  options.elapsed = [&] { return limits.since.elapsed(); };
+  options.cancelled = [] { return interrupts() > 0; };
+  const auto by_key = check(std::get<Rewritten>(split).history, verdict.model, options);
+  if (!by_key || by_key.value().kind == VerdictKind::invalid) return {};
+  return Error::bad_input("every value is a pair: as plain values they show a violation, as [key value] they show none",
+                          "pass --independent if they are [key value], or --fields key=key if they are plain values");
 }
 
 CheckOptions check_options(const Settings& settings, Format format) {
@@ -121,18 +169,6 @@ std::string meaning_of_native(const Settings& settings, Format format) {
   }
   if (settings.flag("least-first")) flags.emplace_back("--least-first");
   return join(flags, " ");
-}
-
-Error in_file(const std::string& path, Error error) {
-  constexpr std::string_view line = "line ";
-  const std::size_t colon = error.message.find(": ");
-  if (error.message.starts_with(line) && colon != std::string::npos) {
-    const std::string number = error.message.substr(line.size(), colon - line.size());
-    error.message = fmt::format("{}:{}: error: {}", path, number, error.message.substr(colon + 2));
-  } else {
-    error.message = fmt::format("{}: error: {}", path, error.message);
-  }
-  return error;
 }
 
 }  // namespace faultline::cli

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "adapters/platform/read_file.hpp"
 #include "console.hpp"
 #include "judge.hpp"
 #include "options/settings.hpp"
@@ -26,14 +27,15 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
 // What is said of a history that could not be read within its limits.
 Verdict unread(const Loaded& loaded);
 
+// Bad input if a violation rests on reading pairs as plain values, and may vanish if they are [key value].
+Result<void> refuse_ambiguous_pairs(const ReadResult& read, const Verdict& verdict, const Settings& settings,
+                                    const Limits& limits);
+
 CheckOptions check_options(const Settings& settings, Format format);
 
 // The options of `check` that change the meaning of a history, as the reproduce command must repeat them, with the other
 // files that belong to it: of the file itself, and of its native rewriting, where keys are keys and formats have no rules of their own.
 std::string meaning_of(const Settings& settings);
 std::string meaning_of_native(const Settings& settings, Format format);
-
-// What the checker says of a line, with the file's name in front: FILE:LINE: error: …
-Error in_file(const std::string& path, Error error);
 
 }  // namespace faultline::cli

@@ -88,11 +88,12 @@ std::vector<std::string_view> suitable_models(const Signs& signs) {
 Result<std::string> choose_model(const History& history) {
   if (has_transactions(history)) return std::string(transactions_model);
   const Signs signs = signs_of(history);
+  if (std::ranges::count(signs.functions, "broadcast") > 0) return std::string("broadcast");
   const auto suitable = suitable_models(signs);
   if (!suitable.empty()) return std::string(suitable.front());
   return Error::bad_input(
       fmt::format("no model knows all operations of this history: {}", fmt::join(signs.functions, ", ")),
-      fmt::format("name one with --model: {}", fmt::join(model_names(), ", ")));
+      fmt::format("name one with --model: {}, txn", fmt::join(model_names(), ", ")));
 }
 
 std::string also_possible(const History& history, std::string_view chosen) {

@@ -6,8 +6,11 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+
 #include "commands.hpp"
 #include "files.hpp"
+#include "store_directory.hpp"
 
 namespace faultline::cli {
 
@@ -26,16 +29,26 @@ int exit_code_of(Verification::Outcome outcome) {
 }  // namespace
 
 int verify_command(const Settings& settings, Console& console) {
-  const std::string& history_path = settings.arguments()[0];
+  const auto history_path = history_file(settings.arguments()[0]);
+  if (!history_path) return fail(history_path.error(), console);
   const std::string& certificate_path = settings.arguments()[1];
   const auto options = read_options(settings);
   if (!options) return fail(options.error(), console);
-  auto read = read_history_file(history_path, options.value());
+  auto read = read_history_file(history_path.value(), options.value());
   if (!read) return fail(read.error(), console);
   const auto text = read_file(certificate_path);
   if (!text) return fail(text.error(), console);
   const auto certificate = parse_certificate(text.value(), certificate_path);
   if (!certificate) return fail(certificate.error(), console);
+  if (std::ranges::count(read.value().remarks, "independent", &Remark::kind) > 0 &&
+      certificate.value().kind == VerdictKind::valid && certificate.value().keys.size() == 1 &&
+      certificate.value().keys[0].key.is_null()) {
+    // The certificate is about one object, whose values are the pairs themselves.
+    ReadOptions of_pairs = options.value();
+    of_pairs.fields.push_back({"key", "key"});
+    read = read_history_file(history_path.value(), of_pairs);
+    if (!read) return fail(read.error(), console);
+  }
   const auto verification = verify(read.value().history, certificate.value());
   if (!verification) return fail(verification.error(), console);
   const Verification& found = verification.value();

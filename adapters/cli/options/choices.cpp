@@ -63,7 +63,8 @@ std::string language_choices() {
   return gathered(systems::starter_languages, [](const systems::StarterLanguage& language) { return language.name; });
 }
 std::string model_choices() {
-  return gathered(model_names(), [](std::string_view name) { return name; }) + "|txn";
+  return gathered(model_names(), [](std::string_view name) { return name; }) + "|txn|" +
+         gathered(convergence_models, std::identity());
 }
 std::string level_choices() {
   std::vector<std::string_view> names(consistency_levels.begin(), consistency_levels.end());

@@ -1,6 +1,7 @@
 #include "options.hpp"
 
 #include <faultline/context.hpp>
+#include <faultline/formats.hpp>
 #include <faultline/isolation.hpp>
 #include <faultline/text.hpp>
 #include <faultline/time.hpp>
@@ -35,11 +36,12 @@ std::vector<OptionSpec> meaning_options() {
       {"model", text, "MODEL", "auto", "what the object should behave as", model_choices()},
       consistency_option(),
       {"format", choice, "FORMAT", "auto", "how the history is written", formats},
-      {"independent", flag, "", "", "every client value is [key value]: judge each key alone", ""},
+      {"independent", flag, "", "", "every client value is [key value]; usually recognised without this", ""},
       {"fields", list, "FIELD=NAME,…", "",
        "names that the file gives to fields: value=arg,result=ret,key=k,process=client", ""},
       {"order", choice, "ORDER", "auto", "events happened in the order of lines, or of their times", orders},
-      {"initial", value, "VALUE", "nil", "what a register holds before the first operation", ""},
+      {"initial", value, "VALUE", "nil",
+       "the state before the first operation: a value, or a list or map in JSON or EDN", ""},
       {"returns", choice, "WHAT", "ignored",
        "what a write, put or cas returned: nothing to judge, or the value it replaced", "ignored|previous"},
       {"least-first", flag, "", "", "a priority queue gives the least element first, not the greatest", ""},
@@ -407,7 +409,9 @@ std::optional<std::string> why_not(const OptionSpec& option, std::string_view te
         if (auto problem = not_a_choice(option, item)) return problem;
       }
       return std::nullopt;
-    case value: return std::nullopt;
+    case value:
+      if (!opens_collection(text) || !parse_value(text).is_string() || parse_json(text)) return std::nullopt;
+      return "is neither JSON nor EDN; to give it as a string, put it in double quotes";
   }
   return std::nullopt;
 }

@@ -1,5 +1,7 @@
 #include "units.hpp"
 
+#include <faultline/formats.hpp>
+
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -54,7 +56,16 @@ std::optional<double> parse_share(std::string_view text) {
   return amount;
 }
 
+bool opens_collection(std::string_view text) {
+  return text.starts_with('[') || text.starts_with('{') || text.starts_with("#{");
+}
+
 Value parse_value(std::string_view text) {
+  if (opens_collection(text)) {
+    if (auto json = parse_json(text)) return std::move(json).value();
+    // In EDN, the colons of mistyped JSON would be read as keywords.
+    if (auto edn = parse_edn(text); edn && text.find("\":") == std::string_view::npos) return std::move(edn).value();
+  }
   if (text.empty() || text == "nil" || text == "null") return {};
   if (text == "true") return true;
   if (text == "false") return false;

@@ -20,7 +20,9 @@ std::optional<std::uint64_t> parse_size(std::string_view text);
 std::optional<double> parse_rate(std::string_view text);
 // "0.01", from 0 to 1.
 std::optional<double> parse_share(std::string_view text);
-// A value as a person types it: nil, true, 7, 1.5, "text", :keyword; anything else is a string.
+// A value as a person types it: nil, true, 7, 1.5, "text", :keyword; a list, map or set in JSON or EDN; anything else is a string.
 Value parse_value(std::string_view text);
+// Whether the text opens a list, a map or a set.
+bool opens_collection(std::string_view text);
 
 }  // namespace faultline::cli

@@ -11,6 +11,7 @@
 #include "adapters/runner/results/run_directory.hpp"
 #include "check/checking.hpp"
 #include "check/judge.hpp"
+#include "check/store_directory.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
 
@@ -29,7 +30,9 @@ Result<Source> source_of(const Settings& settings) {
   const std::string& argument = settings.arguments()[0];
   std::error_code ignored;
   Source source{.history = argument, .out = settings.text("out"), .settings = settings};
-  if (!std::filesystem::is_directory(argument, ignored)) {
+  const auto file = history_file(argument);
+  if (file && !file.value().ends_with("/history.jsonl")) source.history = file.value();  // a store directory
+  if (!std::filesystem::is_directory(source.history, ignored)) {
     if (source.out.empty()) source.out = "minimal.jsonl";
     return source;
   }
@@ -141,6 +144,8 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   auto judged = unfinished.empty() ? judge(read.history, model, std::move(options), limits, false, console)
                                    : Judgement{.verdict = unread(loaded.value())};
   if (!judged) return fail(in_file(source.value().history, judged.error()), console);
+  if (const auto ambiguous = refuse_ambiguous_pairs(read, judged.value().verdict, settings, limits); !ambiguous)
+    return fail(in_file(source.value().history, ambiguous.error()), console);
 
   ReportInput input{.history = &read.history, .source = source.value().history};
   input.model_options = meaning_of_native(settings, read.format);
