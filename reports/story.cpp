@@ -160,7 +160,7 @@ std::string promise(const ReportInput& input, bool is_kept) {
   if (has_no_clients(input)) return "The invariants hold";
   if (input.verdict->model == "consensus") return is_kept ? "All agree" : "No agreement";
   if (input.verdict->model == "atomic-commit") return is_kept ? "All or nothing" : "Not atomic";
-  if (input.verdict->model == "bank-total") return is_kept ? "The accounts add up" : "The accounts are wrong";
+  if (input.verdict->model.starts_with("bank-total")) return is_kept ? "The accounts add up" : "The accounts are wrong";
   std::string words = isolation_of(input) != nullptr
                           ? isolation_of(input)->asked
                           : std::string(consistency_words(input.verdict->consistency ? input.verdict->consistency->asked
