@@ -2,6 +2,7 @@
 #include <faultline/assert.hpp>
 #include <faultline/rng.hpp>
 
+#include <algorithm>
 #include <map>
 
 #include "plain.hpp"
@@ -138,10 +139,15 @@ struct MultiRegister {
   }
   // Neither touches a key that the other writes.
   [[nodiscard]] bool commute(const Call& a, const Call& b) const {
-    const auto one = parts(a), other = parts(b);
-    return std::none_of(one.begin(), one.end(), [&](const MicroOperation& x) {
-      return std::any_of(other.begin(), other.end(),
-                         [&](const MicroOperation& y) { return x.key == y.key && (x.writes || y.writes); });
+    std::vector<MicroOperation> one = parts(a);
+    // By key, writes first.
+    const auto place = [](const MicroOperation& step) {
+      return std::pair<std::string_view, bool>(step.key, !step.writes);
+    };
+    std::ranges::sort(one, {}, place);
+    return std::ranges::none_of(parts(b), [&](const MicroOperation& other) {
+      const auto found = std::ranges::lower_bound(one, other.key, {}, &MicroOperation::key);
+      return found != one.end() && found->key == other.key && (found->writes || other.writes);
     });
   }
 
