@@ -30,8 +30,6 @@ struct Item {
 using Items = std::vector<Item>;
 
 // Why a search ended without an answer, as SearchResult::reason tells it.
-inline constexpr std::string_view stopped_by_time = "time limit";
-inline constexpr std::string_view stopped_by_memory = "memory limit";
 
 // Limits of one search, polled at least every 1,000 steps. The search ends once `stop` is true, and before it holds more
 // than the limit; whoever grows a table asks first.

@@ -99,6 +99,11 @@ std::vector<SystemEvent> system_events(const History& history, SystemEvent::Kind
   return events_of_kinds(history, kind, kind);
 }
 
-bool is_system_note(std::string_view f) { return std::ranges::count(system_event_names, f) > 0; }
+EventIndex last_fault_note(const History& history) {
+  for (auto note = history.notes().rbegin(); note != history.notes().rend(); ++note) {
+    if (std::ranges::count(system_event_names, history.functions()[history.function(*note)]) == 0) return *note;
+  }
+  return 0;
+}
 
 }  // namespace faultline

@@ -64,8 +64,8 @@ std::string stop_text(const ReportInput& input) {
     return fmt::format("The search stopped at the {} limit ({}raise it with --{}-limit)", name,
                        amount.empty() ? "" : amount + "; ", name);
   };
-  if (reason == "time limit") return at_limit("time", input.time_limit ? to_text(*input.time_limit) : "");
-  if (reason == "memory limit") return at_limit("memory", input.memory_limit ? bytes_text(*input.memory_limit) : "");
+  if (reason == stopped_by_time) return at_limit("time", input.time_limit ? to_text(*input.time_limit) : "");
+  if (reason == stopped_by_memory) return at_limit("memory", input.memory_limit ? bytes_text(*input.memory_limit) : "");
   return "The search stopped (" + spoken(reason) + ")";
 }
 

@@ -134,10 +134,10 @@ Result<Verdict> judge(const History& history, const CheckOptions& options) {
   verdict.cost.peak_bytes = 64 * index.transactions.size() + sizeof(Index::Read) * index.reads.size() +
                             sizeof(Index::Write) * index.writes.size();
 
-  std::string stopped = verdict.cost.peak_bytes > options.memory_limit ? "memory limit" : "";
+  std::string stopped(verdict.cost.peak_bytes > options.memory_limit ? stopped_by_memory : "");
   const Isolation& isolation = verdict.isolation.emplace(decide_all(index, *asked, [&] {
     if (options.cancelled && options.cancelled()) stopped = "interrupted";
-    if (elapsed() >= options.time_limit) stopped = "time limit";
+    if (elapsed() >= options.time_limit) stopped = stopped_by_time;
     return !stopped.empty();
   }));
   const LevelProof* proof = isolation.proof_of(*asked);

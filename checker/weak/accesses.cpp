@@ -1,5 +1,7 @@
 #include "accesses.hpp"
 
+#include <faultline/system_event.hpp>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -176,7 +178,7 @@ Accesses Accesses::with_sessions_cut() const {
 }
 
 EventIndex Accesses::quiet_since() const {
-  EventIndex last = history->notes().empty() ? 0 : history->notes().back();
+  EventIndex last = last_fault_note(*history);
   for (OperationIndex o = 0; o < all.size(); ++o) {
     if (all[o].writes != none)
       last = std::max(last, history->completed(o) == none ? history->invoked(o) : history->completed(o));

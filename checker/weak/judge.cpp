@@ -88,7 +88,7 @@ Result<Verdict> judge(const History& history, std::string_view model, const Chec
                   .keys = 1,
                   .consistency = Isolation{level}};
   if (verdict.operations * bytes_of_an_operation > options.memory_limit)
-    return verdict.unfinished = "memory limit", verdict;
+    return verdict.unfinished = stopped_by_memory, verdict;
   const auto accesses = Accesses::of(history, model, options);
   if (!accesses) return accesses.error();
   auto& proofs = verdict.consistency->proofs;

@@ -1,5 +1,7 @@
 #include "updates.hpp"
 
+#include <faultline/system_event.hpp>
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -123,7 +125,7 @@ class UpdateReader {
 
   void find_final_reads(Updates::Object& object) {
     const EventIndex updated = last_update(object);
-    const EventIndex quiet = std::max(updated, history_.notes().empty() ? 0 : history_.notes().back());
+    const EventIndex quiet = std::max(updated, last_fault_note(history_));
     std::erase_if(looks_, [&](OperationIndex read) { return history_.invoked(read) < updated; });
     const bool has_marks = std::ranges::any_of(looks_, [&](OperationIndex read) { return is_marked_final(read); });
     std::map<Value, OperationIndex> by_replica;

@@ -69,7 +69,7 @@ Event to_note(const SystemEvent& event);
 std::vector<SystemEvent> system_events(const History& history);
 // Those of one kind.
 std::vector<SystemEvent> system_events(const History& history, SystemEvent::Kind kind);
-// Whether a note with this `f` records a SystemEvent, rather than a fault.
-bool is_system_note(std::string_view f);
+// The last note that is no SystemEvent, and so may be a fault or its end; 0 if there is none.
+EventIndex last_fault_note(const History& history);
 
 }  // namespace faultline

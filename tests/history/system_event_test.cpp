@@ -30,6 +30,13 @@ TEST(SystemEvents, ComeBackFromAHistoryFileAsTheyWereRecorded) {
   EXPECT_EQ(system_events(read.value().history), events);
 }
 
+TEST(SystemEvents, AreNoFaultsSoTheFinalReadsMayPrecedeThem) {
+  History history;
+  for (const char* f : {"start-kill", "heal-all", "node-status", "node-exited"})
+    ASSERT_TRUE(history.append({.type = EventType::info, .process = nemesis_process, .f = f}).ok());
+  EXPECT_EQ(last_fault_note(history), 1U);
+}
+
 TEST(SystemEvents, NotesOfAnotherShapeAreNone) {
   History history;
   for (const Value& value : {Value(), Value("n1"), Value::map({{"nodes", 3}})})

@@ -61,9 +61,9 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
     if (interrupts() > 0) {
       stopped = "interrupted";
     } else if (limits.time && limits.since.elapsed() > *limits.time) {
-      stopped = "time limit";
+      stopped = stopped_by_time;
     } else if (rss_now() > limits.memory) {
-      stopped = "memory limit";
+      stopped = stopped_by_memory;
     }
     return stopped;
   };
