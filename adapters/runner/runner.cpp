@@ -94,6 +94,7 @@ Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, c
   auto history = std::make_unique<const History>(ran ? std::move(ran.value().history) : History());
   input.run = run_info(directory.path(), config, *history, versions);
   input.online = std::move(online);
+  if (ran && !ran.value().failure) ran.value().failure = target.damage();
   if (!ran || ran.value().failure) {
     const Error& error = ran ? *ran.value().failure : ran.error();
     const bool was_ended = interrupts() > 0;  // which leaves much half done

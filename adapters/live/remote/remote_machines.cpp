@@ -45,6 +45,7 @@ class RemoteMachines final : public Machines {
   explicit RemoteMachines(RemoteOptions options) : options_(std::move(options)), target_(target_of(options_)) {}
   ~RemoteMachines() override { (void)close({}).ok(); }
 
+  std::optional<Error> damage() const override { return damage_; }
   void set_service_probe(const ServiceProbe& probe) override { takeover_ = Takeover(probe); }
 
   Result<void> open(const std::vector<NodeName>& names, const std::string& run_id, Leftovers& journal) override {
@@ -167,7 +168,10 @@ class RemoteMachines final : public Machines {
     const bool are_down =
         !lost() && std::ranges::all_of(nodes_, [](const auto& node) { return node->state == NodeDaemon::State::down; });
     auto closed = on_each(nodes_, [&](RemoteNode& node) { return end(node, logs, are_down); });
-    if (closed && !lost()) closed = takeover_.check_after(nodes_);
+    if (closed && !lost()) {
+      closed = takeover_.check_after(nodes_);
+      if (!closed) damage_ = closed.error();
+    }
     for (const auto& node : nodes_) {
       if (node->link.is_lost() && !node->hello.is_null() && options_.note) options_.note(how_it_was_left(*node));
     }
@@ -350,6 +354,7 @@ class RemoteMachines final : public Machines {
   InventoryTarget target_;
   RemoteNodes nodes_;
   Takeover takeover_{ServiceProbe()};
+  std::optional<Error> damage_;
   Leftovers* journal_ = nullptr;
   std::mutex mutex_;  // guards the next two, which threads for each node fill
   std::map<NodeName, Leftovers::Id> intents_;

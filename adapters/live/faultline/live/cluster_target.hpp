@@ -57,6 +57,9 @@ class ClusterTarget : public Target {
   }
   std::vector<SystemEvent> take_events(Instant now) override { return cluster_->take_events(now); }
   Result<void> tear_down() override { return cluster_->tear_down(); }
+  [[nodiscard]] std::optional<Error> damage() const override {
+    return options_.machines ? options_.machines->damage() : std::nullopt;
+  }
 
  protected:
   explicit ClusterTarget(TargetOptions options);

@@ -190,6 +190,8 @@ struct Machines {
   [[nodiscard]] virtual bool keeps_data() const { return false; }
   // What the user calls the node at this address, and its certificate may.
   [[nodiscard]] virtual std::string host_name(const std::string& address) const { return address; }
+  // After close(): a service of the user's that does not serve as it did before the run.
+  [[nodiscard]] virtual std::optional<Error> damage() const { return std::nullopt; }
   // Ends long commands of open() and run() early. From any thread.
   virtual void stop_waiting() {}
   // Fetches the logs into `logs`/<node>/, removes what was made. Idempotent; also after a half-done open().

@@ -54,6 +54,8 @@ struct Target {
   virtual std::vector<SystemEvent> take_events(Instant /*now*/) { return {}; }
   // Stops daemons, removes namespaces, rules and scratch folders; logs stay. Idempotent; also after a half-done set_up.
   virtual Result<void> tear_down() = 0;
+  // After tear_down(): see Machines::damage().
+  [[nodiscard]] virtual std::optional<Error> damage() const { return std::nullopt; }
 };
 
 }  // namespace faultline::live

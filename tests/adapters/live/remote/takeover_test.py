@@ -75,5 +75,5 @@ class Takeover(OnHosts):
     def test_a_service_that_does_not_come_back_is_reported(self):
         self.start_service()
         self.inventory(f'start = "[ -e /run/broken ] || {{ {START}; }}"\nteardown = "touch /run/broken"\n{TABLE}')
-        self.sh(f'{RUN} --target etcd', None)
+        self.sh(f'{RUN} --target etcd', 3)
         self.assertRegex(self.said, 'node n1: THE SERVICE DOES NOT SERVE AGAIN')
