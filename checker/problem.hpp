@@ -29,8 +29,6 @@ struct Item {
 // Items by `invoked`; all positions differ. Intervals that touch overlap.
 using Items = std::vector<Item>;
 
-// Why a search ended without an answer, as SearchResult::reason tells it.
-
 // Limits of one search, polled at least every 1,000 steps. The search ends once `stop` is true, and before it holds more
 // than the limit; whoever grows a table asks first.
 struct Budget {

@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <array>
+#include <filesystem>
+#include <functional>
 
 #include "detect.hpp"
 #include "json/json.hpp"
@@ -85,12 +87,47 @@ Result<ReadResult> finish(Recorder& recorder, const Detected& detected, std::str
   return result;
 }
 
-Result<ReadResult> read(ByteSource source, const ReadOptions& options) {
-  Recorder recorder(options);
+Result<ReadResult> read_one(Recorder& recorder, ByteSource source, const ReadOptions& options) {
   const std::string name = source.name();
   const auto detected = read_into(recorder, std::move(source), options);
   if (!detected) return detected.error();
   return finish(recorder, detected.value(), name);
+}
+
+using Reader = std::function<Result<ReadResult>(Recorder&, const ReadOptions&)>;
+
+// Advises --order time only if the input can be read with it. A pipe cannot be read twice to find out.
+Result<ReadResult> read_or_advise(const Reader& read, const ReadOptions& options, bool is_repeatable) {
+  std::optional<Recorder> recorder(options);
+  auto result = read(*recorder, options);
+  if (result || !recorder->suspects_order()) return result;
+  Error error = result.error();
+  ReadOptions by_time = options;
+  by_time.order = LineOrder::time;
+  if (!is_repeatable) {
+    error.remedy += "; if the lines are not in order, --order time goes by their times";
+  } else if (read(recorder.emplace(by_time), by_time)) {
+    error.remedy += "; or, if the times are right and the order of lines is not, pass --order time";
+  }
+  return error;
+}
+
+bool is_regular_file(const std::string& path) {
+  std::error_code ignored;
+  return path != "-" && std::filesystem::is_regular_file(path, ignored);
+}
+
+Result<ReadResult> read_together(Recorder& recorder, std::span<const std::string> paths, const ReadOptions& options) {
+  std::optional<Detected> first;
+  for (const std::string& path : paths) {
+    auto source = ByteSource::open(path);
+    if (!source) return source.error();
+    recorder.next_file(path);
+    auto detected = read_into(recorder, std::move(source).value(), options);
+    if (!detected) return detected.error();
+    if (!first) first = std::move(detected).value();
+  }
+  return finish(recorder, *first, fmt::format("{}", fmt::join(paths, " + ")));
 }
 
 }  // namespace
@@ -106,28 +143,25 @@ std::optional<Format> parse_format(std::string_view name) {
 }
 
 Result<ReadResult> read_history_file(const std::string& path, const ReadOptions& options) {
-  auto source = ByteSource::open(path);
-  if (!source) return source.error();
-  return read(std::move(source).value(), options);
+  const auto read = [&](Recorder& recorder, const ReadOptions& how) -> Result<ReadResult> {
+    auto source = ByteSource::open(path);
+    if (!source) return source.error();
+    return read_one(recorder, std::move(source).value(), how);
+  };
+  return read_or_advise(read, options, is_regular_file(path));
 }
 
 Result<ReadResult> read_history_files(std::span<const std::string> paths, const ReadOptions& options) {
   FL_ASSERT(!paths.empty());
-  Recorder recorder(options);
-  std::optional<Detected> first;
-  for (const std::string& path : paths) {
-    auto source = ByteSource::open(path);
-    if (!source) return source.error();
-    recorder.next_file(path);
-    auto detected = read_into(recorder, std::move(source).value(), options);
-    if (!detected) return detected.error();
-    if (!first) first = std::move(detected).value();
-  }
-  return finish(recorder, *first, fmt::format("{}", fmt::join(paths, " + ")));
+  const auto read = [&](Recorder& recorder, const ReadOptions& how) { return read_together(recorder, paths, how); };
+  return read_or_advise(read, options, std::ranges::all_of(paths, is_regular_file));
 }
 
 Result<ReadResult> read_history(std::string_view bytes, const ReadOptions& options, std::string_view name) {
-  return read(ByteSource::memory(bytes, name), options);
+  const auto read = [&](Recorder& recorder, const ReadOptions& how) {
+    return read_one(recorder, ByteSource::memory(bytes, name), how);
+  };
+  return read_or_advise(read, options, true);
 }
 
 Result<Value> parse_json(std::string_view text) {

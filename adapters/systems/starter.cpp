@@ -37,7 +37,7 @@ std::string node_table(const StarterOptions& options) {
 compose = {}
 services = ["{}"]   # the nodes; other services are started, and left alone
 ports = {{ client = {} }}   # {}
-{}# leader = {{ http = "GET /role", says = "leader" }}   # lets faults aim at the leader
+{}# status = {{ http = "GET /status", role = "/role", term = "/term" }}   # checks Raft's invariants; lets faults aim at the leader
 )",
       to_json(options.compose), fmt::join(options.services, "\", \""), options.port == 0 ? 8080 : options.port,
       options.port == 0 ? "FILL IN: the Compose file names no port" : "inside the container", client_ports);

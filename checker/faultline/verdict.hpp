@@ -18,11 +18,11 @@ namespace faultline {
 enum class VerdictKind : std::uint8_t { valid, unknown, invalid };
 std::string_view to_string(VerdictKind kind);
 
-// What a search did and what it cost.
 // The codes in KeyVerdict::reason and Verdict::unfinished for a limit that was reached. verdict.json stores them.
 inline constexpr std::string_view stopped_by_time = "time limit";
 inline constexpr std::string_view stopped_by_memory = "memory limit";
 
+// What a search did and what it cost.
 struct SearchCost {
   std::uint64_t configurations = 0;  // visited; of engines that visit none, their steps
   std::uint64_t peak_bytes = 0;      // counted by the engine's arenas

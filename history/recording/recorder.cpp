@@ -205,10 +205,8 @@ std::optional<Complaint> Recorder::record(RawEvent raw) {
 
 std::optional<Complaint> Recorder::append(Event event, std::size_t at) {
   const auto complaint = [&](const Error& error) {
-    Complaint told{at, error.message, error.remedy};
-    if (last_time_ != no_time && last_index_ < 0 && options_.order == LineOrder::automatic)
-      told.remedy += "; if the lines are not in order, --order time goes by their times";
-    return told;
+    suspects_order_ = last_time_ != no_time && last_index_ < 0 && options_.order == LineOrder::automatic;
+    return Complaint{at, error.message, error.remedy};
   };
   if (!drains_->concerns(event, history_)) {
     const auto appended = history_.append(std::move(event));

@@ -71,6 +71,8 @@ class Recorder {
   // A remark that is made once and tells its count itself.
   void remark_total(std::string_view kind, std::string text, std::uint64_t count);
   [[nodiscard]] History& history() { return history_; }
+  // An event was refused that might fit if events were ordered by their times.
+  [[nodiscard]] bool suspects_order() const { return suspects_order_; }
   // The end: the history, and the remarks it gave rise to. The error names `file`.
   Result<ReadResult> finish(std::string_view file);
 
@@ -122,6 +124,7 @@ class Recorder {
   std::int64_t last_index_ = -1;
   std::uint32_t last_index_line_ = 0;
   bool renumbered_ = false;
+  bool suspects_order_ = false;
 
   Moments moments_;
   bool moments_begun_ = false;

@@ -85,6 +85,12 @@ TEST(Order, ByTimeAlsoSortsLinesThatAreInNoOrderAtAll) {
                     "expected a time, found none"));
 }
 
+TEST(Order, ByTimeIsNotAdvisedWhereItDoesNotHelp) {
+  const std::string error = read_error(writer + event(70, "ok", 0, "write", "3"));
+  EXPECT_TRUE(holds(error, "h:5: error"));
+  EXPECT_EQ(error.find("--order"), std::string::npos) << error;
+}
+
 // The dumb twin: the history as it happened.
 TEST(Order, OfWholeClientsLogsInAnySequenceIsTheOneTheyHappenedIn) {
   for (std::uint64_t seed = 0; seed < 300; ++seed) {

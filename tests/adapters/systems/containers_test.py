@@ -71,6 +71,14 @@ class Containers(AsAUser):
         self.assertIn(finding['signature'], ('exited with status 2', 'ended'))  # `restart: always` may erase the status first
         self.assertTrue(finding['evidence'])
 
+    def test_status_compares_containers(self):
+        status = '[node]\nstatus = { http = "POST /v3/maintenance/status", applied = "/raftAppliedIndex", digest = "/header/FIELD" }\n'
+        client, options = self.read('client.toml'), '--compose shop/docker-compose.yml --system client.toml'
+        self.write('client.toml', status.replace('FIELD', 'revision') + client)
+        self.valid(f'{options} {self.schedule((1, 1, {"kind": "kill", "nodes": ["b"]}))}', 4)
+        self.write('client.toml', status.replace('FIELD', 'member_id') + client)
+        self.expect(f'faultline run {options} --nemesis none --rate 20/s --time-limit 1s', 1, 'Replicas diverged')
+
     def test_a_project_that_runs_goes_on_running(self):
         self.sh('cd shop; podman-compose up -d')
         before = self.things()

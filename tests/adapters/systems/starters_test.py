@@ -49,7 +49,7 @@ class Starters(AsAUser):
         found = {row['name']: row for row in json.loads(self.sh(DOCTOR + '--json'))['abilities']}
         for name in 'start register cas-register writes reads retries timeouts restart cut faults'.split():
             self.assertEqual(found[name]['state'], 'ok', found[name])
-        for name, remedy in {'leader': '[node] leader', 'membership': '[membership]', 'upgrade': '[node] upgrade'}.items():
+        for name, remedy in {'leader': '[node] status', 'membership': '[membership]', 'upgrade': '[node] upgrade'}.items():
             self.assertIn(remedy, found[name]['remedy'])
         self.edit('my kv/client.py', "or 'null'", '''or '"OK"' ''')
         self.expect(DOCTOR + '--check-client', 0, 'answer to a write is taken for its value')

@@ -61,6 +61,39 @@ TEST(OnlineTransactions, RaiseNoFalseAlarmAndForgetWhatIsOver) {
   }
 }
 
+// Feeds one transaction for each row: the steps of its invocation, its outcome, and the steps of that.
+bool is_refuted_online(std::initializer_list<std::tuple<const char*, EventType, const char*>> rows, Value initial = {}) {
+  OnlineChecker online = OnlineChecker::make("txn", {.initial = std::move(initial)}).value();
+  bool is_refuted = false;
+  Process process = 0;
+  for (const auto& [invoked, outcome, completed] : rows) {
+    is_refuted |= online.feed({.process = process, .f = "txn", .value = parse_edn(invoked).value()}).has_value();
+    is_refuted |= online.feed({outcome, process++, "txn", {}, parse_edn(completed).value()}).has_value();
+  }
+  is_refuted |= !online.finish().empty();
+  EXPECT_EQ(online.status().given_up, 0U) << online.status().reason;
+  return is_refuted;
+}
+
+TEST(OnlineTransactions, ReadsMustBeginWithTheInitialList) {
+  const auto reads = [](const char* steps) {
+    return is_refuted_online({{"[[:append :a 1]]", EventType::ok, "[[:append :a 1]]"}, {"[[:r :a nil]]", EventType::ok, steps}},
+                             parse_edn("{:a [5 6]}").value());
+  };
+  EXPECT_FALSE(reads("[[:r :a [5 6 1]]]"));
+  EXPECT_TRUE(reads("[[:r :a [6 1]]]"));
+}
+
+TEST(OnlineTransactions, AWriteThatOnlyAnInfoListsCounts) {
+  const auto then_reads = [](const char* steps) {
+    return is_refuted_online({{"[]", EventType::info, "[[:append :a 1]]"},
+                              {"[[:r :a nil]]", EventType::ok, "[[:r :a [1]]]"},
+                              {"[[:r :a nil]]", EventType::ok, steps}});
+  };
+  EXPECT_FALSE(then_reads("[[:r :a [1]]]"));
+  EXPECT_TRUE(then_reads("[[:r :a []]]"));
+}
+
 TEST(OnlineTransactions, AViolationIsFoundSoonAfterItHappens) {
   for (const auto data : {lists, registers_read_first}) {
     for (const auto reads : {old_if_alone, from_snapshot, any_committed}) {
