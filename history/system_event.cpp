@@ -7,10 +7,10 @@ namespace faultline {
 namespace {
 
 // The `f` of the notes, by SystemEvent::Kind.
-constexpr std::array<std::string_view, 12> system_event_names{
-    "node-exited",      "node-logged", "restart-failed",     "recovery-failed",
-    "run-inconclusive", "writes-lost", "replicas-diverged",  "invariant-broken",
-    "assertion-failed", "node-status", "assertion-declared", "assertion-reached"};
+constexpr std::array<std::string_view, 13> system_event_names{
+    "node-exited", "node-logged",        "restart-failed",   "recovery-failed",    "run-inconclusive",
+    "writes-lost", "replicas-diverged",  "invariant-broken", "revisions-conflict", "assertion-failed",
+    "node-status", "assertion-declared", "assertion-reached"};
 
 std::string text_or_empty(const Value& value) { return value.is_string() ? std::string(value.as_text()) : ""; }
 

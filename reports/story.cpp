@@ -217,7 +217,8 @@ std::string node_headline(const Finding& finding) {
       {"crashed", "✗ Node crashed"},        {"no-restart", "✗ Node did not restart"},
       {"logged", "✗ Fatal error in a log"}, {"lost-write", "✗ Writes were lost"},
       {"diverged", "✗ Replicas diverged"},  {"invariant", "✗ Raft invariant broken"},
-      {"asserted", "✗ Assertion failed"},   {"stalled", "✗ Did not recover"}};
+      {"asserted", "✗ Assertion failed"},   {"stalled", "✗ Did not recover"},
+      {"revision", "✗ Revisions conflict"}};
   const auto found = std::ranges::find(headlines, finding.detector, [](const auto& row) { return row.first; });
   return found != std::end(headlines) ? found->second : "✗ " + capitalised(outside(finding.detector));
 }
@@ -225,7 +226,8 @@ std::string node_headline(const Finding& finding) {
 std::string evidence_title(const Finding& finding) {
   if (finding.detector == "stalled") return "Last answer to each probe";
   if (finding.detector == "lost-write") return "The first lost " + outside(finding.signature);
-  if (finding.detector == "diverged" || finding.detector == "invariant") return "Answers to the status probe";
+  if (finding.detector == "invariant") return "Answers to the status probe";
+  if (finding.detector == "diverged" || finding.detector == "revision") return "What the nodes answered";
   if (finding.detector == "asserted") return "What it reported";
   return finding.nodes.empty() ? "Log" : "Log of " + outside(finding.nodes.front(), 80);
 }

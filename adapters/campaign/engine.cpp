@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "ledger/run_options.hpp"
 
@@ -191,8 +192,7 @@ bool CampaignEngine::begin(const RunSpec& spec) {
     return !end_.failure;
   }
   // What a process that died has left here is of a run that was never finished.
-  std::error_code ignored;
-  fs::remove_all(folder_.path() / "runs" / spec.id, ignored);
+  (void)live::remove_tree(folder_.path() / "runs" / spec.id).ok();
   if (!start_run(job)) {
     jobs_.pop_back();
     return false;
@@ -324,7 +324,7 @@ bool CampaignEngine::room() const { return free_bytes(folder_.path()) > 2 * work
 void CampaignEngine::keep(Job& job) {
   std::error_code ignored;
   const fs::path base = folder_.path() / "runs" / job.spec->id;
-  fs::remove_all(job.folder / "versions", ignored);
+  (void)live::remove_tree(job.folder / "versions").ok();
   fs::remove(job.folder / "latest", ignored);  // a link helps nobody in an artefact store
   const bool failed = job.record.outcome != Outcome::valid && !job.record.vacuous;
   const bool expected =
@@ -344,7 +344,7 @@ void CampaignEngine::keep(Job& job) {
     }
   }
   for (fs::directory_iterator at(base, ignored), last; !ignored && at != last; at.increment(ignored)) {
-    if (at->is_directory(ignored)) fs::remove_all(at->path(), ignored);
+    if (at->is_directory(ignored)) (void)live::remove_tree(at->path()).ok();
   }
   if (fs::is_empty(base, ignored)) fs::remove(base, ignored);
 }

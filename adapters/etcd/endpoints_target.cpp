@@ -14,6 +14,7 @@
 
 #include "adapters/http/urls.hpp"
 #include "connection.hpp"
+#include "member_comparison.hpp"
 
 namespace faultline::etcd {
 namespace {
@@ -86,6 +87,7 @@ class EndpointsTarget final : public live::RunningTarget {
       name_node(node, status.value(), members ? members.value() : std::vector<Member>());
     }
     description_["etcd"] = fmt::format("{}", fmt::join(versions, ", "));
+    description_[live::replica_summary_key] = "not reached";
     is_up_ = true;
     return {};
   }
@@ -132,6 +134,20 @@ class EndpointsTarget final : public live::RunningTarget {
     return description;
   }
 
+  Result<void> check_final_state(const std::function<bool()>& is_stopping) override {
+    std::vector<ComparedMember> members;
+    members.reserve(nodes_.size());
+    for (const Node& node : nodes_) members.push_back({node.name, node.gateway});
+    live::ReplicaReport report = compare_members(members, key_prefix_, !options_.skips_hashkv, is_stopping);
+    description_[live::replica_summary_key] = std::move(report.summary);
+    if (report.failure) events_.push_back(std::move(*report.failure));
+    return {};
+  }
+  std::vector<SystemEvent> take_events(Instant now) override {
+    for (SystemEvent& event : events_) event.time = now;
+    return std::exchange(events_, {});
+  }
+
   // Any node will do.
   Result<void> tear_down() override {
     if (!std::exchange(is_up_, false)) return {};
@@ -174,6 +190,7 @@ class EndpointsTarget final : public live::RunningTarget {
   const std::shared_ptr<Outside> outside_ = std::make_shared<Outside>();
   std::vector<Node> nodes_;
   std::map<std::string, std::string> description_;
+  std::vector<SystemEvent> events_;
   bool is_up_ = false;
 };
 

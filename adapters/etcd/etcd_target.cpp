@@ -9,12 +9,14 @@
 #include <utility>
 
 #include <faultline/etcd/client.hpp>
+#include <faultline/etcd/revisions.hpp>
 #include <faultline/etcd/target.hpp>
 #include <faultline/live/local_cluster.hpp>
 #include <faultline/text.hpp>
 
 #include <faultline/etcd/probe.hpp>
 
+#include "member_comparison.hpp"
 #include "upgrades.hpp"
 
 namespace faultline::etcd {
@@ -93,20 +95,26 @@ bool believes_it_leads(const Gateway& node, Duration limit) {
   return status && status.value().believes_it_leads();
 }
 
-}  // namespace
+using GatewayAt = std::function<Gateway(const live::Endpoint& node)>;
 
-live::SystemControl gateway_control(const live::TargetOptions& options) {
+GatewayAt gateways_of(const live::TargetOptions& options) {
   Gateway access;
   if (options.access.certificates.are_named()) access.tls = make_tls(options.access.certificates).value();
   if (!options.access.user.empty()) access.login = make_login(options.access.user, options.access.password);
-  const auto at = [access, machines = options.machines](const live::Endpoint& node) {
+  return [access, machines = options.machines](const live::Endpoint& node) {
     Gateway gateway = access;
     gateway.endpoint = node;
     if (gateway.tls) gateway.host = machines->host_name(node.host);
     return gateway;
   };
-  // Other machines may have data from before.
-  const std::string prefix = options.machines ? "faultline/" + live::fresh_run_id() + "/" : "";
+}
+
+// Other machines may have data from before.
+std::string new_key_prefix(const live::TargetOptions& options) {
+  return options.machines ? "faultline/" + live::fresh_run_id() + "/" : "";
+}
+
+live::SystemControl control_of(const live::TargetOptions& options, const GatewayAt& at, const std::string& prefix) {
   const auto remove_keys = [at, prefix](const live::Endpoint& node) {
     const auto deleted = delete_keys(at(node), prefix, std::chrono::seconds(5));
     return deleted ? Result<void>()
@@ -144,8 +152,27 @@ live::SystemControl gateway_control(const live::TargetOptions& options) {
           .status = {.ask = status}};
 }
 
+}  // namespace
+
+live::SystemControl gateway_control(const live::TargetOptions& options) {
+  return control_of(options, gateways_of(options), new_key_prefix(options));
+}
+
+std::vector<SystemEvent> check_revisions(const History& history, std::string_view reads) {
+  return revision_violations(history, reads_of(reads));
+}
+
 std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options) {
-  live::SystemControl system = gateway_control(options);
+  const GatewayAt at = gateways_of(options);
+  const std::string prefix = new_key_prefix(options);
+  live::SystemControl system = control_of(options, at, prefix);
+  system.status.compare = [at, prefix, with_hashkv = !options.access.skips_hashkv](
+                              const std::vector<live::NodePlace>& nodes, const std::function<bool()>& is_stopping) {
+    std::vector<ComparedMember> members;
+    members.reserve(nodes.size());
+    for (const live::NodePlace& node : nodes) members.push_back({node.name, at(node.addresses.client)});
+    return compare_members(members, prefix, with_hashkv, is_stopping);
+  };
   system.node_spec = node_spec;
   system.describe = describe_etcd;
   system.narrow_faults = forward_only;

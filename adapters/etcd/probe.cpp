@@ -11,6 +11,7 @@
 #include "codec/text.hpp"
 #include "connection.hpp"
 #include "history/base/sha256.hpp"
+#include "key_range.hpp"
 #include "login.hpp"
 
 namespace faultline::etcd {
@@ -29,16 +30,8 @@ Result<Reply> let_in(const Gateway& gateway, Result<Reply> reply) {
   return reply;
 }
 
-// All keys that start with the prefix, as fields of a request.
-std::string range_of(const std::string& prefix) {
-  FL_ASSERT(!prefix.empty());
-  std::string end = prefix;
-  ++end.back();  // ASCII, so this is the first text behind all that start with the prefix.
-  return fmt::format(R"("key":"{}","range_end":"{}")", to_base64(prefix), to_base64(end));
-}
-
 Result<std::string> ask_digest(const Gateway& gateway, const std::string& prefix, Duration limit) {
-  const std::string range = prefix.empty() ? R"("key":"AA==","range_end":"AA==")" : range_of(prefix);
+  const std::string range = range_of(prefix);
   const auto reply =
       call(gateway, Request{"/v3/kv/range", fmt::format(R"({{{},"serializable":true,"limit":5000}})", range)}, limit);
   if (!reply) return reply.error();
@@ -133,6 +126,7 @@ std::optional<NodeStatus> status_in_log(std::string_view line) {
 }
 
 Result<std::int64_t> delete_keys(const Gateway& gateway, const std::string& prefix, Duration limit) {
+  FL_ASSERT(!prefix.empty());
   const Request request{"/v3/kv/deleterange", fmt::format("{{{}}}", range_of(prefix)), true};
   const auto reply = let_in(gateway, call(gateway, request, limit));
   if (!reply) return reply.error();

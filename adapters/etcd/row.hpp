@@ -10,6 +10,8 @@ namespace faultline::etcd {
 std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options);
 // Nodes are named as its members once it is set up. Bad input: a URL that is none or is there twice, certificates that cannot be used.
 Result<std::unique_ptr<live::RunningTarget>> make_endpoints_target(live::EndpointsOptions options);
+// See revision_violations().
+std::vector<SystemEvent> check_revisions(const History& history, std::string_view reads);
 
 // Of the workloads that can be said in etcd's JSON gateway.
 inline constexpr std::string_view gateway_models = "register|cas-register|kv|set|mutex|fencing|lease|txn|bank-total";
@@ -23,6 +25,7 @@ inline constexpr live::TargetRow row{.facts = {.name = "etcd",
                                                .variables = "ETCDCTL_",
                                                .password_variable = "ETCDCTL_PASSWORD"},
                                      .start = make_etcd_target,
-                                     .reach = make_endpoints_target};
+                                     .reach = make_endpoints_target,
+                                     .check_replies = check_revisions};
 
 }  // namespace faultline::etcd

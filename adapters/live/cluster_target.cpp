@@ -58,6 +58,8 @@ class BuiltInTarget final : public ClusterTarget {
     if (known.version.empty()) known.version = "unknown";
     auto description = system_.describe(options_, known);
     description["network"] = cluster_->network_description();
+    const std::lock_guard lock(mutex_);
+    if (system_.status.compare) description[replica_summary_key] = replica_summary_;
     return description;
   }
 
@@ -101,6 +103,14 @@ class BuiltInTarget final : public ClusterTarget {
     cluster.versions = 1 + options_.upgrades.size();
     cluster.roles = system_.roles;
     cluster.status = system_.status;
+    if (system_.status.compare) {
+      cluster.status.compare = [this](const std::vector<NodePlace>& nodes, const std::function<bool()>& is_stopping) {
+        ReplicaReport report = system_.status.compare(nodes, is_stopping);
+        const std::lock_guard lock(mutex_);
+        replica_summary_ = report.summary;
+        return report;
+      };
+    }
     cluster.membership = system_.membership;
     cluster.node_spec = [this](const NodePlace& self, std::span<const NodePlace> all) {
       NodeSpec spec = system_.node_spec(options_, self, all);
@@ -123,8 +133,9 @@ class BuiltInTarget final : public ClusterTarget {
 
   const TargetFacts facts_;
   const SystemControl system_;
-  mutable std::mutex mutex_;  // guards daemons_.version, which the cluster's threads set
+  mutable std::mutex mutex_;  // guards daemons_.version and replica_summary_, which the cluster's threads set
   Daemons daemons_;
+  std::string replica_summary_ = "not reached";
   std::atomic<bool> has_keys_ = false;
   std::unique_ptr<FaultPort> narrowed_;
 };

@@ -38,6 +38,9 @@ class LiveRun {
       console_.note(fmt::format("up to {} operations a second, on keys under {} alone, which are removed in the end{}",
                                 config_.rate, target_.describe().at("key prefix"),
                                 config_.system.is_described ? " if the client knows `delete`" : ""));
+      if (compares_running_members() && !config_.system.access.skips_hashkv)
+        console_.note(
+            "the run ends with HashKV, which reads each member's whole database; --skip-hashkv leaves it out");
       if (const auto& described = config_.system.description;
           described && (described->node.status || !described->checks.empty()))
         console_.note("[node] status and [cluster] check are not used with --endpoints");
@@ -113,6 +116,10 @@ class LiveRun {
     return notes;
   }
 
+  [[nodiscard]] bool compares_running_members() const {
+    return config_.system.access.urls.size() > 1 && target_.describe().contains(live::replica_summary_key);
+  }
+
   // A cluster that has not recovered has its finding, and would only be waited for once more.
   Result<void> check_final_state(const History& history) {
     const auto is_unrecovered = [](const SystemEvent& event) {
@@ -131,7 +138,17 @@ class LiveRun {
       checked = check_final_state(result.history);
       target_.observe_now();
     }
-    for (const Event& note : take_events(world.now())) {
+    if (compares_running_members())
+      console_.note(fmt::format("{}: {}", live::replica_summary_key, target_.describe().at(live::replica_summary_key)));
+    const Instant now = world.now();
+    std::vector<Event> notes = take_events(now);
+    if (const SystemConfig& system = config_.system; system.row->check_replies != nullptr) {
+      for (const SystemEvent& event : system.row->check_replies(result.history, system.reads)) {
+        notes.push_back(to_note(event));
+        notes.back().time = now;
+      }
+    }
+    for (const Event& note : notes) {
       if (auto appended = result.history.append(note); !appended) return appended.error();
       if (auto written = journal.append(note, note.time); !written) return written;
     }

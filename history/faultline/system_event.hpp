@@ -35,6 +35,7 @@ struct SystemEvent {
     lost_writes,     // acknowledged appends are in no final read; see durability.hpp
     diverged,        // with clients stopped, replicas have different digests, or one does not catch up
     invariant,       // status samples break an invariant of Raft; see raft_invariants.hpp
+    revision,        // the revisions in etcd's replies contradict each other
     asserted,        // the system, or a user's `check` command, reports a broken property
     // These are observations, not failures.
     status,    // a sample of the status probe
@@ -46,8 +47,8 @@ struct SystemEvent {
   std::vector<std::string> nodes = {};
   Instant time = no_time;  // when it was observed; its note may be recorded later
   // exited, restart_failed: how, as "killed by signal 6 (Aborted)". stalled: what was not served, as "writes".
-  // inconclusive: why, as a sentence. lost_writes: how many, as a clause. diverged, invariant: which rule. asserted,
-  // declared, reached: the name of the property.
+  // inconclusive: why, as a sentence. lost_writes: how many, as a clause. diverged, invariant, revision: which rule.
+  // asserted, declared, reached: the name of the property.
   std::string what = {};
   std::string line = {};              // the fatal or error line of the log; stalled: the last error of a probe
   std::vector<std::string> log = {};  // the log around that line, or its end; stalled: the last answer of each node

@@ -110,6 +110,7 @@ Finding finding_of(const SystemEvent& event) {
       return {.detector = "lost-write", .sentence = what + ".", .signature = line.empty() ? "appends" : line};
     case EventKind::diverged: return named_finding("diverged", event);
     case EventKind::invariant: return named_finding("invariant", event);
+    case EventKind::revision: return named_finding("revision", event);
     case EventKind::asserted: return named_finding("asserted", event);
     case EventKind::inconclusive:
     case EventKind::status:

@@ -20,6 +20,7 @@ const answers = {
   'lost-appends': [/2 acknowledged appends are in no final read/, /before n2 was killed/, /append 4 to key 0/],
   invariant: [/n1 and n2 both led in term 2/, /into the run/, /after n2 was killed/, /n2, start 2: leader in term 2/],
   diverged: [/n1 and n2 hold different data at index 20/, /into the run/, /digest 90ab/],
+  revision: [/n2 answered a write with revision 17/, /into the run/, /event 31, n1/],
   asserted: [/n2 failed its assertion "the log is contiguous"/, /into the run/, /wal.go/],
   simulated: [/answered from old data/, /What happened/],
   harness: [/n2 did not become ready within 30 s/, /address already in use/],

@@ -72,6 +72,7 @@ TEST(NodeFindings, EveryFormatReportsEachClassThoughTheHistoryIsValid) {
                                     {"logged", "ThreadSanitizer"},
                                     {"invariant", "both led in term 2"},
                                     {"diverged", "hold different data"},
+                                    {"revision", "had answered with revision 18"},
                                     {"asserted", "failed its assertion"},
                                     {"stalled", "no leader"}}) {
     const samples::Sample sample = samples::failed_node(name);

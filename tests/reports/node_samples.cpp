@@ -41,6 +41,13 @@ SystemEvent node_failure(const std::string& name) {
         .line = "With all faults healed and the clients stopped, n1 and n2 hold different data at index 20",
         .log = {"n1: leader in term 2, applied 20, digest 5f1c", "n2: follower in term 2, applied 20, digest 90ab"}};
   }
+  if (name == "revision") {
+    return {.kind = revision,
+            .nodes = {"n2"},
+            .what = "went back",
+            .line = "n2 answered a write with revision 17, although n1 had answered with revision 18 before it began",
+            .log = {R"(event 31, n1: ok write "r0" 4, revision 18)", R"(event 33, n2: ok write "r1" 2, revision 17)"}};
+  }
   if (name == "asserted") {
     return {.kind = asserted,
             .nodes = {"n2"},

@@ -25,7 +25,7 @@ TEST(Samples, EveryKindYieldsACompletePage) {
   for (const samples::Sample& sample : samples::all()) write(sample);
   for (const samples::Sample& sample : samples::pages()) write(sample);
   for (const char* name :
-       {"crashed", "no-restart", "logged", "stalled", "lost-appends", "invariant", "diverged", "asserted"})
+       {"crashed", "no-restart", "logged", "stalled", "lost-appends", "invariant", "diverged", "revision", "asserted"})
     write(samples::failed_node(name));
   write(samples::hostile("</script><script>alert(1)</script><img src=x onerror=alert(2)>"));
 }

@@ -53,7 +53,8 @@ ROOMS = {
     'adapters/runner': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/runner/results',
                          'adapters/deterministic', 'adapters/live', 'adapters/live/remote', 'adapters/live/containers',
                          'adapters/systems'), False),
-    'adapters/campaign': (('history', 'reports', 'adapters/platform', 'adapters/campaign/ledger'), False),
+    'adapters/campaign': (('history', 'reports', 'adapters/platform', 'adapters/campaign/ledger',
+                           'adapters/live/leftovers/mounts.hpp'), False),
     # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
     'adapters/campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
                                   'adapters/cli/options/catalogue.hpp', 'adapters/platform/spelling.hpp'), True),

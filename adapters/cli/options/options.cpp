@@ -188,6 +188,7 @@ std::vector<OptionSpec> run_options() {
       {"operation-timeout", duration, "DURATION", "5s", "a client gives up on an operation after this long", ""},
       {"recovers-within", duration, "DURATION", "",
        "time that the cluster gets to serve again after healing; default: 30s", ""},
+      {"skip-hashkv", flag, "", "", "etcd: compare the members without HashKV, which reads the whole database", ""},
       {"reads", choice, "PATH", "", "the read path of the target; default: its linearizable one", reads_choices()},
       {"max-clock-drift", share, "SHARE", "0.01", "what raftd's lease reads may rely on: 0.01 if no clock is 1 % off",
        ""},

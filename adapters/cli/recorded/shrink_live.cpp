@@ -17,6 +17,7 @@
 #include <cmath>
 
 #include "adapters/deterministic/guest.hpp"
+#include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/platform/process/process.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/runner/results/run_directory.hpp"
@@ -59,8 +60,7 @@ class LiveShrinking {
       return fail(built.error(), console_);
     limit_ = settings_.given("time-limit") ? settings_.duration("time-limit") : std::chrono::minutes(10);
     const int code = shrink({.schedule = aimed_at_roles(std::move(schedule).value()), .sizes = {}, .nodes = {}});
-    std::error_code ignored;
-    fs::remove_all(folder_ / "candidate", ignored);
+    (void)live::remove_tree(folder_ / "candidate").ok();
     return code;
   }
 
@@ -109,7 +109,7 @@ class LiveShrinking {
     console_.progress(fmt::format("{} runs  {} decisions", runs_, schedule.decisions.size()));
     const fs::path folder = folder_ / "candidate";
     std::error_code ignored;
-    fs::remove_all(folder, ignored);
+    (void)live::remove_tree(folder).ok();
     fs::create_directories(folder, ignored);
     if (auto written = write_candidate(schedule, folder); !written) {
       failure_ = written.error();
@@ -122,7 +122,7 @@ class LiveShrinking {
     if (code == 64 || code == 3) ++broken_;
     const RunOutcome seen = read_outcome(printed.value());
     if (code != 1 || !share_a_finding(seen, outcome_) || seen.directory.empty()) return false;
-    fs::remove_all(folder_ / "shrunk", ignored);
+    (void)live::remove_tree(folder_ / "shrunk").ok();
     fs::rename(seen.directory, folder_ / "shrunk", ignored);
     return true;
   }

@@ -129,6 +129,7 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
   runner::RunConfig config = plain_config(settings, described ? described->system.name : name_of_target(settings));
   runner::SystemConfig& system = config.system;
   system.access = endpoints_options(settings, reached_as(*system.row).facts);
+  system.access.skips_hashkv = settings.flag("skip-hashkv");
   if (described) {
     system.description = described->system;
     system.containers = described->containers;

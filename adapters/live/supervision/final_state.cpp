@@ -50,6 +50,14 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
     patience.slept(pause, steady_now() - now);
   }
   auto failure = comparison.failure();
+  if (!failure && probe.compare) {
+    std::vector<NodePlace> places;
+    for (const std::size_t node : sound) places.push_back(cluster_.places[node]);
+    cluster_.visit({0}, [&](std::size_t) { failure = probe.compare(places, is_stopping).failure; });
+    if (!failure) return;
+    failure->time = steady_now();
+    return record(std::move(*failure));
+  }
   if (!failure || (failure->kind == SystemEvent::Kind::inconclusive && !probe.is_required)) return;
   if (!comparison.is_decided() && patience.is_starved()) {
     failure = SystemEvent{.kind = SystemEvent::Kind::inconclusive,

@@ -34,7 +34,7 @@ class Etcd(http.server.ThreadingHTTPServer):
 
     def __init__(self, mode):
         super().__init__(('127.0.0.1', 0), Answers)
-        self.mode, self.asked, self.values = mode, 0, {}
+        self.mode, self.asked, self.values, self.revision = mode, 0, {}, 7
         self.lock, self.ended = threading.Lock(), threading.Event()
 
     @property
@@ -99,14 +99,13 @@ class Answers(http.server.BaseHTTPRequestHandler):
     def serve(self, asked, key):
         with self.server.lock:
             if self.path == '/v3/kv/put':
-                _, version = self.server.values.get(key, (None, 0))
-                self.server.values[key] = (asked['value'], version + 1)
-                return self.answer({'header': HEADER})
-            value, version = self.server.values.get(key, (None, 0))
-        if value is None:
-            return self.answer({'header': HEADER})
-        found = {'key': asked['key'], 'value': value, 'create_revision': '5', 'mod_revision': str(5 + version), 'version': str(version)}
-        return self.answer({'header': HEADER, 'kvs': [found], 'count': '1'})
+                self.server.revision += 1
+                self.server.values[key] = {'key': asked['key'], 'value': asked['value'], 'mod_revision': str(self.server.revision)}
+            header = {**HEADER, 'revision': str(self.server.revision)}
+            found = self.server.values.get(key)
+        if self.path == '/v3/kv/put' or found is None:
+            return self.answer({'header': header})
+        return self.answer({'header': header, 'kvs': [found], 'count': '1'})
 
 
 def run(command, folder, expected):

@@ -62,7 +62,8 @@ TEST(OnlineTransactions, RaiseNoFalseAlarmAndForgetWhatIsOver) {
 }
 
 // Feeds one transaction for each row: the steps of its invocation, its outcome, and the steps of that.
-bool is_refuted_online(std::initializer_list<std::tuple<const char*, EventType, const char*>> rows, Value initial = {}) {
+bool is_refuted_online(std::initializer_list<std::tuple<const char*, EventType, const char*>> rows,
+                       Value initial = {}) {
   OnlineChecker online = OnlineChecker::make("txn", {.initial = std::move(initial)}).value();
   bool is_refuted = false;
   Process process = 0;
@@ -77,8 +78,9 @@ bool is_refuted_online(std::initializer_list<std::tuple<const char*, EventType, 
 
 TEST(OnlineTransactions, ReadsMustBeginWithTheInitialList) {
   const auto reads = [](const char* steps) {
-    return is_refuted_online({{"[[:append :a 1]]", EventType::ok, "[[:append :a 1]]"}, {"[[:r :a nil]]", EventType::ok, steps}},
-                             parse_edn("{:a [5 6]}").value());
+    return is_refuted_online(
+        {{"[[:append :a 1]]", EventType::ok, "[[:append :a 1]]"}, {"[[:r :a nil]]", EventType::ok, steps}},
+        parse_edn("{:a [5 6]}").value());
   };
   EXPECT_FALSE(reads("[[:r :a [5 6 1]]]"));
   EXPECT_TRUE(reads("[[:r :a [6 1]]]"));

@@ -20,6 +20,7 @@ struct EndpointsOptions {
   Objects objects = Objects::values;
   Duration operation_timeout = std::chrono::seconds(5);
   Duration ready_limit = std::chrono::seconds(10);
+  bool skips_hashkv = false;  // when etcd's members are compared
 };
 
 struct LeftKeys {

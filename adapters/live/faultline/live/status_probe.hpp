@@ -14,11 +14,21 @@ struct NodePlace;
 // The status that a line of a node's log states, if it states one.
 using StatusInLog = std::function<std::optional<NodeStatus>(std::string_view line)>;
 
+// What a system's own comparison of its replicas covered, and the difference that it found.
+struct ReplicaReport {
+  std::string summary;
+  std::optional<SystemEvent> failure = {};
+};
+// The key of the summary in Target::describe().
+inline constexpr const char* replica_summary_key = "member comparison";
+
 struct StatusProbe {
   // One attempt within the limit, from a thread in the client network. The digest is wanted only at the end of a run.
   std::function<Result<NodeStatus>(const NodePlace& node, Duration limit, bool wants_digest)> ask = {};
   // Beside `ask`, role and term come from here alone.
   StatusInLog in_log = {};
+  // Called at the end of a run on the sound members, if their positions and digests agree.
+  std::function<ReplicaReport(const std::vector<NodePlace>&, const std::function<bool()>& is_stopping)> compare = {};
   Duration interval = std::chrono::milliseconds(100);  // between two calls of `ask` for a node
   bool is_required = false;                            // a probe that does not work makes the run inconclusive
 };

@@ -6,8 +6,14 @@
 
 #include <memory>
 #include <string_view>
+#include <vector>
 
 #include <faultline/result.hpp>
+
+namespace faultline {
+class History;
+struct SystemEvent;
+}  // namespace faultline
 
 namespace faultline::live {
 
@@ -42,6 +48,8 @@ struct TargetRow {
   std::unique_ptr<Target> (*start)(TargetOptions options);
   // Null: only as `speaks_as` says, or not at all. Bad input: URLs or certificates that cannot be used.
   Result<std::unique_ptr<RunningTarget>> (*reach)(EndpointsOptions options) = nullptr;
+  // Checks what the system's replies promise beyond the workload's model, on the read path `reads`. Null: nothing.
+  std::vector<SystemEvent> (*check_replies)(const History& history, std::string_view reads) = nullptr;
 };
 
 }  // namespace faultline::live

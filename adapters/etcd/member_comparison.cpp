@@ -1,0 +1,204 @@
+#include "member_comparison.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+
+#include <faultline/etcd/probe.hpp>
+#include <faultline/text.hpp>
+
+#include "codec/reply.hpp"
+#include "history/base/sha256.hpp"
+#include "key_range.hpp"
+
+namespace faultline::etcd {
+namespace {
+
+constexpr Duration range_limit = std::chrono::seconds(5), hashkv_limit = std::chrono::seconds(30);
+
+// What a member holds under each key, in words.
+using KeyStates = std::map<std::string, std::string>;
+
+Result<Document> ask_object(const Gateway& gateway, std::string path, std::string body, Duration limit) {
+  const auto reply = ask(gateway, {std::move(path), std::move(body)}, limit);
+  if (!reply) return reply.error();
+  if (is_foreign(reply.value())) return Error::environment("its JSON gateway does not serve this request");
+  auto object = parse_object(reply.value().body);
+  if (const auto error = object ? parse_error(object->root()) : std::nullopt) return Error::environment(error->message);
+  if (reply.value().status != 200 || !object || !parse_header(object->root()))
+    return Error::environment(describe(reply.value()));
+  return std::move(*object);
+}
+
+// By a linearizable read.
+Result<std::int64_t> ask_revision(const Gateway& gateway, const std::string& prefix) {
+  const auto object =
+      ask_object(gateway, "/v3/kv/range", fmt::format(R"({{{},"count_only":true}})", range_of(prefix)), range_limit);
+  if (!object) return object.error();
+  const auto revision = parse_header(object.value().root()).value_or(Header()).revision;
+  if (!revision) return Error::environment("its reply has no revision");
+  return *revision;
+}
+
+std::string state_of(Json key_value) {
+  Sha256 hash;
+  hash.add(bytes_field(key_value, "value").value_or(""));
+  const auto number = [&](std::string_view name) { return integer_field(key_value, name).value_or(0); };
+  return fmt::format("value with SHA-256 {}, version {}, created at {}, modified at {}, lease {}",
+                     hexadecimal(hash.finish()).substr(0, 16), number("version"), number("create_revision"),
+                     number("mod_revision"), number("lease"));
+}
+
+Result<KeyStates> ask_keys(const Gateway& gateway, const std::string& prefix, std::int64_t revision) {
+  KeyStates keys;
+  for (bool has_more = true; has_more;) {
+    const std::size_t before = keys.size();
+    const std::string range = range_of(prefix, keys.empty() ? "" : keys.rbegin()->first + '\0');
+    const auto page = ask_object(gateway, "/v3/kv/range",
+                                 fmt::format(R"({{{},"revision":"{}","limit":500}})", range, revision), range_limit);
+    if (!page) return page.error();
+    for (const Json& key_value : list_field(page.value().root(), "kvs").value_or(std::vector<Json>())) {
+      if (key_value.is_object()) keys[bytes_field(key_value, "key").value_or("")] = state_of(key_value);
+    }
+    has_more = bool_field(page.value().root(), "more").value_or(false);
+    if (has_more && keys.size() == before) return Error::environment("its pages of keys do not advance");
+  }
+  return keys;
+}
+
+struct StoreHash {
+  std::string basis;  // hashes are comparable only if this is equal
+  std::int64_t hash = 0;
+};
+
+// What the hash covers depends on the compaction point, and has changed between releases.
+Result<StoreHash> ask_hashkv(const Gateway& gateway, std::int64_t revision) {
+  const auto version = ask_version(gateway, range_limit);
+  if (!version) return version.error();
+  const auto object =
+      ask_object(gateway, "/v3/maintenance/hashkv", fmt::format(R"({{"revision":"{}"}})", revision), hashkv_limit);
+  if (!object) return object.error();
+  const auto hash = integer_field(object.value().root(), "hash");
+  const auto compacted = integer_field(object.value().root(), "compact_revision");
+  if (!hash || !compacted) return Error::environment("its reply has no hash");
+  return StoreHash{fmt::format("etcd {}, compaction point {}", version.value(), *compacted), *hash};
+}
+
+class MemberComparison {
+ public:
+  MemberComparison(const std::vector<ComparedMember>& members, const std::string& prefix,
+                   const std::function<bool()>& is_stopping)
+      : members_(members), prefix_(prefix), is_stopping_(is_stopping) {}
+
+  live::ReplicaReport run(bool with_hashkv) && {
+    compare_revisions();
+    if (!failure_ && revision_ > 0) compare_keys();
+    if (!with_hashkv) summary_.emplace_back("HashKV: skipped (--skip-hashkv)");
+    if (!failure_ && revision_ > 0 && with_hashkv) compare_hashes();
+    return {.summary = escape_controls(fmt::format("{}", fmt::join(summary_, "; "))), .failure = std::move(failure_)};
+  }
+
+ private:
+  // Calls `compare` on each member until one differs, and notes how many it could compare.
+  void each_member(std::string_view part, const std::function<Result<void>(const ComparedMember&)>& compare) {
+    std::size_t compared = 0;
+    std::string left_out;
+    for (const ComparedMember& member : members_) {
+      const auto done = is_stopping_() ? Error::environment("the run was stopped") : compare(member);
+      if (failure_) return void(summary_.push_back(fmt::format("{}: members differ", part)));
+      compared += done ? 1 : 0;
+      if (!done && left_out.empty()) left_out = fmt::format(" ({}: {})", member.name, clip(done.error().message, 200));
+    }
+    summary_.push_back(compared < 2
+                           ? fmt::format("{}: not compared{}", part, left_out)
+                           : fmt::format("{}: {} of {} members agree{}", part, compared, members_.size(), left_out));
+  }
+
+  // After one member has shown a revision, no linearizable read may show a lower one.
+  void compare_revisions() {
+    std::string ahead;
+    for (const ComparedMember& member : members_) {
+      if (is_stopping_()) break;
+      const auto revision = ask_revision(member.gateway, prefix_);
+      if (!revision || revision.value() <= revision_) continue;
+      revision_ = revision.value();
+      ahead = member.name;
+    }
+    each_member("revisions", [&](const ComparedMember& member) -> Result<void> {
+      const auto revision = ask_revision(member.gateway, prefix_);
+      if (!revision) return revision.error();
+      if (revision.value() < revision_) {
+        differ("different revisions", "are at different revisions", {ahead, fmt::format("revision {}", revision_)},
+               {member.name, fmt::format("revision {}, in a later linearizable read", revision.value())});
+      }
+      return {};
+    });
+  }
+
+  void compare_keys() {
+    std::optional<std::pair<std::string, KeyStates>> first;
+    each_member("keys", [&](const ComparedMember& member) -> Result<void> {
+      auto keys = ask_keys(member.gateway, prefix_, revision_);
+      if (!keys) return keys.error();
+      if (!first) {
+        first.emplace(member.name, std::move(keys).value());
+        return {};
+      }
+      const KeyStates &ours = first->second, &theirs = keys.value();
+      const auto [a, b] = std::ranges::mismatch(ours, theirs);
+      if (a == ours.end() && b == theirs.end()) return {};
+      const std::string& key = a == ours.end() ? b->first : b == theirs.end() ? a->first : std::min(a->first, b->first);
+      const auto state = [&key](const KeyStates& all) { return all.contains(key) ? all.at(key) : "no such key"; };
+      differ("different keys", fmt::format("disagree on key {} at revision {}", clip(key, 100), revision_),
+             {first->first, state(ours)}, {member.name, state(theirs)});
+      return {};
+    });
+  }
+
+  void compare_hashes() {
+    std::optional<std::pair<std::string, StoreHash>> first;
+    each_member("HashKV", [&](const ComparedMember& member) -> Result<void> {
+      const auto own = ask_hashkv(member.gateway, revision_);
+      if (!own) return own.error();
+      if (!first) first.emplace(member.name, own.value());
+      const auto& [name, other] = *first;
+      if (own.value().basis != other.basis)
+        return Error::environment(fmt::format("{}, but {} has {}", own.value().basis, name, other.basis));
+      const auto in_words = [](const StoreHash& one) { return fmt::format("HashKV {} ({})", one.hash, one.basis); };
+      if (own.value().hash != other.hash) {
+        differ("different HashKV", fmt::format("have different hashes of the whole store at revision {}", revision_),
+               {name, in_words(other)}, {member.name, in_words(own.value())});
+      }
+      return {};
+    });
+  }
+
+  // Each answer is a member's name and what it said.
+  using Answer = std::pair<std::string, std::string>;
+  void differ(std::string rule, std::string_view how, const Answer& a, const Answer& b) {
+    failure_ = {.kind = SystemEvent::Kind::diverged,
+                .nodes = {a.first, b.first},
+                .what = std::move(rule),
+                .line = fmt::format("At the end of the run, {} and {} {}", a.first, b.first, how),
+                .log = {a.first + ": " + a.second, b.first + ": " + b.second}};
+  }
+
+  const std::vector<ComparedMember>& members_;
+  const std::string& prefix_;
+  const std::function<bool()>& is_stopping_;
+  std::int64_t revision_ = 0;  // the highest that a member had when the comparison began
+  std::vector<std::string> summary_;
+  std::optional<SystemEvent> failure_;
+};
+
+}  // namespace
+
+live::ReplicaReport compare_members(const std::vector<ComparedMember>& members, const std::string& prefix,
+                                    bool with_hashkv, const std::function<bool()>& is_stopping) {
+  if (members.size() < 2) return {.summary = "none, as there is only one member"};
+  return MemberComparison(members, prefix, is_stopping).run(with_hashkv);
+}
+
+}  // namespace faultline::etcd

@@ -1,0 +1,21 @@
+// Compares the members of a healed cluster: their revisions, the keys under a prefix, and HashKV. Private to adapters/etcd.
+//
+// Keys and hashes are taken at one revision, so other clients may go on writing. Every request only reads, and one member is
+// asked at a time. Thread rules: blocks; any thread that has entered the client network.
+#pragma once
+
+#include <faultline/etcd/access.hpp>
+#include <faultline/live/status_probe.hpp>
+
+namespace faultline::etcd {
+
+struct ComparedMember {
+  std::string name;
+  Gateway gateway;
+};
+
+// A member that does not answer, or refuses HashKV, is left out of that part, and the summary says so.
+live::ReplicaReport compare_members(const std::vector<ComparedMember>& members, const std::string& prefix,
+                                    bool with_hashkv, const std::function<bool()>& is_stopping);
+
+}  // namespace faultline::etcd
