@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <map>
 
 #include "isolation.hpp"
 #include "run/experience.hpp"
@@ -74,6 +75,21 @@ void add_origin(std::vector<Fact>& list, const ReportInput& input) {
   add(list, "faultline", lookup(input.tool, "version"));
 }
 
+// "n1 leader in term 2 · n2 follower in term 2": what each node had last reported before that time.
+std::string roles_before(const History& history, Instant time) {
+  constexpr std::size_t most_nodes = 9;
+  std::map<std::string, NodeStatus> last;
+  for (const SystemEvent& sample : system_events(history, SystemEvent::Kind::status)) {
+    if (sample.nodes.empty() || sample.time >= time || (sample.status.role.empty() && !sample.status.term)) continue;
+    if (last.size() < most_nodes || last.contains(sample.nodes.front()))
+      last[sample.nodes.front()] = {.role = sample.status.role, .term = sample.status.term};
+  }
+  std::vector<std::string> roles;
+  roles.reserve(last.size());
+  for (const auto& [node, status] : last) roles.push_back(outside(node + " " + status.to_string(), 80));
+  return joined(roles, " · ");
+}
+
 std::vector<Fact> node_facts(const ReportInput& input, const Finding& finding) {
   std::vector<Fact> list;
   add(list, "class", outside(finding.detector) + (finding.count > 1 ? ", " + counted(finding.count, "time") : ""));
@@ -81,6 +97,7 @@ std::vector<Fact> node_facts(const ReportInput& input, const Finding& finding) {
   add(list, "when", moment_text(input, finding.time));
   add(list, "fault before",
       finding.fault_before.empty() && finding.detector != "lost-write" ? "none" : finding.fault_before);
+  add(list, "roles before", roles_before(*input.history, finding.time));
   add(list, "basis", "observed, not proved");
   add(list, "history", history_words(input) + ", " + counted(input.history->operation_count(), "operation"));
   add_origin(list, input);

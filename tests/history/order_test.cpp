@@ -87,7 +87,7 @@ TEST(Order, ByTimeAlsoSortsLinesThatAreInNoOrderAtAll) {
 
 TEST(Order, ByTimeIsNotAdvisedWhereItDoesNotHelp) {
   const std::string error = read_error(writer + event(70, "ok", 0, "write", "3"));
-  EXPECT_TRUE(holds(error, "h:5: error"));
+  EXPECT_TRUE(holds(error, "h:5:1: error"));
   EXPECT_EQ(error.find("--order"), std::string::npos) << error;
 }
 
