@@ -59,8 +59,12 @@ Result<KeyStates> ask_keys(const Gateway& gateway, const std::string& prefix, st
     const auto page = ask_object(gateway, "/v3/kv/range",
                                  fmt::format(R"({{{},"revision":"{}","limit":500}})", range, revision), range_limit);
     if (!page) return page.error();
-    for (const Json& key_value : list_field(page.value().root(), "kvs").value_or(std::vector<Json>())) {
-      if (key_value.is_object()) keys[bytes_field(key_value, "key").value_or("")] = state_of(key_value);
+    const auto listed = list_field(page.value().root(), "kvs");
+    if (!listed) return Error::environment("its list of keys is malformed");
+    for (const Json& key_value : *listed) {
+      const auto key = key_value.is_object() ? bytes_field(key_value, "key") : std::nullopt;
+      if (!key) return Error::environment("its list of keys is malformed");
+      keys[*key] = state_of(key_value);
     }
     has_more = bool_field(page.value().root(), "more").value_or(false);
     if (has_more && keys.size() == before) return Error::environment("its pages of keys do not advance");

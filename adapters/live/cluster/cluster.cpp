@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <csignal>
 #include <thread>
 
 #include <faultline/text.hpp>
@@ -195,7 +196,7 @@ Result<void> Cluster::tear_down() {
     if (node.state() == State::down) node.clock->forget();
   }
   for (const std::size_t node : running) {
-    if (nodes[node].daemon->end().starts_with("killed by signal 9")) stubborn.push_back(places[node].name);
+    if (nodes[node].daemon->end().starts_with(end_by_signal(SIGKILL))) stubborn.push_back(places[node].name);
   }
   active.clear();
   nodes.clear();

@@ -41,7 +41,7 @@ bool wait_until(Condition condition) {
 std::string describe_end(int status) {
   if (WIFEXITED(status)) return "exited with status " + std::to_string(WEXITSTATUS(status));
   const int number = WTERMSIG(status);
-  return "killed by signal " + std::to_string(number) + " (" + ::strsignal(number) + ")";
+  return end_by_signal(number) + "(" + ::strsignal(number) + ")";
 }
 
 // " by process 4711 (nginx)", as far as this user may see.

@@ -64,6 +64,8 @@ class Member(http.server.ThreadingHTTPServer):
         found = [entry for key, entry in sorted(self.store.keys.items()) if first <= key < end]
         if self.defect == 'key' and 'revision' in asked:
             found = [{**entry, 'lease': 7} if entry is self.store.keys[max(self.store.keys)] else entry for entry in found]
+        if self.defect == 'garbles' and 'revision' in asked:
+            return {'kvs': 'none'}
         # Pages of two, whatever limit was asked for.
         return {'kvs': found[:2], 'count': len(found), 'more': len(found) > 2}
 
@@ -140,6 +142,10 @@ class Planted(Runs):
     def test_a_key_that_differs_on_the_last_page_is_named(self):
         self.assertEqual(self.found_with('key'), {('diverged', 'different keys')})
         self.assertIn(f'm1 and m3 disagree on key {max(self.store.keys)}', self.printed)
+
+    def test_a_malformed_list_of_keys_is_not_taken_for_an_empty_one(self):
+        self.assertEqual(self.found_with('garbles'), set())
+        self.assertIn('keys: 2 of 3 members agree (m3: its list of keys is malformed)', self.printed)
 
     def test_a_hash_that_differs_is_found_unless_it_is_skipped(self):
         self.assertEqual(self.found_with('hash'), {('diverged', 'different HashKV')})

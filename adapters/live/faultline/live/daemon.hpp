@@ -22,6 +22,9 @@
 
 namespace faultline::live {
 
+// The start of a daemon's end() after a fatal signal. Agents send end() as text, so its writer and its readers share this.
+inline std::string end_by_signal(int number) { return "killed by signal " + std::to_string(number) + " "; }
+
 // The last lines of a file, at most `lines` and 4 KiB, control characters made harmless.
 std::string tail_of(const std::filesystem::path& file, std::size_t lines);
 
