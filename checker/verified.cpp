@@ -10,7 +10,7 @@ namespace {
 // Proofs of every key that was decided the way the whole verdict was.
 std::optional<Certificate> certificate_of_verdict(const History& history, std::string_view model,
                                                   const CheckOptions& options, const Verdict& verdict) {
-  if ((verdict.isolation || verdict.consistency) && verdict.kind != VerdictKind::unknown)
+  if ((verdict.isolation || verdict.consistency || verdict.mvcc) && verdict.kind != VerdictKind::unknown)
     return make_certificate(history, verdict, options);
   std::vector<KeyProof> proofs;
   if (verdict.kind == VerdictKind::valid) {

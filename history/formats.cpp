@@ -11,6 +11,7 @@
 #include "detect.hpp"
 #include "json/json.hpp"
 #include "json/json_items.hpp"
+#include "mvcc/etcd_directory.hpp"
 #include "readers.hpp"
 
 namespace faultline {
@@ -143,6 +144,7 @@ std::optional<Format> parse_format(std::string_view name) {
 }
 
 Result<ReadResult> read_history_file(const std::string& path, const ReadOptions& options) {
+  if (is_etcd_directory(path)) return read_etcd_directory(path, options);
   const auto read = [&](Recorder& recorder, const ReadOptions& how) -> Result<ReadResult> {
     auto source = ByteSource::open(path);
     if (!source) return source.error();

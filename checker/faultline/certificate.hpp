@@ -67,6 +67,7 @@ struct Certificate {
   bool least_first = false;
   std::optional<std::uint64_t> capacity = {};
   std::optional<Isolation> isolation = {};  // of transactions and weaker levels, instead of keys
+  std::optional<MvccProof> mvcc = {};       // of the model `mvcc`, instead of keys
 
   friend bool operator==(const Certificate&, const Certificate&) = default;
 };

@@ -53,8 +53,8 @@ struct CheckOptions {
 
 // Every model by name: register, cas-register, kv, mutex, set, counter, fifo-queue, unordered-queue, stack,
 // priority-queue, unique-ids, append-list, fenced-mutex, fencing, lease, bank, multi-register, bank-total, consensus,
-// atomic-commit, bank-overdraft, bank-total-overdraft. check() also takes txn (isolation.hpp) and the
-// convergence_models (consistency.hpp).
+// atomic-commit, bank-overdraft, bank-total-overdraft. check() also takes txn (isolation.hpp), mvcc (mvcc.hpp) and
+// the convergence_models (consistency.hpp).
 std::span<const std::string_view> model_names();
 // The model that Elle, Jepsen or Maelstrom means by a name: txn for list-append. Any other name is returned as it is.
 std::string_view canonical_model(std::string_view name);

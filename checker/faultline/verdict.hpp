@@ -11,6 +11,7 @@
 
 #include <faultline/history.hpp>
 #include <faultline/isolation.hpp>
+#include <faultline/mvcc.hpp>
 
 namespace faultline {
 
@@ -81,7 +82,14 @@ struct Anomaly {
   std::vector<std::vector<ToldDependency>> cycles;  // the first few of its Refutation
   std::vector<Event> excerpt;  // the core as a history that breaks the level; empty: none was found
   std::optional<std::pair<EventIndex, EventIndex>> overlap =
-      {};  // of two holders: from when to when both held the lock
+      {};                                      // of two holders: from when to when both held the lock
+  std::optional<RevisionView> revisions = {};  // of the model `mvcc`, with `excerpt`
+};
+
+// How often a run reached a situation that some bugs need: "watches cancelled", 0.
+struct Exercised {
+  std::string what;
+  std::uint64_t count = 0;
 };
 
 struct Verdict {
@@ -102,6 +110,8 @@ struct Verdict {
   std::optional<Isolation> isolation;  // of transactions
   std::optional<Isolation> consistency = {};                 // of a level below linearizability: see consistency.hpp
   std::optional<std::vector<std::string>> still_holds = {};  // what weaker_levels() said, if somebody has asked
+  std::optional<MvccProof> mvcc = {};
+  std::vector<Exercised> counters = {};
 };
 
 }  // namespace faultline

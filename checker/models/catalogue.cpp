@@ -233,7 +233,7 @@ std::optional<Error> misplaced_option(std::string_view name, const ModelOptions&
 Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) {
   if (std::ranges::count(names, name) == 0) {
     std::vector<std::string_view> all(names.begin(), names.end());
-    all.push_back(transactions_model);
+    all.insert(all.end(), {transactions_model, mvcc_model});
     all.insert(all.end(), convergence_models.begin(), convergence_models.end());
     const std::string_view guess = nearest(name, all);
     return Error::bad_input(

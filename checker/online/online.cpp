@@ -148,6 +148,7 @@ Result<OnlineChecker> OnlineChecker::make(std::string_view model, OnlineOptions 
     impl->transactions.emplace(std::move(options));
     return OnlineChecker(std::move(impl));
   }
+  if (model == mvcc_model) return Error::bad_input("the model mvcc is only checked after the run", "remove --online");
   auto made = make_model(model, {.initial = options.initial});
   if (!made) return made.error();
   impl->keys.emplace(std::move(made).value(), std::move(options));

@@ -93,9 +93,10 @@ KeyProof proof_of(const Anomaly& anomaly) {
 }
 
 Certificate make_certificate(const History& history, const Verdict& verdict, const CheckOptions& options) {
-  if (verdict.isolation || verdict.consistency) {
+  if (verdict.isolation || verdict.consistency || verdict.mvcc) {
     Certificate certificate = make_certificate(history, verdict.model, options, verdict.kind, {});
     certificate.isolation = verdict.isolation ? verdict.isolation : verdict.consistency;
+    certificate.mvcc = verdict.mvcc;
     return certificate;
   }
   std::vector<KeyProof> proofs;
@@ -217,6 +218,23 @@ std::string isolation_json(const Isolation& isolation) {
   return fmt::format(",\"consistency\":{},\"levels\":[\n{}]", json_text(isolation.asked), fmt::join(proofs, ",\n"));
 }
 
+std::string mvcc_json(const MvccProof& proof) {
+  std::vector<std::string> causes, violations;
+  for (const MvccProof::Cause& cause : proof.causes) {
+    causes.push_back(cause.operation == none
+                         ? fmt::format("\n{{\"revision\":{},\"lease\":{}}}", cause.revision, cause.lease)
+                         : fmt::format("\n{{\"revision\":{},\"operation\":{},\"branch\":\"{}\"}}", cause.revision,
+                                       cause.operation, cause.took_else ? "else" : "then"));
+  }
+  for (const MvccProof::Violation& violation : proof.violations) {
+    violations.push_back(
+        fmt::format("\n{{\"class\":{},\"culprit\":{},\"key\":{},\"revisions\":[{}],\"operations\":[{}]}}",
+                    json_text(violation.name), violation.culprit, json_text(violation.key),
+                    fmt::join(violation.revisions, ","), fmt::join(violation.operations, ",")));
+  }
+  return fmt::format(R"(,"causes":[{}],"violations":[{}])", fmt::join(causes, ","), fmt::join(violations, ","));
+}
+
 }  // namespace
 
 std::string to_json(const Certificate& certificate) {
@@ -231,7 +249,8 @@ std::string to_json(const Certificate& certificate) {
     out += i == 0 ? "\n" : ",\n";
     append_key(out, certificate.keys[i]);
   }
-  return out + "]" + (certificate.isolation ? isolation_json(*certificate.isolation) : "") + "}\n";
+  return out + "]" + (certificate.isolation ? isolation_json(*certificate.isolation) : "") +
+         (certificate.mvcc ? mvcc_json(*certificate.mvcc) : "") + "}\n";
 }
 
 // --- reading
@@ -430,6 +449,41 @@ LevelProof level_from(const Json& json) {
   return proof;
 }
 
+std::int64_t integer_from(const Json& json, std::string_view what, std::int64_t least = INT64_MIN) {
+  const Value value = json.is_number() ? value_from(json, std::string(what)) : Value();
+  if (!value.is_integer() || value.as_integer() < least)
+    throw Malformed{fmt::format("{}: expected a whole number from {} on", what, least)};
+  return value.as_integer();
+}
+
+MvccProof mvcc_from(Fields& certificate) {
+  MvccProof proof;
+  for (const Json& json : listed(certificate.take("causes"), "causes")) {
+    Fields fields(json, "a cause");
+    MvccProof::Cause& cause = proof.causes.emplace_back();
+    cause.revision = integer_from(fields.take("revision"), "revision", 0);
+    if (fields.has("lease")) {
+      cause.lease = integer_from(fields.take("lease"), "lease");
+    } else {
+      cause.operation = static_cast<OperationIndex>(fields.take_number("operation", none - 1));
+      cause.took_else = fields.take_choice("branch", {"then", "else"}) == 1;
+    }
+    fields.finish();
+  }
+  for (const Json& json : listed(certificate.take("violations"), "violations")) {
+    Fields fields(json, "a violation");
+    MvccProof::Violation& violation = proof.violations.emplace_back();
+    violation.name = fields.take_text("class");
+    violation.culprit = static_cast<OperationIndex>(fields.take_number("culprit", none - 1));
+    violation.key = fields.take_text("key");
+    for (const Json& revision : listed(fields.take("revisions"), "revisions"))
+      violation.revisions.push_back(integer_from(revision, "revisions", 0));
+    violation.operations = fields.take_operations("operations");
+    fields.finish();
+  }
+  return proof;
+}
+
 Certificate certificate_from(const Json& json) {
   Fields fields(json, "certificate");
   if (fields.take_text("format") != format_name) throw Malformed{"certificate: this is no certificate of Faultline"};
@@ -464,6 +518,7 @@ Certificate certificate_from(const Json& json) {
     for (const Json& level : listed(fields.take("levels"), "levels"))
       certificate.isolation->proofs.push_back(level_from(level));
   }
+  if (certificate.model == mvcc_model) certificate.mvcc = mvcc_from(fields);
   fields.finish();
   return certificate;
 }

@@ -17,6 +17,7 @@
 #include "digest.hpp"
 #include "duties.hpp"
 #include "judged_model.hpp"
+#include "mvcc/verifier/verify.hpp"
 #include "txn/verifier/verify.hpp"
 #include "weak/updates.hpp"
 #include "weak/weak.hpp"
@@ -394,6 +395,8 @@ Result<Verification> verify(const History& history, const Certificate& certifica
     result.reason = "the verdict is unknown: there is nothing to verify";
     return result;
   }
+  if (certificate.mvcc && certificate.model == mvcc_model)
+    return mvcc::verifier::verify(history, *certificate.mvcc, certificate.kind, options);
   if (certificate.isolation && (has_weaker_levels(certificate.model) || weak::has_updates(certificate.model)))
     return weak::verify_stored(history, certificate, options);
   if (certificate.isolation && certificate.model == transactions_model)
@@ -406,6 +409,8 @@ Result<Verification> verify(const History& history, const Certificate& certifica
 
 Result<Verification> verify(const History& history, const Verdict& verdict, const CheckOptions& reached_with,
                             const VerifyOptions& options) {
+  if (verdict.mvcc && verdict.kind != VerdictKind::unknown)
+    return mvcc::verifier::verify(history, *verdict.mvcc, verdict.kind, options);
   if (verdict.consistency && verdict.kind != VerdictKind::unknown)
     return weak::verify(history, verdict.model, reached_with, *verdict.consistency, verdict.kind, options);
   if (verdict.isolation && verdict.kind != VerdictKind::unknown)

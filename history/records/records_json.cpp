@@ -60,7 +60,7 @@ Result<void> read_json_records(ChunkReader& input, Recorder& recorder, std::span
       for (Record& record : etcd_records(*object, item.line)) records.add(std::move(record));
       recorder.remark("etcd-report",
                       "etcd's robustness report is checked key by key, without revisions, conditions and "
-                      "atomicity across keys",
+                      "atomicity across keys; name its directory to check all of it",
                       0);
       continue;
     }

@@ -1,0 +1,146 @@
+#include "counterexample.hpp"
+
+#include <set>
+
+#include "txn/excerpt.hpp"
+
+namespace faultline::mvcc {
+namespace {
+
+// Removes chunks of halving size, as long as `is_kept` accepts what is left (Zeller and Hildebrandt's delta debugging).
+// True if no single item can go.
+template <class Item, class Accept>
+bool reduce(std::vector<Item>& items, const Accept& is_kept, const std::function<bool()>& stop) {
+  for (std::size_t chunk = std::max<std::size_t>(items.size() / 2, 1);;) {
+    const std::size_t before = items.size();
+    for (std::size_t end = items.size(); end > 0; end -= std::min(chunk, end)) {
+      if (stop()) return false;
+      std::vector<Item> rest = items;
+      rest.erase(rest.begin() + static_cast<std::ptrdiff_t>(end - std::min(chunk, end)),
+                 rest.begin() + static_cast<std::ptrdiff_t>(end));
+      if (is_kept(rest)) items = std::move(rest);
+    }
+    if (chunk == 1 && items.size() == before) return true;
+    chunk = std::max<std::size_t>(std::min(chunk, items.size()) / 2, 1);
+  }
+}
+
+// The operations of the log within `radius` of those that the violation names.
+std::vector<OperationIndex> around(const Log& log, const Violation& violation, std::size_t radius) {
+  const Watch watch = violation.watch == none ? Watch() : log.all.watches[violation.watch];
+  std::vector<OperationIndex> near;
+  for (const OperationIndex o : log.operations) {
+    const auto is_near = [&](OperationIndex to) { return to != none && (o < to ? to - o : o - to) <= radius; };
+    const Request& request = log.all.requests[o];
+    if (is_near(violation.culprit) || is_near(violation.other) || o == watch.creator ||
+        o == watch.earlier_progress_request ||
+        (request.kind == Request::Kind::compact && request.compact_at == violation.revision))
+      near.push_back(o);
+  }
+  return near;
+}
+
+Value with_field(const Value& object, std::string_view field, Value value) {
+  std::vector<Value::Entry> entries(object.as_map().begin(), object.as_map().end());
+  entries.emplace_back(field, std::move(value));
+  return Value::map(std::move(entries));
+}
+
+bool shows_rule(const std::vector<Event>& events, Rule rule) {
+  const History history = txn::history_of(events);
+  const auto all = Operations::of(history);
+  if (!all) return false;
+  std::vector<OperationIndex> operations(history.operation_count());
+  for (OperationIndex o = 0; o < operations.size(); ++o) operations[o] = o;
+  Log log(all.value(), all.value().scope, operations);
+  analyse(log, [] { return false; });
+  return log.violations.contains(rule);
+}
+
+// A request or a response of a watch operation: the index of its event, and its place in the list.
+using Message = std::pair<std::size_t, std::size_t>;
+
+std::string_view messages_field(const Event& event) {
+  return event.type == EventType::invoke ? "requests" : "responses";
+}
+
+std::vector<Event> with_only(std::vector<Event> events, const std::vector<Message>& messages) {
+  auto next = messages.begin();
+  for (std::size_t i = 0; i < events.size(); ++i) {
+    const Value list = events[i].value.get(messages_field(events[i]));
+    if (events[i].f != "watch" || !list.is_list()) continue;
+    std::vector<Value> kept;
+    for (; next != messages.end() && next->first == i; ++next) kept.push_back(list.as_list()[next->second]);
+    events[i].value = with_field(events[i].value, messages_field(events[i]), Value::list(std::move(kept)));
+  }
+  return events;
+}
+
+}  // namespace
+
+Counterexample shrink(const Log& log, const Violation& violation, const std::function<bool()>& stop) {
+  const Scope whole = log.scope;
+  Counterexample example{violation, whole, {log.operations.begin(), log.operations.end()}};
+  const auto shows_it = [&](Scope scope, const std::vector<OperationIndex>& operations) {
+    Log part(log.all, scope, operations);
+    if (!analyse(part, stop)) return false;
+    const auto found = part.violations.find(violation.rule);
+    if (found == part.violations.end() || found->second.culprit != violation.culprit ||
+        found->second.revision != violation.revision)
+      return false;
+    example.violation = found->second;
+    example.scope = scope;
+    return true;
+  };
+  const auto narrow_down = [&](Scope scope) {
+    for (std::size_t radius = 0; !stop(); radius = std::max<std::size_t>(radius * 16, 16)) {
+      std::vector<OperationIndex> near = around(log, violation, radius);
+      if (shows_it(scope, near)) return example.operations = std::move(near), true;
+      if (near.size() == log.operations.size()) break;
+    }
+    return false;
+  };
+  const Scope loosest_first[] = {
+      {true, true, true}, {true, whole.others_compact, true}, {true, whole.others_compact, whole.is_partial}, whole};
+  if (!std::ranges::any_of(loosest_first, narrow_down)) return example;
+  example.is_minimal =
+      reduce(example.operations, [&](const auto& rest) { return shows_it(example.scope, rest); }, stop);
+  // Without the premise of the whole history, the sentence of a part might not be true of the whole.
+  if (!example.scope.is_partial) example.violation = violation;
+  return example;
+}
+
+std::vector<Event> excerpt_of(const Operations& all, const Counterexample& example, const std::function<bool()>& stop) {
+  const History& history = *all.history;
+  std::set<EventIndex> kept;
+  Process unused = 0;
+  for (const OperationIndex o : example.operations) {
+    kept.insert({history.invoked(o), history.completed(o)});
+    unused = std::max(unused, history.process(history.invoked(o)) + 1);
+  }
+  for (const NotedCompaction& noted : all.noted_compactions) {
+    if (history.operation_of(noted.invoked) == none &&
+        (noted.revision == example.violation.revision || !example.scope.others_compact))
+      kept.insert({noted.invoked, noted.completed});
+  }
+  kept.erase(none);
+  Event begin{.process = unused,
+              .f = "begin",
+              .value = Value::map({{"others_write", example.scope.others_write},
+                                   {"others_compact", example.scope.others_compact},
+                                   {"partial", example.scope.is_partial}}),
+              .time = history.time(*kept.begin())};
+  std::vector<Event> events{begin, begin};
+  events.back().type = EventType::ok;
+  std::vector<Message> messages;
+  for (const EventIndex at : kept) {
+    const Event& event = events.emplace_back(history.event(at));
+    const Value& list = event.value.get(messages_field(event));
+    for (std::size_t i = 0; event.f == "watch" && list.is_list() && i < list.as_list().size(); ++i)
+      messages.emplace_back(events.size() - 1, i);
+  }
+  reduce(messages, [&](const auto& rest) { return shows_rule(with_only(events, rest), example.violation.rule); }, stop);
+  return with_only(std::move(events), messages);
+}
+
+}  // namespace faultline::mvcc

@@ -1,0 +1,118 @@
+#include "judge.hpp"
+
+#include <fmt/format.h>
+
+#include <numeric>
+
+#include <faultline/tested.hpp>
+
+#include "counterexample.hpp"
+
+namespace faultline::mvcc {
+namespace {
+
+std::vector<Exercised> counters_of(const Log& log) {
+  std::uint64_t compactions = log.all.noted_compactions.size(), complete = 0;
+  for (const Request& request : log.all.requests)
+    compactions += request.kind == Request::Kind::compact && request.is_ok();
+  const auto cancelled = std::ranges::count(log.all.responses, WatchResponse::Kind::compacted, &WatchResponse::kind);
+  std::vector<Exercised> counters{{"revisions", log.entries.size()},
+                                  {"watches", log.all.watches.size()},
+                                  {"watch events", log.all.events.size()},
+                                  {"watches cancelled", static_cast<std::uint64_t>(cancelled)},
+                                  {"compactions", compactions}};
+  if (!log.violations.empty() || (log.scope.others_write && log.entries.empty())) return counters;
+  const Revision first = log.scope.others_write ? log.entries.front().revision : first_revision + 1;
+  const Revision last = std::max(log.newest, first - 1);
+  for (const Span& span : log.complete)
+    complete +=
+        static_cast<std::uint64_t>(std::max<Revision>(std::min(span.last, last) - std::max(span.first, first) + 1, 0));
+  counters.insert(counters.begin() + 1,
+                  {"revisions of unknown content", static_cast<std::uint64_t>(last - first + 1) - complete});
+  return counters;
+}
+
+void explain(Verdict& verdict, const Log& log, const Violation& violation, const std::function<bool()>& stop) {
+  const Counterexample example = shrink(log, violation, stop);
+  const Violation& shown = example.violation;
+  verdict.anomalies.push_back({.name = std::string(name_of(shown.rule)),
+                               .sentence = shown.sentence,
+                               .culprit = shown.culprit,
+                               .contradicted = shown.other == shown.culprit ? none : shown.other,
+                               .core = example.operations,
+                               .one_minimal = example.is_minimal,
+                               .doubt = example.is_minimal ? "" : "there was no time to shrink it further",
+                               .excerpt = excerpt_of(log.all, example, stop),
+                               .revisions = view_of(log, violation)});
+  MvccProof::Violation proof{
+      .name = std::string(name_of(shown.rule)),
+      .culprit = shown.culprit,
+      .key = shown.key == none ? "" : log.all.keys[shown.key],
+      .revisions = {shown.revision},
+      .operations = example.scope.is_partial ? example.operations : std::vector<OperationIndex>()};
+  proof.revisions.insert(proof.revisions.end(), shown.rivals.begin(), shown.rivals.end());
+  verdict.mvcc->violations.push_back(std::move(proof));
+}
+
+// Why a history without violations proves nothing; empty if it does.
+std::string why_inconclusive(const Log& log) {
+  if (log.scope.is_partial)
+    return "Undecided: the history is partial, and these operations do not contradict each other.";
+  if (log.is_undecided) return "Undecided: there are too many ways to match deletes with indeterminate operations.";
+  if (std::ranges::any_of(log.changes, [](const Change& change) { return change.seen_until > 0; })) return {};
+  const std::string causes = causes_of_failure(log.history);
+  return fmt::format("Nothing was tested: no read or watch showed a value that was written{}.",
+                     causes.empty() ? "" : " (" + causes + ")");
+}
+
+}  // namespace
+
+Result<Verdict> judge(const History& history, const CheckOptions& options) {
+  const auto elapsed = [&] { return options.elapsed ? options.elapsed() : Duration(); };
+  const Duration began = elapsed();
+  const auto read = Operations::of(history);
+  if (!read) return read.error();
+  const Operations& all = read.value();
+  Verdict verdict{
+      .model = std::string(mvcc_model), .engine = "revisions", .operations = all.requests.size(), .keys = 1};
+  for (const Request& request : all.requests) {
+    verdict.failed_operations += request.outcome == Outcome::fail;
+    verdict.open_operations += request.is_indeterminate();
+  }
+  constexpr std::uint64_t bytes_per_item = 256;
+  verdict.cost.peak_bytes = bytes_per_item * (all.requests.size() + all.events.size() + all.key_values.size() / 4);
+  std::string stopped(verdict.cost.peak_bytes > options.memory_limit ? stopped_by_memory : "");
+  const std::function<bool()> stop = [&] {
+    if (options.cancelled && options.cancelled()) stopped = "interrupted";
+    if (elapsed() >= options.time_limit) stopped = stopped_by_time;
+    return !stopped.empty();
+  };
+  std::vector<OperationIndex> operations(all.requests.size());
+  std::iota(operations.begin(), operations.end(), 0);
+  Log log(all, all.scope, operations);
+  const bool is_finished = !stop() && analyse(log, stop);
+  const Duration decided = elapsed();
+  verdict.counters = counters_of(log);
+  verdict.mvcc.emplace();
+  if (!log.violations.empty()) {
+    verdict.kind = VerdictKind::invalid;
+    const auto has_explained_enough = [&] {
+      return !options.explain || stop() || elapsed() - decided > options.explain_limit;
+    };
+    for (const auto& [rule, violation] : log.violations) explain(verdict, log, violation, has_explained_enough);
+    verdict.reason = verdict.anomalies.front().sentence;
+  } else {
+    verdict.reason = is_finished ? why_inconclusive(log) : "The search stopped: " + stopped + ".";
+    if (verdict.reason.empty()) verdict.kind = VerdictKind::valid;
+    verdict.mvcc->causes = std::move(log.causes);
+  }
+  verdict.by_key = {{.kind = verdict.kind,
+                     .engine = verdict.engine,
+                     .operations = verdict.operations,
+                     .reason = verdict.kind == VerdictKind::unknown && !is_finished ? stopped : ""}};
+  verdict.explaining = elapsed() - decided;
+  verdict.cost.time = elapsed() - began;
+  return verdict;
+}
+
+}  // namespace faultline::mvcc

@@ -1,0 +1,11 @@
+// The checker of the model `mvcc`. Pure.
+#pragma once
+
+#include <faultline/checker.hpp>
+
+namespace faultline::mvcc {
+
+// See check().
+Result<Verdict> judge(const History& history, const CheckOptions& options);
+
+}  // namespace faultline::mvcc

@@ -1,0 +1,85 @@
+// The classes of `mvcc` violations, and one violation as the analysis reports it. Pure.
+#pragma once
+
+#include <array>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "history/mvcc/operations.hpp"
+
+namespace faultline::mvcc {
+
+// In the order in which they are reported. The first five leave no single log to check anything else against.
+enum class Rule : std::uint8_t {
+  refused_write_applied,
+  phantom_value,
+  revision_went_back,
+  duplicate_write,
+  revision_conflict,
+  stale_read,
+  wrong_read,
+  wrong_count,
+  wrong_compare,
+  wrong_metadata,
+  revoked_lease_key,
+  unexplained_delete,
+  unexplained_revision,
+  revision_out_of_bounds,
+  wrong_refusal,
+  watch_missed_event,
+  watch_missed_compacted_delete,
+  watch_split_revision,
+  watch_out_of_order,
+  watch_event_before_start,
+  watch_outside_filter,
+  watch_wrong_prev_kv,
+  watch_stalled,
+  progress_before_events,
+  progress_before_start,
+  progress_overtaken,
+};
+
+inline constexpr std::array<std::string_view, 26> rule_names{"refused-write-applied",
+                                                             "phantom-value",
+                                                             "revision-went-back",
+                                                             "duplicate-write",
+                                                             "revision-conflict",
+                                                             "stale-read",
+                                                             "wrong-read",
+                                                             "wrong-count",
+                                                             "wrong-compare",
+                                                             "wrong-metadata",
+                                                             "revoked-lease-key",
+                                                             "unexplained-delete",
+                                                             "unexplained-revision",
+                                                             "revision-out-of-bounds",
+                                                             "wrong-refusal",
+                                                             "watch-missed-event",
+                                                             "watch-missed-compacted-delete",
+                                                             "watch-split-revision",
+                                                             "watch-out-of-order",
+                                                             "watch-event-before-start",
+                                                             "watch-outside-filter",
+                                                             "watch-wrong-prev-kv",
+                                                             "watch-stalled",
+                                                             "progress-before-events",
+                                                             "progress-before-start",
+                                                             "progress-overtaken"};
+static_assert(rule_names.size() == static_cast<std::size_t>(Rule::progress_overtaken) + 1);
+
+constexpr std::string_view name_of(Rule rule) { return rule_names[static_cast<std::size_t>(rule)]; }
+constexpr bool forks_the_log(Rule rule) { return rule <= Rule::revision_conflict; }
+
+struct Violation {
+  Rule rule = Rule::revision_conflict;
+  OperationIndex culprit = none, other = none;
+  Revision revision = 0;
+  KeyId key = none;
+  WatchId watch = none;
+  std::string observed = {};  // what the culprit says of that revision, in a few words
+  std::string sentence = {};
+  std::vector<Revision> rivals = {};  // unexplained_delete: the revisions that need the same few causes
+};
+
+}  // namespace faultline::mvcc

@@ -1,0 +1,289 @@
+#include "etcd_directory.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+
+#include "json/json.hpp"
+#include "json/json_items.hpp"
+#include "records/etcd_report.hpp"
+
+namespace faultline {
+namespace {
+
+using Entries = std::vector<Value::Entry>;
+
+// Go writes a zero value, or leaves the field out.
+std::int64_t go_number(const Value& field) { return field.is_integer() ? field.as_integer() : 0; }
+std::string go_text(const Value& field) { return std::string(field.is_string() ? field.as_text() : ""); }
+std::span<const Value> go_slice(const Value& field) {
+  return field.is_list() ? field.as_list() : std::span<const Value>();
+}
+
+// A report has values of 20 bytes or more as their FNV-1a hash, except in the puts of transactions.
+Value value_or_hash(const Value& field) {
+  const std::string text = go_text(field.get("Value"));
+  std::int64_t hash = go_number(field.get("Hash"));
+  if (text.size() >= 20) {
+    std::uint32_t fnv = 2166136261U;
+    for (const char byte : text) fnv = (fnv ^ static_cast<unsigned char>(byte)) * 16777619U;
+    hash = fnv;
+  }
+  return hash != 0 ? Value(hash) : Value(text);
+}
+
+std::vector<std::filesystem::path> report_files(const std::string& path, std::string_view name) {
+  std::vector<std::filesystem::path> files;
+  std::error_code ignored;
+  for (const auto& entry : std::filesystem::directory_iterator(path, ignored)) {
+    if (entry.path().filename().string().starts_with("client-") &&
+        std::filesystem::is_regular_file(entry.path() / name, ignored))
+      files.push_back(entry.path() / name);
+  }
+  std::ranges::sort(files);
+  return files;
+}
+
+Result<std::vector<Value>> objects_in(const std::string& path, std::string_view name, bool (*is_expected)(const Value&),
+                                      const ReadOptions& options) {
+  std::vector<Value> objects;
+  for (const std::filesystem::path& file : report_files(path, name)) {
+    auto source = ByteSource::open(file.string());
+    auto text = source ? DecodedSource::open(std::move(source).value()) : source.error();
+    if (!text) return text.error();
+    ChunkReader input(std::move(text).value(), options.stop);
+    if (auto filled = input.more(); !filled) return filled.error();
+    JsonItems items(input);
+    for (JsonReader json;;) {
+      const auto item = items.next();
+      if (!item) return item.error();
+      if (item.value().line == 0) break;
+      auto parsed = json.value(item.value().text);
+      if (const Complaint* complaint = std::get_if<Complaint>(&parsed)) return items.error(*complaint);
+      if (!is_expected(std::get<Value>(parsed)))
+        return items.error(
+            {0, fmt::format("expected an entry of etcd's {}", name), "name the directory of one test's report"});
+      objects.push_back(std::get<Value>(std::move(parsed)));
+    }
+  }
+  return objects;
+}
+
+class ReportConverter {
+ public:
+  explicit ReportConverter(const std::vector<Value>& operations) {
+    for (const Value& operation : operations) {
+      next_process_ = std::max(next_process_, go_number(operation.get("ClientId")) + 1);
+      for (const char* branch : {"OperationsOnSuccess", "OperationsOnFailure"}) {
+        for (const Value& step : go_slice(operation.get("Input").get("Txn").get(branch))) {
+          const Value& put = step.get("Put");
+          if (go_number(put.get("LeaseID")) != 0)
+            leases_[{put.get("Key"), value_or_hash(put.get("Value"))}] = put.get("LeaseID");
+        }
+      }
+    }
+    const Value scope = Value::map({{"others_write", true}, {"others_compact", true}});
+    add(next_process_++, "begin", scope, 0, EventType::ok, scope, 0);
+  }
+
+  void add_operation(const Value& operation) {
+    const Value &input = operation.get("Input"), &output = operation.get("Output");
+    const std::string type = go_text(input.get("Type"));
+    if (type == "range" && input.get("Range").get("KeysOnly") == Value(true)) return;
+    auto [f, asked, result] =
+        type == "txn" ? transaction(input.get("Txn"), output.get("Txn")) : plain(type, input, output);
+    if (const std::int64_t revision = go_number(output.get("Revision"));
+        revision > 0 && (type == "txn" || type == "range" || f == "revoke"))
+      result.emplace_back("revision", revision);
+    const EventType end = !go_text(output.get("ClientError")).empty() ? EventType::fail
+                          : go_text(output.get("Error")).empty()      ? EventType::ok
+                          : type == "range"                           ? EventType::fail
+                                                                      : EventType::info;
+    add(go_number(operation.get("ClientId")), f, asked, go_number(operation.get("Call")), end,
+        end == EventType::ok ? Value::map(std::move(result)) : asked, go_number(operation.get("Return")));
+  }
+
+  // Each response is a poll that began when the one before ended.
+  void add_watch(const Value& watch) {
+    const Value& request = watch.get("Request");
+    const std::int64_t id = next_process_++;
+    Entries create{{"watch", id},
+                   {"key", go_text(request.get("Key"))},
+                   {"start", go_number(request.get("Revision"))},
+                   {"prev_kv", request.get("WithPrevKV") == Value(true)}};
+    if (request.get("WithPrefix") == Value(true))
+      create.emplace_back("end", end_of_prefix(go_text(request.get("Key"))));
+    Value asked = Value::map(
+        {{"stream", id}, {"requests", Value::list({Value::map({{"create", Value::map(std::move(create))}})})}});
+    std::int64_t number = 0, began = 0;
+    for (const Value& response : go_slice(watch.get("Responses"))) {
+      std::vector<Value> events;
+      for (const Value& event : go_slice(response.get("Events"))) events.push_back(watch_event(event));
+      if (events.empty() && response.get("IsProgressNotify") != Value(true)) continue;
+      Entries fields{{"watch", id}, {"n", number++}};
+      events.empty() ? fields.emplace_back("progress", go_number(response.get("Revision")))
+                     : fields.emplace_back("events", Value::list(std::move(events)));
+      const std::int64_t arrived = std::max(go_number(response.get("Time")), began);
+      add(id, "watch", asked, began, EventType::ok,
+          Value::map({{"responses", Value::list({Value::map(std::move(fields))})}}), arrived);
+      asked = Value::map({{"stream", id}});
+      began = arrived + 1;
+    }
+  }
+
+  // Of equal times invocations come first, so that the operations overlap.
+  Result<History> finish() && {
+    std::ranges::stable_sort(events_, {},
+                             [](const Event& event) { return std::pair(event.time, event.type != EventType::invoke); });
+    History history;
+    for (Event& event : events_) {
+      if (auto appended = history.append(std::move(event)); !appended) return appended.error();
+    }
+    return history;
+  }
+
+ private:
+  struct Converted {
+    std::string f;
+    Value asked;
+    Entries result = {};
+  };
+
+  // A request without a reply stays open.
+  void add(Process process, const std::string& f, Value asked, std::int64_t call, EventType end, Value result,
+           std::int64_t returned) {
+    events_.push_back({.process = process, .f = f, .value = std::move(asked), .time = Instant(Duration(call))});
+    if (end == EventType::info) return;
+    events_.push_back(
+        {.type = end, .process = process, .f = f, .value = std::move(result), .time = Instant(Duration(returned))});
+  }
+
+  static std::string end_of_prefix(std::string prefix) {
+    prefix.erase(prefix.find_last_not_of('\xff') + 1);
+    if (prefix.empty()) return {'\0'};
+    ++prefix.back();
+    return prefix;
+  }
+
+  static Value range_request(const Value& range) {
+    Entries fields{{"key", go_text(range.get("Start"))},
+                   {"limit", go_number(range.get("Limit"))},
+                   {"revision", go_number(range.get("Revision"))}};
+    if (!go_text(range.get("End")).empty()) fields.emplace_back("end", range.get("End"));
+    return Value::map(std::move(fields));
+  }
+
+  // A report has no lease beside a key, so it is that of the put.
+  [[nodiscard]] Entries key_value(const Value& key, const Value& held, const Value& revision) const {
+    const Value value = value_or_hash(held.get("Value"));
+    Entries fields{{"key", go_text(key)},
+                   {"value", value},
+                   {"mod", go_number(revision)},
+                   {"version", go_number(held.get("Version"))}};
+    if (const auto lease = leases_.find({key, value}); lease != leases_.end())
+      fields.emplace_back("lease", lease->second);
+    return fields;
+  }
+
+  [[nodiscard]] Entries step_result(const Value& result) const {
+    std::vector<Value> kvs;
+    for (const Value& kv : go_slice(result.get("KVs")))
+      kvs.push_back(Value::map(key_value(kv.get("Key"), kv, kv.get("ModRevision"))));
+    return {{"kvs", Value::list(std::move(kvs))},
+            {"count", go_number(result.get("Count"))},
+            {"deleted", go_number(result.get("Deleted"))}};
+  }
+
+  [[nodiscard]] Value watch_event(const Value& event) const {
+    const Value &key = event.get("Key"), &previous = event.get("PrevValue");
+    Entries fields = key_value(key, event, event.get("Revision"));
+    if (event.get("Type") == Value("delete-operation"))
+      fields = {{"key", go_text(key)}, {"mod", go_number(event.get("Revision"))}, {"deleted", true}};
+    if (event.get("IsCreate") == Value(true)) fields.emplace_back("create", go_number(event.get("Revision")));
+    if (previous.is_map())
+      fields.emplace_back("prev", Value::map(key_value(key, previous, previous.get("ModRevision"))));
+    return Value::map(std::move(fields));
+  }
+
+  [[nodiscard]] Converted plain(const std::string& type, const Value& input, const Value& output) const {
+    if (type == "range") return {type, range_request(input.get("Range")), step_result(output.get("Range"))};
+    if (type == "compact") return {type, Value::map({{"revision", go_number(input.get("Compact").get("Revision"))}})};
+    if (type == "defragment") return {type, {}};
+    const bool grants = type == "leaseGrant";
+    return {grants ? "grant" : "revoke",
+            Value::map({{"lease", go_number(input.get(grants ? "LeaseGrant" : "LeaseRevoke").get("LeaseID"))}})};
+  }
+
+  static Value step_request(const Value& step) {
+    const Value& put = step.get("Put");
+    if (step.get("Type") == Value("range-operation")) return Value::map({{"range", range_request(step.get("Range"))}});
+    if (step.get("Type") == Value("delete-operation"))
+      return Value::map({{"delete", Value::map({{"key", go_text(step.get("Delete").get("Key"))}})}});
+    return Value::map({{"put", Value::map({{"key", go_text(put.get("Key"))},
+                                           {"value", value_or_hash(put.get("Value"))},
+                                           {"lease", go_number(put.get("LeaseID"))}})}});
+  }
+
+  // A range of keys without their values is left out.
+  [[nodiscard]] Converted transaction(const Value& request, const Value& response) const {
+    std::vector<Value> conditions, results;
+    for (const Value& condition : go_slice(request.get("Conditions"))) {
+      const std::int64_t version = go_number(condition.get("ExpectedVersion"));
+      conditions.push_back(
+          Value::map({{"key", go_text(condition.get("Key"))},
+                      version > 0 ? Value::Entry("version", version)
+                                  : Value::Entry("mod", go_number(condition.get("ExpectedRevision")))}));
+    }
+    Entries asked{{"if", Value::list(std::move(conditions))}};
+    const bool took_else = response.get("Failure") == Value(true);
+    const auto answers = go_slice(response.get("Results"));
+    for (const bool is_else : {false, true}) {
+      const auto given = go_slice(request.get(is_else ? "OperationsOnFailure" : "OperationsOnSuccess"));
+      std::vector<Value> steps;
+      for (std::size_t i = 0; i < given.size(); ++i) {
+        if (given[i].get("Range").get("KeysOnly") == Value(true)) continue;
+        steps.push_back(step_request(given[i]));
+        if (is_else == took_else && i < answers.size()) results.push_back(Value::map(step_result(answers[i])));
+      }
+      asked.emplace_back(is_else ? "else" : "then", Value::list(std::move(steps)));
+    }
+    return {"transaction",
+            Value::map(std::move(asked)),
+            {{"succeeded", !took_else}, {"results", Value::list(std::move(results))}}};
+  }
+
+  std::map<std::pair<Value, Value>, Value> leases_;  // by key and value
+  std::vector<Event> events_;
+  Process next_process_ = 0;
+};
+
+}  // namespace
+
+bool is_etcd_directory(const std::string& path) { return !report_files(path, "operations.json").empty(); }
+
+Result<ReadResult> read_etcd_directory(const std::string& path, const ReadOptions& options) {
+  const auto is_operation = [](const Value& object) {
+    const std::int64_t client = go_number(object.get("ClientId"));
+    return is_etcd_operation(object) && client >= 0 && client < (std::int64_t{1} << 30);
+  };
+  const auto operations = objects_in(path, "operations.json", is_operation, options);
+  if (!operations) return operations.error();
+  const auto watches =
+      objects_in(path, "watch.json", [](const Value& object) { return object.get("Request").is_map(); }, options);
+  if (!watches) return watches.error();
+  ReportConverter converter(operations.value());
+  for (const Value& operation : operations.value()) converter.add_operation(operation);
+  for (const Value& watch : watches.value()) converter.add_watch(watch);
+  auto history = std::move(converter).finish();
+  if (!history)
+    return Error::bad_input(fmt::format("{}: error: {}", path, history.error().message), history.error().remedy);
+  return ReadResult{.history = std::move(history).value(),
+                    .format = Format::records,
+                    .chosen = fmt::format("read as a report of etcd's robustness tests: {} requests, {} watches",
+                                          operations.value().size(), watches.value().size()),
+                    .remarks = {}};
+}
+
+}  // namespace faultline

@@ -1,0 +1,1 @@
+faultline_tests(checker_mvcc COMPUTES DEPENDS checker)

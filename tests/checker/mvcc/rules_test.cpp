@@ -1,0 +1,227 @@
+// One small history for each class of violation, the oddities that are legal, and certificates that must be rejected.
+#include <gtest/gtest.h>
+
+#include <faultline/explain.hpp>
+#include <faultline/formats.hpp>
+#include <faultline/verified.hpp>
+
+#include "random_history.hpp"
+
+namespace faultline::testing {
+namespace {
+
+// Operations one after the other. JSON is written with single quotes.
+class Script {
+ public:
+  Script& ok(const char* f, std::string asked, std::string reply) {
+    return add(EventType::ok, f, std::move(asked), std::move(reply));
+  }
+  Script& refused(const char* f, std::string asked, const std::string& why) {
+    return add(EventType::fail, f, std::move(asked), "{'refused':'" + why + "'}");
+  }
+  Script& lost(const char* f, const std::string& asked) { return add(EventType::info, f, asked, asked); }
+  // The value is the revision.
+  Script& put(const std::string& key, int revision, const std::string& more = {}) {
+    const std::string n = std::to_string(revision);
+    return ok("put", "{'key':'" + key + "','value':" + n + more + "}", "{'revision':" + n + "}");
+  }
+  Script& remove(const std::string& key, int revision) {
+    return ok("delete", "{'key':'" + key + "'}", "{'deleted':1,'revision':" + std::to_string(revision) + "}");
+  }
+  Script& read(const std::string& key, int revision, const std::string& kv, const std::string& more = {}) {
+    return ok(
+        "range", "{'key':'" + key + "'" + more + "}",
+        "{'revision':" + std::to_string(revision) + ",'count':" + (kv.empty() ? "0" : "1") + ",'kvs':[" + kv + "]}");
+  }
+  Script& compact(int revision) { return ok("compact", "{'revision':" + std::to_string(revision) + "}", "null"); }
+  // Of the keys a to y. `before`: requests on the stream before this watch is created.
+  Script& watch(const std::string& options, const std::vector<std::string>& responses, const std::string& before = {}) {
+    std::string listed;
+    for (std::size_t n = 0; n < responses.size(); ++n)
+      listed += (n == 0 ? "{'watch':1,'n':" : ",{'watch':1,'n':") + std::to_string(n) + "," + responses[n] + "}";
+    return ok("watch",
+              "{'stream':1,'requests':[" + before + "{'create':{'watch':1,'key':'a','end':'z'," + options + "}}]}",
+              "{'responses':[" + listed + "]}");
+  }
+
+  [[nodiscard]] History history() const { return history_of(events_); }
+
+ private:
+  static Value json(std::string text) {
+    std::ranges::replace(text, '\'', '"');
+    return parse_json(text).value();
+  }
+  Script& add(EventType type, const char* f, std::string asked, std::string reply) {
+    const Instant time(std::chrono::milliseconds(events_.size()));
+    events_.push_back({.process = process_, .f = f, .value = json(std::move(asked)), .time = time});
+    events_.push_back({.type = type,
+                       .process = process_,
+                       .f = f,
+                       .value = json(std::move(reply)),
+                       .time = time + std::chrono::milliseconds(1)});
+    process_ += type == EventType::info ? 1 : 0;
+    return *this;
+  }
+
+  std::vector<Event> events_;
+  Process process_ = 0;
+};
+
+std::string kv(const std::string& key, int revision, const std::string& more = {}) {
+  const std::string n = std::to_string(revision);
+  return "{'key':'" + key + "','value':" + n + ",'mod':" + n + more + "}";
+}
+std::string gone(const std::string& key, int revision) {
+  return "{'key':'" + key + "','deleted':true,'mod':" + std::to_string(revision) + "}";
+}
+std::string events(const std::string& listed) { return "'events':[" + listed + "]"; }
+Script three_puts() { return Script().put("a", 2).put("b", 3).put("a", 4); }
+
+std::vector<std::pair<std::string, Script>> violations() {
+  const std::string two_puts = "{'then':[{'put':{'key':'a','value':2}},{'put':{'key':'b','value':2}}]}";
+  return {
+      {"refused-write-applied",
+       Script().put("a", 2).refused("put", "{'key':'b','value':3}", "compacted").read("b", 3, kv("b", 3))},
+      {"phantom-value", Script().put("a", 2).read("b", 3, kv("b", 3))},
+      {"revision-went-back", Script().put("a", 3).put("b", 2)},
+      {"duplicate-write", Script()
+                              .lost("put", "{'key':'a','value':2}")
+                              .read("a", 2, kv("a", 2))
+                              .read("a", 3, "{'key':'a','value':2,'mod':3}")},
+      {"revision-conflict", Script().lost("put", "{'key':'b','value':2}").put("a", 2).read("b", 2, kv("b", 2))},
+      {"stale-read", three_puts().read("a", 3, kv("a", 2))},
+      {"wrong-read", three_puts().read("a", 4, kv("a", 2))},
+      {"wrong-count", three_puts().ok("range", "{'key':'a','end':'z','limit':1}",
+                                      "{'revision':4,'count':3,'kvs':[" + kv("a", 4) + "]}")},
+      {"wrong-compare", three_puts().ok("transaction", "{'if':[{'key':'a','mod':2}],'then':[]}",
+                                        "{'revision':4,'succeeded':true,'results':[]}")},
+      {"wrong-metadata", three_puts().read("a", 4, kv("a", 4, ",'version':1"))},
+      {"revoked-lease-key", Script()
+                                .ok("grant", "{'lease':7,'ttl':60}", "null")
+                                .put("a", 2, ",'lease':7")
+                                .ok("revoke", "{'lease':7}", "{'revision':2}")
+                                .read("a", 2, kv("a", 2, ",'lease':7"))},
+      {"unexplained-delete", Script().put("a", 2).watch("'start':1", {events(kv("a", 2) + "," + gone("a", 3))})},
+      {"unexplained-revision", Script().put("a", 2).put("a", 4).read("a", 4, kv("a", 4))},
+      {"revision-out-of-bounds", three_puts().compact(4).read("a", 4, kv("a", 2), ",'revision':2")},
+      {"wrong-refusal", three_puts().refused("range", "{'key':'a','revision':2}", "compacted")},
+      {"watch-missed-event", three_puts().watch("'start':2", {events(kv("a", 2)), events(kv("a", 4))})},
+      {"watch-missed-compacted-delete",
+       Script().put("a", 2).remove("a", 3).compact(3).put("b", 4).watch("'start':3", {events(kv("b", 4))})},
+      {"watch-split-revision", Script()
+                                   .ok("transaction", two_puts, "{'revision':2,'succeeded':true,'results':[{},{}]}")
+                                   .watch("'start':2", {events(kv("a", 2))})},
+      {"watch-out-of-order",
+       three_puts().watch("'start':2", {events(kv("a", 2) + "," + kv("b", 3)), events(kv("a", 2))})},
+      {"watch-event-before-start", three_puts().watch("'start':4", {events(kv("b", 3))})},
+      {"watch-outside-filter", three_puts().watch("'start':2,'no_put':true", {events(kv("a", 2))})},
+      {"watch-wrong-prev-kv",
+       three_puts().put("a", 5).watch("'start':5,'prev_kv':true", {events(kv("a", 5, ",'prev':" + kv("a", 2)))})},
+      {"watch-stalled", three_puts().watch("'start':2", {events(kv("a", 2)), "'due':4"})},
+      {"progress-before-events",
+       three_puts().watch("'start':4", {"'progress':4,'requested':true", events(kv("a", 4))})},
+      {"progress-before-start", three_puts().watch("'start':9", {"'progress':4"})},
+      {"progress-overtaken",
+       three_puts().watch("'start':4", {"'created':4", "'progress':4,'requested':true", events(kv("a", 4))},
+                          "{'progress':true},")},
+  };
+}
+
+VerifiedVerdict judged(const History& history) {
+  auto checked = check_and_verify(history, mvcc_model, {}, true);
+  EXPECT_TRUE(checked.ok()) << checked.error().to_string();
+  return checked ? std::move(checked).value() : VerifiedVerdict();
+}
+
+TEST(MvccRules, EachViolationHasItsClassAPictureAMinimalHistoryAndACertificate) {
+  for (const auto& [name, script] : violations()) {
+    SCOPED_TRACE(name);
+    const History history = script.history();
+    const VerifiedVerdict result = judged(history);
+    EXPECT_FALSE(result.verdict.anomalies.empty()) << result.verdict.reason;
+    if (result.verdict.anomalies.empty() || !result.certificate) continue;
+    const Anomaly& anomaly = result.verdict.anomalies.front();
+    EXPECT_EQ(anomaly.name, name) << anomaly.sentence;
+    EXPECT_EQ(std::ranges::count(anomaly.revisions.value_or(RevisionView()).rows, true, &RevisionView::Row::is_wrong),
+              1);
+    const Verdict again = judged(minimal_history(history, anomaly)).verdict;
+    EXPECT_EQ(std::ranges::count(again.anomalies, name, &Anomaly::name), 1) << again.reason;
+    const Certificate stored = parse_certificate(to_json(*result.certificate)).value();
+    EXPECT_EQ(verify(history, stored).value().outcome, Verification::Outcome::confirmed);
+  }
+}
+
+TEST(MvccRules, OdditiesThatEtcdAllowsAreValid) {
+  const std::pair<const char*, Script> legal[] = {
+      {"a silent watch", three_puts().watch("'start':2", {"'created':4"})},
+      {"no prev_kv after a compaction",
+       three_puts().compact(4).watch("'start':4,'prev_kv':true", {events(kv("a", 4))})},
+      {"cancelled by a compaction", three_puts().compact(4).watch("'start':2", {"'compacted':4"})},
+      {"events from before `created`", three_puts().watch("'start':0", {"'created':4", events(kv("a", 4))})},
+      {"progress just below the start", three_puts().watch("'start':5", {"'progress':4"})},
+      {"a stale serializable read", three_puts().read("a", 2, kv("a", 2), ",'serializable':true")},
+      {"a read at the compaction point", three_puts().compact(3).read("a", 4, kv("a", 2), ",'revision':3")},
+      {"a delete of unknown outcome", Script().put("a", 2).lost("delete", "{'key':'a'}").read("a", 3, "").put("a", 4)},
+      {"revisions of other clients", Script().ok("begin", "{'others_write':true}", "null").put("a", 4)},
+  };
+  for (auto [what, script] : legal) {
+    const VerifiedVerdict result = judged(script.read("a", 4, kv("a", 4)).history());
+    EXPECT_EQ(result.verdict.kind, VerdictKind::valid) << what << ": " << result.verdict.reason;
+    EXPECT_TRUE(result.certificate_verified) << what;
+  }
+}
+
+TEST(MvccRules, AHistoryInWhichNothingIsReadIsNotValid) {
+  EXPECT_EQ(judged(three_puts().history()).verdict.kind, VerdictKind::unknown);
+}
+
+TEST(MvccRules, AValueThatIsWrittenTwiceIsBadInput) {
+  const auto checked = check(Script().put("a", 2).put("a", 2).history(), mvcc_model);
+  ASSERT_FALSE(checked.ok());
+  EXPECT_EQ(checked.error().kind, ErrorKind::bad_input);
+  EXPECT_NE(checked.error().message.find("written twice"), std::string::npos);
+}
+
+TEST(MvccCertificates, NoViolationCanBeCertifiedValid) {
+  for (const auto& [name, script] : violations()) {
+    const History history = script.history();
+    Certificate forged = make_certificate(history, mvcc_model, {}, VerdictKind::valid, {});
+    forged.mvcc.emplace();
+    EXPECT_EQ(verify(history, forged).value().outcome, Verification::Outcome::rejected) << name;
+  }
+}
+
+TEST(MvccCertificates, NoViolationIsConfirmedInAValidHistory) {
+  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+    const History history =
+        history_of(RandomMvccHistory({.operations = 12, .has_compaction = true, .has_leases = true}, seed).events());
+    Certificate forged = make_certificate(history, mvcc_model, {}, VerdictKind::invalid, {});
+    Rng rng(seed);
+    for (const auto& [name, script] : violations()) {
+      MvccProof::Violation claim{
+          name, static_cast<OperationIndex>(rng.below(history.operation_count())), "a", {rng.between(2, 6)}, {}};
+      for (OperationIndex o = 0; o < history.operation_count() && seed % 2 == 0; ++o) {
+        if (o == claim.culprit || rng.chance(0.5)) claim.operations.push_back(o);
+      }
+      forged.mvcc = MvccProof{{}, {claim}};
+      EXPECT_NE(verify(history, forged).value().outcome, Verification::Outcome::confirmed) << name << ", seed " << seed;
+    }
+  }
+}
+
+TEST(MvccCertificates, TheCauseOfARevisionMustBeOneThatCanHaveMadeIt) {
+  const History history = Script()
+                              .put("a", 2)
+                              .put("b", 3)
+                              .lost("delete", "{'key':'b'}")
+                              .lost("delete", "{'key':'a'}")
+                              .watch("'start':1", {events(kv("a", 2) + "," + kv("b", 3) + "," + gone("a", 4))})
+                              .history();
+  Certificate certificate = judged(history).certificate.value_or(Certificate());
+  ASSERT_EQ(certificate.mvcc, (MvccProof{{{.revision = 4, .operation = 3}}, {}}));
+  certificate.mvcc = MvccProof{{{.revision = 4, .operation = 2}}, {}};
+  EXPECT_EQ(verify(history, certificate).value().outcome, Verification::Outcome::rejected);
+}
+
+}  // namespace
+}  // namespace faultline::testing
