@@ -72,7 +72,7 @@ std::string kind_of(std::string_view f) {
 bool draws(const Package& package, std::string_view kind) {
   const Kind* known = find_kind(kind);
   return package.name == sequences_package || package.kind == kind ||
-         (known != nullptr && known->package == package.name);
+         (package.kind == "action" && package.name == kind) || (known != nullptr && known->package == package.name);
 }
 
 std::int64_t amount(const Value& counter) {
@@ -203,7 +203,9 @@ std::vector<std::string> never_came(const History& history, std::span<const std:
   std::set<std::string, std::less<>> begun;
   for (const EventIndex note : history.notes()) {
     const std::string& f = history.functions()[history.function(note)];
-    if (f.starts_with("start-")) begun.insert(kind_of(f));
+    // Each action has a package of its name.
+    const Value& action = history.value(note).get("parameters").get("name");
+    if (f.starts_with("start-")) begun.insert(action.is_string() ? std::string(action.as_text()) : kind_of(f));
   }
   std::vector<std::string> missing;
   for (const std::string& name : requested) {
@@ -216,14 +218,16 @@ std::vector<std::string> never_came(const History& history, std::span<const std:
   return missing;
 }
 
-// A lock that somebody holds is refused: that is an answer, and says nothing of the others.
+// A lock that somebody holds is refused: that is an answer, and says nothing of the others. Nor does the poll of a watch,
+// which succeeds on a member that serves nothing.
 std::string hardly_answered(const History& history) {
   constexpr std::size_t enough = 100, one_of = 20;
   std::size_t all = 0, succeeded = 0;
   for (OperationIndex o = 0; o < history.operation_count() && succeeded < enough; ++o) {
     const Outcome outcome = history.outcome(o);
-    const bool refused =
-        outcome == Outcome::fail && history.functions()[history.function(history.invoked(o))] == "acquire";
+    const std::string& f = history.functions()[history.function(history.invoked(o))];
+    if (f == "watch") continue;
+    const bool refused = outcome == Outcome::fail && f == "acquire";
     succeeded += outcome == Outcome::ok ? 1 : 0;
     all += refused ? 0 : 1;
   }
@@ -244,7 +248,7 @@ std::string vacuous(const History& history, std::span<const std::string> request
   for (EventIndex i = 0; i < history.size(); ++i) {
     if (history.process(i) == nemesis_process) {
       began = began || !kind_of(history.functions()[history.function(i)]).empty();
-    } else if (began && history.type(i) == EventType::ok) {
+    } else if (began && history.type(i) == EventType::ok && history.functions()[history.function(i)] != "watch") {
       return {};
     }
   }

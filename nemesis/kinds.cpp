@@ -17,7 +17,8 @@ namespace shows {
 constexpr std::array<Evidence, 3> partition{{{"dropped_packets", "packets dropped"},
                                              {"held_bytes", "bytes held back"},
                                              {"cut_connections", "connections cut"}}};
-constexpr std::array<Evidence, 3> kill{{{"killed", "daemons killed"},
+constexpr std::array<Evidence, 4> kill{{{"killed", "daemons killed"},
+                                        {"held_syncs", "syncs held"},
                                         {"rolled_back_pages", "unsynced pages lost"},
                                         {"undone_entries", "unsynced directory entries lost"}}};
 constexpr std::array<Evidence, 1> restart{{{"restarted", "daemons restarted in turn"}}};
@@ -44,6 +45,11 @@ constexpr std::array<Evidence, 1> bit_flip{{{"flipped_bits", "bits flipped"}}};
 constexpr std::array<Evidence, 1> truncated{{{"truncated_bytes", "bytes cut off"}}};
 constexpr std::array<Evidence, 1> wipe{{{"wiped", "data directories removed"}}};
 constexpr std::array<Evidence, 1> pressure{{{"slowed_events", "events slowed down"}}};
+constexpr std::array<Evidence, 5> administer{{{"compact", "compactions"},
+                                              {"defragment", "defragmentations"},
+                                              {"transfer", "leader transfers"},
+                                              {"interrupted", "interrupted by a kill"},
+                                              {"killed", "daemons killed"}}};
 }  // namespace shows
 
 // --- parameters ------------------------------------------------------------------------------------------------------
@@ -117,7 +123,17 @@ action::Any read_packet(Parameters& p) {
 }
 
 action::Any read_kill(Parameters& p) {
-  return action::Kill{one_of(p, "disk", action::power_loss_words, action::Kill().loss)};
+  const action::Kill kill{one_of(p, "disk", action::power_loss_words, action::Kill().loss),
+                          p.duration("hold").value_or(Duration())};
+  if (kill.hold > Duration() && kill.loss == action::PowerLoss::keep)
+    p.refuse(Error::bad_input("syncs are held only before a power loss", R"(add "disk":"lose_unsynced")"));
+  return kill;
+}
+
+action::Any read_action(Parameters& p) {
+  constexpr std::array<std::string_view, 3> names{"compact", "defragment", "transfer"};
+  return action::Administer{std::string(names[needed_word(p, "name", names)]),
+                            p.number("interrupt", {0, 10, "share from 0 to 10 of the usual duration", "0.5"})};
 }
 
 action::Any read_restart(Parameters& p) { return restart_of(p); }
@@ -242,6 +258,8 @@ constexpr KindRow kind_rows[] = {
     {{"truncate", "black", "cuts off the ends of files", shows::truncated, "disk"}, read_truncate},
     {{"wipe", "black", "removes the data directory of a node", shows::wipe, "wipe"}, without_parameters<action::Wipe>},
     {{"pressure", "yellow", "lets nodes run slowly", shows::pressure, "pressure"}, read_pressure},
+    {{"action", "bluish-green", "sends an administrator's request, and may kill the node during it", shows::administer},
+     read_action},
 };
 static_assert(std::size(kind_rows) == std::variant_size_v<action::Any>, "every action has one row");
 

@@ -233,6 +233,13 @@ std::string membership_text(const Fault& fault) {
   return fmt::format("{} {} removed from the cluster", whom(fault), is_or_are(fault));
 }
 
+std::string action_text(const Fault& fault) {
+  const Value& name = fault.parameters.get("name");
+  return fmt::format("{} {} asked to {}{}{}", whom(fault), is_or_are(fault), text_of(name),
+                     name == Value("transfer") ? " leadership" : "",
+                     fault.parameters.get("interrupt").is_null() ? "" : ", and killed");
+}
+
 // --- the whole -------------------------------------------------------------------------------------------------------
 
 struct Line {
@@ -305,6 +312,7 @@ std::string sentence(const Fault& fault) {
   if (kind == "clog" || kind == "swizzle_clog") return clog_text(fault);
   if (kind == "clock") return clock_text(fault);
   if (kind == "membership") return membership_text(fault);
+  if (kind == "action") return action_text(fault);
   if (kind == "pause") return fmt::format("{} {} paused", whom(fault), is_or_are(fault));
   if (kind == "restart")
     return fmt::format(

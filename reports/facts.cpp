@@ -45,6 +45,7 @@ std::string search_text(const ReportInput& input) {
   const Verdict& verdict = *input.verdict;
   std::vector<std::string> parts{verdict.kind == VerdictKind::unknown ? "stopped" : "exhaustive"};
   if (verdict.kind == VerdictKind::valid || untested(verdict)) parts[0] = "order found";
+  if (verdict.mvcc) parts[0] = "none, ordered by revision";
   if (verdict.cost.time > Duration::zero()) parts.push_back(to_text(verdict.cost.time));
   if (verdict.cost.peak_bytes > 0) parts.push_back(bytes_text(verdict.cost.peak_bytes));
   if (input.certificate_verified) parts.emplace_back("certificate verified");
@@ -100,6 +101,7 @@ std::vector<Fact> node_facts(const ReportInput& input, const Finding& finding) {
   add(list, "roles before", roles_before(*input.history, finding.time));
   add(list, "basis", "observed, not proved");
   add(list, "history", history_words(input) + ", " + counted(input.history->operation_count(), "operation"));
+  add(list, "exercised", counters_text(input));
   add_origin(list, input);
   return list;
 }
@@ -131,7 +133,8 @@ std::vector<Fact> facts(const ReportInput& input) {
   if (anomaly != nullptr && isolation_of(input) != nullptr)
     add(list, "still holds", levels_text(*isolation_of(input), "holds"));
   went_unnoticed(input) ? add(list, "history", "clients noticed nothing") : add(list, "search", search_text(input));
-  add(list, "longest legal prefix", undecided_prefix(input));
+  add(list, "longest legal prefix", input.verdict && input.verdict->mvcc ? "" : undecided_prefix(input));
+  add(list, "exercised", counters_text(input));
   add_origin(list, input);
   return list;
 }

@@ -158,6 +158,7 @@ std::string interrupted_sentence(const ReportInput& input) {
 // "Linearizable", "Not snapshot isolation"
 std::string promise(const ReportInput& input, bool is_kept) {
   if (has_no_clients(input)) return "The invariants hold";
+  if (input.verdict->mvcc) return is_kept ? "Revisions and watches are consistent" : "Guarantee violated";
   if (input.verdict->model == "consensus") return is_kept ? "All agree" : "No agreement";
   if (input.verdict->model == "atomic-commit") return is_kept ? "All or nothing" : "Not atomic";
   if (input.verdict->model.starts_with("bank-total")) return is_kept ? "The accounts add up" : "The accounts are wrong";
@@ -270,6 +271,19 @@ std::string caveat(const ReportInput& input) {
          ", so they may return old data: a stale read is documented behaviour here, not a bug.";
 }
 
+std::vector<Exercised> counters(const ReportInput& input) {
+  std::vector<Exercised> all = input.verdict ? input.verdict->counters : std::vector<Exercised>();
+  if (input.run) all.insert(all.end(), input.run->counters.begin(), input.run->counters.end());
+  return all;
+}
+
+std::string counters_text(const ReportInput& input) {
+  std::string text;
+  for (const Exercised& counter : counters(input))
+    text += fmt::format("{}{} {}", text.empty() ? "" : " · ", counter.what, grouped(counter.count));
+  return text;
+}
+
 std::string still_holding(const ReportInput& input) {
   if (!is_invalid(input) || !input.verdict->still_holds) return {};
   std::string text;
@@ -294,10 +308,10 @@ std::string property(const ReportInput& input) {
     return input.observed.front().detector == "L" ? "convergence" : "invariant";
   const bool converges = is_invalid(input) && !input.verdict->anomalies.empty() &&
                          input.verdict->anomalies.front().name == "no-convergence";
-  return converges                                     ? "convergence"
-         : isolation_of(input) != nullptr              ? "isolation"
-         : input.verdict && input.verdict->consistency ? "consistency"
-                                                       : "linearizability";
+  return converges                                                              ? "convergence"
+         : isolation_of(input) != nullptr                                       ? "isolation"
+         : input.verdict && (input.verdict->consistency || input.verdict->mvcc) ? "consistency"
+                                                                                : "linearizability";
 }
 
 VerdictKind key_verdict(const ReportInput& input, const KeyVerdict& key) {
@@ -318,7 +332,12 @@ KeyCounts key_counts(const ReportInput& input) {
 std::vector<Finding> findings(const ReportInput& input) {
   std::vector<Finding> found;
   const auto add_observed = [&] {
-    for (const Finding& seen : input.observed) found.emplace_back(seen).sentence = spoken(seen.sentence);
+    // Members that differ after a fork of the log are that finding once more.
+    const Anomaly* first = found.empty() ? nullptr : found.front().anomaly;
+    const bool has_forked = first != nullptr && first->revisions && first->revisions->forks_the_log;
+    for (const Finding& seen : input.observed) {
+      if (!has_forked || seen.detector != "diverged") found.emplace_back(seen).sentence = spoken(seen.sentence);
+    }
   };
   if (!is_invalid(input)) {
     if (is_wrong(input)) add_observed();

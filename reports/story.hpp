@@ -31,6 +31,9 @@ std::string history_words(const ReportInput& input);
 std::vector<std::string> excused_failures(const History& history);
 // Why a violation may be no bug; else empty.
 std::string caveat(const ReportInput& input);
+// How often the run reached situations that some bugs need, zeros included. Empty for most models.
+std::vector<Exercised> counters(const ReportInput& input);
+std::string counters_text(const ReportInput& input);
 // "not linearizable; sequentially consistent"; empty if nobody has asked.
 std::string still_holding(const ReportInput& input);
 

@@ -11,6 +11,8 @@
 #include <cmath>
 #include <utility>
 
+#include "history/mvcc/operations.hpp"
+
 namespace faultline::reports {
 
 namespace {
@@ -94,7 +96,7 @@ std::string show_key(const Value& key, std::size_t limit) {
 }
 
 bool only_observes(std::string_view f) {
-  constexpr std::array<std::string_view, 6> observers{"read", "get", "dequeue", "pop", "peek", "poll"};
+  constexpr std::array<std::string_view, 7> observers{"range", "read", "get", "dequeue", "pop", "peek", "poll"};
   return std::find(observers.begin(), observers.end(), f) != observers.end();
 }
 
@@ -116,6 +118,7 @@ std::string lock_text(const Operation& o, bool is_of_a_run) {
 
 std::string operation_text(const History& history, OperationIndex operation, bool with_key, std::size_t limit) {
   const Operation o = history.operation(operation);
+  if (mvcc::is_mvcc_operation(o)) return outside(mvcc::describe(o), limit);
   if (o.f == "txn")
     return cut(steps_text(o.is_ok() && !o.output.is_null() ? o.output : o.input), limit) +
            (o.outcome == Outcome::fail ? " failed" : "");

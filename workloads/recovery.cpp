@@ -33,6 +33,7 @@ Invocation one_step(const char* kind, Worker worker, Value value) {
 Invocation read_probe(const WorkloadInfo& workload, Worker worker) {
   if (workload.objects == Objects::transactions) return one_step("r", worker, {});
   if (workload.objects == Objects::accounts) return {"read", {}, {}};
+  if (workload.objects == Objects::revisions) return {"range", Value::map({{"key", "probe"}}), {}};
   return {first_function(workload), {}, fmt::format("probe{}", worker)};
 }
 
@@ -52,6 +53,8 @@ Invocation write_probe(const WorkloadInfo& workload, Worker worker, std::int64_t
       return {"transfer",
               Value::map({{"from", unique % bank_accounts}, {"to", (unique + 1) % bank_accounts}, {"amount", 1}}),
               {}};
+    case Objects::revisions:  // goes through the log, and makes no revision that the history would lack
+      return {"grant", Value::map({{"ttl", probe_ttl_ms / 1000}}), {}};
   }
   FL_ASSERT(false && "unknown objects");
 }
@@ -148,8 +151,9 @@ std::vector<Invocation> reads_of_keys(const WorkloadInfo& workload, const std::v
 }
 
 UnreadKeys unread_keys(const WorkloadInfo& workload, const History& history, EventIndex since) {
-  // Reading a queue changes it, and what locks and leases hold expires.
-  if (are_held(workload.objects) || workload.objects == Objects::queues) return {};
+  // Reading a queue changes it, and what locks and leases hold expires. `mvcc` repeats its own final reads.
+  if (are_held(workload.objects) || workload.objects == Objects::queues || workload.objects == Objects::revisions)
+    return {};
   const std::string read = first_function(workload);
   std::set<Value> written, seen;
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {

@@ -12,6 +12,7 @@
 #include <set>
 
 #include "locks.hpp"
+#include "mvcc/mvcc.hpp"
 #include "transactions.hpp"
 
 namespace faultline {
@@ -144,6 +145,7 @@ Result<void> check_options(const WorkloadOptions& options) {
 struct Work {
   Generator operations;
   std::function<Generator(const History&)> final_reads;
+  bool is_paced = false;  // by itself
 };
 
 Work on_registers(const Rng& rng, const WorkloadOptions& options, std::uint64_t ops_per_key, KeyDraw draw) {
@@ -208,6 +210,11 @@ Result<Work> use_accounts(const Rng& rng, const WorkloadOptions& options) {
   return Work{transfers(rng.fork("operations"), options), final_reads_of("read", 1)};
 }
 
+Result<Work> use_revisions(const Rng& rng, const WorkloadOptions& options) {
+  const MvccSettings settings = options.mvcc ? *options.mvcc : draw_mvcc_settings({.seed = options.seed}).value();
+  return Work{mvcc_workload::clients(rng.fork("operations"), options, settings), mvcc_workload::ending, true};
+}
+
 struct WorkloadRow {
   WorkloadInfo info;
   Result<Work> (*work)(const Rng& rng, const WorkloadOptions& options);
@@ -246,6 +253,9 @@ constexpr WorkloadRow workload_rows[] = {
     {{"bank", "bank-total", "transfers between accounts, whose total never changes; none is overdrawn",
       Objects::accounts, "read|transfer"},
      use_accounts},
+    {{"mvcc", "mvcc", "revisions, ranges, watches and compaction, as etcd has them; each seed draws its own mix",
+      Objects::revisions, "range|put|delete|transaction|grant|revoke|compact|defragment|watch|begin"},
+     use_revisions},
 };
 
 Result<const WorkloadRow*> row_of(std::string_view name) {
@@ -285,8 +295,9 @@ Result<Workload> make_workload(std::string_view name, const WorkloadOptions& opt
   auto work = row.value()->work(rng, options);
   if (!work) return work.error();
   const auto interval = Duration(std::llround(1e9 / options.rate));
+  Generator& unpaced = work.value().operations;
   return Workload{.info = row.value()->info,
-                  .clients = stagger(rng.fork("pace"), interval, std::move(work.value().operations)),
+                  .clients = work.value().is_paced ? unpaced : stagger(rng.fork("pace"), interval, std::move(unpaced)),
                   .final_reads = options.final_reads ? std::move(work.value().final_reads) : nullptr};
 }
 

@@ -7,6 +7,7 @@
 
 #include "connection.hpp"
 #include "keeper.hpp"
+#include "watcher.hpp"
 
 namespace faultline::etcd {
 namespace {
@@ -101,19 +102,22 @@ class GatewayClient final : public live::Client {
       : options_(std::make_shared<ClientOptions>(std::move(options))),
         connection_(std::make_shared<Connection>(executor, options_->endpoint, options_->reply_bytes_max,
                                                  local_end(*options_))),
-        keeper_(std::make_shared<Keeper>(std::move(executor), options_->endpoint, local_end(*options_),
-                                         options_->outside)) {
+        keeper_(
+            std::make_shared<Keeper>(std::move(executor), options_->endpoint, local_end(*options_), options_->outside)),
+        watcher_(std::make_shared<Watcher>(connection_, options_)) {
     FL_ASSERT(options_->outside || !are_held(options_->codec.objects));
   }
   ~GatewayClient() override {
     connection_->abandon();
     keeper_->abandon();
+    watcher_->abandon();
   }
   GatewayClient(const GatewayClient&) = delete;
   GatewayClient& operator=(const GatewayClient&) = delete;
 
   awaitable<Event> perform(Event invocation) override {
     if (are_held(options_->codec.objects)) return hold_one(connection_, options_, keeper_, std::move(invocation));
+    if (invocation.f == "watch") return Watcher::perform(watcher_, std::move(invocation));
     return perform_one(connection_, options_, std::move(invocation));
   }
 
@@ -121,6 +125,7 @@ class GatewayClient final : public live::Client {
   std::shared_ptr<const ClientOptions> options_;
   std::shared_ptr<Connection> connection_;
   std::shared_ptr<Keeper> keeper_;
+  std::shared_ptr<Watcher> watcher_;
 };
 
 }  // namespace

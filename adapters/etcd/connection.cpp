@@ -1,7 +1,10 @@
 #include "connection.hpp"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include "codec/reply.hpp"
+#include "grpc/call.hpp"
 #include "login.hpp"
 
 namespace faultline::etcd {
@@ -20,12 +23,52 @@ std::string post(const Request& request, const Gateway& gateway, std::string_vie
       token.empty() ? "" : "Authorization: ", token, token.empty() ? "" : "\r\n", request.body.size(), request.body);
 }
 
+Exchange ask_once(const Gateway& gateway, const Request& request, Connection::Deadline deadline) {
+  return http::run_blocking([&](asio::any_io_executor executor) {
+    return Connection::ask(std::make_shared<Connection>(std::move(executor), gateway, http::longest_single_reply),
+                           request, deadline);
+  });
+}
+
+bool is_answer_of_etcd(const Exchange& exchange) {
+  const auto object = exchange.end == Exchange::End::replied ? parse_object(exchange.reply.body) : std::nullopt;
+  const auto error = object ? parse_error(object->root()) : std::nullopt;
+  return error ? fate_of(*error) != Fate::not_this_api : object && exchange.reply.status == 200;
+}
+
 }  // namespace
+
+void Connection::abandon() {
+  http::Connection::abandon();
+  if (channel_) channel_->abandon();
+}
+
+asio::awaitable<Exchange> Connection::send(std::shared_ptr<Connection> self, const Request& request,
+                                           const std::string& token, Deadline deadline) {
+  if (self->channel_) return grpc::ask(self->channel_, request, token, deadline);
+  std::string message = post(request, self->gateway_, token);
+  return exchange(std::move(self), std::move(message), deadline);
+}
+
+std::unique_ptr<http::Stream> Connection::open_stream(std::string_view path,
+                                                      const std::vector<std::string>& requests) const {
+  constexpr std::size_t longest_message = std::size_t{48} << 20U;
+  const std::string token = gateway_.login ? gateway_.login->token().text : "";
+  http::Server server = gateway_;
+  server.probes_idle_connections = true;
+  if (!channel_) {
+    const Request request{std::string(path), fmt::format("{}", fmt::join(requests, "\n"))};
+    return http::make_chunked_stream(std::make_shared<http::Connection>(executor_, server, longest_message, from_),
+                                     post(request, gateway_, token));
+  }
+  auto stream = grpc::open_stream(http::make_grpc_channel(executor_, server, longest_message, from_), path, token);
+  for (const std::string& request : requests) stream->send(request);
+  return stream;
+}
 
 asio::awaitable<Exchange> Connection::ask(std::shared_ptr<Connection> self, const Request& request, Deadline deadline) {
   if (self->gateway_.login) return ask_as_user(std::move(self), request, deadline);
-  std::string message = post(request, self->gateway_);
-  return exchange(std::move(self), std::move(message), deadline);
+  return send(std::move(self), request, {}, deadline);
 }
 
 asio::awaitable<std::optional<Exchange>> Connection::next_token(std::shared_ptr<Connection> self, int after,
@@ -41,7 +84,9 @@ asio::awaitable<std::optional<Exchange>> Connection::next_token(std::shared_ptr<
       continue;
     }
     if (login.token().number != after) break;
-    Exchange exchange = co_await Connection::exchange(self, post(login.request(), self->gateway_), deadline);
+    const Request request = login.request();
+    const std::string no_token;
+    Exchange exchange = co_await send(self, request, no_token, deadline);
     if (exchange.end != End::replied) {
       exchange.end = End::not_sent;  // nothing of what it is for
       co_return exchange;
@@ -62,19 +107,29 @@ asio::awaitable<Exchange> Connection::ask_as_user(std::shared_ptr<Connection> se
     if (auto refused = co_await next_token(self, 0, deadline)) co_return std::move(*refused);
   }
   const Login::Token token = login.token();
-  Exchange exchange = co_await Connection::exchange(self, post(request, self->gateway_, token.text), deadline);
+  Exchange exchange = co_await send(self, request, token.text, deadline);
   if (exchange.end != Exchange::End::replied || !wants_token(exchange.reply)) co_return exchange;
   if (auto refused = co_await next_token(self, token.number, deadline)) co_return std::move(*refused);
-  co_return co_await Connection::exchange(self, post(request, self->gateway_, login.token().text), deadline);
+  const Login::Token renewed = login.token();
+  co_return co_await send(self, request, renewed.text, deadline);
 }
 
 Result<Reply> call(const Gateway& gateway, const Request& request, Duration limit) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
-  return http::reply_of(gateway, http::run_blocking([&](asio::any_io_executor executor) {
-                          return Connection::ask(
-                              std::make_shared<Connection>(std::move(executor), gateway, http::longest_single_reply),
-                              request, deadline);
-                        }));
+  if (!gateway.protocol || gateway.protocol->is_settled() || request.writes)
+    return http::reply_of(gateway, ask_once(gateway, request, deadline));
+  const bool prefers_grpc = gateway.is_grpc();
+  std::optional<Exchange> first;
+  for (const bool grpc : {prefers_grpc, !prefers_grpc}) {
+    Exchange exchange = ask_once(gateway.speaking(grpc), request, deadline);
+    if (is_answer_of_etcd(exchange)) {
+      gateway.protocol->settle(grpc);
+      return std::move(exchange.reply);
+    }
+    // Of a port that speaks only gRPC, the second error says more.
+    if (!first || first->remedy == gateway.grpc_remedy) first = std::move(exchange);
+  }
+  return http::reply_of(gateway, std::move(*first));
 }
 
 }  // namespace faultline::etcd

@@ -1,4 +1,4 @@
-// An HTTP connection to etcd's JSON gateway, as the gateway's user if there is one. Private to adapters/etcd.
+// A connection to one etcd node, by gRPC or its JSON gateway, as the Gateway's user if there is one. Private to adapters/etcd.
 //
 // A request that was refused unread, because its user's token is no longer taken, is sent once more with the next one.
 // Thread rules: see http::Connection.
@@ -7,7 +7,7 @@
 #include <faultline/etcd/access.hpp>
 #include <faultline/etcd/codec.hpp>
 
-#include "adapters/http/connection.hpp"
+#include "adapters/http/grpc.hpp"
 
 namespace faultline::etcd {
 
@@ -22,12 +22,22 @@ class Connection : public http::Connection {
 
   Connection(boost::asio::any_io_executor executor, const Gateway& gateway, std::size_t reply_bytes_max,
              LocalEnd from = {})
-      : http::Connection(std::move(executor), gateway, reply_bytes_max, std::move(from)), gateway_(gateway) {}
+      : http::Connection(executor, gateway, reply_bytes_max, from),
+        gateway_(gateway),
+        executor_(std::move(executor)),
+        from_(std::move(from)),
+        channel_(gateway.is_grpc() ? http::make_grpc_channel(executor_, gateway, reply_bytes_max, from_) : nullptr) {}
 
   static boost::asio::awaitable<Exchange> ask(std::shared_ptr<Connection> self, const Request& request,
                                               Deadline deadline);
+  // A streaming call on a connection of its own, with the token that is valid now. Nothing is sent before it advances.
+  [[nodiscard]] std::unique_ptr<http::Stream> open_stream(std::string_view path,
+                                                          const std::vector<std::string>& requests) const;
+  void abandon() override;
 
  private:
+  static boost::asio::awaitable<Exchange> send(std::shared_ptr<Connection> self, const Request& request,
+                                               const std::string& token, Deadline deadline);
   static boost::asio::awaitable<Exchange> ask_as_user(std::shared_ptr<Connection> self, Request request,
                                                       Deadline deadline);
   // Gets another token than this one; else says why there is none.
@@ -35,9 +45,13 @@ class Connection : public http::Connection {
                                                                     Deadline deadline);
 
   Gateway gateway_;
+  boost::asio::any_io_executor executor_;
+  LocalEnd from_;
+  std::shared_ptr<http::GrpcChannel> channel_;  // null: JSON
 };
 
-// One exchange on a connection of its own, blocking the calling thread for at most `limit`.
+// One exchange on a connection of its own, blocking the calling thread for at most `limit`. While the protocol is not
+// settled, a request that only reads is tried in both.
 Result<Reply> call(const Gateway& gateway, const Request& request, Duration limit);
 
 }  // namespace faultline::etcd

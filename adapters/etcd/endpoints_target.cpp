@@ -47,7 +47,9 @@ Error unusable(const Node& node, const Error& error) {
   Error known = error;
   if (error.remedy.empty()) known = other_scheme(node).value_or(error);
   if (known.remedy.empty())
-    known.remedy = "Check that etcd 3.4 or later runs there and serves its JSON gateway (--enable-grpc-gateway).";
+    known.remedy = node.gateway.allows_grpc()
+                       ? "Check that etcd 3.4 or later runs there."
+                       : "Check that etcd 3.4 or later runs there and serves its JSON gateway (--enable-grpc-gateway).";
   return Error::environment(fmt::format("node {} is not usable: {}", node.url.text, known.message), known.remedy);
 }
 
@@ -71,7 +73,7 @@ class EndpointsTarget final : public live::RunningTarget {
       : RunningTarget(std::move(options)), nodes_(std::move(nodes)) {}
 
   Result<void> set_up() override {
-    std::set<std::string> versions;
+    std::set<std::string> versions, protocols;
     for (Node& node : nodes_) {
       auto resolved = http::resolve(node.url.given);  // once: a client never looks up names
       if (!resolved) return resolved.error();
@@ -82,11 +84,13 @@ class EndpointsTarget final : public live::RunningTarget {
       if (!status) return unusable(node, status.error());
       if (status.value().version.empty()) status.value().version = version.value();
       versions.insert(version.value());
+      protocols.insert(node.gateway.protocol->name());
       // Which some users may not ask for.
       const auto members = ask_members(node.gateway, options_.ready_limit);
       name_node(node, status.value(), members ? members.value() : std::vector<Member>());
     }
     description_["etcd"] = fmt::format("{}", fmt::join(versions, ", "));
+    description_["protocol"] = fmt::format("{}", fmt::join(protocols, ", "));
     description_[live::replica_summary_key] = "not reached";
     is_up_ = true;
     return {};
@@ -214,6 +218,7 @@ Result<std::vector<Node>> nodes_of(const live::EndpointsOptions& options) {
     Node node{.name = url.text, .url = url, .gateway = {}};
     node.gateway.host = url.given.host;
     node.gateway.login = login;
+    node.gateway.protocol = std::make_shared<ProtocolChoice>(options.protocol, options.objects);
     if (url.is_secure) node.gateway.tls = tls;
     nodes.push_back(std::move(node));
   }

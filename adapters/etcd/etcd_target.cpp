@@ -1,9 +1,6 @@
 #include <fmt/format.h>
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cstdlib>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -16,57 +13,17 @@
 
 #include <faultline/etcd/probe.hpp>
 
+#include "daemon.hpp"
 #include "member_comparison.hpp"
 #include "upgrades.hpp"
 
 namespace faultline::etcd {
 namespace {
 
-// What the daemons must not inherit. etcd takes an empty variable for an unset one; Go's transport, which peers use,
-// would send their traffic to a proxy named in the environment.
-std::map<std::string, std::string> clean_environment() {
-  std::map<std::string, std::string> clean{{"NO_PROXY", "*"}, {"no_proxy", "*"}};
-  for (char** entry = environ; *entry != nullptr; ++entry) {
-    const std::string_view text(*entry);
-    if (text.starts_with("ETCD_")) clean.emplace(text.substr(0, text.find('=')), "");
-  }
-  return clean;
-}
-
-std::string http_url(const live::Endpoint& endpoint) { return "http://" + endpoint.to_string(); }
-
-std::string initial_cluster(std::span<const live::NodePlace> all) {
-  std::string text;
-  for (const live::NodePlace& place : all) {
-    text += fmt::format("{}{}={}", text.empty() ? "" : ",", place.name, http_url(place.addresses.peer_advertise));
-  }
-  return text;
-}
-
-live::NodeSpec node_spec(const live::TargetOptions& options, const live::NodePlace& self,
-                         std::span<const live::NodePlace> all) {
-  live::NodeSpec spec{.environment = clean_environment()};
-  const auto flag = [&spec](std::string_view name, std::string_view value) {
-    spec.command.push_back(fmt::format("--{}={}", name, value));
-  };
-  flag("name", self.name);
-  flag("data-dir", (self.data_directory / "etcd").string());  // created by etcd, with the rights it wants
-  flag("listen-peer-urls", http_url(self.addresses.peer_listen));
-  flag("initial-advertise-peer-urls", http_url(self.addresses.peer_advertise));
-  flag("listen-client-urls", http_url(self.addresses.client));
-  flag("advertise-client-urls", http_url(self.addresses.client));
-  flag("initial-cluster", initial_cluster(all));
-  flag("initial-cluster-state", "new");
-  flag("initial-cluster-token", "faultline-" + options.run_id);
-  flag("heartbeat-interval", std::to_string(options.heartbeat_interval / std::chrono::milliseconds(1)));
-  flag("election-timeout", std::to_string(options.election_timeout / std::chrono::milliseconds(1)));
-  flag("snapshot-count", std::to_string(options.snapshot_entries));
-  flag("log-level", "info");
-  return spec;
-}
-
-std::map<std::string, std::string> describe_etcd(const live::TargetOptions& options, const live::Daemons& daemons) {
+std::map<std::string, std::string> describe_etcd(const live::TargetOptions& options, const live::Daemons& daemons,
+                                                 const ProtocolChoice& protocol) {
   return {{"etcd", daemons.version},
+          {"protocol", protocol.name()},
           {"reads", options.reads},
           {"heartbeat interval", to_text(options.heartbeat_interval)},
           {"election timeout", to_text(options.election_timeout)}};
@@ -95,16 +52,15 @@ bool believes_it_leads(const Gateway& node, Duration limit) {
   return status && status.value().believes_it_leads();
 }
 
-using GatewayAt = std::function<Gateway(const live::Endpoint& node)>;
-
-GatewayAt gateways_of(const live::TargetOptions& options) {
+GatewayAt gateways_of(const live::TargetOptions& options, live::Protocol protocol) {
   Gateway access;
+  access.protocol = std::make_shared<ProtocolChoice>(protocol, options.objects);
   if (options.access.certificates.are_named()) access.tls = make_tls(options.access.certificates).value();
   if (!options.access.user.empty()) access.login = make_login(options.access.user, options.access.password);
   return [access, machines = options.machines](const live::Endpoint& node) {
     Gateway gateway = access;
     gateway.endpoint = node;
-    if (gateway.tls) gateway.host = machines->host_name(node.host);
+    if (gateway.tls && !node.host.empty()) gateway.host = machines->host_name(node.host);
     return gateway;
   };
 }
@@ -149,13 +105,14 @@ live::SystemControl control_of(const live::TargetOptions& options, const Gateway
           .client = client,
           .remove_keys = remove_keys,
           .members = members,
-          .status = {.ask = status}};
+          .status = {.ask = status},
+          .actions = gateway_actions(at, prefix)};
 }
 
 }  // namespace
 
 live::SystemControl gateway_control(const live::TargetOptions& options) {
-  return control_of(options, gateways_of(options), new_key_prefix(options));
+  return control_of(options, gateways_of(options, live::Protocol::json), new_key_prefix(options));
 }
 
 std::vector<SystemEvent> check_revisions(const History& history, std::string_view reads) {
@@ -163,7 +120,7 @@ std::vector<SystemEvent> check_revisions(const History& history, std::string_vie
 }
 
 std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options) {
-  const GatewayAt at = gateways_of(options);
+  const GatewayAt at = gateways_of(options, options.access.protocol);
   const std::string prefix = new_key_prefix(options);
   live::SystemControl system = control_of(options, at, prefix);
   system.status.compare = [at, prefix, with_hashkv = !options.access.skips_hashkv](
@@ -173,8 +130,14 @@ std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options) {
     for (const live::NodePlace& node : nodes) members.push_back({node.name, at(node.addresses.client)});
     return compare_members(members, prefix, with_hashkv, is_stopping);
   };
-  system.node_spec = node_spec;
-  system.describe = describe_etcd;
+  const auto roster = std::make_shared<Roster>();
+  system.node_spec = [roster](const live::TargetOptions& given, const live::NodePlace& self,
+                              std::span<const live::NodePlace> all) { return daemon_spec(given, self, all, *roster); };
+  // Daemons that the user's own commands start cannot be told to join.
+  if (!options.machines) system.membership = membership_control(at, prefix, roster);
+  system.describe = [at](const live::TargetOptions& given, const live::Daemons& daemons) {
+    return describe_etcd(given, daemons, *at({}).protocol);
+  };
   system.narrow_faults = forward_only;
   // The term in etcd's status is that of the last entry it applied: a new leader still reports the old one.
   system.status.in_log = status_in_log;

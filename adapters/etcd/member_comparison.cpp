@@ -9,7 +9,7 @@
 #include <faultline/etcd/probe.hpp>
 #include <faultline/text.hpp>
 
-#include "codec/reply.hpp"
+#include "ask_object.hpp"
 #include "history/base/sha256.hpp"
 #include "key_range.hpp"
 
@@ -20,27 +20,6 @@ constexpr Duration range_limit = std::chrono::seconds(5), hashkv_limit = std::ch
 
 // What a member holds under each key, in words.
 using KeyStates = std::map<std::string, std::string>;
-
-Result<Document> ask_object(const Gateway& gateway, std::string path, std::string body, Duration limit) {
-  const auto reply = ask(gateway, {std::move(path), std::move(body)}, limit);
-  if (!reply) return reply.error();
-  if (is_foreign(reply.value())) return Error::environment("its JSON gateway does not serve this request");
-  auto object = parse_object(reply.value().body);
-  if (const auto error = object ? parse_error(object->root()) : std::nullopt) return Error::environment(error->message);
-  if (reply.value().status != 200 || !object || !parse_header(object->root()))
-    return Error::environment(describe(reply.value()));
-  return std::move(*object);
-}
-
-// By a linearizable read.
-Result<std::int64_t> ask_revision(const Gateway& gateway, const std::string& prefix) {
-  const auto object =
-      ask_object(gateway, "/v3/kv/range", fmt::format(R"({{{},"count_only":true}})", range_of(prefix)), range_limit);
-  if (!object) return object.error();
-  const auto revision = parse_header(object.value().root()).value_or(Header()).revision;
-  if (!revision) return Error::environment("its reply has no revision");
-  return *revision;
-}
 
 std::string state_of(Json key_value) {
   Sha256 hash;
@@ -56,8 +35,8 @@ Result<KeyStates> ask_keys(const Gateway& gateway, const std::string& prefix, st
   for (bool has_more = true; has_more;) {
     const std::size_t before = keys.size();
     const std::string range = range_of(prefix, keys.empty() ? "" : keys.rbegin()->first + '\0');
-    const auto page = ask_object(gateway, "/v3/kv/range",
-                                 fmt::format(R"({{{},"revision":"{}","limit":500}})", range, revision), range_limit);
+    const auto page = ask_object(
+        gateway, {"/v3/kv/range", fmt::format(R"({{{},"revision":"{}","limit":500}})", range, revision)}, range_limit);
     if (!page) return page.error();
     const auto listed = list_field(page.value().root(), "kvs");
     if (!listed) return Error::environment("its list of keys is malformed");
@@ -81,8 +60,12 @@ struct StoreHash {
 Result<StoreHash> ask_hashkv(const Gateway& gateway, std::int64_t revision) {
   const auto version = ask_version(gateway, range_limit);
   if (!version) return version.error();
-  const auto object =
-      ask_object(gateway, "/v3/maintenance/hashkv", fmt::format(R"({{"revision":"{}"}})", revision), hashkv_limit);
+  const Request request{"/v3/maintenance/hashkv", fmt::format(R"({{"revision":"{}"}})", revision)};
+  Gateway asked = gateway;
+  // The JSON gateway of 3.4 does not serve it, so the protocol is chosen anew.
+  if (gateway.allows_grpc() && !gateway.is_grpc())
+    asked.protocol = std::make_shared<ProtocolChoice>(live::Protocol::automatic, Objects::values);
+  const auto object = ask_object(asked, request, hashkv_limit);
   if (!object) return object.error();
   const auto hash = integer_field(object.value().root(), "hash");
   const auto compacted = integer_field(object.value().root(), "compact_revision");
@@ -125,13 +108,13 @@ class MemberComparison {
     std::string ahead;
     for (const ComparedMember& member : members_) {
       if (is_stopping_()) break;
-      const auto revision = ask_revision(member.gateway, prefix_);
+      const auto revision = ask_revision(member.gateway, prefix_, range_limit);
       if (!revision || revision.value() <= revision_) continue;
       revision_ = revision.value();
       ahead = member.name;
     }
     each_member("revisions", [&](const ComparedMember& member) -> Result<void> {
-      const auto revision = ask_revision(member.gateway, prefix_);
+      const auto revision = ask_revision(member.gateway, prefix_, range_limit);
       if (!revision) return revision.error();
       if (revision.value() < revision_) {
         differ("different revisions", "are at different revisions", {ahead, fmt::format("revision {}", revision_)},

@@ -7,7 +7,7 @@
 
 #include <faultline/live/status_probe.hpp>
 
-#include "codec/reply.hpp"
+#include "ask_object.hpp"
 #include "codec/text.hpp"
 #include "connection.hpp"
 #include "history/base/sha256.hpp"
@@ -55,6 +55,26 @@ Result<Reply> ask(const Gateway& gateway, const Request& request, Duration limit
   return call(gateway, request, limit);
 }
 
+Result<Document> ask_object(const Gateway& gateway, const Request& request, Duration limit) {
+  const auto reply = call(gateway, request, limit);
+  if (!reply) return reply.error();
+  if (is_foreign(reply.value())) return Error::environment("its JSON gateway does not serve this request");
+  auto object = parse_object(reply.value().body);
+  if (const auto error = object ? parse_error(object->root()) : std::nullopt) return Error::environment(error->message);
+  if (reply.value().status != 200 || !object || !(request.writes || parse_header(object->root())))
+    return Error::environment(describe(reply.value()));
+  return std::move(*object);
+}
+
+Result<std::int64_t> ask_revision(const Gateway& gateway, const std::string& prefix, Duration limit) {
+  const auto object =
+      ask_object(gateway, {"/v3/kv/range", fmt::format(R"({{{},"count_only":true}})", range_of(prefix))}, limit);
+  if (!object) return object.error();
+  const auto revision = parse_header(object.value().root()).value_or(Header()).revision;
+  if (!revision) return Error::environment("its reply has no revision");
+  return *revision;
+}
+
 Result<MemberStatus> ask_status(const Gateway& gateway, Duration limit) {
   const auto reply = let_in(gateway, call(gateway, status_request(), limit));
   return reply ? parse_status(reply.value()) : reply.error();
@@ -67,7 +87,14 @@ Result<std::vector<Member>> ask_members(const Gateway& gateway, Duration limit) 
 
 Result<std::string> ask_version(const Gateway& gateway, Duration limit) {
   const auto reply = call(gateway, get("/version", gateway), limit);
-  return reply ? parse_version(reply.value()) : reply.error();
+  auto version = reply ? parse_version(reply.value()) : reply.error();
+  if (version || !gateway.allows_grpc()) return version;
+  const auto answer = call(gateway.speaking(true), status_request(), limit);
+  if (!answer) return !reply && reply.error().remedy == gateway.grpc_remedy ? answer.error() : version;
+  if (denies_permission(answer.value())) return std::string("of unknown version");
+  const auto told = let_in(gateway, answer);
+  const auto status = told ? parse_status(told.value()) : told.error();
+  return status ? Result<std::string>(status.value().version) : status.error();
 }
 
 Result<MemberStatus> ask_whether_it_serves(const Gateway& gateway, Duration limit) {

@@ -14,7 +14,13 @@ Result<std::unique_ptr<live::RunningTarget>> make_endpoints_target(live::Endpoin
 std::vector<SystemEvent> check_revisions(const History& history, std::string_view reads);
 
 // Of the workloads that can be said in etcd's JSON gateway.
-inline constexpr std::string_view gateway_models = "register|cas-register|kv|set|mutex|fencing|lease|txn|bank-total";
+inline constexpr std::string_view gateway_models =
+    "register|cas-register|kv|set|mutex|fencing|lease|txn|bank-total|mvcc";
+
+// As etcd 3.4 and 3.5 log them.
+inline constexpr live::LogCounter log_counters[] = {
+    {"snapshots sent", "daemon.log", R"(sent out successfully|"msg":"sent database snapshot",)"},
+    {"compactions interrupted", "daemon.log", "resume scheduled compaction"}};
 
 inline constexpr live::TargetRow row{.facts = {.name = "etcd",
                                                .program = "etcd",
@@ -22,10 +28,12 @@ inline constexpr live::TargetRow row{.facts = {.name = "etcd",
                                                .is_optional = false,
                                                .reads = "linearizable|serializable",
                                                .models = gateway_models,
+                                               .changes_members = true,
                                                .variables = "ETCDCTL_",
                                                .password_variable = "ETCDCTL_PASSWORD"},
                                      .start = make_etcd_target,
                                      .reach = make_endpoints_target,
-                                     .check_replies = check_revisions};
+                                     .check_replies = check_revisions,
+                                     .counters = log_counters};
 
 }  // namespace faultline::etcd

@@ -12,6 +12,8 @@
 #include <fmt/format.h>
 
 #include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <cerrno>
@@ -40,7 +42,8 @@ bool is_http2(std::string_view bytes) {
 
 std::string explain(boost::system::error_code error, const char* phase, std::size_t reply_bytes_max) {
   if (error == beast::error::timeout) return fmt::format("timeout while {}", phase);
-  if (error == beast::http::error::end_of_stream || error == asio::ssl::error::stream_truncated)
+  if (error == beast::http::error::end_of_stream || error == asio::error::eof ||
+      error == asio::ssl::error::stream_truncated)
     return "the server closed the connection before its reply";
   if (error == beast::http::error::partial_message) return "the server closed the connection within its reply";
   if (error == beast::http::error::body_limit) return fmt::format("reply larger than {} bytes", reply_bytes_max);
@@ -48,6 +51,15 @@ std::string explain(boost::system::error_code error, const char* phase, std::siz
 }
 
 std::string text_of(beast::string_view view) { return {view.data(), view.size()}; }
+
+// A probe every second; the peer counts as lost after a minute without an answer, or at once if it has forgotten the connection.
+void probe_when_idle(tcp::socket& socket) {
+  const int one = 1, probes = 60;
+  ::setsockopt(socket.native_handle(), SOL_SOCKET, SO_KEEPALIVE, &one, sizeof one);
+  for (const int option : {TCP_KEEPIDLE, TCP_KEEPINTVL})
+    ::setsockopt(socket.native_handle(), IPPROTO_TCP, option, &one, sizeof one);
+  ::setsockopt(socket.native_handle(), IPPROTO_TCP, TCP_KEEPCNT, &probes, sizeof probes);
+}
 
 }  // namespace
 
@@ -65,6 +77,11 @@ bool Connection::is_spoilt() {
   char byte = 0;
   const auto n = ::recv(stream_.socket().native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
   return n >= 0 || errno != EAGAIN;
+}
+
+bool Connection::is_closed_by_peer() {
+  pollfd state{.fd = stream_.socket().native_handle(), .events = POLLRDHUP, .revents = 0};
+  return !open_ || ::poll(&state, 1, 0) != 0;
 }
 
 bool bind_to(tcp::socket& socket, const LocalEnd& end) {
@@ -137,45 +154,82 @@ Connection::Transfer Connection::receive(Parser& parser) {
   return beast::http::async_read(stream_, buffer_, parser, as_tuple);
 }
 
+Connection::Step Connection::connect(std::shared_ptr<Connection> self, std::chrono::steady_clock::time_point deadline) {
+  using End = Exchange::End;
+  if (self->abandoned_) co_return self->failed(End::not_sent, "connecting", {});
+  boost::system::error_code bad_address;
+  const auto address = asio::ip::make_address(self->server_.endpoint.host, bad_address);
+  if (bad_address) co_return self->failed(End::not_sent, "connecting", bad_address);
+  self->tls_.reset();
+  self->stream_.expires_at(deadline);
+  if ((!self->from_.address.empty() || self->from_.ports) && !bind_to(self->stream_.socket(), self->from_))
+    co_return self->failed(End::not_sent, "binding", asio::error::address_in_use);
+  const auto [error] =
+      co_await self->stream_.async_connect(tcp::endpoint(address, self->server_.endpoint.port), as_tuple);
+  if (error) co_return self->failed(End::not_sent, "connecting", error);
+  if (self->abandoned_) co_return self->failed(End::not_sent, "connecting", {});
+  boost::system::error_code ignored;  // Only slower without it.
+  self->stream_.socket().set_option(tcp::no_delay(true), ignored);
+  if (self->server_.probes_idle_connections) probe_when_idle(self->stream_.socket());
+  if (self->server_.tls) {
+    self->tls_ = std::make_unique<TlsStream>(self->stream_, *self->server_.tls, host_of(self->server_),
+                                             self->server_.speaks_http2);
+    const auto [refused] = co_await self->tls_->stream().async_handshake(asio::ssl::stream_base::client, as_tuple);
+    if (refused || self->abandoned_) co_return self->failed(End::not_sent, "agreeing on TLS", refused);
+  }
+  self->open_ = true;
+  co_return std::nullopt;
+}
+
+Connection::Step Connection::write(std::shared_ptr<Connection> self, std::string bytes,
+                                   std::chrono::steady_clock::time_point deadline) {
+  self->stream_.expires_at(deadline);
+  const auto [error, written] = co_await self->send(bytes);
+  if (!error) co_return std::nullopt;
+  // Of what TLS counts as not written a part may have left, and over HTTP/2 the request may have gone before.
+  const bool is_unsent = written == 0 && !self->tls_ && !self->server_.speaks_http2;
+  co_return self->failed(is_unsent ? Exchange::End::not_sent : Exchange::End::lost, "sending", error);
+}
+
+Connection::Step Connection::read_some(std::shared_ptr<Connection> self, std::string& bytes,
+                                       std::chrono::steady_clock::time_point until) {
+  if (!self->abandoned_ && !std::exchange(self->is_reading_, true)) {
+    self->piece_.resize(std::size_t{64} << 10U);
+    self->stream_.expires_never();
+    const auto arrived = [self](boost::system::error_code error, std::size_t size) {
+      self->piece_read_.emplace(error, size);
+      self->timer_.cancel();
+    };
+    self->tls_ ? self->tls_->stream().async_read_some(asio::buffer(self->piece_), arrived)
+               : self->stream_.async_read_some(asio::buffer(self->piece_), arrived);
+  }
+  if (!self->piece_read_) co_await rest(self, until - std::chrono::steady_clock::now());
+  if (self->abandoned_) co_return self->failed(Exchange::End::lost, "waiting for the reply", {});
+  const auto read = std::exchange(self->piece_read_, std::nullopt);
+  if (!read) co_return std::nullopt;
+  self->is_reading_ = false;
+  if (read->first) co_return self->failed(Exchange::End::lost, "waiting for the reply", read->first);
+  bytes.append(self->piece_, 0, read->second);
+  co_return std::nullopt;
+}
+
 asio::awaitable<Exchange> Connection::exchange(std::shared_ptr<Connection> self, std::string message,
                                                std::chrono::steady_clock::time_point deadline) {
   using End = Exchange::End;
   if (self->abandoned_) co_return self->failed(End::not_sent, "connecting", {});
   if (self->open_ && self->is_spoilt()) self->close();
   if (!self->open_) {
-    boost::system::error_code bad_address;
-    const auto address = asio::ip::make_address(self->server_.endpoint.host, bad_address);
-    if (bad_address) co_return self->failed(End::not_sent, "connecting", bad_address);
-    self->tls_.reset();
-    self->stream_.expires_at(deadline);
-    if ((!self->from_.address.empty() || self->from_.ports) && !bind_to(self->stream_.socket(), self->from_))
-      co_return self->failed(End::not_sent, "binding", asio::error::address_in_use);
-    const auto [error] =
-        co_await self->stream_.async_connect(tcp::endpoint(address, self->server_.endpoint.port), as_tuple);
-    if (error) co_return self->failed(End::not_sent, "connecting", error);
-    if (self->abandoned_) co_return self->failed(End::not_sent, "connecting", {});
-    boost::system::error_code ignored;  // Only slower without it.
-    self->stream_.socket().set_option(tcp::no_delay(true), ignored);
-    if (self->server_.tls) {
-      self->tls_ = std::make_unique<TlsStream>(self->stream_, *self->server_.tls, host_of(self->server_));
-      const auto [refused] = co_await self->tls_->stream().async_handshake(asio::ssl::stream_base::client, as_tuple);
-      if (refused || self->abandoned_) co_return self->failed(End::not_sent, "agreeing on TLS", refused);
-    }
-    self->open_ = true;
+    if (auto failure = co_await connect(self, deadline)) co_return std::move(*failure);
   }
-
-  self->stream_.expires_at(deadline);
-  const auto [write_error, written] = co_await self->send(message);
-  // Of what TLS counts as not written a part may have left.
-  const bool is_unsent = written == 0 && !self->tls_;
-  if (write_error) co_return self->failed(is_unsent ? End::not_sent : End::lost, "sending", write_error);
+  const bool is_head = message.starts_with("HEAD ");
+  if (auto failure = co_await write(self, std::move(message), deadline)) co_return std::move(*failure);
 
   std::optional<Parser> parser;
   // Replies 1xx come before the real one; the deadline bounds their number.
   do {
     parser.emplace().body_limit(self->reply_bytes_max_);
     parser->header_limit(header_bytes_max);
-    parser->skip(message.starts_with("HEAD "));
+    parser->skip(is_head);
     self->stream_.expires_at(deadline);
     const auto [read_error, read] = co_await self->receive(*parser);
     if (read_error) co_return self->failed(End::lost, "waiting for the reply", read_error);

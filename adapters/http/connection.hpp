@@ -53,7 +53,7 @@ struct LocalEnd {
 class Connection {
  public:
   Connection(boost::asio::any_io_executor executor, Server server, std::size_t reply_bytes_max, LocalEnd from = {});
-  ~Connection();
+  virtual ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
@@ -64,7 +64,17 @@ class Connection {
   // Waits for `pause`, or until abandoned.
   static boost::asio::awaitable<void> rest(std::shared_ptr<Connection> self, Duration pause);
   // Ends the exchange or rest under way; there will be no other.
-  void abandon();
+  virtual void abandon();
+
+  // For protocols other than one request and one reply. Each returns the failure, if any; the connection is of no use after one.
+  using Step = boost::asio::awaitable<std::optional<Exchange>>;
+  static Step connect(std::shared_ptr<Connection> self, std::chrono::steady_clock::time_point deadline);
+  static Step write(std::shared_ptr<Connection> self, std::string bytes,
+                    std::chrono::steady_clock::time_point deadline);
+  // Appends what arrives first. If nothing has by `until`, the read stays pending for the next call.
+  static Step read_some(std::shared_ptr<Connection> self, std::string& bytes,
+                        std::chrono::steady_clock::time_point until);
+  [[nodiscard]] bool is_closed_by_peer();
 
   [[nodiscard]] bool is_abandoned() const { return abandoned_; }
   [[nodiscard]] const Server& server() const { return server_; }
@@ -87,6 +97,9 @@ class Connection {
   std::unique_ptr<TlsStream> tls_;  // of the last connection that was opened, if it is one
   boost::beast::flat_buffer buffer_;
   boost::asio::steady_timer timer_;
+  std::string piece_;  // of read_some()
+  bool is_reading_ = false;
+  std::optional<std::pair<boost::system::error_code, std::size_t>> piece_read_;
   bool open_ = false;
   bool abandoned_ = false;
 };

@@ -18,10 +18,12 @@ class Tls;  // the certificates, loaded; see tls.hpp
 Result<std::shared_ptr<const Tls>> make_tls(const Certificates& certificates);
 
 struct Server {
-  live::Endpoint endpoint;              // a numeric address
-  std::string host = {};                // the name that its certificate must have; empty: the address
-  std::shared_ptr<const Tls> tls = {};  // null: plain HTTP
-  std::string_view grpc_remedy = {};    // the advice to give if the port speaks only gRPC
+  live::Endpoint endpoint;               // a numeric address
+  std::string host = {};                 // the name that its certificate must have; empty: the address
+  std::shared_ptr<const Tls> tls = {};   // null: plain HTTP
+  std::string_view grpc_remedy = {};     // the advice to give if the port speaks only gRPC
+  bool speaks_http2 = false;             // which TLS then announces
+  bool probes_idle_connections = false;  // by TCP keepalive, so that one that only reads notices a lost peer
 };
 
 }  // namespace faultline::http

@@ -154,9 +154,11 @@ Result<std::shared_ptr<const Tls>> make_tls(const Certificates& files) {
   return std::shared_ptr<const Tls>(std::make_shared<Tls>(std::move(context), !files.cert.empty()));
 }
 
-TlsStream::TlsStream(boost::beast::tcp_stream& socket, const Tls& tls, const std::string& host)
+TlsStream::TlsStream(boost::beast::tcp_stream& socket, const Tls& tls, const std::string& host, bool announces_http2)
     : stream_(socket, tls.context()), host_(host), shows_certificate_(tls.shows_certificate()) {
   SSL* const ssl = stream_.native_handle();
+  constexpr unsigned char http2[] = {2, 'h', '2'};
+  if (announces_http2) SSL_set_alpn_protos(ssl, http2, sizeof http2);
   error_code no_address;
   (void)asio::ip::make_address(host, no_address);
   if (no_address) {

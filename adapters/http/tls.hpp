@@ -32,7 +32,7 @@ class Tls {
 class TlsStream {
  public:
   // `host`: a name or an address, which the server's certificate must be for.
-  TlsStream(boost::beast::tcp_stream& socket, const Tls& tls, const std::string& host);
+  TlsStream(boost::beast::tcp_stream& socket, const Tls& tls, const std::string& host, bool announces_http2 = false);
   TlsStream(const TlsStream&) = delete;
   TlsStream& operator=(const TlsStream&) = delete;
 

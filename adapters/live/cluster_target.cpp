@@ -112,9 +112,11 @@ class BuiltInTarget final : public ClusterTarget {
       };
     }
     cluster.membership = system_.membership;
+    cluster.actions = system_.actions;
     cluster.node_spec = [this](const NodePlace& self, std::span<const NodePlace> all) {
       NodeSpec spec = system_.node_spec(options_, self, all);
       spec.command.insert(spec.command.begin(), daemons_.programs[self.version]);
+      spec.command.insert(spec.command.end(), options_.server_flags.begin(), options_.server_flags.end());
       return spec;
     };
     cluster.ready = [this](const NodePlace& node, Duration limit) -> Result<void> {

@@ -142,7 +142,7 @@ class LiveRun {
       console_.note(fmt::format("{}: {}", live::replica_summary_key, target_.describe().at(live::replica_summary_key)));
     const Instant now = world.now();
     std::vector<Event> notes = take_events(now);
-    if (const SystemConfig& system = config_.system; system.row->check_replies != nullptr) {
+    if (const SystemConfig& system = config_.system; system.row->check_replies != nullptr && !config_.mvcc) {
       for (const SystemEvent& event : system.row->check_replies(result.history, system.reads)) {
         notes.push_back(to_note(event));
         notes.back().time = now;
@@ -156,8 +156,10 @@ class LiveRun {
   }
 
   Plan plan(const RecoveryPlan& recovery) {
-    Plan plan{.main = config_.faults.packages.empty() ? on_clients(plan_.workload.clients)
-                                                      : by_role(plan_.workload.clients, plan_.faults.faults)};
+    const Generator &clients = plan_.workload.clients, &faults = plan_.faults.faults;
+    Plan plan{.main = config_.faults.packages.empty() ? on_clients(clients)
+                      : config_.mvcc                  ? with_nemesis_in_view(clients, faults, !config_.faults.schedule)
+                                                      : by_role(clients, faults)};
     if (!config_.faults.packages.empty()) plan.heal = plan_.faults.heal;
     plan.final = final_reads_for(plan_.workload, config_.check.consistency);
     plan.recovery = recovery;

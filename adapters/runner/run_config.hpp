@@ -28,8 +28,9 @@ struct SystemConfig {
   std::optional<live::remote::RemoteOptions> remote;
   std::size_t nodes = 3;
   live::NetworkKind network = live::NetworkKind::automatic;
-  std::string binary;                 // empty: the usual one
-  std::vector<std::string> upgrades;  // further versions of it
+  std::string binary;                          // empty: the usual one
+  std::vector<std::string> upgrades;           // further versions of it
+  std::vector<std::string> server_flags = {};  // the user's own
   std::string reads, fsync = "always";
   double max_clock_drift = 0.01;
   Duration recovery_limit = std::chrono::seconds(30);
@@ -64,6 +65,7 @@ struct RunConfig {
   CheckConfig check;
 
   WorkloadInfo workload;
+  std::optional<MvccSettings> mvcc = {};  // of that workload
   std::uint64_t seed = 0;
   std::size_t concurrency = 10, keys = 10;
   double rate = 500;  // operations per second in all

@@ -35,6 +35,10 @@ Result<Nemesis> drawn_faults(const RunConfig& config) {
     options.drawing.files = description->node.files;
     options.drawing.only_files = !description->node.files.empty();
   }
+  if (config.mvcc) {
+    options.interval = config.mvcc->fault_interval;
+    options.drawing.scale = config.mvcc->election_timeout;
+  }
   options.intervals.insert(config.faults.intervals.begin(), config.faults.intervals.end());
   for (const auto& [parameter, word] : config.faults.pinned) {
     if (const auto package = find_package(parameter.first))
@@ -64,6 +68,9 @@ std::shared_ptr<live::EventBoard> board_of(const Schedule& schedule) {
 }
 
 Result<void> check_level(const RunConfig& config) {
+  if (config.mvcc && config.check.is_online)
+    return Error::bad_input("--online cannot be used with the workload mvcc",
+                            "leave it out: the check after the run needs no search");
   const std::string& level = config.check.consistency;
   if (level.empty()) return {};
   if (auto known = refuse_level(config.workload.model, level); !known) return known;
@@ -76,11 +83,15 @@ Result<void> check_level(const RunConfig& config) {
 
 Result<RunPlan> plan_run(const RunConfig& config) {
   if (auto checked = check_mechanisms(config); !checked) return checked.error();
-  auto workload = make_workload(config.workload.name, {.seed = config.seed,
-                                                       .keys = config.keys,
-                                                       .rate = config.rate,
-                                                       .readers = config.concurrency / 3,
-                                                       .ttl = config.ttl});
+  auto workload =
+      make_workload(config.workload.name,
+                    {.seed = config.seed,
+                     .keys = config.keys,
+                     .rate = config.rate,
+                     .readers = config.concurrency / 3,
+                     .ttl = config.ttl,
+                     .nodes = config.system.is_running() ? config.system.access.urls.size() : config.system.nodes,
+                     .mvcc = config.mvcc});
   if (!workload) return workload.error();
   if (auto checked = check_level(config); !checked) return checked.error();
   if (auto possible = config.is_deterministic ? Result<void>() : refuse_impossible(config); !possible)

@@ -54,7 +54,8 @@ Result<void> check_packet_mechanism(const SystemConfig& system, const FaultConfi
 live::DiskOptions disks_of(const FaultConfig& faults, std::uint64_t seed) {
   if (faults.uses_disk_images) return {.images = true, .seed = seed};
   const auto calls = triggers_of<CallTrigger>(faults);
-  return {.supervised = faults.has("disk") || faults.has("power") || faults.has("crash") || !calls.empty(),
+  return {.supervised = faults.has("disk") || faults.has("power") || faults.has("crash") || faults.has("slow-sync") ||
+                        !calls.empty(),
           .reads = faults.has("disk") || std::ranges::count(calls, "read", &CallTrigger::call) > 0,
           .seed = seed};
 }
@@ -144,7 +145,14 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
                               .objects = config.workload.objects,
                               .fsync = system.fsync,
                               .operation_timeout = config.operation_timeout,
-                              .access = system.access};
+                              .access = system.access,
+                              .mvcc = config.mvcc,
+                              .server_flags = system.server_flags};
+  if (config.mvcc && !machines) {
+    options.election_timeout = config.mvcc->election_timeout;
+    options.heartbeat_interval = config.mvcc->election_timeout / 10;
+    options.snapshot_entries = config.mvcc->snapshot_count;
+  }
   return system.description ? systems::make_target(*system.description, std::move(options), config.workload)
                             : system.row->start(std::move(options));
 }

@@ -34,6 +34,14 @@ struct Refusal {
         "fault 'upgrade' is not available in the simulator: one version of the daemon is linked into it",
         "play it live, with --binary and --upgrade-to, or take 'restart'");
   }
+  Result<void> operator()(const action::Kill& kill) const {
+    if (kill.hold == Duration()) return hits_somebody();
+    return Error::bad_input("fault 'kill' with 'hold' is not available in the simulator, whose syncs always take time",
+                            "leave 'hold' out");
+  }
+  Result<void> operator()(const action::Administer&) const {
+    return Error::bad_input("fault 'action' is not available in the simulator", "run it live");
+  }
   Result<void> operator()(const action::Membership& membership) const {
     if (engine.system.changes_members()) return membership.grows ? Result<void>() : hits_somebody();
     return Error::bad_input(

@@ -80,6 +80,8 @@ constexpr std::array<Choice, 8> sequences{
     {{"churn", 3}, {"lease", 2}, {"bounce", 2}, {"rot", 2}, {"change", 2}, {"deaf", 2}, {"tails", 2}, {"late", 2}}};
 constexpr std::array<Question, 1> sequence_questions{{{"play", sequences}}};
 constexpr std::array<Question, 2> pressure_questions{{{"target", target_words}, {"size", sizes}}};
+constexpr std::array<Choice, 2> any_node{{{"primaries", 1}, {"one", 2}}};
+constexpr std::array<Question, 2> maintenance_questions{{{"target", any_node}, {"interrupt", usually}}};
 
 // --- answers ---------------------------------------------------------------------------------------------------------
 
@@ -224,6 +226,26 @@ Fault draw_power(const Drawing& drawing, Rng& rng) {
   return fault_with("kill", {{"target", target}, {"disk", answer("disk")}});
 }
 
+// A system that acknowledges a write while its sync is still running loses it here.
+Fault draw_slow_sync(const Drawing& drawing, Rng& rng) {
+  const std::string_view target = Answers(target_questions, drawing, rng).target();
+  return fault_with(
+      "kill", {{"target", target}, {"disk", "lose_unsynced"}, {"hold", fmt::format("{}ms", rng.between(20, 200))}});
+}
+
+// Kills are spread evenly over the request and a little past its end, where it commits.
+Fault draw_maintenance(std::string_view name, const Drawing& drawing, Rng& rng) {
+  Answers answer(maintenance_questions, drawing, rng);
+  Entries entries{{"name", name}, {"target", answer.target()}};
+  if (answer.yes("interrupt")) entries.emplace_back("interrupt", static_cast<double>(rng.between(0, 110)) / 100);
+  return fault_with("action", std::move(entries));
+}
+Fault draw_compact(const Drawing& drawing, Rng& rng) { return draw_maintenance("compact", drawing, rng); }
+Fault draw_defragment(const Drawing& drawing, Rng& rng) { return draw_maintenance("defragment", drawing, rng); }
+Fault draw_transfer(const Drawing&, Rng&) {
+  return fault_with("action", {{"name", "transfer"}, {"target", "primaries"}});
+}
+
 Fault draw_crash(const Drawing& drawing, Rng& rng) {
   Answers answer(crash_questions, drawing, rng);
   const std::string_view target = answer.target();
@@ -305,7 +327,7 @@ constexpr Package all_packages[] = {
     {"kill", "kill", "kills daemons (SIGKILL) and starts them again", target_questions, draw_kill},
     {"rolling", "restart", "restarts daemons (SIGTERM) one after the other, each once the one before is ready",
      rolling_questions, draw_rolling},
-    {"upgrade", "upgrade", "goes on with another version of the daemon, node by node", {}, draw_upgrade},
+    {"upgrade", "upgrade", "goes on with another version of the daemon, node by node", {}, draw_upgrade, false},
     {"pause", "pause", "stops daemons (SIGSTOP) and lets them go on", target_questions, draw_pause},
     {"membership",
      "membership",
@@ -329,6 +351,12 @@ constexpr Package all_packages[] = {
     {sequences_package, "partition",
      "faults that belong together: each new leader lost, leases under bent clocks, rot while down", sequence_questions,
      draw_leader_lost},
+    {"slow-sync", "kill", "holds syncs for 20 to 200 ms, then cuts the power", target_questions, draw_slow_sync, false},
+    {"compact", "action", "compacts the revisions, and often kills the node meanwhile", maintenance_questions,
+     draw_compact, false},
+    {"defragment", "action", "defragments a node's database, and often kills the node meanwhile", maintenance_questions,
+     draw_defragment, false},
+    {"transfer", "action", "makes the leader hand over to another member", {}, draw_transfer, false},
 };
 
 }  // namespace

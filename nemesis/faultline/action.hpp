@@ -77,6 +77,7 @@ struct Packet {
 
 struct Kill {
   PowerLoss loss = PowerLoss::keep;
+  Duration hold{};  // no sync completes for so long before the power goes
 };
 struct Restart {
   std::optional<Duration> grace;                   // between SIGTERM and SIGKILL; none: as at the end of a run
@@ -142,9 +143,15 @@ struct Truncate {
   std::string file;
 };
 struct Wipe {};
+// A request that an administrator sends to one node: compact, defragment, transfer.
+struct Administer {
+  std::string name;
+  std::optional<double> interrupt;  // the node is killed after this share of the time that the request usually takes
+};
 
-using Any = std::variant<Partition, Clog, SwizzleClog, Packet, Kill, Restart, Upgrade, Pause, Pressure, Membership,
-                         Clock, CrashPoint, IoError, FsyncError, FullDisk, SlowDisk, BitFlip, Truncate, Wipe>;
+using Any =
+    std::variant<Partition, Clog, SwizzleClog, Packet, Kill, Restart, Upgrade, Pause, Pressure, Membership, Clock,
+                 CrashPoint, IoError, FsyncError, FullDisk, SlowDisk, BitFlip, Truncate, Wipe, Administer>;
 
 // The fault need not be resolved, and its target or shape is not looked at: see validate(). `nodes`: those that it may name; empty: any.
 // Bad input: an unknown kind, parameter or node, a value of the wrong type or out of range, a parameter that is missing.

@@ -81,6 +81,7 @@ struct Package {
   std::span<const Question> questions;
   // The fault to ask for next.
   Fault (*draw)(const Drawing& drawing, Rng& rng);
+  bool is_simulated = true;  // false: only live clusters take it
 };
 
 // The package of sequences, faults that belong together, by the name that stored scenarios have. Only draw_schedule() draws them whole.

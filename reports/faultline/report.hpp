@@ -91,11 +91,12 @@ struct RunInfo {          // absent for `check`
   std::size_t leader_changes = 0;
   std::map<std::string, std::string> versions;                 // what the target says of itself
   std::vector<std::pair<std::string, std::string>> artefacts;  // file name, sha256
-  std::string repeat;         // the command that repeats the run; empty: "faultline replay DIRECTORY"
-  bool exact_repeat = false;  // the simulator repeats every step; a live run only its schedule
-  std::vector<NodeLog> logs;  // what the nodes wrote, drawn on the time axis of the history
-  std::int64_t began = 0;     // when the run's clock stood at 0, in nanoseconds since 1970; 0: not known
-  std::string reads = {};     // the read path: "serializable"
+  std::string repeat;                    // the command that repeats the run; empty: "faultline replay DIRECTORY"
+  bool exact_repeat = false;             // the simulator repeats every step; a live run only its schedule
+  std::vector<NodeLog> logs;             // what the nodes wrote, drawn on the time axis of the history
+  std::int64_t began = 0;                // when the run's clock stood at 0, in nanoseconds since 1970; 0: not known
+  std::string reads = {};                // the read path: "serializable"
+  std::vector<Exercised> counters = {};  // from the logs of the nodes
 };
 
 // What the check during a run saw, before the check after it.

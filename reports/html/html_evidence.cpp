@@ -208,6 +208,7 @@ void write_evidence(HtmlWriter& html, const History& history, const Anomaly& ano
                     bool with_primer) {
   const std::string name(id);
   const std::string_view heading_tag = with_primer ? "h2" : "h3";
+  if (anomaly.revisions) return write_revisions(html, history, anomaly, *anomaly.revisions, name, heading_tag);
   if (!anomaly.level.empty()) return write_transactions(html, history, anomaly, heading_tag);
   html.open("div", {{"class", "evidence"}}).open("section", {{"aria-labelledby", name + "-picture"}});
   html.open(heading_tag, {{"id", name + "-picture"}})

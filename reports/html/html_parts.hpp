@@ -24,6 +24,8 @@ void write_facts(HtmlWriter& html, const ReportInput& input);
 // the page.
 void write_evidence(HtmlWriter& html, const History& history, const Anomaly& anomaly, std::string_view id,
                     bool with_primer);
+void write_revisions(HtmlWriter& html, const History& history, const Anomaly& anomaly, const RevisionView& view,
+                     const std::string& id, std::string_view heading_tag);
 // Of a valid verdict, if its certificate was asked for: the beginning of the order that was found for one key, drawn and listed.
 void write_legal_order(HtmlWriter& html, const ReportInput& input);
 // The log or the probes of the finding that the page is about, if that is one of the nodes; and the other such findings.

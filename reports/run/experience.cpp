@@ -117,7 +117,9 @@ std::vector<Outage> outages(const History& history) {
   for (const std::string& f : history.functions()) is_read.push_back(only_observes(f));
   OutageWatch reads, writes;
   for (EventIndex event = 0; event < history.size(); ++event) {
-    if (history.process(event) >= 0 && history.time(event) != no_time)
+    // The poll of a watch succeeds on a member that serves nothing.
+    if (history.process(event) >= 0 && history.time(event) != no_time &&
+        history.functions()[history.function(event)] != "watch")
       (is_read[history.function(event)] ? reads : writes).see(history, event);
   }
   std::vector<Outage> all;

@@ -111,6 +111,9 @@ void measure(FaultBand& band, const Value& fault) {
   const Value &parameters = fault.get("parameters"), &pages = fault.get("done").get("rolled_back_pages");
   if (pages.is_integer() && pages.as_integer() > 0)
     band.amount = counted(static_cast<std::uint64_t>(pages.as_integer()), "page") + " lost";
+  if (band.kind == "action" && parameters.get("name").is_string())
+    band.amount =
+        outside(parameters.get("name").as_text(), 40) + (parameters.get("interrupt").is_null() ? "" : ", and killed");
   if (band.kind != "clock") return;
   if (const Value& by = parameters.get("by"); by.is_string()) {
     const bool is_back = by.as_text().starts_with('-');
@@ -393,6 +396,7 @@ std::string FaultBand::in_words() const {
   if (is_idle) return "a crash point was set on " + who + ", and never reached";
   if (cuts_power) return who + " lost power";
   if (kind == "crash_point") return who + " crashed";
+  if (kind == "action") return who + " was asked to " + amount;
   if (kind == "clock") return "the clock of " + who + " was changed" + (amount.empty() ? "" : " (" + amount + ")");
   constexpr std::pair<std::string_view, const char*> done_to[] = {
       {"partition", "cut off"}, {"kill", "killed"}, {"pause", "paused"},        {"restart", "restarted"},

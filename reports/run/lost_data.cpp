@@ -134,7 +134,7 @@ bool name_loss(const History& history, const std::vector<FaultBand>& bands, Anom
 
 void name_lost_data(const History& history, Verdict& verdict) {
   constexpr std::size_t most_looked_at = 100;
-  if (verdict.anomalies.empty()) return;
+  if (verdict.anomalies.empty() || verdict.mvcc) return;
   const std::vector<FaultBand> bands = reports::fault_bands(history);
   auto named = verdict.anomalies.begin();
   for (Anomaly& anomaly :

@@ -97,6 +97,16 @@ std::string faults_table(const RunInfo& run) {
   return text;
 }
 
+std::string revision_table(const RevisionView& view) {
+  std::string text =
+      "\n### Revision log\n\n| revision | The log has | " + prose(outside(view.observer)) + " |\n|---|---|---|\n";
+  for (const RevisionView::Row& row : view.rows) {
+    text += fmt::format("| {} | {} | {}{} |\n", row.revision, prose(outside(row.logged)), row.is_wrong ? "✗ " : "",
+                        prose(outside(row.observed)));
+  }
+  return text;
+}
+
 }  // namespace
 
 std::string render_markdown(const ReportInput& input) {
@@ -110,7 +120,8 @@ std::string render_markdown(const ReportInput& input) {
   std::vector<std::string> parts;
   if (!found.empty() && found.front().anomaly != nullptr) {
     const Anomaly& anomaly = *found.front().anomaly;
-    parts.push_back(anomaly.level.empty() && !input.verdict->consistency
+    parts.push_back(anomaly.revisions ? revision_table(*anomaly.revisions)
+                    : anomaly.level.empty() && !input.verdict->consistency
                         ? "\n### Longest legal prefix\n\n" + prefix_table(*input.history, anomaly)
                         : edge_list(anomaly));
   }

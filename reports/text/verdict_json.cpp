@@ -15,6 +15,7 @@
 // What the clients were answered, whatever the verdict makes of it:
 //   succeeded, failed, open    operations; open: info, or never completed
 //   untested        no answer could have been a violation, or hardly any operation succeeded: the verdict is unknown
+//   exercised       of the model mvcc: counts by name, such as "snapshots sent", zeros included
 //   unwritten       files that were asked for and could not be written, with the reason
 //
 // Every way in which the system failed:
@@ -374,6 +375,11 @@ std::string render_verdict_json(const ReportInput& input) {
   write_consistency(json, input);
   write_findings(json, input);
   write_assertions(json, *input.history);
+  if (!counters(input).empty()) {
+    json.key("exercised").open_object(true);
+    for (const Exercised& counter : counters(input)) json.key(counter.what).number(counter.count);
+    json.close();
+  }
   if (!input.observed.empty()) {
     json.key("observed").open_list();
     for (const Finding& seen : input.observed)

@@ -16,6 +16,7 @@
 //   append, wr, long-fork, write-skew
 //                 txn [[r key nil] [append key n] [w key n] …], whose completion has what was read. Every key is read at the end.
 //   bank          transfer {from to amount}, refused if the money is not there, and read of all balances.
+//   mvcc          ranges, deletes, transactions, watches, leases and compaction on a store with revisions; see docs/mvcc.md.
 //
 // Of register, cas-register, kv-append and set:
 // All workers work on all keys: every operation draws a random key among those live. That is what finds stale and lost
@@ -28,6 +29,7 @@
 
 #include <faultline/generator.hpp>
 #include <faultline/history.hpp>
+#include <faultline/mvcc_settings.hpp>
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
 
@@ -51,10 +53,12 @@ struct WorkloadOptions {
   std::int64_t value_count = 5;             // cas-register: values 0 … n - 1; at least 2
   Duration ttl = std::chrono::seconds(10);  // lock, fenced-lock, lease: of a lease that is not kept alive; 1s to 1h
   bool final_reads = true;
+  std::size_t nodes = 3;                  // mvcc: each gets a client that watches all keys
+  std::optional<MvccSettings> mvcc = {};  // default: drawn from the seed
 };
 
 // What the keys of a workload stand for: a client performs `read` differently on each.
-enum class Objects : std::uint8_t { values, sets, locks, leases, queues, transactions, accounts };
+enum class Objects : std::uint8_t { values, sets, locks, leases, queues, transactions, accounts, revisions };
 // Of the workload `bank`: accounts 0 to 7, and what one holds that nobody has written.
 inline constexpr std::int64_t bank_accounts = 8, opening_balance = 10;
 // Whether clients have to keep what they hold alive.

@@ -8,6 +8,8 @@
 
 #include <algorithm>
 
+#include "history/mvcc/operations.hpp"
+
 namespace faultline::cli {
 
 namespace {
@@ -86,6 +88,7 @@ std::vector<std::string_view> suitable_models(const Signs& signs) {
 }  // namespace
 
 Result<std::string> choose_model(const History& history) {
+  if (history.operation_count() > 0 && mvcc::is_mvcc_operation(history.operation(0))) return std::string(mvcc_model);
   if (has_transactions(history)) return std::string(transactions_model);
   const Signs signs = signs_of(history);
   if (std::ranges::count(signs.functions, "broadcast") > 0) return std::string("broadcast");
@@ -93,11 +96,11 @@ Result<std::string> choose_model(const History& history) {
   if (!suitable.empty()) return std::string(suitable.front());
   return Error::bad_input(
       fmt::format("no model knows all operations of this history: {}", fmt::join(signs.functions, ", ")),
-      fmt::format("name one with --model: {}, txn", fmt::join(model_names(), ", ")));
+      fmt::format("name one with --model: {}, txn, mvcc", fmt::join(model_names(), ", ")));
 }
 
 std::string also_possible(const History& history, std::string_view chosen) {
-  if (chosen == "register" || chosen == "cas-register" || chosen == transactions_model)
+  if (chosen == "register" || chosen == "cas-register" || chosen == transactions_model || chosen == mvcc_model)
     return "";  // others only know more
   auto suitable = suitable_models(signs_of(history));
   std::erase(suitable, chosen);

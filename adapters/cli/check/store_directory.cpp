@@ -7,12 +7,14 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "history/mvcc/etcd_directory.hpp"
+
 namespace faultline::cli {
 
 Result<std::string> history_file(const std::string& path) {
   namespace fs = std::filesystem;
   std::error_code ignored;
-  if (!fs::is_directory(path, ignored)) return path;
+  if (!fs::is_directory(path, ignored) || is_etcd_directory(path)) return path;
   for (const fs::path& directory : {fs::path(path), fs::path(path) / "latest"}) {
     for (const char* name : {"history.edn", "history.jsonl", "history.json", "history.txt"}) {
       for (const char* compression : {"", ".gz", ".zst"}) {

@@ -7,7 +7,8 @@
 
 namespace faultline::cli {
 
-// The path itself, unless it is a directory: then the history in it, or in its `latest`. Bad input: there is none.
+// The path itself if it is a file or a report of etcd's robustness tests; else the history in that directory, or in its
+// `latest`. Bad input: there is none.
 Result<std::string> history_file(const std::string& path);
 
 // Maelstrom stores a test as store/WORKLOAD/TIME/. The workload if it is one of the convergence_models, whose

@@ -34,7 +34,7 @@ Choices choices_of(bool is_live) {
     return is_live || (!are_held(info.objects) && info.objects != Objects::queues) ? info.name : "";
   };
   const auto package = [=](const Package& one) {
-    return one.name != sequences_package && (is_live || one.kind != "upgrade") ? one.name : "";
+    return one.name != sequences_package && (is_live || one.is_simulated) ? one.name : "";
   };
   return {is_live ? gathered(target_facts, target) : join(simulated_names(), "|"), gathered(workloads(), workload),
           gathered(packages(), package) + "|none"};
@@ -59,11 +59,14 @@ std::string fsync_choices() {
 std::string preset_choices() {
   return gathered(presets(), [](const Preset& preset) { return preset.name; });
 }
+std::string avoid_choices() {
+  return gathered(avoidable_findings(), [](const AvoidableFinding& finding) { return finding.name; });
+}
 std::string language_choices() {
   return gathered(systems::starter_languages, [](const systems::StarterLanguage& language) { return language.name; });
 }
 std::string model_choices() {
-  return gathered(model_names(), [](std::string_view name) { return name; }) + "|txn|" +
+  return gathered(model_names(), [](std::string_view name) { return name; }) + "|txn|mvcc|" +
          gathered(convergence_models, std::identity());
 }
 std::string level_choices() {

@@ -15,6 +15,7 @@ Choices simulated_choices();
 std::string reads_choices();
 std::string fsync_choices();
 std::string preset_choices();
+std::string avoid_choices();
 std::string model_choices();
 std::string level_choices();
 std::string language_choices();

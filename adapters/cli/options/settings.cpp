@@ -106,10 +106,14 @@ void Settings::assign(std::string_view name, const std::string& text, const std:
     problems.push_back(fmt::format("{}: error: {} = {}: {}", place, name, escape_controls(text), *why));
     return;
   }
+  // These two add up, and of equal names the last one holds.
+  if (given(name) && (name == "mvcc" || name == "server-flags")) {
+    values_[std::string(name)] += (name == "mvcc" ? "," : " ") + text;
+    return;
+  }
   values_[std::string(name)] = name == "user" ? keep_password_of(text) : text;
 }
 
-// nemesis.PACKAGE.PARAMETER is the only nested key.
 namespace {
 
 // Of a question that the package leaves to chance: what is wrong with the answer, empty if nothing. None: it asks no such question.
@@ -139,9 +143,17 @@ void Settings::assign_dotted(const std::string& name, const std::string& text, c
                              std::vector<std::string>& problems) {
   const auto parts = split(name, '.');
   if (parts.size() == 1) return assign(name, text, place, problems);
-  if (parts.size() != 3 || parts[0] != "nemesis") {
+  if (parts.size() == 2 && parts[0] == "mvcc") return assign("mvcc", parts[1] + "=" + text, place, problems);
+  if (parts.size() == 2 && parts[0] == "etcd") {
+    if (text.find(' ') == std::string::npos)
+      return assign("server-flags", "--" + parts[1] + "=" + text, place, problems);
     problems.push_back(
-        fmt::format("{}: error: unknown key '{}'; nested keys are nemesis.FAULT.PARAMETER", place, name));
+        fmt::format("{}: error: {}: the value of a flag cannot hold a space", place, escape_controls(name)));
+    return;
+  }
+  if (parts.size() != 3 || parts[0] != "nemesis") {
+    problems.push_back(fmt::format(
+        "{}: error: unknown key '{}'; nested keys are nemesis.FAULT.PARAMETER, mvcc.NAME and etcd.FLAG", place, name));
     return;
   }
   const OptionSpec& nemesis = *find_option(*verb_, "nemesis");

@@ -4,6 +4,7 @@
 
 #include "adapters/runner/schedule_file.hpp"
 #include "check/judge.hpp"
+#include "mvcc_options.hpp"
 #include "options/units.hpp"
 #include "targets/access.hpp"
 #include "targets/targets.hpp"
@@ -100,6 +101,16 @@ Result<live::remote::RemoteOptions> remote_in(const Settings& settings, const ru
                                      .more_ports = node != nullptr ? node->ports.size() - 2 : 0};
 }
 
+Result<void> check_server_options(const Settings& settings) {
+  if (settings.given("server-flags") && (settings.given("endpoints") || settings.given("system")))
+    return Error::bad_input(
+        "--server-flags and --set etcd.FLAG are for the daemons of a built-in target that faultline starts",
+        "leave them out");
+  if (settings.text("protocol") == "grpc" && target_row(settings).facts.name != "etcd")
+    return Error::bad_input("--protocol grpc is for etcd", "leave it out");
+  return {};
+}
+
 // The verdict that counts is found outside, so its limits do not change the run.
 std::string toml_for_guest(Settings settings) {
   settings.set("deterministic", "");
@@ -120,7 +131,10 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
   const auto read = described_by(settings);
   if (!read) return read.error();
   const std::optional<Described>& described = read.value();
+  const auto mvcc = settle_mvcc(settings, schedule != nullptr);
+  if (!mvcc) return mvcc.error();
   if (auto settled = settle_target(settings, described); !settled) return settled.error();
+  if (auto fitting = check_server_options(settings); !fitting) return fitting.error();
   const auto packages = schedule == nullptr ? requested_faults(settings, console)
                                             : Result<std::vector<std::string>>(runner::packages_of(*schedule));
   if (!packages) return packages.error();
@@ -130,6 +144,10 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
   runner::SystemConfig& system = config.system;
   system.access = endpoints_options(settings, reached_as(*system.row).facts);
   system.access.skips_hashkv = settings.flag("skip-hashkv");
+  if (settings.text("protocol") == "grpc") system.access.protocol = live::Protocol::grpc;
+  if (settings.text("protocol") == "json") system.access.protocol = live::Protocol::json;
+  system.server_flags = server_flags(settings);
+  config.mvcc = mvcc.value();
   if (described) {
     system.description = described->system;
     system.containers = described->containers;

@@ -10,6 +10,7 @@
 #include <faultline/etcd/codec.hpp>
 #include <faultline/text.hpp>
 
+#include "mvcc.hpp"
 #include "reply.hpp"
 #include "text.hpp"
 #include "transaction.hpp"
@@ -122,7 +123,18 @@ Result<Request> cas_request(std::string_view key, const Value& input) {
 
 std::string_view to_string(Reads reads) { return reads == Reads::linearizable ? "linearizable" : "serializable"; }
 
+Result<Conversation> Conversation::start_mvcc(const Event& invocation, const CodecOptions& options) {
+  auto request = mvcc_request(invocation.f, invocation.value, options);
+  if (!request) return request.error();
+  Conversation talk(Step::mvcc, invocation.value);
+  talk.request_ = std::move(request).value();
+  talk.f_ = invocation.f;
+  talk.prefix_ = options.key_prefix;
+  return talk;
+}
+
 Result<Conversation> Conversation::start(const Event& invocation, const CodecOptions& options) {
+  if (options.objects == Objects::revisions) return start_mvcc(invocation, options);
   const auto key_text = to_stored(invocation.key);
   if (!key_text) return key_text.error();
   const std::string key = to_base64(options.key_prefix + key_text.value());
@@ -226,7 +238,11 @@ Completion Conversation::refused(const Reply& reply) const {
     return is_foreign(reply) ? not_this_api(describe(reply)) : indefinite("unparsable reply: " + describe(reply));
   }
   switch (fate_of(*error)) {
-    case Fate::not_done: return definite(error->to_string());
+    case Fate::not_done: {
+      Completion completion = definite(error->to_string());
+      if (step_ == Step::mvcc) completion.value = mvcc_refusal(input_, *error);
+      return completion;
+    }
     case Fate::not_this_api: return not_this_api(error->to_string());
     case Fate::unknown: break;
   }
@@ -241,7 +257,7 @@ struct Conversation::Success {
 std::optional<Completion> Conversation::receive(const Reply& reply) {
   const auto object = reply.status == 200 ? parse_object(reply.body) : std::nullopt;
   if (!object || parse_error(object->root())) return refused(reply);
-  const auto header = parse_header(object->root());
+  const auto header = f_ == "defragment" ? Header() : parse_header(object->root());  // its reply has none
   if (!header) return refused(reply);
 
   Result<std::optional<Completion>> understood = understand({object->root(), *header});
@@ -265,6 +281,11 @@ Result<std::optional<Completion>> Conversation::understand(const Success& reply)
     case Step::put:
       return std::optional(Completion{.type = EventType::ok, .value = input_, .version = reply.header.revision});
     case Step::remove: return std::optional(Completion{.type = EventType::ok, .value = input_});
+    case Step::mvcc: {
+      auto result = mvcc_result(f_, input_, prefix_, reply.object);
+      if (!result) return result.error();
+      return std::optional(Completion{.type = EventType::ok, .value = std::move(result).value()});
+    }
   }
   FL_ASSERT(false && "unknown step");
 }

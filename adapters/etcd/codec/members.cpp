@@ -24,20 +24,25 @@ std::optional<std::string> text_field(Json object, std::string_view name) {
   return text ? std::optional(std::string(*text)) : std::nullopt;
 }
 
+std::optional<std::vector<std::string>> urls_field(Json object, const std::string& whose) {
+  const auto listed = list_field(object, field(object, whose + "_urls") ? whose + "_urls" : whose + "URLs");
+  if (!listed) return std::nullopt;
+  std::vector<std::string> urls;
+  for (const Json& url : *listed) {
+    const auto text = as_text(url);
+    if (!text) return std::nullopt;
+    urls.emplace_back(*text);
+  }
+  return urls;
+}
+
 std::optional<Member> parse_member(Json json) {
   if (!json.is_object()) return std::nullopt;
   const auto id = id_field(json, "ID");
   const auto name = text_field(json, "name");
-  if (!id || !name) return std::nullopt;
-  Member member{.id = *id, .name = *name};
-  const auto urls = list_field(json, field(json, "client_urls") ? "client_urls" : "clientURLs");
-  if (!urls) return std::nullopt;
-  for (const Json& url : *urls) {
-    const auto text = as_text(url);
-    if (!text) return std::nullopt;
-    member.client_urls.emplace_back(*text);
-  }
-  return member;
+  const auto client_urls = urls_field(json, "client"), peer_urls = urls_field(json, "peer");
+  if (!id || !name || !client_urls || !peer_urls) return std::nullopt;
+  return Member{*id, *name, *client_urls, *peer_urls, bool_field(json, "is_learner").value_or(false)};
 }
 
 }  // namespace

@@ -167,7 +167,7 @@ Result<Fields> Cluster::start_those_down(const Indices& which) {
   Fields back;
   for (const std::size_t node : which) {
     if (nodes[node].state() != State::down || nodes[node].standing != Standing::member) continue;
-    if (is_under("kill", node) || is_under("wipe", node)) continue;
+    if (is_under("kill", node) || is_under("wipe", node) || is_under("action", node)) continue;
     if (auto started = start_daemon(node); !started) return started.error();
     back[places[node].name] = nodes[node].pid();
   }

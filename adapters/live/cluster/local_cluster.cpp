@@ -1,5 +1,6 @@
 #include <faultline/live/local_cluster.hpp>
 
+#include "faults/actions.hpp"
 #include "faults/clock.hpp"
 #include "faults/daemons.hpp"
 #include "faults/disk_calls.hpp"

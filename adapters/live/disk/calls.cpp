@@ -119,7 +119,7 @@ std::optional<Answer> Calls::before(DiskCall call, const std::string& path) {
     if (const WatchRule* met = state_.rules.watch(call, path, false)) return Held{met->holds, {}};
   }
   if (progress_ != Progress::was_slowed) {
-    if (const Duration delay = state_.rules.delay(); delay > Duration::zero()) return Later{delay};
+    if (const Duration delay = state_.rules.delay(call); delay > Duration::zero()) return Later{delay};
   }
   if (auto crash = state_.rules.crash(call, path, false)) return Freeze{std::move(crash), {}};
   if (call == DiskCall::read || call == DiskCall::write || call == DiskCall::allocate) {

@@ -36,11 +36,11 @@ DiskRuleEffect Rules::effect(DiskSupervisor::RuleId id) const {
   return found == rules_.end() ? DiskRuleEffect() : found->second.effect;
 }
 
-Duration Rules::delay() {
+Duration Rules::delay(DiskCall call) {
   Duration sum{};
   for (auto& [id, active] : rules_) {
     const auto* slow = std::get_if<SlowRule>(&active.rule);
-    if (slow == nullptr) continue;
+    if (slow == nullptr || (slow->only_syncs && call != DiskCall::fsync)) continue;
     ++active.effect.count;
     sum += slow->latency;
   }

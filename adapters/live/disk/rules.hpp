@@ -19,7 +19,7 @@ class Rules {
   [[nodiscard]] bool empty() const { return rules_.empty(); }
 
   // How much longer the call takes; counts it.
-  Duration delay();
+  Duration delay(DiskCall call);
   // The crash point this call reaches, at this edge; counts it. At most once each.
   std::function<void()> crash(DiskCall call, std::string_view path, bool after);
   // The watch that this call meets, at this edge; tells of it. At most once each.

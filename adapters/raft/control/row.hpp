@@ -9,6 +9,8 @@ namespace faultline::raft {
 
 std::unique_ptr<live::Target> make_target(live::TargetOptions options);
 
+inline constexpr live::LogCounter log_counters[] = {{"snapshots sent", "events.jsonl", "received at"}};
+
 inline constexpr live::TargetRow row{.facts = {.name = "raft",
                                                .program = "raftd",
                                                .reads = "index|lease|local|serializable",
@@ -18,6 +20,7 @@ inline constexpr live::TargetRow row{.facts = {.name = "raft",
                                                .reads_wall_clock = false,
                                                .is_simulated = true,
                                                .speaks_as = "etcd"},
-                                     .start = make_target};
+                                     .start = make_target,
+                                     .counters = log_counters};
 
 }  // namespace faultline::raft

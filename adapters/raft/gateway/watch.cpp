@@ -4,6 +4,7 @@
 #include "messages_out.hpp"
 #include "writer.hpp"
 
+#include <algorithm>
 #include <optional>
 
 namespace faultline::raft::gateway {
@@ -94,11 +95,18 @@ std::string WatchSession::start(const Header& header, const kv::Store& store,
       append_line(lines, header, store.revision(), unwanted->watch_id,
                   [](Object& result) { result.yes("canceled", true); });
     }
-    if (std::holds_alternative<WatchProgress>(request)) {
-      append_line(lines, header, store.revision(), no_watch, [](Object&) {});
-    }
+    if (std::holds_alternative<WatchProgress>(request)) report_progress(header, store, lines);
   }
   return lines;
+}
+
+// The answer speaks for all watchers, so their events come first, and there is none while one starts in the future.
+void WatchSession::report_progress(const Header& header, const kv::Store& store, std::string& lines) {
+  constexpr std::size_t catch_up_bytes = std::size_t{1} << 20U;
+  lines += poll(header, store, catch_up_bytes);
+  const auto is_current = [&](const auto& entry) { return entry.second.watch.start_revision == store.revision() + 1; };
+  if (std::ranges::all_of(watchers_, is_current))
+    append_line(lines, header, store.revision(), no_watch, [](Object&) {});
 }
 
 // Looks once; false if the watcher ended, because what it asks for is compacted.

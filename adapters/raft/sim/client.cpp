@@ -16,6 +16,10 @@ constexpr Duration unreachable_rest = std::chrono::milliseconds(100);
 void RaftClient::perform(const Event& invocation) {
   invocation_ = invocation;
   deadline_ = surroundings_.now() + options_.operation_timeout;
+  if (invocation.f == "watch") {
+    waits_ = Waits::poll;
+    return surroundings_.wake_at(surroundings_.now() + etcd::wait_of(invocation));
+  }
   auto started = etcd::Conversation::start(invocation, options_.codec);
   if (!started) {
     etcd::Completion refused{.type = EventType::fail, .value = invocation.value, .error = started.error().message};
@@ -45,6 +49,22 @@ void RaftClient::send() {
   set_alarm();
 }
 
+void RaftClient::send_poll() {
+  const bool opens = etcd::opens_stream(invocation_);
+  if (opens) watches_ = etcd::WatchStream(options_.codec.key_prefix);
+  std::string body;
+  for (const std::string& request : watches_.requests(invocation_)) body += request + '\n';
+  waits_ = Waits::events;
+  surroundings_.send(encode(
+      WireRequest{.path = opens ? open_watch_path : etcd::watch_path, .session = {}, .sequence = {}, .body = body}));
+  surroundings_.wake_at(surroundings_.now() + options_.operation_timeout);
+}
+
+void RaftClient::end_poll(std::string closed) {
+  if (!closed.empty()) watches_.close(std::move(closed));
+  end(watches_.complete(invocation_));
+}
+
 void RaftClient::set_alarm() {
   Instant at = deadline_;
   if (repeats() && talk_->request().writes) at = std::min(at, surroundings_.now() + *options_.repeat_after);
@@ -59,19 +79,24 @@ void RaftClient::end(const etcd::Completion& completion) {
 }
 
 void RaftClient::end_unanswered(bool sent, std::string why) {
+  if (waits_ == Waits::events) return end_poll(std::move(why));
   // An earlier sending of the same request may have arrived.
   const bool maybe = waits_ == Waits::session ? false : sent || sendings_ > 1;
   end(talk_->broken(maybe, std::move(why)));
 }
 
 void RaftClient::receive(std::string bytes) {
-  if (waits_ != Waits::session && waits_ != Waits::reply) return;
+  if (waits_ != Waits::session && waits_ != Waits::reply && waits_ != Waits::events) return;
   const auto wire = decode_reply(bytes);
   if (!wire) return broken();
   const etcd::Reply reply{.status = static_cast<unsigned>(wire->status),
                           .content_type = std::string(wire->content_type),
                           .body = std::string(wire->body)};
   if (waits_ == Waits::session) return receive_session(reply);
+  if (waits_ == Waits::events) {
+    if (reply.status == 200) watches_.receive(reply.body);
+    return end_poll(reply.status == 200 ? "" : reply.body);
+  }
   const bool repeated = sendings_ > 1;
   const auto completion = talk_->receive(reply);
   if (!completion) {
@@ -94,7 +119,8 @@ void RaftClient::receive_session(const etcd::Reply& reply) {
 }
 
 void RaftClient::refused() {
-  if (waits_ == Waits::nothing || waits_ == Waits::rest) return;
+  if (waits_ == Waits::nothing || waits_ == Waits::rest || waits_ == Waits::poll) return;
+  if (waits_ == Waits::events) return end_poll("connecting: refused");
   if (repeats() && sendings_ > 1) return set_alarm();  // again a little later, as long as there is time
   why_ = "connecting: refused";
   sendings_ = 0;
@@ -103,7 +129,7 @@ void RaftClient::refused() {
 }
 
 void RaftClient::broken() {
-  if (waits_ == Waits::nothing || waits_ == Waits::rest) return;
+  if (waits_ == Waits::nothing || waits_ == Waits::rest || waits_ == Waits::poll) return;
   surroundings_.hang_up();
   if (repeats() && waits_ == Waits::reply && talk_->request().writes) return set_alarm();
   end_unanswered(true, "the connection broke while waiting for the reply");
@@ -112,7 +138,8 @@ void RaftClient::broken() {
 void RaftClient::wake() {
   if (waits_ == Waits::nothing) return;
   if (waits_ == Waits::rest) return end(talk_->broken(false, why_));
-  if (surroundings_.now() < deadline_) {
+  if (waits_ == Waits::poll) return send_poll();
+  if (waits_ != Waits::events && surroundings_.now() < deadline_) {
     surroundings_.hang_up();
     return send();
   }

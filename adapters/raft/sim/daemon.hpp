@@ -9,6 +9,7 @@
 #pragma once
 
 #include <faultline/raft/gateway/request.hpp>
+#include <faultline/raft/gateway/watch.hpp>
 #include <faultline/raft/keeper.hpp>
 #include <faultline/sim/system.hpp>
 
@@ -127,6 +128,7 @@ class RaftDaemon final : public faultline::sim::Daemon {
 
   // daemon_requests.cpp
   void ask(faultline::sim::Connection from, Instant now, gateway::Request request);
+  void poll_watches(faultline::sim::Connection from, bool opens, const gateway::Watches& watches);
   void submit(Instant now, Request request, Waiting waiting);
   void complete(Waiting waiting, const Answer& answer);
   void answer_read(const Waiting& waiting);
@@ -153,6 +155,7 @@ class RaftDaemon final : public faultline::sim::Daemon {
   std::uint64_t file_work_ = 0;
 
   std::map<RequestId, Waiting> waiting_;
+  std::map<faultline::sim::Connection, gateway::WatchSession> streams_;
   std::map<RequestId, std::optional<Answer>> changes_;
   std::map<RequestId, kv::Command> own_writes_;
   bool acknowledged_ = false;

@@ -26,16 +26,32 @@ HttpReply reply_of(const Host& host, gateway::Call call, const Answer& answer, c
 void RaftDaemon::request(Connection from, std::string bytes) {
   const auto wire = decode_request(bytes);
   if (!wire) return;  // damaged on the way: TCP would have dropped it, and the client waits in vain
+  const bool opens_stream = wire->path == open_watch_path;
   gateway::Request request = decoder_.decode({.method = "POST",
-                                              .target = wire->path,
+                                              .target = opens_stream ? "/v3/watch" : wire->path,
                                               .body = wire->body,
                                               .session_id = wire->session,
                                               .session_seq = wire->sequence});
   if (const auto* refused = std::get_if<HttpReply>(&request.content)) return reply(from, *refused);
+  if (const auto* watches = std::get_if<gateway::Watches>(&request.content))
+    return turn([&](Host&, Instant) { poll_watches(from, opens_stream, *watches); });
+  if (request.call == gateway::Call::defragment) return reply(from, {.body = "{}"});
   turn([&](Host&, Instant now) { ask(from, now, std::move(request)); });
 }
 
+// Where raftd sends events as they happen, a simulated client asks for those since its last poll.
+void RaftDaemon::poll_watches(Connection from, bool opens, const gateway::Watches& watches) {
+  constexpr std::size_t poll_bytes = 256U << 10U;
+  if (opens) streams_[from] = {};
+  const auto stream = streams_.find(from);
+  if (stream == streams_.end()) return reply(from, {.status = 404, .body = "no stream is open"});
+  std::string lines = stream->second.start(header_of(*host_), host_->store(), watches.requests);
+  lines += stream->second.poll(header_of(*host_), host_->store(), poll_bytes);
+  reply(from, {.body = std::move(lines)});
+}
+
 void RaftDaemon::closed(Connection connection) {
+  streams_.erase(connection);
   // What was handed to the log still happens; only nobody is told.
   for (auto waiting = waiting_.begin(); waiting != waiting_.end();) {
     waiting = waiting->second.connection == connection ? waiting_.erase(waiting) : std::next(waiting);

@@ -39,6 +39,7 @@ ClusterOptions cluster_options(const SimRun& run) {
   options.client.codec.reads =
       run.own.at("serializable").flag() ? etcd::Reads::serializable : etcd::Reads::linearizable;
   options.client.codec.objects = find_workload(*run.workload).value().objects;
+  if (options.client.codec.objects == Objects::revisions) options.keep_revisions = 0;  // its clients compact
   options.client.operation_timeout = *run.operation_timeout;
   if (run.own.at("retries").flag()) options.client.repeat_after = *run.operation_timeout / 4;
   options.watched = run.detectors == Detectors::all;

@@ -13,6 +13,9 @@
 
 namespace faultline::raft::sim {
 
+// As /v3/watch, but it replaces the watch stream of the connection instead of continuing it.
+inline constexpr std::string_view open_watch_path = "/v3/watch/open";
+
 struct WireRequest {
   std::string_view path, session, sequence, body;
 };

@@ -3,10 +3,31 @@
 #include <faultline/effects.hpp>
 #include <faultline/workload.hpp>
 
+#include <fstream>
+
 #include "adapters/platform/spelling.hpp"
 #include "node_logs.hpp"
 
 namespace faultline::runner {
+namespace {
+
+// In whole logs: those on the page are cut.
+std::uint64_t count_lines(const std::filesystem::path& directory, const live::LogCounter& counter) {
+  std::uint64_t count = 0;
+  std::error_code ignored;
+  for (const auto& node : std::filesystem::directory_iterator(directory / "nodes", ignored)) {
+    std::ifstream log(node.path() / counter.file);
+    for (std::string line; std::getline(log, line);) {
+      for (std::size_t at = 0, end = 0; at < counter.texts.size(); at = end + 1) {
+        end = std::min(counter.texts.find('|', at), counter.texts.size());
+        count += line.find(counter.texts.substr(at, end - at)) != std::string::npos ? 1 : 0;
+      }
+    }
+  }
+  return count;
+}
+
+}  // namespace
 
 RunInfo run_info(const std::filesystem::path& directory, const RunConfig& config, const History& history,
                  const std::map<std::string, std::string>& versions) {
@@ -23,6 +44,10 @@ RunInfo run_info(const std::filesystem::path& directory, const RunConfig& config
   info.began = read_run_clock(directory).value_or(RunClock()).began;
   if (!config.system.is_described) info.reads = config.system.reads;
   info.logs = node_logs(directory, history);
+  if (config.workload.objects == Objects::revisions && !config.system.is_running()) {
+    for (const live::LogCounter& counter : config.system.row->counters)
+      info.counters.push_back({std::string(counter.what), count_lines(directory, counter)});
+  }
   for (const KindEffect& effect : fault_effects(history)) {
     info.faults.push_back({.kind = effect.kind, .count = effect.count, .effect = effect.text, .bit = effect.bit});
   }

@@ -180,8 +180,13 @@ Result<SimRun> drawn(const Target& target, const SimRun& asked) {
 Result<Workload> workload_of(const Target& target, const SimRun& run) {
   if (target.workloads.empty()) return Workload{.info = {"none", "none"}, .clients = sleep(*run.duration)};
   if (target.own_workload) return target.own_workload(run);
-  return make_workload(*run.workload,
-                       {.seed = run.seed, .keys = *run.keys, .rate = *run.rate, .readers = *run.concurrency / 3});
+  WorkloadOptions options{
+      .seed = run.seed, .keys = *run.keys, .rate = *run.rate, .readers = *run.concurrency / 3, .nodes = *run.nodes};
+  if (*run.workload == "mvcc") {
+    options.mvcc = draw_mvcc_settings({.seed = run.seed}).value();
+    options.mvcc->others_write = true;  // the liveness check does
+  }
+  return make_workload(*run.workload, options);
 }
 
 }  // namespace faultline::sim

@@ -72,7 +72,7 @@ Performed perform(const Schedule& schedule, const SimOptions& options) {
 TEST(Packages, EachCanBePerformedBitesAndHealsInAllItsKinds) {
   std::map<std::string, std::int64_t> total;
   for (const Package& package : packages()) {
-    if (package.name == "upgrade") continue;  // refused: see Restarts.UpgradesAreRefusedWithTheReason
+    if (!package.is_simulated) continue;  // refused: see Restarts.UpgradesAreRefusedWithTheReason
     for (std::uint64_t seed = 0; seed < (package.name == "disk" ? 20U : 4U); ++seed) {
       SimOptions options = draw_options(seed, 3, 1, 6);
       options.network.client_delay = 20ms;
@@ -84,7 +84,7 @@ TEST(Packages, EachCanBePerformedBitesAndHealsInAllItsKinds) {
   }
   for (const Kind& kind : kinds()) {
     // The toy writes too little to fill a disk; Faults.AFullDiskRefusesWritesUntilHealed shows it.
-    if (kind.name == "enospc" || kind.name == "upgrade") continue;
+    if (kind.name == "enospc" || kind.name == "upgrade" || kind.name == "action") continue;
     std::int64_t shown = 0;
     for (const Evidence& evidence : kind.evidence)
       shown += total[std::string(kind.name) + " " + std::string(evidence.counter)];
@@ -95,7 +95,7 @@ TEST(Packages, EachCanBePerformedBitesAndHealsInAllItsKinds) {
 TEST(Packages, ASwarmOfAllGivesTheSameHashTwiceAlsoFromWhatWasPrinted) {
   std::vector<std::string> names;
   for (const Package& package : packages()) {
-    if (package.name != "upgrade") names.emplace_back(package.name);
+    if (package.is_simulated) names.emplace_back(package.name);
   }
   for (std::uint64_t seed = 100; seed < 103; ++seed) {
     SimOptions options = draw_options(seed, 3 + seed % 3, 1, 5);

@@ -4,9 +4,12 @@
 // Passwords and tokens stay in memory: nothing here is ever part of a message.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <utility>
+
+#include <faultline/live/running_target.hpp>
 
 #include "adapters/http/server.hpp"
 
@@ -20,13 +23,42 @@ class Login;  // a user's token, see login.hpp
 // For all clients of a run, which share its token.
 std::shared_ptr<Login> make_login(std::string user, std::string password);
 
+// gRPC or the JSON gateway, for all clients of a node or cluster. Unless the user has chosen, the first protocol that etcd
+// answers in is kept. Watches prefer gRPC, which can send requests on an open stream and lets the server see a slow reader.
+class ProtocolChoice {
+ public:
+  ProtocolChoice(live::Protocol asked, Objects objects)
+      : asked_(asked), known_(asked), prefers_grpc_(objects == Objects::revisions) {}
+
+  [[nodiscard]] bool allows_grpc() const { return asked_ != live::Protocol::json; }
+  [[nodiscard]] bool is_settled() const { return known_ != live::Protocol::automatic; }
+  [[nodiscard]] bool is_grpc() const { return is_settled() ? known_ == live::Protocol::grpc : prefers_grpc_; }
+  [[nodiscard]] const char* name() const { return is_grpc() ? "gRPC" : "JSON gateway"; }
+  void settle(bool on_grpc) { known_ = on_grpc ? live::Protocol::grpc : live::Protocol::json; }
+
+ private:
+  const live::Protocol asked_;
+  std::atomic<live::Protocol> known_;
+  const bool prefers_grpc_;
+};
+
 struct Gateway : http::Server {
   Gateway(live::Endpoint address = {})  // NOLINT: implicit by design
       : Server{.endpoint = std::move(address),
-               .grpc_remedy =
-                   "name the URLs of etcd's --listen-client-http-urls in --endpoints: there is its JSON gateway"} {}
+               .grpc_remedy = "leave --protocol json out, or name the URLs of etcd's --listen-client-http-urls"} {}
 
-  std::shared_ptr<Login> login;  // null: no user
+  // The same node, spoken to in this protocol alone.
+  [[nodiscard]] Gateway speaking(bool grpc) const {
+    Gateway copy = *this;
+    copy.protocol =
+        std::make_shared<ProtocolChoice>(grpc ? live::Protocol::grpc : live::Protocol::json, Objects::values);
+    return copy;
+  }
+  [[nodiscard]] bool is_grpc() const { return protocol && protocol->is_grpc(); }
+  [[nodiscard]] bool allows_grpc() const { return protocol && protocol->allows_grpc(); }
+
+  std::shared_ptr<Login> login;              // null: no user
+  std::shared_ptr<ProtocolChoice> protocol;  // null: JSON
 };
 
 }  // namespace faultline::etcd

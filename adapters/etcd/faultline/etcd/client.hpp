@@ -1,6 +1,6 @@
-// A client of one node's v3 JSON gateway, for one process.
+// A client of one node's v3 API, for one process.
 //
-// HTTP/1.1 over one keep-alive connection, opened on first use and again after it broke, always to the same node.
+// gRPC or HTTP/1.1 over one connection, opened on first use and again after it broke, always to the same node.
 // Nothing is retried: an operation sends each of its requests once, or twice if etcd refused it unread for want of a fresh token. One deadline covers the whole operation,
 // connecting included. A connection is thrown away after any error, when the server asks for it, and whenever bytes are
 // left that no request is waiting for, so that no operation can read another one's reply.

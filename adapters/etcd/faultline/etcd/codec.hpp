@@ -19,7 +19,7 @@
 //   read          range over them: the list of elements
 // of transactions and accounts
 //   any           a txn that reads all its keys; if it writes, a second one that does so if none has changed since. Else it is `fail`.
-// Locks and leases, which a client must remember: holding.hpp.
+// Locks and leases, which a client must remember: holding.hpp. The workload `mvcc`: docs/mvcc.md and watch.hpp.
 //
 // Encoding. A key is `key_prefix` followed by the JSON text of the operation's key, a value is its JSON text: null,
 // true, 7, 1.5, "text", [1,2], {"a":1}. Integers never carry a point and reals always do, map keys are sorted, nothing
@@ -99,11 +99,23 @@ class Conversation {
   [[nodiscard]] Completion broken(bool sent, std::string why) const;
 
  private:
-  enum class Step : std::uint8_t { read, put, remove, cas, append_read, append_write, read_set, snapshot, commit };
+  enum class Step : std::uint8_t {
+    read,
+    put,
+    remove,
+    cas,
+    append_read,
+    append_write,
+    read_set,
+    snapshot,
+    commit,
+    mvcc
+  };
 
   static Result<Conversation> start_on_set(const Event& invocation, const CodecOptions& options,
                                            const std::string& key);
   static Result<Conversation> start_transaction(const Event& invocation, const CodecOptions& options);
+  static Result<Conversation> start_mvcc(const Event& invocation, const CodecOptions& options);
   Conversation(Step step, Value input) : step_(step), input_(std::move(input)) {}
   [[nodiscard]] Completion indefinite(std::string error) const;  // info if the request may have written, else fail
   [[nodiscard]] Completion definite(std::string error) const;    // fail
@@ -126,6 +138,8 @@ class Conversation {
   Objects objects_ = Objects::values;
   std::vector<std::pair<Value, std::string>> keys_;  // each with its base64
   Value result_;                                     // if it commits
+  // Of the workload `mvcc`.
+  std::string f_, prefix_;
 };
 
 // What a member says of itself (maintenance/status): answered locally, so it is a belief, not a fact about the cluster.
@@ -141,6 +155,8 @@ struct Member {
   std::uint64_t id = 0;
   std::string name;
   std::vector<std::string> client_urls;
+  std::vector<std::string> peer_urls = {};
+  bool is_learner = false;
 };
 
 Request status_request();

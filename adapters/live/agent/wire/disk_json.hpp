@@ -31,7 +31,8 @@ inline nlohmann::json to_json(const DiskRule& rule) {
             {"file", sync->file}};
   }
   if (const auto* space = std::get_if<SpaceRule>(&rule)) return {{"kind", "space"}, {"bytes", space->bytes}};
-  if (const auto* slow = std::get_if<SlowRule>(&rule)) return {{"kind", "slow"}, {"latency_ns", slow->latency.count()}};
+  if (const auto* slow = std::get_if<SlowRule>(&rule))
+    return {{"kind", "slow"}, {"latency_ns", slow->latency.count()}, {"only_syncs", slow->only_syncs}};
   if (const auto* crash = std::get_if<CrashRule>(&rule)) {
     return {{"kind", "crash"},
             {"call", static_cast<int>(crash->call)},
@@ -55,7 +56,8 @@ inline Result<DiskRule> rule_from_json(const nlohmann::json& json) {
                                   json.at("nth").get<std::uint64_t>(), json.at("file").get<std::string>()});
   }
   if (kind == "space") return DiskRule(SpaceRule{json.at("bytes").get<std::uint64_t>()});
-  if (kind == "slow") return DiskRule(SlowRule{Duration(json.at("latency_ns").get<std::int64_t>())});
+  if (kind == "slow")
+    return DiskRule(SlowRule{Duration(json.at("latency_ns").get<std::int64_t>()), json.value("only_syncs", false)});
   const int call = kind == "crash" || kind == "watch" ? json.at("call").get<int>() : -1;
   if (call < 0 || call > static_cast<int>(DiskCall::mkdir)) return Error::bad_input("no rule of disks: " + json.dump());
   const auto nth = json.at("nth").get<std::uint64_t>();

@@ -1,6 +1,8 @@
 // The faults of one daemon alone: kill (also as a power loss), pause, pressure.
 #pragma once
 
+#include <thread>
+
 #include "cluster/handler.hpp"
 #include "disk_calls.hpp"
 
@@ -11,11 +13,11 @@ template <>
 class Handler<action::Kill> final : public FaultHandler {
  public:
   Handler(Cluster& cluster, const Fault& fault, const action::Kill& asked)
-      : FaultHandler(cluster, fault), loss_(asked.loss) {}
+      : FaultHandler(cluster, fault), loss_(asked.loss), hold_(asked.hold) {}
 
   Result<void> check() const override {
     if (loss_ == DiskLoss::keep) return {};
-    if (!cluster_.options.disks.images) return disks_are_supervised(cluster_, fault_);
+    if (!cluster_.options.disks.images || hold_ > Duration()) return disks_are_supervised(cluster_, fault_);
     // The kernel decides what is durable, and forgets the rest: there is nothing to draw.
     if (loss_ == DiskLoss::lose_unsynced) return machines_can(Ability::disk_images);
     return Error::bad_input(
@@ -62,15 +64,22 @@ class Handler<action::Kill> final : public FaultHandler {
       if (auto can = node(at).disk->can_lose(node(at).pid()); !can)
         return Error::environment(name(at) + ": " + can.error().message, can.error().remedy);
     }
+    const auto holds = hold_syncs();
     Fields killed;
+    Failures failures;
     for (const std::size_t at : aimed_at()) {
       if (node(at).state() != State::down) {
-        if (auto done = node(at).daemon->kill(); !done) return done.error();
+        if (!failures.check(node(at).daemon->kill())) break;
         killed[name(at)] = node(at).pid();
       }
       taken_.push_back(at);  // one that was down is without power, too
     }
     Fields value{{"killed", to_value(killed)}};
+    for (const auto& [at, rule] : holds) {
+      const auto held = node(at).disk->remove(rule);
+      if (failures.check(held)) add_count(value, "held_syncs", held.value().count);
+    }
+    if (failures.any()) return failures.error();
     Rng rng = cluster_.draws_of_next_fault();
     for (const std::size_t at : taken_) {
       const auto lost = images ? cluster_.machines->shut_down_image(name(at)) : node(at).disk->lose(loss_, rng);
@@ -81,7 +90,21 @@ class Handler<action::Kill> final : public FaultHandler {
     return to_value(value);
   }
 
+  // Returns after the hold. A sync that began during it is still waiting then, and has made nothing durable.
+  std::map<std::size_t, DiskSupervisor::RuleId> hold_syncs() {
+    std::map<std::size_t, DiskSupervisor::RuleId> rules;
+    if (hold_ == Duration()) return rules;
+    for (const std::size_t at : aimed_at()) {
+      const auto added = node(at).disk->add(SlowRule{.latency = hold_ + std::chrono::seconds(1), .only_syncs = true});
+      if (added) rules.emplace(at, added.value());
+    }
+    const auto until = Steady::now() + hold_;
+    while (Steady::now() < until && !cluster_.stopping) std::this_thread::sleep_for(std::chrono::milliseconds(2));
+    return rules;
+  }
+
   DiskLoss loss_;
+  Duration hold_;
 };
 
 // {"paused":{"n1":4711}}; healed: {"resumed":{"n1":4711}}.

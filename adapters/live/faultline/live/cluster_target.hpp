@@ -36,6 +36,8 @@ struct TargetOptions {
   Duration ready_limit = std::chrono::seconds(60);
   EndpointsOptions
       access;  // its certificates, user and password, for daemons that the user's commands start. REQUIRES: they can be used
+  std::optional<MvccSettings> mvcc = {};       // of that workload: more settings of the server
+  std::vector<std::string> server_flags = {};  // the user's own, after all others
 };
 
 // What all targets on a LocalCluster share. The derived class makes the cluster, and tears it down while its callbacks still work.
@@ -78,14 +80,15 @@ struct Daemons {
 
 struct SystemControl {
   // REQUIRED. How to start `self`: the arguments behind the program, and the environment.
-  NodeSpec (*node_spec)(const TargetOptions& options, const NodePlace& self, std::span<const NodePlace> all);
+  std::function<NodeSpec(const TargetOptions& options, const NodePlace& self, std::span<const NodePlace> all)>
+      node_spec;
   // REQUIRED. One attempt: the node's version if it serves, else why not yet.
   std::function<Result<std::string>(const Endpoint& node, Duration limit)> ready;
   std::function<bool(const Endpoint& node, Duration limit)> leads;
   // REQUIRED.
   std::function<std::unique_ptr<Client>(boost::asio::any_io_executor, const NodeName&, const ClientRoute&)> client;
   // REQUIRED. For Target::describe(), which adds the network.
-  std::map<std::string, std::string> (*describe)(const TargetOptions& options, const Daemons& daemons);
+  std::function<std::map<std::string, std::string>(const TargetOptions& options, const Daemons& daemons)> describe;
   // Those of this run, through that node, where data outlives it.
   std::function<Result<void>(const Endpoint& node)> remove_keys;
   decltype(ServiceProbe::members) members;
@@ -97,6 +100,7 @@ struct SystemControl {
   // The cluster's faults less those that the system cannot survive. Asked before the nodes start, and again once they are ready.
   std::unique_ptr<FaultPort> (*narrow_faults)(FaultPort& cluster, const TargetOptions& options,
                                               const Daemons& daemons) = nullptr;
+  decltype(LocalClusterOptions::actions) actions = {};
 };
 
 std::unique_ptr<Target> make_cluster_target(const TargetFacts& facts, TargetOptions options, SystemControl system);

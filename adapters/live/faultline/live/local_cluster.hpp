@@ -58,6 +58,14 @@ struct MembershipControl {
   Step promote;  // gives it a vote; an error as long as it is not caught up
 };
 
+// An administrator's request that is ready to be sent.
+struct PreparedAction {
+  Value details;  // a map for the history: {"revision":812}. Recorded even if the request gets no reply
+  std::function<Result<void>(Duration limit)> send;
+};
+// One attempt within the limit. Preparing changes nothing.
+using PrepareAction = std::function<Result<PreparedAction>(const NodePlace& node, Duration limit)>;
+
 // How to start a node's daemon. It must bind with SO_REUSEADDR, as servers do: its ports are reserved for it.
 struct NodeSpec {
   std::vector<std::string> command;                // argv; the first is a path or found in PATH
@@ -119,6 +127,8 @@ struct LocalClusterOptions {
   bool fetches_assertions = false;  // also from other machines, by a command at the end of the run
   // The user's checks of the final state, from a thread in the client network: an event for each that fails.
   std::function<Result<std::vector<SystemEvent>>(const std::function<bool()>& is_stopping)> final_checks{};
+  // What the fault `action` can ask for, by name.
+  std::map<std::string, PrepareAction> actions{};
 };
 
 // Whether DiskOptions::images works here, by trying; the error says what is missing.

@@ -10,6 +10,9 @@
 
 namespace faultline::live {
 
+// How etcd is spoken to. Automatic: by whichever it serves.
+enum class Protocol : std::uint8_t { automatic, grpc, json };
+
 struct EndpointsOptions {
   // "https://10.0.0.1:2379", one per node. Without a scheme certificates mean https, as for etcdctl.
   std::vector<std::string> urls;
@@ -21,6 +24,7 @@ struct EndpointsOptions {
   Duration operation_timeout = std::chrono::seconds(5);
   Duration ready_limit = std::chrono::seconds(10);
   bool skips_hashkv = false;  // when etcd's members are compared
+  Protocol protocol = Protocol::automatic;
 };
 
 struct LeftKeys {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -43,6 +44,13 @@ struct TargetFacts {
   bool has_password_without_user = false;
 };
 
+// A count for the report: of the lines in one file of each node's log folder that contain one of these texts.
+struct LogCounter {
+  std::string_view what;   // "snapshots sent"
+  std::string_view file;   // "daemon.log"
+  std::string_view texts;  // separated by '|'
+};
+
 struct TargetRow {
   TargetFacts facts;
   std::unique_ptr<Target> (*start)(TargetOptions options);
@@ -50,6 +58,7 @@ struct TargetRow {
   Result<std::unique_ptr<RunningTarget>> (*reach)(EndpointsOptions options) = nullptr;
   // Checks what the system's replies promise beyond the workload's model, on the read path `reads`. Null: nothing.
   std::vector<SystemEvent> (*check_replies)(const History& history, std::string_view reads) = nullptr;
+  std::span<const LogCounter> counters = {};
 };
 
 }  // namespace faultline::live

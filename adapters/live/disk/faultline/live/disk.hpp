@@ -66,6 +66,7 @@ struct SpaceRule {
 };
 struct SlowRule {  // every call takes so much longer
   Duration latency{};
+  bool only_syncs = false;
 };
 // Before or after the nth such call from now the daemon stops: none of its calls returns any more, and `crash` is called, once, in a thread
 // of the supervisor, to kill it.

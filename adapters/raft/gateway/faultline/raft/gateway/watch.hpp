@@ -17,7 +17,7 @@ namespace faultline::raft::gateway {
 
 class WatchSession {
  public:
-  // Does the requests of the body in turn; the lines that answer them at once, each ending in '\n'. Called once, first.
+  // Does the requests of the body in turn; the lines that answer them at once, each ending in '\n'.
   std::string start(const Header& header, const kv::Store& store, const std::vector<WatchRequest>& requests);
   // The lines of all events since, about `bytes_max` of them at most: call again until it returns nothing.
   std::string poll(const Header& header, const kv::Store& store, std::size_t bytes_max);
@@ -30,6 +30,7 @@ class WatchSession {
   };
 
   void create(const Header& header, const kv::Store& store, const WatchCreate& request, std::string& lines);
+  void report_progress(const Header& header, const kv::Store& store, std::string& lines);
   bool advance(const Header& header, const kv::Store& store, std::int64_t id, Watcher& watcher, std::string& lines);
 
   std::map<std::int64_t, Watcher> watchers_;

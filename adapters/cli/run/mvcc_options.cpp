@@ -1,0 +1,64 @@
+#include "mvcc_options.hpp"
+
+#include "options/units.hpp"
+
+namespace faultline::cli {
+namespace {
+
+void draw_option(Settings& settings, std::string_view name, const std::vector<const char*>& words, const Rng& rng) {
+  if (!settings.given(name)) settings.set(name, rng.fork(name).pick(words));
+}
+
+// Of the faults that any machine can inject, each with even odds.
+std::string draw_faults(const MvccSettings& drawn, bool is_one_node, const Rng& rng) {
+  const std::pair<const char*, bool> faults[] = {
+      {"partition", !is_one_node},           {"kill", true},       {"pause", true},
+      {"compact", drawn.compact_at_deletes}, {"defragment", true}, {"transfer", !is_one_node}};
+  std::vector<std::string> names;
+  for (const auto& [name, is_possible] : faults) {
+    if (is_possible && rng.fork(name).chance(0.5)) names.emplace_back(name);
+  }
+  return names.empty() ? "kill" : join(names, ",");
+}
+
+// --set etcd.auto-compaction-retention=1, for one.
+bool compacts_by_itself(const Settings& settings) {
+  return settings.text("server-flags").find("auto-compaction") != std::string::npos;
+}
+
+}  // namespace
+
+std::vector<std::string> server_flags(const Settings& settings) {
+  std::vector<std::string> flags = split(settings.text("server-flags"), ' ');
+  std::erase(flags, "");
+  return flags;
+}
+
+Result<std::optional<MvccSettings>> settle_mvcc(Settings& settings, bool has_schedule) {
+  if (settings.text("workload") != "mvcc") {
+    if (!settings.given("mvcc") && !settings.given("avoid")) return std::optional<MvccSettings>();
+    return Error::bad_input("--mvcc and --avoid are for the workload mvcc", "add --workload mvcc, or leave them out");
+  }
+  const bool is_shared = settings.given("endpoints") || settings.given("inventory");
+  auto drawn = draw_mvcc_settings({.seed = settings.number("seed"),
+                                   .pinned = settings.list("mvcc"),
+                                   .avoided = settings.list("avoid"),
+                                   .is_shared = is_shared,
+                                   .sets_server = !is_shared && !settings.given("server-flags")});
+  if (!drawn) return drawn.error();
+  drawn.value().others_compact |= compacts_by_itself(settings);
+  settings.set("mvcc", join(pins_of(drawn.value()), ","));
+  const Rng rng = Rng(settings.number("seed")).fork("mvcc options");
+  draw_option(settings, "concurrency", {"12"}, rng);
+  draw_option(settings, "keys", {"3", "10"}, rng);
+  if (is_shared || settings.given("system")) return std::optional(drawn.value());
+  draw_option(settings, "rate", {"15/s", "40/s", "100/s", "200/s"}, rng);
+  draw_option(settings, "operation-timeout", {"2s"}, rng);
+  if (!settings.given("nemesis") && !has_schedule) {
+    draw_option(settings, "nodes", {"1", "3", "3"}, rng);
+    settings.set("nemesis", draw_faults(drawn.value(), settings.number("nodes") == 1, rng.fork("nemesis")));
+  }
+  return std::optional(drawn.value());
+}
+
+}  // namespace faultline::cli

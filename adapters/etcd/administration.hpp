@@ -1,0 +1,36 @@
+// What an administrator asks of etcd: compaction, defragmentation, leader transfer, and changes of members. Private to adapters/etcd.
+//
+// Thread rules: the functions block; any thread that has entered the client network.
+#pragma once
+
+#include <mutex>
+#include <set>
+
+#include <faultline/etcd/access.hpp>
+#include <faultline/live/local_cluster.hpp>
+
+namespace faultline::etcd {
+
+using GatewayAt = std::function<Gateway(const live::Endpoint& node)>;
+
+// `prefix`: of keys that the client may read.
+std::map<std::string, live::PrepareAction> gateway_actions(const GatewayAt& at, const std::string& prefix);
+
+// The peer URLs of the members when each node was last added. A new member must be started with exactly those.
+class Roster {
+ public:
+  void set(const NodeName& node, std::set<std::string> peers);
+  [[nodiscard]] std::set<std::string> get(const NodeName& node) const;
+
+ private:
+  mutable std::mutex mutex_;
+  std::map<NodeName, std::set<std::string>> peers_;
+};
+
+inline std::string http_url(const live::Endpoint& endpoint) { return "http://" + endpoint.to_string(); }
+
+// New members join as learners.
+live::MembershipControl membership_control(const GatewayAt& at, const std::string& prefix,
+                                           const std::shared_ptr<Roster>& roster);
+
+}  // namespace faultline::etcd

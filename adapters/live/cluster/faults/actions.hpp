@@ -1,0 +1,85 @@
+// The fault `action`: an administrator's request to one node, which may be killed while it works on it.
+//
+// A kill is aimed by how long the last such request took. One that was cut short took longer than that, so the estimate grows.
+#pragma once
+
+#include <future>
+#include <thread>
+
+#include "cluster/handler.hpp"
+
+namespace faultline::live {
+
+// {"compact":["n1"]} and the request's details, with "killed", "interrupted" or "refused"; healed: {"restarted":{"n1":4811}}.
+template <>
+class Handler<action::Administer> final : public FaultHandler {
+ public:
+  Handler(Cluster& cluster, const Fault& fault, action::Administer asked)
+      : FaultHandler(cluster, fault), asked_(std::move(asked)) {}
+
+  Result<void> check() const override {
+    if (!cluster_.options.actions.contains(asked_.name))
+      return Error::bad_input("this target has no action '" + asked_.name + "'", "leave it out");
+    if (asked_.name == "transfer" && cluster_.options.nodes.size() < 2)
+      return Error::bad_input("there is one node, and nobody to transfer leadership to", "ask for more --nodes");
+    return {};
+  }
+
+  // The first of the nodes that can take it.
+  Result<Value> apply() override {
+    for (const std::size_t at : aimed_at()) {
+      Result<PreparedAction> prepared = Error::environment("cannot enter the client network");
+      if (node(at).state() == State::running) {
+        cluster_.visit({at}, [&](std::size_t) {
+          prepared = cluster_.options.actions.at(asked_.name)(cluster_.places[at], cluster_.options.attempt_limit);
+        });
+      }
+      if (prepared) return applied(true, perform(at, prepared.value()));
+      skip(at, node(at).state() == State::running ? prepared.error().message : node(at).why_idle());
+    }
+    return applied(false, {});
+  }
+
+  Result<Value> heal() override {
+    const auto back = cluster_.start_those_down(taken_);
+    if (!back) return back.error();
+    return Value::map({{"restarted", to_value(back.value())}});
+  }
+
+ private:
+  Fields perform(std::size_t at, const PreparedAction& action) {
+    Fields done;
+    for (const auto& [field, value] : action.details.as_map()) done[std::string(field.as_text())] = value;
+    const auto began = Steady::now();
+    Duration took{};
+    auto reply = std::async(std::launch::async, [&] {
+      Result<void> sent = cluster_.network->enter();
+      if (sent) sent = action.send(std::chrono::seconds(3));
+      took = Steady::now() - began;
+      return sent;
+    });
+    Duration& usual = cluster_.action_times.try_emplace(asked_.name, std::chrono::milliseconds(50)).first->second;
+    if (asked_.interrupt) {
+      std::this_thread::sleep_until(began + std::chrono::duration_cast<Duration>(usual * *asked_.interrupt));
+      if (node(at).daemon->kill()) {
+        taken_.push_back(at);
+        done["killed"] = Value::map({{name(at), node(at).pid()}});
+      }
+    }
+    const Result<void> sent = reply.get();
+    if (sent || holds_any()) done[asked_.name] = Value::list({Value(name(at))});
+    if (sent) {
+      usual = took;
+    } else if (holds_any()) {
+      done["interrupted"] = Value::list({Value(name(at))});
+      usual = std::min<Duration>(usual * 23 / 20, std::chrono::seconds(2));
+    } else {
+      done["refused"] = sent.error().message;
+    }
+    return done;
+  }
+
+  action::Administer asked_;
+};
+
+}  // namespace faultline::live

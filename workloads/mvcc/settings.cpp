@@ -1,0 +1,201 @@
+#include <faultline/mvcc_settings.hpp>
+
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <charconv>
+#include <map>
+#include <variant>
+
+namespace faultline {
+namespace {
+
+using S = MvccSettings;
+
+struct Setting {
+  std::string_view name;
+  std::variant<bool S::*, std::uint64_t S::*, Duration S::*> member;
+  std::string_view drawn;             // one of these words, each as likely as the others
+  std::uint64_t least = 0, most = 0;  // of a number; of a duration in milliseconds, where 0 allows "off"
+};
+
+constexpr std::string_view rarely_on = "on off off off off off", half_on = "on off", mostly_on = "on on on off";
+
+constexpr Setting all_settings[] = {
+    {"kubernetes", &S::kubernetes, rarely_on},
+    {"deletes", &S::deletes, mostly_on},
+    {"range-deletes", &S::range_deletes, half_on},
+    {"transactions", &S::transactions, half_on},
+    {"compares", &S::compares, half_on},
+    {"old-ranges", &S::old_ranges, half_on},
+    {"old-ranges-in-writes", &S::old_ranges_in_writes, rarely_on},
+    {"serializable", &S::serializable, half_on},
+    {"leases", &S::leases, half_on},
+    {"fresh-keys", &S::fresh_keys, "on off off"},
+    {"value-bytes", &S::value_bytes, "8 8 2000", 1, 100'000},
+    {"watches", &S::watches, "1 8 8 40", 1, 1000},
+    {"start-recent", &S::start_recent, mostly_on},
+    {"start-compacted", &S::start_compacted, mostly_on},
+    {"start-future", &S::start_future, half_on},
+    {"progress", &S::progress, half_on},
+    {"create-after-progress", &S::create_after_progress, half_on},
+    {"notify", &S::notify, half_on},
+    {"stalls", &S::stalls, half_on},
+    {"compaction", &S::compaction, "off off 100ms 200ms 500ms 1s", 0, 3'600'000},
+    {"compact-newest", &S::compact_newest, half_on},
+    {"compact-at-deletes", &S::compact_at_deletes, "on"},
+    {"physical", &S::physical, half_on},
+    {"defragmentation", &S::defragmentation, "off off off off 30ms 300ms 2s", 0, 3'600'000},
+    {"lull", &S::lull, half_on},
+    {"batch-limit", &S::batch_limit, "1 1 2 10 1000", 1, 1'000'000},
+    {"snapshot-count", &S::snapshot_count, "10 100 100000", 1, 1'000'000'000},
+    {"catch-up-entries", &S::catch_up_entries, "10 10 5000", 1, 1'000'000'000},
+    {"progress-interval", &S::progress_interval, "100ms off", 0, 3'600'000},
+    {"election-timeout", &S::election_timeout, "200ms 300ms 500ms", 50, 50'000},
+    {"fault-interval", &S::fault_interval, "300ms 1s 2s", 10, 3'600'000},
+};
+
+constexpr AvoidableFinding avoidable[] = {
+    {"refused-write-applied", "old-ranges-in-writes=off"},
+    {"revision-went-back", "batch-limit=1000"},
+    {"watch-missed-event", "stalls=off"},
+    {"watch-missed-compacted-delete", "compact-at-deletes=off"},
+    {"watch-out-of-order", "catch-up-entries=5000"},
+    {"watch-event-before-start", "catch-up-entries=5000"},
+    {"progress-before-events", "progress=off"},
+    {"progress-before-start", "progress=off notify=off"},
+    {"progress-overtaken", "create-after-progress=off"},
+};
+
+std::vector<std::string_view> words_in(std::string_view text) {
+  std::vector<std::string_view> words;
+  for (std::size_t at = 0; at < text.size(); at += words.back().size() + 1)
+    words.push_back(text.substr(at, text.find(' ', at) - at));
+  return words;
+}
+
+template <class Row>
+Result<const Row*> row_named(std::span<const Row> rows, std::string_view what, std::string_view name) {
+  std::vector<std::string_view> names;
+  for (const Row& row : rows) {
+    if (row.name == name) return &row;
+    names.push_back(row.name);
+  }
+  const std::string_view near = nearest(name, names);
+  return Error::bad_input(
+      fmt::format("unknown {} '{}'", what, escape_controls(clip(name, 80))),
+      near.empty() ? fmt::format("known: {}", fmt::join(names, ", ")) : fmt::format("did you mean '{}'?", near));
+}
+
+// Each returns what it expected, or nothing if the text is such a value.
+std::string read_setting(bool& value, const Setting&, std::string_view text) {
+  value = text == "on";
+  return value || text == "off" ? "" : "on or off";
+}
+std::string read_setting(std::uint64_t& value, const Setting& row, std::string_view text) {
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  const bool fits = error == std::errc() && end == text.data() + text.size() && value >= row.least && value <= row.most;
+  return fits ? "" : fmt::format("a whole number from {} to {}", row.least, row.most);
+}
+std::string read_setting(Duration& value, const Setting& row, std::string_view text) {
+  using std::chrono::milliseconds;
+  const milliseconds least(std::max<std::uint64_t>(row.least, 1)), most(row.most);
+  const auto parsed = parse_duration(text);
+  value = parsed ? std::chrono::floor<milliseconds>(parsed.value()) : Duration();
+  if ((value >= least && value <= most) || (text == "off" && row.least == 0)) return "";
+  return fmt::format("{}a duration from {} to {}", row.least == 0 ? "off, or " : "", to_text(least), to_text(most));
+}
+
+std::string setting_text(bool value) { return value ? "on" : "off"; }
+std::string setting_text(std::uint64_t value) { return std::to_string(value); }
+std::string setting_text(Duration value) {
+  return value == Duration() ? "off" : fmt::format("{}ms", value / std::chrono::milliseconds(1));
+}
+
+std::string pin_of(const MvccSettings& settings, const Setting& row) {
+  return fmt::format("{}={}", row.name,
+                     std::visit([&](auto member) { return setting_text(settings.*member); }, row.member));
+}
+
+Result<const Setting*> apply_pin(MvccSettings& settings, std::string_view pin) {
+  const std::size_t equals = std::min(pin.find('='), pin.size());
+  const auto row = row_named<Setting>(all_settings, "mvcc setting", pin.substr(0, equals));
+  if (!row) return row;
+  const std::string_view text = pin.substr(std::min(equals + 1, pin.size()));
+  const std::string expected =
+      std::visit([&](auto member) { return read_setting(settings.*member, *row.value(), text); }, row.value()->member);
+  if (expected.empty()) return row;
+  return Error::bad_input(fmt::format("mvcc setting {}: expected {}", escape_controls(clip(pin, 80)), expected),
+                          "docs/mvcc.md lists the settings");
+}
+
+// Settings that must hold, and why.
+struct Constraint {
+  std::string_view pins;
+  std::string reason, remedy;
+};
+
+Result<std::vector<Constraint>> constraints_of(const MvccChoices& choices) {
+  std::vector<Constraint> constraints;
+  if (choices.is_shared) {
+    constraints.push_back({"compaction=off defragmentation=off old-ranges-in-writes=off",
+                           "could harm a cluster that holds other data",
+                           "let faultline start the cluster on this machine"});
+  }
+  if (!choices.sets_server) {
+    constraints.push_back({"batch-limit=1000 catch-up-entries=5000 progress-interval=off",
+                           "needs a daemon on this machine, without flags of your own",
+                           "give it as a flag of the server"});
+  }
+  for (const std::string& name : choices.avoided) {
+    const auto finding = row_named<AvoidableFinding>(avoidable, "finding", name);
+    if (!finding) return finding.error();
+    constraints.push_back({finding.value()->pins, "contradicts --avoid " + name, "leave one of them out"});
+  }
+  return constraints;
+}
+
+}  // namespace
+
+std::span<const AvoidableFinding> avoidable_findings() { return avoidable; }
+
+Result<MvccSettings> draw_mvcc_settings(const MvccChoices& choices) {
+  MvccSettings settings{.others_write = choices.is_shared, .others_compact = choices.is_shared};
+  const Rng rng = Rng(choices.seed).fork("mvcc settings");
+  for (const Setting& row : all_settings) {
+    const std::vector<std::string_view> words = words_in(row.drawn);
+    const auto drawn = apply_pin(settings, fmt::format("{}={}", row.name, rng.fork(row.name).pick(words)));
+    FL_ASSERT(drawn.ok());
+  }
+  if (choices.is_shared) {  // light on its memory, unless the user pins more
+    settings.value_bytes = 8;
+    settings.watches = std::min<std::uint64_t>(settings.watches, 8);
+    settings.stalls = false;
+  }
+  std::map<const Setting*, std::string> pinned;
+  for (const std::string& pin : choices.pinned) {
+    const auto row = apply_pin(settings, pin);
+    if (!row) return row.error();
+    pinned[row.value()] = pin_of(settings, *row.value());
+  }
+  const auto constraints = constraints_of(choices);
+  if (!constraints) return constraints.error();
+  for (const Constraint& constraint : constraints.value()) {
+    for (const std::string_view pin : words_in(constraint.pins)) {
+      const auto own = pinned.find(apply_pin(settings, pin).value());
+      if (own != pinned.end() && own->second != pin)
+        return Error::bad_input(fmt::format("mvcc setting {} {}", own->second, constraint.reason), constraint.remedy);
+    }
+  }
+  return settings;
+}
+
+std::vector<std::string> pins_of(const MvccSettings& settings) {
+  std::vector<std::string> pins;
+  for (const Setting& row : all_settings) pins.push_back(pin_of(settings, row));
+  return pins;
+}
+
+}  // namespace faultline
