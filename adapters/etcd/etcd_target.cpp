@@ -13,7 +13,7 @@
 
 #include <faultline/etcd/probe.hpp>
 
-#include "daemon.hpp"
+#include "control/daemon.hpp"
 #include "member_comparison.hpp"
 #include "upgrades.hpp"
 

@@ -11,6 +11,6 @@ foreach(template github action gitlab slurm slurm_account kubernetes release)
   set_tests_properties(campaigns.template_${template} PROPERTIES TIMEOUT 600 PROCESSORS 2 SKIP_RETURN_CODE 77)
 endforeach()
 # The files of the tree are read and multiplied; what they would run is too much for here.
-foreach(campaign smoke nightly)
+foreach(campaign smoke nightly etcd)
   add_test(NAME campaigns.${campaign}_is_a_plan COMMAND faultline campaign ${CMAKE_CURRENT_SOURCE_DIR}/${campaign}.toml --dry-run)
 endforeach()

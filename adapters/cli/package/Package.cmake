@@ -14,7 +14,7 @@ faultline_install_output(fish/vendor_completions.d/faultline.fish --completion f
 install(PROGRAMS adapters/cli/ci/faultline-nights TYPE BIN)
 install(DIRECTORY adapters/cli/ci DESTINATION ${CMAKE_INSTALL_DATADIR}/faultline PATTERN faultline-nights EXCLUDE)
 install(FILES LICENSE TYPE DOC RENAME copyright)
-file(GLOB pages RELATIVE ${PROJECT_SOURCE_DIR} README.md reports/screenshot.png */README.md adapters/*/README.md adapters/*/*/README.md)
+file(GLOB pages RELATIVE ${PROJECT_SOURCE_DIR} README.md reports/screenshot.png docs/*.md docs/*.png */README.md adapters/*/README.md adapters/*/*/README.md)
 foreach(page IN LISTS pages)
   get_filename_component(folder ${page} DIRECTORY)
   install(FILES ${page} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${folder})

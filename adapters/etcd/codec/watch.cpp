@@ -47,7 +47,7 @@ std::vector<std::string> WatchStream::requests(const Event& invocation) {
     } else if (is_set(request, "progress")) {
       messages.emplace_back(R"({"progress_request":{}})");
     } else {
-      watches_[whole_number(request, "cancel")].is_ending = true;
+      watches_[whole_number(request, "cancel")].is_cancelled = true;
       messages.push_back(fmt::format(R"({{"cancel_request":{{"watch_id":"{}"}}}})", whole_number(request, "cancel")));
     }
   }
@@ -95,7 +95,7 @@ Result<void> WatchStream::receive_message(std::string_view message) {
   }
   if (*id == all_watches) {
     for (const auto& [name, watch] : watches_) {
-      if (watch.is_open && !watch.is_ending) record(name, {{"progress", revision}, {"requested", true}});
+      if (watch.is_open && !watch.is_cancelled) record(name, {{"progress", revision}, {"requested", true}});
     }
     return {};
   }
@@ -106,8 +106,10 @@ Result<void> WatchStream::receive_message(std::string_view message) {
     watch.is_open = true;
     record(*id, {{"created", revision}});
   } else if (says("canceled") || *compacted > 0) {
-    watch.is_ending = true;
+    watch.is_open = false;
     record(*id, {*compacted > 0 ? Value::Entry("compacted", *compacted) : Value::Entry("canceled", true)});
+  } else if (watch.is_cancelled) {
+    return {};
   } else if (events->empty() && watch.fragments.empty()) {
     record(*id, {{"progress", revision}});
   } else {
@@ -125,7 +127,7 @@ Completion WatchStream::complete(const Event& invocation) {
   const Value& due = invocation.value.get("due");
   for (const Value& id : listed_in(due, "watches")) {
     const auto watch = id.is_integer() ? watches_.find(id.as_integer()) : watches_.end();
-    if (!is_closed() && watch != watches_.end() && watch->second.is_open && !watch->second.is_ending)
+    if (!is_closed() && watch != watches_.end() && watch->second.is_open && !watch->second.is_cancelled)
       record(watch->first, {{"due", whole_number(due, "revision")}});
   }
   std::vector<Value::Entry> fields{{"responses", Value::list(std::exchange(responses_, {}))}};

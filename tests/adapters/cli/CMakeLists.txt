@@ -1,5 +1,5 @@
 faultline_tests(cli DEPENDS cli raft_sim)
-faultline_user_tests(cli deterministic marks transactions)
+faultline_user_tests(cli deterministic marks mvcc transactions)
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 file(GLOB scripts CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/scripts/*.txt)
 foreach(script IN LISTS scripts)

@@ -6,9 +6,11 @@ usage: secured_etcd_test.py FAULTLINE [CASE…]
 Certificates, ports of the loopback and the data are this script's own and go with it. The cases:
   run          options: the run is valid, its keys are gone afterwards, and its password is nowhere
   environment  the same by etcdctl's variables, and again from the run.toml that it left
+  grpc         through a TLS port that speaks only gRPC, with a certificate that has a CommonName
   killed       `doctor --heal` leaves the keys of a run alone until it is killed, and then removes them
   errors       whatever is wrong is said, with what helps
 """
+import asyncio
 import base64
 import json
 import pathlib
@@ -133,6 +135,39 @@ def grpc_alone(connection):
     connection.recv(4096)
 
 
+class GrpcOnlyPort:
+    """A TLS port in front of etcd that drops every connection but those of HTTP/2, as the client port of k3s does."""
+
+    def __init__(self, etcd):
+        self.etcd, self.dropped = etcd, 0
+        own = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=etcd.folder / 'ca.crt')
+        own.load_cert_chain(etcd.folder / 'server.crt', etcd.folder / 'server.key')
+        own.verify_mode = ssl.CERT_REQUIRED
+        self.onward = ssl.create_default_context(cafile=etcd.folder / 'ca.crt')
+        self.onward.load_cert_chain(etcd.folder / 'named.crt', etcd.folder / 'named.key')
+        for context in (own, self.onward):
+            context.set_alpn_protocols(['h2'])
+        loop = asyncio.new_event_loop()
+        self.port = loop.run_until_complete(asyncio.start_server(self.serve, '127.0.0.1', 0, ssl=own)).sockets[0].getsockname()[1]
+        threading.Thread(target=loop.run_forever, daemon=True).start()
+
+    async def serve(self, reader, writer):
+        if writer.get_extra_info('ssl_object').selected_alpn_protocol() != 'h2':
+            self.dropped += 1
+            return writer.close()
+        from_etcd, to_etcd = await asyncio.open_connection('127.0.0.1', self.etcd.port, ssl=self.onward, server_hostname='localhost')
+        await asyncio.gather(self.copy(reader, to_etcd), self.copy(from_etcd, writer), return_exceptions=True)
+
+    @staticmethod
+    async def copy(reader, writer):
+        try:
+            while data := await reader.read(65536):
+                writer.write(data)
+                await writer.drain()
+        finally:
+            writer.close()
+
+
 def http_alone(connection):
     connection.settimeout(20)
     said = connection.recv(4096)
@@ -168,6 +203,18 @@ def check_environment(binary, etcd):
     check_valid(etcd, faultline(binary, etcd.folder, [again], {'ETCDCTL_PASSWORD': PASSWORD}))
 
 
+def check_grpc(binary, etcd):
+    port = GrpcOnlyPort(etcd)
+    access = ['--cacert', 'ca.crt', '--cert', 'named.crt', '--key', 'named.key', '--user', f'tester:{PASSWORD}', *SHORT]
+    runs = [(etcd.url, ['kv-append']), *((f'https://localhost:{port.port}', words) for words in
+                                         (['cas-register'], ['fenced-lock', '--ttl', '6s'], ['mvcc', '--avoid', 'progress-before-start']))]
+    for url, words in runs:
+        check_valid(etcd, faultline(binary, etcd.folder, ['--endpoints', url, *access, '--workload', *words]))
+        verdict = json.loads((etcd.folder / 'runs/latest/verdict.json').read_text(encoding='utf-8'))
+        require(verdict['versions']['protocol'] == 'gRPC', 'it has not used gRPC', str(verdict['versions']))
+    require(verdict['exercised']['watch events'] > 0 and port.dropped > 0, 'no watch has worked, or the port serves more than gRPC', '')
+
+
 def check_killed(binary, etcd):
     access = ['--endpoints', etcd.url, '--cacert', 'ca.crt', '--cert', 'client.crt', '--key', 'client.key', '--user', f'tester:{PASSWORD}']
     run = subprocess.Popen([binary, 'run', *access, '--time-limit', '10m', '--quiet'], cwd=etcd.folder, env=surroundings(etcd.folder))
@@ -201,10 +248,10 @@ def check_errors(binary, etcd):
         'its certificate is for localhost, not for 127.0.0.1': [f'https://127.0.0.1:{etcd.port}', *ca, *cert, *user],
         'its certificate has expired': [f'https://localhost:{old.port}', *ca],
         "it wants to see a client's certificate": [etcd.url, *ca, *user],
-        'no client\'s certificate that has a CommonName': [etcd.url, *ca, '--cert', 'named.crt', '--key', 'named.key', *user],
+        'no client\'s certificate that has a CommonName': [etcd.url, *ca, '--cert', 'named.crt', '--key', 'named.key', *user, '--protocol', 'json'],
         'it speaks TLS': [f'http://127.0.0.1:{etcd.port}'],
         'no TLS is spoken there': [f'https://127.0.0.1:{plain.port}', *ca],
-        '--listen-client-http-urls': [f'http://127.0.0.1:{grpc.port}'],
+        '--listen-client-http-urls': [f'http://127.0.0.1:{grpc.port}', '--protocol', 'json'],
     }
     for expected, words in cases.items():
         code, said = faultline(binary, etcd.folder, ['--endpoints', *words, '--time-limit', '1s'])
@@ -213,7 +260,7 @@ def check_errors(binary, etcd):
         listener.socket.close()
 
 
-CASES = {'run': check_run, 'environment': check_environment, 'killed': check_killed, 'errors': check_errors}
+CASES = {'run': check_run, 'environment': check_environment, 'grpc': check_grpc, 'killed': check_killed, 'errors': check_errors}
 
 
 def main():

@@ -2,6 +2,7 @@
 //
 // Messages are in the JSON form of the gateway, one object each. Fragments are joined. An answer to a progress request names
 // no watch; it is recorded for every watch that is created and not being cancelled, as etcd's own client delivers it.
+// Events that arrive after the client has cancelled their watch are dropped: etcd forgets the watch's options at once.
 #pragma once
 
 #include <map>
@@ -35,8 +36,8 @@ class WatchStream {
  private:
   struct Watch {
     std::int64_t responses = 0;
-    bool is_open = false, is_ending = false;
-    std::vector<Value> fragments;  // events of a response that is not whole yet
+    bool is_open = false, is_cancelled = false;  // by this client
+    std::vector<Value> fragments;                // events of a response that is not whole yet
   };
 
   Result<void> receive_message(std::string_view message);
