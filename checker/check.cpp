@@ -17,7 +17,7 @@
 #include "explain/explain.hpp"
 #include "hinges.hpp"
 #include "models/plain.hpp"
-#include "mvcc/judge.hpp"
+#include "mvcc/verdict.hpp"
 #include "parallel.hpp"
 #include "prepare.hpp"
 #include "recording_hints.hpp"
@@ -465,7 +465,7 @@ ColumnEngine column_engine(const M& model, const History& history, const CheckOp
 Result<Verdict> check(const History& history, std::string_view name, const CheckOptions& options) {
   const std::string_view model = canonical_model(name);
   const bool asks_for_less = !options.consistency.empty() && options.consistency != consistency_levels[0];
-  if (model == mvcc_model && !asks_for_less) return mvcc::judge(history, options);
+  if (model == mvcc_model && !asks_for_less) return mvcc::verdict_of(history, options);
   if (model == transactions_model || asks_for_less || std::ranges::count(convergence_models, model) > 0) {
     if (model != transactions_model && !options.consistency.empty()) {
       if (auto known = refuse_level(model, options.consistency); !known) return known.error();

@@ -101,7 +101,6 @@ std::vector<Fact> node_facts(const ReportInput& input, const Finding& finding) {
   add(list, "roles before", roles_before(*input.history, finding.time));
   add(list, "basis", "observed, not proved");
   add(list, "history", history_words(input) + ", " + counted(input.history->operation_count(), "operation"));
-  add(list, "exercised", counters_text(input));
   add_origin(list, input);
   return list;
 }
@@ -134,7 +133,7 @@ std::vector<Fact> facts(const ReportInput& input) {
     add(list, "still holds", levels_text(*isolation_of(input), "holds"));
   went_unnoticed(input) ? add(list, "history", "clients noticed nothing") : add(list, "search", search_text(input));
   add(list, "longest legal prefix", input.verdict && input.verdict->mvcc ? "" : undecided_prefix(input));
-  add(list, "exercised", counters_text(input));
+  add(list, "exercised", found.empty() ? counters_text(input) : "");
   add_origin(list, input);
   return list;
 }
@@ -157,6 +156,7 @@ std::vector<Fact> configuration(const ReportInput& input) {
       if (name != run.target) add(list, outside(name, 40), outside(version));
     }
   }
+  add(list, "exercised", effective_verdict(input) == VerdictKind::invalid ? counters_text(input) : "");
   add(list, "history", outside(history_file(input)));
   if (input.verdict) {
     add(list, "model", outside(input.verdict->model));

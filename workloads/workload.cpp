@@ -211,7 +211,7 @@ Result<Work> use_accounts(const Rng& rng, const WorkloadOptions& options) {
 }
 
 Result<Work> use_revisions(const Rng& rng, const WorkloadOptions& options) {
-  const MvccSettings settings = options.mvcc ? *options.mvcc : draw_mvcc_settings({.seed = options.seed}).value();
+  const MvccSettings settings = options.mvcc ? *options.mvcc : sample_mvcc_settings({.seed = options.seed}).value();
   return Work{mvcc_workload::clients(rng.fork("operations"), options, settings), mvcc_workload::ending, true};
 }
 
@@ -253,7 +253,7 @@ constexpr WorkloadRow workload_rows[] = {
     {{"bank", "bank-total", "transfers between accounts, whose total never changes; none is overdrawn",
       Objects::accounts, "read|transfer"},
      use_accounts},
-    {{"mvcc", "mvcc", "revisions, ranges, watches and compaction, as etcd has them; each seed draws its own mix",
+    {{"mvcc", "mvcc", "revisions, ranges, watches and compaction, as etcd has them; the mix is random per seed",
       Objects::revisions, "range|put|delete|transaction|grant|revoke|compact|defragment|watch|begin"},
      use_revisions},
 };

@@ -126,7 +126,7 @@ Result<Reply> call(const Gateway& gateway, const Request& request, Duration limi
       gateway.protocol->settle(grpc);
       return std::move(exchange.reply);
     }
-    // Of a port that speaks only gRPC, the second error says more.
+    // If the port speaks only gRPC, the second error is the useful one.
     if (!first || first->remedy == gateway.grpc_remedy) first = std::move(exchange);
   }
   return http::reply_of(gateway, std::move(*first));

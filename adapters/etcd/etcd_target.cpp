@@ -100,13 +100,16 @@ live::SystemControl control_of(const live::TargetOptions& options, const Gateway
     for (const Member& member : listed.value()) names.push_back(escape_controls(member.name));
     return names;
   };
+  auto actions = gateway_actions(at, prefix);
+  // The others affect the whole store, and other machines may hold the user's data.
+  if (options.machines) std::erase_if(actions, [](const auto& action) { return action.first != "transfer"; });
   return {.ready = [at](const live::Endpoint& node, Duration limit) { return version_if_it_serves(at(node), limit); },
           .leads = [at](const live::Endpoint& node, Duration limit) { return believes_it_leads(at(node), limit); },
           .client = client,
           .remove_keys = remove_keys,
           .members = members,
           .status = {.ask = status},
-          .actions = gateway_actions(at, prefix)};
+          .actions = std::move(actions)};
 }
 
 }  // namespace

@@ -1,8 +1,9 @@
-// A gRPC client on libnghttp2: one HTTP/2 connection that carries one call at a time. Messages are bytes; none is compressed.
+// A gRPC client on libnghttp2: one HTTP/2 connection that carries one call at a time. Messages are bytes; none is
+// compressed.
 //
-// The flow-control window is HTTP/2's default of 64 KiB and opens only as the caller reads, so the server notices a slow reader.
-// A call that ended with a status is `replied`: the reply's status is gRPC's code, and its body the message.
-// Thread rules: see Stream.
+// The flow-control window is HTTP/2's default of 64 KiB and opens only as the caller reads, so the server notices a
+// slow reader. A call that ended with a status is `replied`: the reply's status is gRPC's code, and its body the
+// message. Thread rules: see Stream.
 #pragma once
 
 #include "stream.hpp"

@@ -65,7 +65,7 @@ struct RunConfig {
   CheckConfig check;
 
   WorkloadInfo workload;
-  std::optional<MvccSettings> mvcc = {};  // of that workload
+  std::optional<MvccSettings> mvcc = {};  // for that workload
   std::uint64_t seed = 0;
   std::size_t concurrency = 10, keys = 10;
   double rate = 500;  // operations per second in all

@@ -93,6 +93,17 @@ class LogBuilder {
     change.version = std::max(change.version, shown.version);
   }
 
+  // Why this branch of an indeterminate transaction cannot have made that revision; empty if it can.
+  [[nodiscard]] std::string why_refused(OperationIndex o, bool is_else, Revision made) const {
+    const OperationIndex compaction = log_.compacted_by[o];
+    for (const RequestStep& step : all_.branch(all_.requests[o], is_else)) {
+      if (step.revision >= made) return fmt::format("it reads revision {}, which did not exist yet", step.revision);
+      if (step.revision > 0 && compaction != none && step.revision < all_.requests[compaction].compact_at)
+        return fmt::format("it reads revision {}, which had been compacted {}", step.revision, log_.place(compaction));
+    }
+    return {};
+  }
+
   // For a value that no acknowledged write has put into the log. False if it must not be there.
   bool place_writer(const KeyValue& shown, OperationIndex o) {
     const Write& write = all_.writes[shown.write];
@@ -111,6 +122,12 @@ class LogBuilder {
                                ? "the transaction that writes it was refused because it reads a compacted revision"
                                : "the request that writes it was refused",
                            log_.place(writer));
+      });
+      return false;
+    }
+    if (const std::string why = why_refused(writer, write.is_in_else, shown.mod); !why.empty()) {
+      report(Rule::refused_write_applied, shown, o, writer, [&] {
+        return fmt::format("but the transaction that writes it {} had to be refused: {}", log_.place(writer), why);
       });
       return false;
     }

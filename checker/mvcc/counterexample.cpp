@@ -40,13 +40,27 @@ std::vector<OperationIndex> around(const Log& log, const Violation& violation, s
   return near;
 }
 
+// Only a partial history may have responses of a watch that it does not create.
+bool creates_its_watches(const Log& log) {
+  const auto is_created = [&](const WatchResponse& response) {
+    return log.includes[log.all.watches[response.watch].creator];
+  };
+  return std::ranges::all_of(log.operations, [&](OperationIndex o) {
+    return std::ranges::all_of(log.all.responses_of(log.all.requests[o]), is_created);
+  });
+}
+
 Value with_field(const Value& object, std::string_view field, Value value) {
   std::vector<Value::Entry> entries(object.as_map().begin(), object.as_map().end());
   entries.emplace_back(field, std::move(value));
   return Value::map(std::move(entries));
 }
 
-bool shows_rule(const std::vector<Event>& events, Rule rule) {
+std::int64_t watch_name(const Operations& all, const Violation& violation) {
+  return violation.watch == none ? 0 : all.watches[violation.watch].name;
+}
+
+bool shows_rule(const std::vector<Event>& events, Rule rule, std::int64_t watch) {
   const History history = txn::history_of(events);
   const auto all = Operations::of(history);
   if (!all) return false;
@@ -54,7 +68,7 @@ bool shows_rule(const std::vector<Event>& events, Rule rule) {
   for (OperationIndex o = 0; o < operations.size(); ++o) operations[o] = o;
   Log log(all.value(), all.value().scope, operations);
   analyse(log, [] { return false; });
-  return log.violations.contains(rule);
+  return log.violations.contains(rule) && watch_name(all.value(), log.violations.at(rule)) == watch;
 }
 
 // A request or a response of a watch operation: the index of its event, and its place in the list.
@@ -83,7 +97,7 @@ Counterexample shrink(const Log& log, const Violation& violation, const std::fun
   Counterexample example{violation, whole, {log.operations.begin(), log.operations.end()}};
   const auto shows_it = [&](Scope scope, const std::vector<OperationIndex>& operations) {
     Log part(log.all, scope, operations);
-    if (!analyse(part, stop)) return false;
+    if (!(scope.is_partial || creates_its_watches(part)) || !analyse(part, stop)) return false;
     const auto found = part.violations.find(violation.rule);
     if (found == part.violations.end() || found->second.culprit != violation.culprit ||
         found->second.revision != violation.revision)
@@ -139,7 +153,10 @@ std::vector<Event> excerpt_of(const Operations& all, const Counterexample& examp
     for (std::size_t i = 0; event.f == "watch" && list.is_list() && i < list.as_list().size(); ++i)
       messages.emplace_back(events.size() - 1, i);
   }
-  reduce(messages, [&](const auto& rest) { return shows_rule(with_only(events, rest), example.violation.rule); }, stop);
+  const auto shows_it = [&](const std::vector<Message>& rest) {
+    return shows_rule(with_only(events, rest), example.violation.rule, watch_name(all, example.violation));
+  };
+  reduce(messages, shows_it, stop);
   return with_only(std::move(events), messages);
 }
 

@@ -48,7 +48,7 @@ struct Span {
   Revision first = 0, last = 0;
 };
 
-// What is known of a key at a revision.
+// The known state of a key at a revision.
 struct KeyState {
   const Change* put = nullptr;  // null: absent
   const Change* last = nullptr;
@@ -66,6 +66,8 @@ struct Log {
   std::vector<bool> includes;                        // by operation
 
   std::vector<Revision> floors;  // by operation: the highest revision that a reply had shown when it was invoked
+  std::vector<OperationIndex>
+      compacted_by;  // by operation: the highest compaction that was acknowledged by then, or none
   Revision newest = first_revision;
   OperationIndex newest_source = none;
   std::multimap<Revision, EventIndex> compactions;  // that were requested, with the event of the request

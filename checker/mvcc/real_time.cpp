@@ -18,7 +18,9 @@ struct Mark {
 
 class RealTimeCheck {
  public:
-  explicit RealTimeCheck(Log& log) : log_(log), all_(log.all), before_(log.all.requests.size()) {}
+  explicit RealTimeCheck(Log& log) : log_(log), all_(log.all), newest_sources_(log.all.requests.size()) {
+    log_.compacted_by.assign(all_.requests.size(), none);
+  }
 
   void run() {
     for (EventIndex event = 0; event < log_.history.size(); ++event) {
@@ -26,7 +28,8 @@ class RealTimeCheck {
       if (o == none || !log_.includes[o]) continue;
       if (log_.history.type(event) == EventType::invoke) {
         log_.floors[o] = newest_.revision;
-        before_[o] = {newest_.source, compacted_};
+        newest_sources_[o] = newest_.source;
+        log_.compacted_by[o] = compacted_.source;
       } else {
         all_.requests[o].is_ok() ? check_reply(o) : check_refusal(o);
       }
@@ -36,16 +39,10 @@ class RealTimeCheck {
   }
 
  private:
-  // At the invocation.
-  struct Before {
-    OperationIndex newest_source = none;
-    Mark compacted;
-  };
-
   void check_reply(OperationIndex o) {
     const Request& request = all_.requests[o];
     const Revision floor = log_.floors[o];
-    const OperationIndex source = before_[o].newest_source;
+    const OperationIndex source = newest_sources_[o];
     const auto earlier = [&] {
       return source == none
                  ? std::string("an empty store is at revision 1")
@@ -75,7 +72,8 @@ class RealTimeCheck {
   void check_bounds(OperationIndex o, Revision asked, Revision needed) {
     const Request& request = all_.requests[o];
     const Revision current = request.header - (request.made_revision ? 1 : 0);
-    const Mark& compacted = before_[o].compacted;
+    const OperationIndex compaction = log_.compacted_by[o];
+    const Mark compacted{compaction == none ? 0 : all_.requests[compaction].compact_at, compaction};
     if (request.header > 0 && asked > current) {
       log_.report({Rule::revision_out_of_bounds, o, none, asked, none, none, "served"}, [&] {
         return fmt::format("A request for revision {} {} succeeded on a store at revision {}.", asked, log_.place(o),
@@ -104,7 +102,7 @@ class RealTimeCheck {
     }
     if (request.refusal == Request::Refusal::compacted) return check_compacted(o, lowest);
     if (highest > (request.is_serializable ? 0 : log_.floors[o])) return;
-    log_.report({Rule::wrong_refusal, o, before_[o].newest_source, highest, none, none, "refused as future"}, [&] {
+    log_.report({Rule::wrong_refusal, o, newest_sources_[o], highest, none, none, "refused as future"}, [&] {
       return fmt::format(
           "A request {} was refused as asking for a future revision, although revision {} existed before it began.",
           log_.place(o), std::max(highest, first_revision));
@@ -125,7 +123,7 @@ class RealTimeCheck {
 
   Log& log_;
   const Operations& all_;
-  std::vector<Before> before_;  // by operation
+  std::vector<OperationIndex> newest_sources_;  // by operation, at its invocation
   Mark newest_{first_revision}, compacted_;
 };
 

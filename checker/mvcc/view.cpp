@@ -91,7 +91,7 @@ RevisionView view_of(const Log& log, const Violation& violation) {
     view.observer = log.watch_text(violation.watch, violation.culprit) + " received";
     add_arrivals(observed, log, violation);
   } else {
-    view.observer = "The reply " + log.place(violation.culprit) + " says";
+    view.observer = "The reply " + log.place(violation.culprit) + " shows";
     observed[violation.revision].push_back(violation.observed);
     if (violation.other != none && log.all.requests[violation.other].made_revision)
       observed[log.all.requests[violation.other].header];

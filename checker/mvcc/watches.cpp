@@ -77,12 +77,18 @@ class WatchCheck {
     return owed;
   }
 
-  [[nodiscard]] bool is_compacted_delete(const Change& change) const {
-    return change.is_delete() && log_.compactions.contains(change.revision);
+  [[nodiscard]] bool is_compacted_delete(const Change& change, OperationIndex poll) const {
+    return change.is_delete() && was_compacted_at(change.revision, poll);
+  }
+  // Whether a compaction at exactly this revision was requested before the poll ended.
+  [[nodiscard]] bool was_compacted_at(Revision revision, OperationIndex poll) const {
+    const auto [first, last] = log_.compactions.equal_range(revision);
+    return std::any_of(first, last, [&](const auto& one) { return one.second < log_.history.completed(poll); });
   }
   // Whether all that is missing up to `until` is this delete, at a revision that was compacted.
-  [[nodiscard]] bool misses_only_compacted_delete(WatchId id, const Change& missed, Revision until) const {
-    return is_compacted_delete(missed) && first_match(all_.watches[id], missed.revision + 1, until) == nullptr;
+  [[nodiscard]] bool misses_only_compacted_delete(WatchId id, const Change& missed, Revision until,
+                                                  OperationIndex poll) const {
+    return is_compacted_delete(missed, poll) && first_match(all_.watches[id], missed.revision + 1, until) == nullptr;
   }
 
   void receive(const WatchResponse& response, OperationIndex poll) {
@@ -120,19 +126,19 @@ class WatchCheck {
     if (!is_wanted(id, batch, poll)) return;
     if (revision <= cursor.bookmark.revision) {
       if (cursor.bookmark.owed == nullptr) cursor.bookmark.owed = first_match(all_.watches[id], revision, revision);
-      report_early_bookmark(id);
+      report_early_bookmark(id, true);
     }
     if (const Change* missed = first_owed(id, revision - 1)) {
-      const bool is_delete = misses_only_compacted_delete(id, *missed, revision - 1);
+      const bool is_delete = misses_only_compacted_delete(id, *missed, revision - 1, poll);
       return report_missing(is_delete ? Rule::watch_missed_compacted_delete : Rule::watch_missed_event, id, poll,
-                            *missed, fmt::format("went on to revision {}", revision));
+                            *missed, fmt::format("advanced to revision {}", revision));
     }
     for (const Change& change : log_.changes_between(revision, revision)) {
       if (!matches(all_.watches[id], change.key, change.is_delete()) || std::ranges::binary_search(keys_, change.key))
         continue;
       return report_missing(
-          is_compacted_delete(change) ? Rule::watch_missed_compacted_delete : Rule::watch_split_revision, id, poll,
-          change, "received a part of a revision");
+          is_compacted_delete(change, poll) ? Rule::watch_missed_compacted_delete : Rule::watch_split_revision, id,
+          poll, change, "received a part of a revision");
     }
     witness(id, cursor.owed == 0 ? revision : std::min(cursor.owed, revision), revision);
     if (cursor.owed <= revision) cursor.owed = revision + 1;
@@ -215,14 +221,15 @@ class WatchCheck {
     return is_overtaken ? "; progress had been requested on its stream before the watch was created" : "";
   }
 
-  // Not at once: if the watch goes on past the owed event, the bookmark was right and the event is lost.
-  void report_early_bookmark(WatchId id) {
+  // Not at once: if the watch advances past the owed event, the bookmark was right and the event is lost.
+  void report_early_bookmark(WatchId id, bool has_late_event = false) {
     const Bookmark bookmark = std::exchange(cursors_[id].bookmark, {});
     if (bookmark.owed == nullptr) return;
-    const Rule rule = bookmark.is_overtaken ? Rule::progress_overtaken
-                      : misses_only_compacted_delete(id, *bookmark.owed, bookmark.revision)
-                          ? Rule::watch_missed_compacted_delete
-                          : Rule::progress_before_events;
+    const Rule rule =
+        bookmark.is_overtaken ? Rule::progress_overtaken
+        : !has_late_event && misses_only_compacted_delete(id, *bookmark.owed, bookmark.revision, bookmark.poll)
+            ? Rule::watch_missed_compacted_delete
+            : Rule::progress_before_events;
     report_missing(rule, id, bookmark.poll, *bookmark.owed,
                    fmt::format("was notified of progress at revision {}", bookmark.revision),
                    overtaking_text(bookmark.is_overtaken));
@@ -230,10 +237,7 @@ class WatchCheck {
   }
 
   void receive_compacted(const WatchResponse& response, OperationIndex poll) {
-    const auto [first, last] = log_.compactions.equal_range(response.revision);
-    const EventIndex received = log_.history.completed(poll);
-    if (log_.scope.others_compact || std::any_of(first, last, [&](const auto& one) { return one.second < received; }))
-      return;
+    if (log_.scope.others_compact || was_compacted_at(response.revision, poll)) return;
     log_.report({Rule::wrong_refusal, poll, none, response.revision, none, response.watch}, [&] {
       return fmt::format("{} was cancelled for a compaction at revision {} {}, which had not been requested.",
                          log_.watch_text(response.watch, poll), response.revision, log_.place(poll));
@@ -244,7 +248,7 @@ class WatchCheck {
     const WatchId id = response.watch;
     const Change* missed = first_owed(id, response.revision);
     if (missed == nullptr) return;
-    const bool is_delete = misses_only_compacted_delete(id, *missed, response.revision);
+    const bool is_delete = misses_only_compacted_delete(id, *missed, response.revision, poll);
     report_missing(is_delete ? Rule::watch_missed_compacted_delete : Rule::watch_stalled, id, poll, *missed,
                    "was still open at the end of the run");
   }

@@ -133,7 +133,7 @@ class ReportConverter {
     }
   }
 
-  // Of equal times invocations come first, so that the operations overlap.
+  // At equal times invocations come first, so that the operations overlap.
   Result<History> finish() && {
     std::ranges::stable_sort(events_, {},
                              [](const Event& event) { return std::pair(event.time, event.type != EventType::invoke); });

@@ -15,7 +15,7 @@ namespace {
 constexpr std::int64_t largest_number = std::int64_t{1} << 62;     // so that sums of revisions cannot overflow
 constexpr KeyId only_this_key = none, to_the_last_key = none - 1;  // ends of ranges, until the keys are sorted
 
-// What is wrong with the event that is being read. Caught in Operations::of().
+// An error in the event that is being read. Caught in Operations::of().
 struct Misformed {
   std::string problem;
   std::string remedy = "docs/mvcc.md describes the operations of this model";

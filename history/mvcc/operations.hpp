@@ -124,7 +124,7 @@ struct NotedCompaction {
   Revision revision = 0;
 };
 
-// What the history's `begin` operation says of other clients.
+// The premises about other clients, from the history's `begin` operation.
 struct Scope {
   bool others_write = false;  // to other keys, so revisions may be missing
   bool others_compact = false;

@@ -82,6 +82,7 @@ constexpr std::array<Question, 1> sequence_questions{{{"play", sequences}}};
 constexpr std::array<Question, 2> pressure_questions{{{"target", target_words}, {"size", sizes}}};
 constexpr std::array<Choice, 2> any_node{{{"primaries", 1}, {"one", 2}}};
 constexpr std::array<Question, 2> maintenance_questions{{{"target", any_node}, {"interrupt", usually}}};
+constexpr std::array<Question, 1> transfer_questions{{{"interrupt", usually}}};
 
 // --- answers ---------------------------------------------------------------------------------------------------------
 
@@ -234,16 +235,22 @@ Fault draw_slow_sync(const Drawing& drawing, Rng& rng) {
 }
 
 // Kills are spread evenly over the request and a little past its end, where it commits.
-Fault draw_maintenance(std::string_view name, const Drawing& drawing, Rng& rng) {
-  Answers answer(maintenance_questions, drawing, rng);
-  Entries entries{{"name", name}, {"target", answer.target()}};
+Fault draw_action(std::string_view name, std::string_view target, Answers& answer, Rng& rng) {
+  Entries entries{{"name", name}, {"target", target}};
   if (answer.yes("interrupt")) entries.emplace_back("interrupt", static_cast<double>(rng.between(0, 110)) / 100);
   return fault_with("action", std::move(entries));
 }
-Fault draw_compact(const Drawing& drawing, Rng& rng) { return draw_maintenance("compact", drawing, rng); }
-Fault draw_defragment(const Drawing& drawing, Rng& rng) { return draw_maintenance("defragment", drawing, rng); }
-Fault draw_transfer(const Drawing&, Rng&) {
-  return fault_with("action", {{"name", "transfer"}, {"target", "primaries"}});
+Fault draw_compact(const Drawing& drawing, Rng& rng) {
+  Answers answer(maintenance_questions, drawing, rng);
+  return draw_action("compact", answer.target(), answer, rng);
+}
+Fault draw_defragment(const Drawing& drawing, Rng& rng) {
+  Answers answer(maintenance_questions, drawing, rng);
+  return draw_action("defragment", answer.target(), answer, rng);
+}
+Fault draw_transfer(const Drawing& drawing, Rng& rng) {
+  Answers answer(transfer_questions, drawing, rng);
+  return draw_action("transfer", "primaries", answer, rng);
 }
 
 Fault draw_crash(const Drawing& drawing, Rng& rng) {
@@ -356,7 +363,8 @@ constexpr Package all_packages[] = {
      draw_compact, false},
     {"defragment", "action", "defragments a node's database, and often kills the node meanwhile", maintenance_questions,
      draw_defragment, false},
-    {"transfer", "action", "makes the leader hand over to another member", {}, draw_transfer, false},
+    {"transfer", "action", "makes the leader hand over to another member, and often kills it meanwhile",
+     transfer_questions, draw_transfer, false},
 };
 
 }  // namespace

@@ -1,5 +1,8 @@
-// The evidence of an `mvcc` anomaly: the revision log beside what the client observed, and the operations that prove it.
+// The evidence of an `mvcc` anomaly: the revision log beside what the client observed, and the operations that prove
+// it.
 #include <fmt/format.h>
+
+#include <faultline/explain.hpp>
 
 #include "facts.hpp"
 #include "html_parts.hpp"
@@ -10,7 +13,7 @@ namespace faultline::reports {
 namespace {
 
 void write_revision_log(HtmlWriter& html, const RevisionView& view) {
-  html.open("div", {{"class", "table"}}).open("table", {{"class", "candidates revisions"}}).open("thead").open("tr");
+  html.open("div", {{"class", "table"}}).open("table", {{"class", "revisions"}}).open("thead").open("tr");
   html.element("th", {{"scope", "col"}}, "revision").element("th", {{"scope", "col"}}, "The log has");
   html.element("th", {{"scope", "col"}}, outside(view.observer)).close("tr").close("thead").open("tbody");
   std::int64_t previous = 0;
@@ -22,7 +25,7 @@ void write_revision_log(HtmlWriter& html, const RevisionView& view) {
       html.close("tr");
     }
     previous = row.revision;
-    html.open("tr", {{"class", row.is_wrong ? "stuck" : ""}}).element("td", {}, fmt::format("{}", row.revision));
+    html.open("tr", {{"class", row.is_wrong ? "wrong" : ""}}).element("td", {}, fmt::format("{}", row.revision));
     html.value_element("td", {{"class", "mono"}}, outside(row.logged)).open("td", {{"class", "mono"}});
     if (row.is_wrong) html.element("span", {{"class", "disc x"}}, "✗").text(" ");
     html.value(outside(row.observed)).close("td").close("tr");
@@ -46,10 +49,12 @@ void write_revisions(HtmlWriter& html, const History& history, const Anomaly& an
     const std::string narrow = id + "-narrow";
     html.open("figure", {{"class", "picture"}, {"tabindex", "0"}});
     draw_timeline(html, history, anomaly, {.width = 368, .id = narrow, .class_name = "fitted"});
-    html.close("figure").open("ul");
-    for (const OperationIndex o : anomaly.core) {
-      html.open("li", {{"data-op", fmt::format("{}", o)}}).text(process_text(history, o) + " ");
-      html.value_element("code", {}, operation_text(history, o)).close("li");
+    html.close("figure").open("ul", {{"class", "core"}});
+    // Without the watches that do not matter. Its first operation is `begin`.
+    const History minimal = minimal_history(history, anomaly);
+    for (OperationIndex o = 1; o < minimal.operation_count(); ++o) {
+      html.open("li").text(process_text(minimal, o) + " ");
+      html.value_element("code", {}, operation_text(minimal, o)).close("li");
     }
     html.close("ul");
   }

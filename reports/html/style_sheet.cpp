@@ -54,6 +54,9 @@ td,tbody th{overflow-wrap:anywhere}
 .candidates th+th,.candidates .what td+td{width:23%}
 .candidates .why{color:var(--soft);font-size:13px;border-bottom:1px solid var(--line);padding-top:0}
 .candidates tr.what td{border-bottom:0;padding-bottom:1px}
+.revisions td:first-child{width:5em;padding-left:8px}
+.revisions tr.wrong td{background:var(--bad-fill)}
+.core{margin:8px 0 0;padding-left:18px}
 .candidates tr.stuck td{background:var(--bad-fill)}
 .candidates tr.stuck td:first-child{box-shadow:inset 3px 0 var(--bad);padding-left:8px}
 .candidates tr.stuck .op-text{color:var(--bad);font-weight:650}

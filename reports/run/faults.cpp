@@ -111,9 +111,10 @@ void measure(FaultBand& band, const Value& fault) {
   const Value &parameters = fault.get("parameters"), &pages = fault.get("done").get("rolled_back_pages");
   if (pages.is_integer() && pages.as_integer() > 0)
     band.amount = counted(static_cast<std::uint64_t>(pages.as_integer()), "page") + " lost";
-  if (band.kind == "action" && parameters.get("name").is_string())
-    band.amount =
-        outside(parameters.get("name").as_text(), 40) + (parameters.get("interrupt").is_null() ? "" : ", and killed");
+  if (band.kind == "action" && parameters.get("name").is_string()) {
+    band.action = outside(parameters.get("name").as_text(), 40);
+    if (!parameters.get("interrupt").is_null()) band.amount = "killed";
+  }
   if (band.kind != "clock") return;
   if (const Value& by = parameters.get("by"); by.is_string()) {
     const bool is_back = by.as_text().starts_with('-');
@@ -357,7 +358,8 @@ std::string fault_phase(const History& history, const std::vector<FaultBand>& ba
     } else if (band.kind == "mark" || (band.cuts_power && !band.is_idle)) {
       best = (since(band.from) ? to_text(*since(band.from)) + " after " : "after ") + band.in_words();
     } else {
-      best = (distance ? to_text(*distance) + " after " : "after ") + ending_word(band.kind) +
+      best = (distance ? to_text(*distance) + " after " : "after ") +
+             ending_word(band.action.empty() ? band.kind : band.action) +
              (band.target.empty() ? "" : " of " + band.target);
     }
   }
@@ -396,7 +398,9 @@ std::string FaultBand::in_words() const {
   if (is_idle) return "a crash point was set on " + who + ", and never reached";
   if (cuts_power) return who + " lost power";
   if (kind == "crash_point") return who + " crashed";
-  if (kind == "action") return who + " was asked to " + amount;
+  if (kind == "action")
+    return who + " was asked to " + (action == "transfer" ? "transfer leadership" : action) +
+           (amount.empty() ? "" : ", and killed");
   if (kind == "clock") return "the clock of " + who + " was changed" + (amount.empty() ? "" : " (" + amount + ")");
   constexpr std::pair<std::string_view, const char*> done_to[] = {
       {"partition", "cut off"}, {"kill", "killed"}, {"pause", "paused"},        {"restart", "restarted"},

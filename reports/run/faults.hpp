@@ -23,10 +23,13 @@ struct FaultBand {
   EventIndex to = none;    // none: still on at the end
   EventIndex applied = 0;  // by then it had taken effect
   bool hits_leader = false, cuts_power = false;
-  bool is_idle = false;  // a crash point that no call has reached
-  std::string amount;    // "2 pages lost", "+60 s"
+  bool is_idle = false;     // a crash point that no call has reached
+  std::string amount;       // "2 pages lost", "+60 s"
+  std::string action = {};  // "compact"
 
-  [[nodiscard]] std::string name() const { return cuts_power && !is_idle ? "power loss" : kind; }
+  [[nodiscard]] std::string name() const {
+    return cuts_power && !is_idle ? "power loss" : action.empty() ? kind : action;
+  }
   [[nodiscard]] std::string label() const;     // "power loss n1, 2 pages lost"
   [[nodiscard]] std::string in_words() const;  // "the leader n1 lost power"
   [[nodiscard]] bool may_lose_data() const {

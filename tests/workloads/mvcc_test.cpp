@@ -9,23 +9,23 @@
 namespace faultline {
 namespace {
 
-MvccSettings drawn_settings(const MvccChoices& choices) { return draw_mvcc_settings(choices).value(); }
+MvccSettings sampled_settings(const MvccChoices& choices) { return sample_mvcc_settings(choices).value(); }
 
 TEST(MvccSettings, SeedsDrawEachOneDifferentlyAndAPinChangesNoOther) {
   std::map<std::string, std::set<std::string>> values;
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
-    std::vector<std::string> pins = pins_of(drawn_settings({.seed = seed}));
+    std::vector<std::string> pins = pins_of(sampled_settings({.seed = seed}));
     for (const std::string& pin : pins) values[pin.substr(0, pin.find('='))].insert(pin);
-    EXPECT_EQ(pins_of(drawn_settings({.seed = seed + 1, .pinned = pins})), pins);
+    EXPECT_EQ(pins_of(sampled_settings({.seed = seed + 1, .pinned = pins})), pins);
     *std::ranges::find_if(pins, [](const std::string& pin) { return pin.starts_with("watches="); }) = "watches=7";
-    EXPECT_EQ(pins_of(drawn_settings({.seed = seed, .pinned = {"watches=2", "watches=7"}})), pins);
+    EXPECT_EQ(pins_of(sampled_settings({.seed = seed, .pinned = {"watches=2", "watches=7"}})), pins);
   }
   for (const auto& [name, seen] : values) EXPECT_TRUE(seen.size() > 1 || name == "compact-at-deletes") << name;
 }
 
 TEST(MvccSettings, ASharedClusterIsNeverCompactedDefragmentedOrSentAnOldRangeInAWrite) {
   for (std::uint64_t seed = 0; seed < 500; ++seed) {
-    const MvccSettings settings = drawn_settings({.seed = seed, .is_shared = true});
+    const MvccSettings settings = sampled_settings({.seed = seed, .is_shared = true});
     EXPECT_FALSE(settings.compaction > 0s || settings.defragmentation > 0s || settings.old_ranges_in_writes) << seed;
     EXPECT_TRUE(settings.others_write && settings.others_compact);
   }
@@ -38,7 +38,7 @@ RunResult run_mvcc(const std::vector<std::string>& pins, Generator faults, Insta
     const bool is_refused = event.time < serves_from && (event.f == "put" || event.f == "transaction");
     return Reply{.type = is_refused ? EventType::fail : EventType::ok, .value = Value::map({{"revision", 5}})};
   });
-  const Workload workload = make_workload("mvcc", {.rate = 200, .mvcc = drawn_settings({.pinned = pins})}).value();
+  const Workload workload = make_workload("mvcc", {.rate = 200, .mvcc = sampled_settings({.pinned = pins})}).value();
   return run({.main = with_nemesis_in_view(workload.clients, std::move(faults), true), .final = workload.final_reads},
              world, {.concurrency = 12, .time_limit = 4s});
 }

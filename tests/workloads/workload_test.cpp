@@ -45,7 +45,8 @@ TEST(Workload, EveryNameIsMadeAndNamesItsModel) {
                                                                   {"wr", "txn"},
                                                                   {"long-fork", "txn"},
                                                                   {"write-skew", "txn"},
-                                                                  {"bank", "bank-total"}}));
+                                                                  {"bank", "bank-total"},
+                                                                  {"mvcc", "mvcc"}}));
 }
 
 template <class Model>

@@ -1,4 +1,4 @@
-// What one run of the workload `mvcc` does, and how its servers are configured. Each seed draws its own settings, because a
+// The traffic and server settings of one run of the workload `mvcc`. Each seed samples its own settings, because a
 // feature that is always on hides the bugs that need it off. docs/mvcc.md lists them. Plain data.
 #pragma once
 
@@ -35,7 +35,7 @@ struct MvccSettings {
   Duration progress_interval{};
   Duration election_timeout = std::chrono::seconds(1), fault_interval = std::chrono::seconds(1);
 
-  // Not drawn: the cluster has other clients.
+  // Not sampled: the cluster has other clients.
   bool others_write = false, others_compact = false;
 };
 
@@ -43,12 +43,12 @@ struct MvccChoices {
   std::uint64_t seed = 0;
   std::vector<std::string> pinned = {};   // "compaction=200ms"; the last one of a name wins
   std::vector<std::string> avoided = {};  // of avoidable_findings()
-  bool is_shared = false;                 // the cluster is not ours: nothing that could harm it is drawn or accepted
+  bool is_shared = false;   // the cluster holds other data: nothing that could harm it is sampled or accepted
   bool sets_server = true;  // false: batch limit, catch-up entries and progress interval stay at the defaults
 };
 
 // Bad input: an unknown name, a malformed value, or a pinned value that the cluster or an avoided finding rules out.
-Result<MvccSettings> draw_mvcc_settings(const MvccChoices& choices);
+Result<MvccSettings> sample_mvcc_settings(const MvccChoices& choices);
 // Every setting, as it is pinned.
 std::vector<std::string> pins_of(const MvccSettings& settings);
 
@@ -59,8 +59,8 @@ struct AvoidableFinding {
 };
 std::span<const AvoidableFinding> avoidable_findings();
 
-// Like by_role(), but the clients also see the nemesis's events. `waits_for_recovery`: after a fault has ended, the next one
-// waits until a write has succeeded, for 3 s at most.
+// Like by_role(), but the clients also see the nemesis's events. `waits_for_recovery`: after a fault has ended, the
+// next one waits until a write has succeeded, for 3 s at most.
 Generator with_nemesis_in_view(Generator clients, Generator nemesis, bool waits_for_recovery);
 
 }  // namespace faultline

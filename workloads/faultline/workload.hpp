@@ -54,7 +54,7 @@ struct WorkloadOptions {
   Duration ttl = std::chrono::seconds(10);  // lock, fenced-lock, lease: of a lease that is not kept alive; 1s to 1h
   bool final_reads = true;
   std::size_t nodes = 3;                  // mvcc: each gets a client that watches all keys
-  std::optional<MvccSettings> mvcc = {};  // default: drawn from the seed
+  std::optional<MvccSettings> mvcc = {};  // default: random per seed
 };
 
 // What the keys of a workload stand for: a client performs `read` differently on each.

@@ -1,4 +1,4 @@
-// Who does what, and when.
+// Assigns requests, watches and maintenance to workers, and paces them.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
@@ -23,12 +23,12 @@ struct MvccClients final : Generator::Node {
     bool is_outstanding = false;
   };
 
-  MvccClients(Rng r, const WorkloadOptions& options, const MvccSettings& drawn)
-      : settings(std::make_shared<const MvccSettings>(drawn)),
+  MvccClients(Rng r, const WorkloadOptions& options, const MvccSettings& sampled)
+      : settings(std::make_shared<const MvccSettings>(sampled)),
         rng(std::move(r)),
         nodes(options.nodes),
         interval(std::llround(1e9 / options.rate)),
-        view(options.keys, drawn.fresh_keys) {}
+        view(options.keys, sampled.fresh_keys) {}
 
   Step op(const Context& context) const override {
     WorkerSet ready = context.ready();
@@ -60,7 +60,7 @@ struct MvccClients final : Generator::Node {
     if (is_silent(context.now, soonest) || !is_due(next_request)) return Step::pending(soonest);
     return take(context, ready, [&](MvccClients& next) {
       next.next_request = std::max(next_request, context.now - interval) + some_time(interval, next.rng);
-      return draw_request(*settings, next.view, context.now, next.rng);
+      return sample_request(*settings, next.view, context.now, next.rng);
     });
   }
 
@@ -118,8 +118,8 @@ struct MvccClients final : Generator::Node {
 
   // A request to a member that is cut off must not silence the others for long.
   bool is_silent(Instant now, Instant& soonest) const {
-    const bool is_under_way = is_in_action || compaction.is_outstanding || defragmentation.is_outstanding;
-    if (!settings->lull || !is_under_way || now >= lull_ends) return false;
+    const bool is_in_flight = is_in_action || compaction.is_outstanding || defragmentation.is_outstanding;
+    if (!settings->lull || !is_in_flight || now >= lull_ends) return false;
     soonest = std::min(soonest, lull_ends);
     return true;
   }

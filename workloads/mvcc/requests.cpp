@@ -13,31 +13,31 @@ constexpr std::size_t most_remembered_keys = 32, most_leases = 3;
 
 Value step_of(const Invocation& request) { return Value::map({{request.f, request.value}}); }
 
-class RequestDraw {
+class RequestSampler {
  public:
-  RequestDraw(const MvccSettings& settings, StoreView& view, Instant now, Rng& rng)
+  RequestSampler(const MvccSettings& settings, StoreView& view, Instant now, Rng& rng)
       : settings_(settings), view_(view), now_(now), rng_(rng) {}
 
   Invocation random() {
     struct Kind {
       bool is_on;
       std::uint64_t weight;
-      Invocation (RequestDraw::*draw)();
+      Invocation (RequestSampler::*sample)();
     };
-    const Kind kinds[] = {{true, 6, &RequestDraw::any_put},
-                          {true, 4, &RequestDraw::any_range},
-                          {settings_.deletes, 4, &RequestDraw::any_delete},
-                          {settings_.range_deletes, 1, &RequestDraw::range_delete},
-                          {settings_.transactions, 2, &RequestDraw::several_writes},
-                          {settings_.compares, 2, &RequestDraw::guarded_write},
-                          {settings_.old_ranges, 2, &RequestDraw::old_range},
-                          {settings_.old_ranges_in_writes, 1, &RequestDraw::write_with_old_range},
-                          {settings_.leases, 2, &RequestDraw::lease_request}};
+    const Kind kinds[] = {{true, 6, &RequestSampler::any_put},
+                          {true, 4, &RequestSampler::any_range},
+                          {settings_.deletes, 4, &RequestSampler::any_delete},
+                          {settings_.range_deletes, 1, &RequestSampler::range_delete},
+                          {settings_.transactions, 2, &RequestSampler::several_writes},
+                          {settings_.compares, 2, &RequestSampler::guarded_write},
+                          {settings_.old_ranges, 2, &RequestSampler::old_range},
+                          {settings_.old_ranges_in_writes, 1, &RequestSampler::write_with_old_range},
+                          {settings_.leases, 2, &RequestSampler::lease_request}};
     std::uint64_t total = 0;
     for (const Kind& kind : kinds) total += kind.is_on ? kind.weight : 0;
     std::uint64_t at = rng_.below(total);
     for (const Kind& kind : kinds) {
-      if (kind.is_on && at < kind.weight) return (this->*kind.draw)();
+      if (kind.is_on && at < kind.weight) return (this->*kind.sample)();
       at -= kind.is_on ? kind.weight : 0;
     }
     FL_ASSERT(false && "the weights add up");
@@ -178,9 +178,9 @@ void StoreView::observe(const Event& event, Instant now) {
   while (mod.size() > most_remembered_keys) mod.erase(mod.begin());
 }
 
-Invocation draw_request(const MvccSettings& settings, StoreView& view, Instant now, Rng& rng) {
-  RequestDraw draw(settings, view, now, rng);
-  Invocation request = settings.kubernetes ? draw.kubernetes() : draw.random();
+Invocation sample_request(const MvccSettings& settings, StoreView& view, Instant now, Rng& rng) {
+  RequestSampler sample(settings, view, now, rng);
+  Invocation request = settings.kubernetes ? sample.kubernetes() : sample.random();
   // The write changes the key, or its reply shows it anew.
   for (const Value& condition : items_of(request.value, "if")) view.mod.erase(condition.get("key"));
   return request;

@@ -17,7 +17,7 @@ using S = MvccSettings;
 struct Setting {
   std::string_view name;
   std::variant<bool S::*, std::uint64_t S::*, Duration S::*> member;
-  std::string_view drawn;             // one of these words, each as likely as the others
+  std::string_view sampled;           // one of these words, each as likely as the others
   std::uint64_t least = 0, most = 0;  // of a number; of a duration in milliseconds, where 0 allows "off"
 };
 
@@ -161,13 +161,13 @@ Result<std::vector<Constraint>> constraints_of(const MvccChoices& choices) {
 
 std::span<const AvoidableFinding> avoidable_findings() { return avoidable; }
 
-Result<MvccSettings> draw_mvcc_settings(const MvccChoices& choices) {
+Result<MvccSettings> sample_mvcc_settings(const MvccChoices& choices) {
   MvccSettings settings{.others_write = choices.is_shared, .others_compact = choices.is_shared};
   const Rng rng = Rng(choices.seed).fork("mvcc settings");
   for (const Setting& row : all_settings) {
-    const std::vector<std::string_view> words = words_in(row.drawn);
-    const auto drawn = apply_pin(settings, fmt::format("{}={}", row.name, rng.fork(row.name).pick(words)));
-    FL_ASSERT(drawn.ok());
+    const std::vector<std::string_view> words = words_in(row.sampled);
+    const auto sampled = apply_pin(settings, fmt::format("{}={}", row.name, rng.fork(row.name).pick(words)));
+    FL_ASSERT(sampled.ok());
   }
   if (choices.is_shared) {  // light on its memory, unless the user pins more
     settings.value_bytes = 8;

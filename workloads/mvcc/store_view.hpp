@@ -1,4 +1,4 @@
-// What the clients of the workload `mvcc` have learned of the store from replies, and the keys that they use. Private to
+// The state of the store as clients of the workload `mvcc` know it from replies, and the keys that they use. Private to
 // workloads/mvcc. It only steers requests: the checker does not rely on it.
 #pragma once
 
@@ -48,6 +48,6 @@ struct StoreView {
 };
 
 // The next request of a client that reads and writes.
-Invocation draw_request(const MvccSettings& settings, StoreView& view, Instant now, Rng& rng);
+Invocation sample_request(const MvccSettings& settings, StoreView& view, Instant now, Rng& rng);
 
 }  // namespace faultline::mvcc_workload

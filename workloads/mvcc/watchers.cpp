@@ -15,7 +15,7 @@ Value create_request(std::int64_t& names, Fields fields) {
 
 Value progress_request() { return Value::map({{"progress", true}}); }
 
-std::int64_t draw_start(const MvccSettings& settings, const StoreView& view, Rng& rng) {
+std::int64_t sample_start(const MvccSettings& settings, const StoreView& view, Rng& rng) {
   std::vector<std::int64_t> starts{0, view.newest};
   if (settings.start_recent) starts.insert(starts.end(), 2, view.recent(rng));
   if (settings.start_compacted && view.compacted > 0) starts.insert(starts.end(), 2, view.compacted);
@@ -24,8 +24,8 @@ std::int64_t draw_start(const MvccSettings& settings, const StoreView& view, Rng
   return rng.pick(starts);
 }
 
-Fields draw_watch(const MvccSettings& settings, const StoreView& view, Rng& rng) {
-  Fields fields{{"start", draw_start(settings, view, rng)}};
+Fields sample_watch(const MvccSettings& settings, const StoreView& view, Rng& rng) {
+  Fields fields{{"start", sample_start(settings, view, rng)}};
   if (rng.chance(0.6)) {
     fields.insert(fields.end(), {{"key", first_key}, {"end", end_of_keys}});
   } else {
@@ -73,7 +73,7 @@ void Stream::observe(const Event& event) {
     resume = std::max(resume, number_of(response, "compacted"));
     if (!response.get("compacted").is_null() || !response.get("canceled").is_null()) forget(watch->id);
   }
-  // What was not sent is not known one by one, so such a stream ends as well.
+  // The completion does not list the unsent requests, so such a stream ends as well.
   const bool has_unsent = !event.value.get("unsent").is_null();
   is_half_duplex |= has_unsent;
   if (event.type == EventType::ok && !has_unsent && event.value.get("closed").is_null()) return;
@@ -128,7 +128,7 @@ Invocation Watcher::explore(const MvccSettings& settings, const StoreView& view,
   }
   const std::uint64_t creates = !may_create || room == 0 || !(opens || rng.chance(0.5)) ? 0 : 1 + rng.below(room);
   for (std::uint64_t i = 0; i < creates; ++i)
-    requests.push_back(create_request(names, draw_watch(settings, view, rng)));
+    requests.push_back(create_request(names, sample_watch(settings, view, rng)));
   if (settings.progress && rng.chance(opens ? 0.5 : 0.15)) {
     const std::size_t earliest = settings.create_after_progress ? 0 : requests.size();
     const std::size_t at = earliest + rng.below(requests.size() - earliest + 1);

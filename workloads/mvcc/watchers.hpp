@@ -1,7 +1,8 @@
 // The clients of the workload `mvcc` that watch. Private to workloads/mvcc.
 //
-// Each has one stream at a time and reads it in polls: `watch` operations that send some requests and return what arrived
-// meanwhile. A witness follows all keys and resumes where its stream broke. An explorer opens watches of all kinds.
+// Each has one stream at a time and reads it in polls: `watch` operations that send some requests and return what
+// arrived meanwhile. A witness follows all keys and resumes where its stream broke. An explorer opens watches of all
+// kinds.
 #pragma once
 
 #include "store_view.hpp"
@@ -16,7 +17,7 @@ struct Stream {
     std::int64_t seen = 0;  // the revision of its last event
   };
 
-  // Of an invocation or completion of `watch`.
+  // Takes an invocation or completion of `watch`.
   void observe(const Event& event);
   // The next poll.
   [[nodiscard]] Invocation poll(std::vector<Value> requests = {}, Fields more = {}) const;

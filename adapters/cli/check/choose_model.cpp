@@ -73,6 +73,16 @@ bool has_transactions(const History& history) {
   return word == "r" || word == "w" || (first.f == "txn" && word != "read" && word != "write");
 }
 
+// A put of {"key":…} alone may as well be one of a key-value store.
+bool has_revisions(const History& history) {
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const Operation operation = history.operation(o);
+    if (!mvcc::is_mvcc_operation(operation)) return false;
+    if (operation.f == "begin" || operation.output.get("revision").is_integer()) return true;
+  }
+  return false;
+}
+
 // The simplest first.
 std::vector<std::string_view> suitable_models(const Signs& signs) {
   std::vector<std::string_view> suitable;
@@ -88,7 +98,7 @@ std::vector<std::string_view> suitable_models(const Signs& signs) {
 }  // namespace
 
 Result<std::string> choose_model(const History& history) {
-  if (history.operation_count() > 0 && mvcc::is_mvcc_operation(history.operation(0))) return std::string(mvcc_model);
+  if (has_revisions(history)) return std::string(mvcc_model);
   if (has_transactions(history)) return std::string(transactions_model);
   const Signs signs = signs_of(history);
   if (std::ranges::count(signs.functions, "broadcast") > 0) return std::string("broadcast");

@@ -170,7 +170,7 @@ std::vector<OptionSpec> run_options() {
        "test a cluster that is already running (no process or network faults); without URLs: $ETCDCTL_ENDPOINTS", ""},
       {"workload", choice, "WORKLOAD", "register", "what the clients do", live.workloads},
       consistency_option(),
-      {"mvcc", list, "NAME=VALUE,…", "", "mvcc: pin settings that the seed would draw; also --set mvcc.NAME=VALUE", ""},
+      {"mvcc", list, "NAME=VALUE,…", "", "mvcc: pin settings that are random per seed; also --set mvcc.NAME=VALUE", ""},
       {"avoid", list, "CLASS,…", "", "mvcc: keep away from these known findings", avoid_choices()},
       {"nemesis", list, "FAULTS", "partition,kill,pause", "which faults to inject", live.packages},
       {"schedule", text, "FILE", "", "perform these faults, at their times and events, instead of drawn ones", ""},

@@ -106,9 +106,9 @@ void Settings::assign(std::string_view name, const std::string& text, const std:
     problems.push_back(fmt::format("{}: error: {} = {}: {}", place, name, escape_controls(text), *why));
     return;
   }
-  // These two add up, and of equal names the last one holds.
-  if (given(name) && (name == "mvcc" || name == "server-flags")) {
-    values_[std::string(name)] += (name == "mvcc" ? "," : " ") + text;
+  // These add up, and of equal names the last one holds.
+  if (given(name) && (name == "mvcc" || name == "avoid" || name == "server-flags")) {
+    values_[std::string(name)] += (name == "server-flags" ? " " : ",") + text;
     return;
   }
   values_[std::string(name)] = name == "user" ? keep_password_of(text) : text;

@@ -5,15 +5,18 @@
 namespace faultline::cli {
 namespace {
 
-void draw_option(Settings& settings, std::string_view name, const std::vector<const char*>& words, const Rng& rng) {
+void sample_option(Settings& settings, std::string_view name, const std::vector<const char*>& words, const Rng& rng) {
   if (!settings.given(name)) settings.set(name, rng.fork(name).pick(words));
 }
 
-// Of the faults that any machine can inject, each with even odds.
-std::string draw_faults(const MvccSettings& drawn, bool is_one_node, const Rng& rng) {
-  const std::pair<const char*, bool> faults[] = {
-      {"partition", !is_one_node},           {"kill", true},       {"pause", true},
-      {"compact", drawn.compact_at_deletes}, {"defragment", true}, {"transfer", !is_one_node}};
+// Each fault that any machine can inject is included with even odds.
+std::string sample_faults(const MvccSettings& sampled, bool is_one_node, const Rng& rng) {
+  const std::pair<const char*, bool> faults[] = {{"partition", !is_one_node},
+                                                 {"kill", true},
+                                                 {"pause", true},
+                                                 {"compact", sampled.compact_at_deletes},
+                                                 {"defragment", true},
+                                                 {"transfer", !is_one_node}};
   std::vector<std::string> names;
   for (const auto& [name, is_possible] : faults) {
     if (is_possible && rng.fork(name).chance(0.5)) names.emplace_back(name);
@@ -40,25 +43,25 @@ Result<std::optional<MvccSettings>> settle_mvcc(Settings& settings, bool has_sch
     return Error::bad_input("--mvcc and --avoid are for the workload mvcc", "add --workload mvcc, or leave them out");
   }
   const bool is_shared = settings.given("endpoints") || settings.given("inventory");
-  auto drawn = draw_mvcc_settings({.seed = settings.number("seed"),
-                                   .pinned = settings.list("mvcc"),
-                                   .avoided = settings.list("avoid"),
-                                   .is_shared = is_shared,
-                                   .sets_server = !is_shared && !settings.given("server-flags")});
-  if (!drawn) return drawn.error();
-  drawn.value().others_compact |= compacts_by_itself(settings);
-  settings.set("mvcc", join(pins_of(drawn.value()), ","));
+  auto sampled = sample_mvcc_settings({.seed = settings.number("seed"),
+                                       .pinned = settings.list("mvcc"),
+                                       .avoided = settings.list("avoid"),
+                                       .is_shared = is_shared,
+                                       .sets_server = !is_shared && !settings.given("server-flags")});
+  if (!sampled) return sampled.error();
+  sampled.value().others_compact |= compacts_by_itself(settings);
+  settings.set("mvcc", join(pins_of(sampled.value()), ","));
   const Rng rng = Rng(settings.number("seed")).fork("mvcc options");
-  draw_option(settings, "concurrency", {"12"}, rng);
-  draw_option(settings, "keys", {"3", "10"}, rng);
-  if (is_shared || settings.given("system")) return std::optional(drawn.value());
-  draw_option(settings, "rate", {"15/s", "40/s", "100/s", "200/s"}, rng);
-  draw_option(settings, "operation-timeout", {"2s"}, rng);
+  sample_option(settings, "concurrency", {"12"}, rng);
+  sample_option(settings, "keys", {"3", "10"}, rng);
+  if (is_shared || settings.given("system")) return std::optional(sampled.value());
+  sample_option(settings, "rate", {"15/s", "40/s", "100/s", "200/s"}, rng);
+  sample_option(settings, "operation-timeout", {"2s"}, rng);
   if (!settings.given("nemesis") && !has_schedule) {
-    draw_option(settings, "nodes", {"1", "3", "3"}, rng);
-    settings.set("nemesis", draw_faults(drawn.value(), settings.number("nodes") == 1, rng.fork("nemesis")));
+    sample_option(settings, "nodes", {"1", "3", "3"}, rng);
+    settings.set("nemesis", sample_faults(sampled.value(), settings.number("nodes") == 1, rng.fork("nemesis")));
   }
-  return std::optional(drawn.value());
+  return std::optional(sampled.value());
 }
 
 }  // namespace faultline::cli

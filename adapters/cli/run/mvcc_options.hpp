@@ -1,4 +1,4 @@
-// The options of a run with the workload `mvcc`: what the user has not given is drawn from the seed.
+// The options of a run with the workload `mvcc`: what the user has not given is sampled from the seed.
 #pragma once
 
 #include <faultline/mvcc_settings.hpp>
@@ -7,8 +7,8 @@
 
 namespace faultline::cli {
 
-// Writes all that it draws into the settings, so that run.toml repeats the run. Nothing for another workload. Bad input:
-// see draw_mvcc_settings(); also --mvcc or --avoid with another workload.
+// Writes all that it samples into the settings, so that run.toml repeats the run. Nothing for another workload. Bad
+// input: see sample_mvcc_settings(); also --mvcc or --avoid with another workload.
 Result<std::optional<MvccSettings>> settle_mvcc(Settings& settings, bool has_schedule);
 
 // The words of --server-flags.

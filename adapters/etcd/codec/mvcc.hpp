@@ -1,13 +1,15 @@
-// The operations of the workload `mvcc` (docs/mvcc.md) as requests, and replies as their values. Pure; private to the codec.
+// The operations of the workload `mvcc` (docs/mvcc.md) as requests, and replies as their values. Pure; private to the
+// codec.
 //
-// A value is stored as its JSON text, followed by dots up to the size that the put asks for. Keys are stored after the prefix.
+// A value is stored as its JSON text, followed by dots up to the size that the put asks for. Keys are stored after the
+// prefix.
 #pragma once
 
 #include "reply.hpp"
 
 namespace faultline::etcd {
 
-// Of any operation but `watch`. Bad input: an unknown one, or a value without JSON text.
+// The request for any operation but `watch`. Bad input: an unknown one, or a value without JSON text.
 Result<Request> mvcc_request(std::string_view f, const Value& asked, const CodecOptions& options);
 // The value of its completion. An error: the reply does not say what it must.
 Result<Value> mvcc_result(std::string_view f, const Value& asked, std::string_view prefix, Json reply);

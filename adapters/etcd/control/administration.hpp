@@ -1,4 +1,5 @@
-// What an administrator asks of etcd: compaction, defragmentation, leader transfer, and changes of members. Private to adapters/etcd.
+// Administrative requests to etcd: compaction, defragmentation, leader transfer, and changes of members. Private to
+// adapters/etcd.
 //
 // Thread rules: the functions block; any thread that has entered the client network.
 #pragma once

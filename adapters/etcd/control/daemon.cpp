@@ -10,8 +10,8 @@
 namespace faultline::etcd {
 namespace {
 
-// What the daemons must not inherit. etcd takes an empty variable for an unset one; Go's transport, which peers use,
-// would send their traffic to a proxy named in the environment.
+// Variables that the daemons must not inherit. etcd takes an empty variable for an unset one; Go's transport, which
+// peers use, would send their traffic to a proxy named in the environment.
 std::map<std::string, std::string> clean_environment() {
   std::map<std::string, std::string> clean{{"NO_PROXY", "*"}, {"no_proxy", "*"}};
   for (char** entry = environ; *entry != nullptr; ++entry) {
@@ -34,14 +34,14 @@ std::string initial_cluster(const live::NodePlace& self, std::span<const live::N
 }
 
 // Under the names of 3.4, 3.5 and 3.6; each version skips those of the others.
-void add_drawn_settings(nlohmann::ordered_json& settings, const MvccSettings& drawn) {
+void add_sampled_settings(nlohmann::ordered_json& settings, const MvccSettings& sampled) {
   settings["enable-grpc-gateway"] = true;
   for (const char* name :
        {"SnapshotCatchUpEntries", "experimental-snapshot-catch-up-entries", "snapshot-catchup-entries"})
-    settings[name] = drawn.catch_up_entries;
-  settings["experimental-compaction-batch-limit"] = drawn.batch_limit;
-  if (drawn.progress_interval > Duration())
-    settings["experimental-watch-progress-notify-interval"] = drawn.progress_interval.count();
+    settings[name] = sampled.catch_up_entries;
+  settings["experimental-compaction-batch-limit"] = sampled.batch_limit;
+  if (sampled.progress_interval > Duration())
+    settings["experimental-watch-progress-notify-interval"] = sampled.progress_interval.count();
 }
 
 }  // namespace
@@ -64,7 +64,7 @@ live::NodeSpec daemon_spec(const live::TargetOptions& options, const live::NodeP
       {"log-level", "info"}};
   live::NodeSpec spec{.environment = clean_environment()};
   if (options.mvcc && !options.machines && options.server_flags.empty()) {
-    add_drawn_settings(settings, *options.mvcc);
+    add_sampled_settings(settings, *options.mvcc);
     const std::filesystem::path file = std::filesystem::absolute(self.log_file.parent_path() / "etcd.json");
     std::ofstream(file) << settings.dump(2, ' ', false, nlohmann::json::error_handler_t::replace)
                         << '\n';  // or etcd says that it is missing

@@ -1,7 +1,8 @@
 // How an etcd daemon is started. Private to adapters/etcd.
 //
-// The workload `mvcc` draws settings that have no flag in every version, so its daemons read a configuration file, which lies
-// beside their log. etcd ignores all flags then; with flags of the user's own, or on other machines, it gets flags alone.
+// The workload `mvcc` samples settings that have no flag in every version, so its daemons read a configuration file,
+// which lies beside their log. etcd ignores all flags then; with flags of the user's own, or on other machines, it gets
+// flags alone.
 #pragma once
 
 #include <faultline/live/cluster_target.hpp>

@@ -25,7 +25,7 @@ Result<std::string> response_text(const Method& method, const std::string& respo
   return json && method.is_stream ? R"({"result":)" + json.value() + "}\n" : json;
 }
 
-// Of a call that has ended with a status.
+// Converts the status of a finished call.
 Reply as_gateway_reply(const Reply& ended, std::string body) {
   if (ended.status == 0) return {200, "application/json", std::move(body)};
   const nlohmann::json error{{"code", ended.status}, {"message", ended.body}};

@@ -1,7 +1,9 @@
-// etcd's gRPC methods by their paths in the JSON gateway, and their messages in both encodings. Pure; private to adapters/etcd.
+// etcd's gRPC methods by their paths in the JSON gateway, and their messages in both encodings. Pure; private to
+// adapters/etcd.
 //
-// The gateway is a proxy that translates JSON to these messages. Doing the same here lets one codec serve both protocols.
-// Only the fields that Faultline uses are known; their numbers are those of etcd's api/etcdserverpb/rpc.proto.
+// The gateway is a proxy that translates JSON to these messages. Doing the same here lets one codec serve both
+// protocols. Only the fields that Faultline uses are known; their numbers are those of etcd's
+// api/etcdserverpb/rpc.proto.
 #pragma once
 
 #include <span>

@@ -72,7 +72,7 @@ void decode_field(std::string& json, const Field& field, protozero::pbf_reader& 
   }
 }
 
-// Field by field, because the elements of a list need not be adjacent. Of a single field the last value holds.
+// Field by field, because the elements of a list need not be adjacent. For a single field the last value holds.
 void decode_object(std::string& json, const Message& type, protozero::pbf_reader in) {
   json += '{';
   for (const Field& field : fields_of(type)) {

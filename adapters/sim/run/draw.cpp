@@ -183,7 +183,7 @@ Result<Workload> workload_of(const Target& target, const SimRun& run) {
   WorkloadOptions options{
       .seed = run.seed, .keys = *run.keys, .rate = *run.rate, .readers = *run.concurrency / 3, .nodes = *run.nodes};
   if (*run.workload == "mvcc") {
-    options.mvcc = draw_mvcc_settings({.seed = run.seed}).value();
+    options.mvcc = sample_mvcc_settings({.seed = run.seed}).value();
     options.mvcc->others_write = true;  // the liveness check does
   }
   return make_workload(*run.workload, options);

@@ -107,6 +107,13 @@ bool Evidence::is_out_of_bounds(const Request& request, Revision compacted) cons
   });
 }
 
+bool Evidence::is_out_of_bounds(const Request& request, Position position, Revision compacted) const {
+  return position.revision > 0 &&
+         std::ranges::any_of(all.branch(request, position.took_else), [&](const RequestStep& step) {
+           return step.revision >= position.revision || (step.revision > 0 && step.revision < compacted);
+         });
+}
+
 std::vector<Revision> Evidence::floors_of_unseen_writers() const {
   std::vector<Revision> found;
   const auto writes = [](const RequestStep& step) { return step.kind != RequestStep::Kind::range; };

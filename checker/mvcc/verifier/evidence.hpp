@@ -41,6 +41,8 @@ struct Evidence {
   [[nodiscard]] bool is_refusal_justified(OperationIndex o) const;
   // Whether this acknowledged request names a revision that did not exist yet, or lies below `compacted`.
   [[nodiscard]] bool is_out_of_bounds(const Request& request, Revision compacted) const;
+  // The same of a branch of an indeterminate transaction, if it made that revision.
+  [[nodiscard]] bool is_out_of_bounds(const Request& request, Position position, Revision compacted) const;
   // The floors of the operations and leases that may have made a revision unseen, sorted.
   [[nodiscard]] std::vector<Revision> floors_of_unseen_writers() const;
   [[nodiscard]] bool watches_everything(const Watch& watch) const {

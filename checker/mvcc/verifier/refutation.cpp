@@ -39,7 +39,8 @@ class ViolationCheck {
       case revoked_lease_key: return outlives_lease();
       case unexplained_delete: return evidence_.is_whole && lacks_deleters();
       case unexplained_revision: return evidence_.is_whole && !all_.scope.others_write && lacks_writers();
-      case revision_out_of_bounds: return culprit_.is_ok() && evidence_.is_out_of_bounds(culprit_, compacted_before());
+      case revision_out_of_bounds:
+        return culprit_.is_ok() && evidence_.is_out_of_bounds(culprit_, compacted_before(claim_.culprit));
       case wrong_refusal: return !evidence_.is_refusal_justified(claim_.culprit) || is_cancelled_unasked();
       case watch_missed_event:
       case watch_split_revision: return is_watch && is_contradictory(Extra::nothing);
@@ -88,6 +89,8 @@ class ViolationCheck {
   [[nodiscard]] bool was_refused(const Write& write) const {
     if (write.writer == none) return false;
     const Request& writer = all_.requests[write.writer];
+    if (writer.is_indeterminate())
+      return evidence_.is_out_of_bounds(writer, {revision_, write.is_in_else}, compacted_before(write.writer));
     return writer.outcome == Outcome::fail || (writer.is_ok() && writer.took_else != write.is_in_else);
   }
 
@@ -157,10 +160,10 @@ class ViolationCheck {
            revision_ >= culprit_.header && key() != none && state(key(), revision_).lease == culprit_.lease;
   }
 
-  [[nodiscard]] Revision compacted_before() const {
+  [[nodiscard]] Revision compacted_before(OperationIndex later) const {
     Revision compacted = 0;
     for (const OperationIndex o : evidence_.operations) {
-      if (all_.requests[o].is_ok() && all_.history->completed(o) < all_.history->invoked(claim_.culprit))
+      if (all_.requests[o].is_ok() && all_.history->completed(o) < all_.history->invoked(later))
         compacted = std::max(compacted, all_.requests[o].compact_at);
     }
     return compacted;

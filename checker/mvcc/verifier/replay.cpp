@@ -12,7 +12,7 @@
 namespace faultline::mvcc::verifier {
 namespace {
 
-// What does not replay. Caught in replay().
+// A step that does not replay. Caught in replay().
 struct Mismatch {
   std::string what;
 };
@@ -70,6 +70,8 @@ class StoreReplay {
       const Revision floor = evidence_.floors[o], made = evidence_.positions[o].revision;
       if (history.type(event) == EventType::invoke) {
         compacted_before[o] = compacted;
+        expect(!request.is_indeterminate() || !evidence_.is_out_of_bounds(request, evidence_.positions[o], compacted),
+               "a transaction should have been refused", evidence_.positions[o].revision);
         expect(made == 0 || made > floor, "a write is ordered before a reply that preceded it", made);
       } else if (request.is_ok()) {
         expect(request.header == 0 || request.header >= floor || request.is_serializable, "a reply is stale",
@@ -132,7 +134,7 @@ class StoreReplay {
     return revision <= witnessed_until_ && !evidence_.compactions.contains(revision);
   }
 
-  // Without other writers, a revision that nobody owns takes the earliest operation that is left for it.
+  // Without other writers, a revision without an owner takes the earliest operation that is left for it.
   void count_unowned(Revision revision) {
     if (all_.scope.others_write) return;
     expect(unowned_ < unseen_writers_.size() && unseen_writers_[unowned_++] < revision, "no write is left to make it",
@@ -361,7 +363,7 @@ class StoreReplay {
         WatchPositions::Place& place = watches.at(response);
         const Revision revision = response.revision;
         if (response.kind == WatchResponse::Kind::compacted)
-          expect(evidence_.was_compaction_requested(revision, revision, o), "nobody compacted", revision);
+          expect(evidence_.was_compaction_requested(revision, revision, o), "no compaction was requested", revision);
         if (response.kind == WatchResponse::Kind::progress) {
           expect(revision + 1 >= watch.start, "a watch has not started", revision);
           place.bookmark = std::max(place.bookmark, revision);

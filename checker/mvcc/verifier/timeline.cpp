@@ -135,7 +135,7 @@ void KeyTimeline::add_response(const WatchResponse& response, OperationIndex pol
   }
 }
 
-// What is still known after revisions with these bans, in which nothing is demanded.
+// The state that is still known after revisions with these bans, in which nothing is demanded.
 KeyTimeline::State KeyTimeline::carried(const State& before, const Point& rules) const {
   const bool may_put = rules.bans_on_puts == 0 && may_change_unseen_;
   const bool may_delete = rules.bans_on_deletes == 0 && (may_change_unseen_ || before.lease != 0);

@@ -1,4 +1,5 @@
-// KeyTimeline: everything that some operations state about one key, as constraints on its life from revision to revision.
+// KeyTimeline: everything that some operations state about one key, as constraints on its life from revision to
+// revision.
 //
 // A statement pins the key's state at a revision, demands a put or a delete, or forbids one in a span of revisions. One
 // forward pass carries what is known along, and finds where the statements contradict each other. It builds no log and

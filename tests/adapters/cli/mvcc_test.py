@@ -11,7 +11,7 @@ import urllib.request
 from as_a_user import AsAUser, free_port
 
 MVCC = '--workload mvcc --set mvcc.election-timeout=500ms'
-# What Debian's etcd is known to get wrong.
+# The known bugs of Debian's etcd.
 KNOWN = ('--avoid refused-write-applied,revision-went-back,watch-missed-event,watch-missed-compacted-delete,watch-out-of-order,'
          'progress-before-start')
 
@@ -62,11 +62,11 @@ class Options(AsAUser):
         self.expect(f'{run} --mvcc progress=on --avoid progress-before-events', 64, 'contradicts --avoid progress-before-events')
         self.expect('faultline run --mvcc lull=on', 64, 'add --workload mvcc')
         self.expect(f'{run} --online', 64, '--online cannot be used')
-        self.expect(f'{run} --nodes 1 --nemesis transfer', 64, 'nobody to transfer leadership to')
+        self.expect(f'{run} --nodes 1 --nemesis transfer', 64, 'needs at least two nodes')
         for harmful in 'compaction=1s', 'defragmentation=1s', 'old-ranges-in-writes=on':
             self.expect(f'{run} --endpoints http://127.0.0.1:{free_port()} --mvcc {harmful}', 64, 'could harm a cluster')
 
-    def test_raftd_is_valid_and_its_run_file_repeats_the_draw(self):
+    def test_raftd_is_valid_and_its_run_file_repeats_the_sample(self):
         pins = '--mvcc compaction=200ms,old-ranges-in-writes=on,progress=on,start-future=on,leases=on'
         result = self.valid(f'{MVCC} {pins} --nemesis compact,partition', 4)
         self.assertGreater(result['exercised']['watch events'], 0)
@@ -133,8 +133,8 @@ class Etcd(AsAUser):
             self.assertGreater(result['exercised']['watch events'], 0)
 
     def test_real_daemon_gets_the_users_flags(self):
-        self.valid(f'--target etcd {MVCC} {KNOWN} --nodes 1 --nemesis none --set etcd.quota-backend-bytes=123456789', 2)
-        self.assertRegex(self.read('runs/latest/nodes/n1/daemon.log'), '123456789|124 MB')
+        self.valid(f'--target etcd {MVCC} {KNOWN} --nodes 1 --nemesis none --set etcd.election-timeout=777', 2)
+        self.assertRegex(self.read('runs/latest/nodes/n1/daemon.log'), '777ms')
 
     def start_etcd(self):
         client, peer = (f'http://127.0.0.1:{free_port()}' for _ in range(2))

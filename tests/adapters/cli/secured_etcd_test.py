@@ -182,7 +182,9 @@ def check_valid(etcd, outcome):
     verdict = (etcd.folder / 'runs/latest/verdict.json').read_text(encoding='utf-8')
     require(json.loads(verdict)['nodes'] == 1, 'one endpoint is not counted as one node', verdict)
     history = (etcd.folder / 'runs/latest/history.jsonl').read_text(encoding='utf-8')
-    require('auth' not in history, 'operations failed for want of a token', history[-2000:])
+    # A watch stream keeps the token that it began with, and is opened anew when that has expired.
+    requests = [line for line in history.splitlines() if '"f":"watch"' not in line]
+    require('auth' not in ''.join(requests), 'operations failed for want of a token', history[-2000:])
     require('"node":"first"' in history, 'the node is not called as its member', history)
     require(etcd.keys_left() == 0, 'keys are left in the cluster', said)
 

@@ -1,5 +1,5 @@
-// ModelStore: a multi-version store that keeps a full copy of its keys for each revision, and performs the operations of
-// docs/mvcc.md one at a time. It shares no code with the checker.
+// ModelStore: a multi-version store that keeps a full copy of its keys for each revision, and performs the operations
+// of docs/mvcc.md one at a time. It shares no code with the checker.
 #pragma once
 
 #include <map>
@@ -28,7 +28,7 @@ class ModelStore {
   using Keys = std::map<Value, Value>;
 
   [[nodiscard]] std::int64_t revision() const { return std::ssize(states_); }
-  // Of all revisions; those of one revision in the order of their keys.
+  // The events of all revisions; those of one revision in the order of their keys.
   [[nodiscard]] const std::vector<Value>& events() const { return events_; }
   // For long histories: old revisions cannot be read afterwards.
   void forget_old_keys() {

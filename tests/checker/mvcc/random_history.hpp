@@ -74,7 +74,7 @@ class RandomMvccHistory {
   void begin(Client& client) {
     if (begun_ == shape_.operations) return;
     if (++begun_; shape_.poll_every > 0 && begun_ % shape_.poll_every == 0) poll();
-    client.request = draw();
+    client.request = sample();
     client.state = State::invoked;
     events_.push_back({.process = client.process, .f = client.request.f, .value = client.request.value});
   }
@@ -133,7 +133,7 @@ class RandomMvccHistory {
     return Value::list(std::move(steps));
   }
 
-  Request draw() {
+  Request sample() {
     if (shape_.has_compaction && rng_.chance(0.15)) return {"compact", Value::map({{"revision", near_revision()}})};
     if (shape_.has_leases && (leases_ == 0 || rng_.chance(0.05)))
       return {"grant", Value::map({{"lease", ++leases_}, {"ttl", 60}})};

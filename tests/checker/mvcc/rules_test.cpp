@@ -34,7 +34,7 @@ class Script {
         "{'revision':" + std::to_string(revision) + ",'count':" + (kv.empty() ? "0" : "1") + ",'kvs':[" + kv + "]}");
   }
   Script& compact(int revision) { return ok("compact", "{'revision':" + std::to_string(revision) + "}", "null"); }
-  // Of the keys a to y. `before`: requests on the stream before this watch is created.
+  // Watches the keys a to y. `before`: requests on the stream before this watch is created.
   Script& watch(const std::string& options, const std::vector<std::string>& responses, const std::string& before = {}) {
     std::string listed;
     for (std::size_t n = 0; n < responses.size(); ++n)
@@ -82,6 +82,11 @@ std::vector<std::pair<std::string, Script>> violations() {
   return {
       {"refused-write-applied",
        Script().put("a", 2).refused("put", "{'key':'b','value':3}", "compacted").read("b", 3, kv("b", 3))},
+      {"refused-write-applied",
+       three_puts()
+           .compact(4)
+           .lost("transaction", "{'then':[{'put':{'key':'t','value':5}},{'range':{'key':'a','revision':2}}]}")
+           .read("t", 5, kv("t", 5))},
       {"phantom-value", Script().put("a", 2).read("b", 3, kv("b", 3))},
       {"revision-went-back", Script().put("a", 3).put("b", 2)},
       {"duplicate-write", Script()
@@ -120,6 +125,8 @@ std::vector<std::pair<std::string, Script>> violations() {
       {"watch-stalled", three_puts().watch("'start':2", {events(kv("a", 2)), "'due':4"})},
       {"progress-before-events",
        three_puts().watch("'start':4", {"'progress':4,'requested':true", events(kv("a", 4))})},
+      {"progress-before-events",
+       Script().put("a", 2).remove("a", 3).compact(3).watch("'start':3", {"'progress':3", events(gone("a", 3))})},
       {"progress-before-start", three_puts().watch("'start':9", {"'progress':4"})},
       {"progress-overtaken",
        three_puts().watch("'start':4", {"'created':4", "'progress':4,'requested':true", events(kv("a", 4))},
@@ -127,7 +134,7 @@ std::vector<std::pair<std::string, Script>> violations() {
   };
 }
 
-VerifiedVerdict judged(const History& history) {
+VerifiedVerdict checked_history(const History& history) {
   auto checked = check_and_verify(history, mvcc_model, {}, true);
   EXPECT_TRUE(checked.ok()) << checked.error().to_string();
   return checked ? std::move(checked).value() : VerifiedVerdict();
@@ -137,14 +144,14 @@ TEST(MvccRules, EachViolationHasItsClassAPictureAMinimalHistoryAndACertificate) 
   for (const auto& [name, script] : violations()) {
     SCOPED_TRACE(name);
     const History history = script.history();
-    const VerifiedVerdict result = judged(history);
+    const VerifiedVerdict result = checked_history(history);
     EXPECT_FALSE(result.verdict.anomalies.empty()) << result.verdict.reason;
     if (result.verdict.anomalies.empty() || !result.certificate) continue;
     const Anomaly& anomaly = result.verdict.anomalies.front();
     EXPECT_EQ(anomaly.name, name) << anomaly.sentence;
     EXPECT_EQ(std::ranges::count(anomaly.revisions.value_or(RevisionView()).rows, true, &RevisionView::Row::is_wrong),
               1);
-    const Verdict again = judged(minimal_history(history, anomaly)).verdict;
+    const Verdict again = checked_history(minimal_history(history, anomaly)).verdict;
     EXPECT_EQ(std::ranges::count(again.anomalies, name, &Anomaly::name), 1) << again.reason;
     const Certificate stored = parse_certificate(to_json(*result.certificate)).value();
     EXPECT_EQ(verify(history, stored).value().outcome, Verification::Outcome::confirmed);
@@ -165,14 +172,14 @@ TEST(MvccRules, OdditiesThatEtcdAllowsAreValid) {
       {"revisions of other clients", Script().ok("begin", "{'others_write':true}", "null").put("a", 4)},
   };
   for (auto [what, script] : legal) {
-    const VerifiedVerdict result = judged(script.read("a", 4, kv("a", 4)).history());
+    const VerifiedVerdict result = checked_history(script.read("a", 4, kv("a", 4)).history());
     EXPECT_EQ(result.verdict.kind, VerdictKind::valid) << what << ": " << result.verdict.reason;
     EXPECT_TRUE(result.certificate_verified) << what;
   }
 }
 
 TEST(MvccRules, AHistoryInWhichNothingIsReadIsNotValid) {
-  EXPECT_EQ(judged(three_puts().history()).verdict.kind, VerdictKind::unknown);
+  EXPECT_EQ(checked_history(three_puts().history()).verdict.kind, VerdictKind::unknown);
 }
 
 TEST(MvccRules, AValueThatIsWrittenTwiceIsBadInput) {
@@ -217,7 +224,7 @@ TEST(MvccCertificates, TheCauseOfARevisionMustBeOneThatCanHaveMadeIt) {
                               .lost("delete", "{'key':'a'}")
                               .watch("'start':1", {events(kv("a", 2) + "," + kv("b", 3) + "," + gone("a", 4))})
                               .history();
-  Certificate certificate = judged(history).certificate.value_or(Certificate());
+  Certificate certificate = checked_history(history).certificate.value_or(Certificate());
   ASSERT_EQ(certificate.mvcc, (MvccProof{{{.revision = 4, .operation = 3}}, {}}));
   certificate.mvcc = MvccProof{{{.revision = 4, .operation = 2}}, {}};
   EXPECT_EQ(verify(history, certificate).value().outcome, Verification::Outcome::rejected);

@@ -65,7 +65,8 @@ Value damaged(const Value& value, Rng& rng, std::string_view name = {}) {
                     damaged(inner, rng, is_optional && field == Value("kvs") ? "" : field.as_text()));
 }
 
-// Also an operation that is recorded as failed although it took effect, one that is missing, and one that is invoked too late.
+// Also an operation that is recorded as failed although it took effect, one that is missing, and one that is invoked
+// too late.
 void damage(std::vector<Event>& events, Rng& rng) {
   const auto at = events.begin() + static_cast<std::ptrdiff_t>(rng.below(events.size()));
   const auto is_its = [process = at->process](const Event& event) { return event.process == process; };

@@ -138,7 +138,7 @@ class Conversation {
   Objects objects_ = Objects::values;
   std::vector<std::pair<Value, std::string>> keys_;  // each with its base64
   Value result_;                                     // if it commits
-  // Of the workload `mvcc`.
+  // For the workload `mvcc`.
   std::string f_, prefix_;
 };
 

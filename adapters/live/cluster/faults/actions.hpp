@@ -1,6 +1,7 @@
 // The fault `action`: an administrator's request to one node, which may be killed while it works on it.
 //
-// A kill is aimed by how long the last such request took. One that was cut short took longer than that, so the estimate grows.
+// A kill is aimed by how long the last such request took. One that was cut short took longer than that, so the estimate
+// grows.
 #pragma once
 
 #include <future>
@@ -10,7 +11,8 @@
 
 namespace faultline::live {
 
-// {"compact":["n1"]} and the request's details, with "killed", "interrupted" or "refused"; healed: {"restarted":{"n1":4811}}.
+// {"compact":["n1"]} and the request's details, with "killed", "interrupted" or "refused"; healed:
+// {"restarted":{"n1":4811}}.
 template <>
 class Handler<action::Administer> final : public FaultHandler {
  public:
@@ -19,9 +21,10 @@ class Handler<action::Administer> final : public FaultHandler {
 
   Result<void> check() const override {
     if (!cluster_.options.actions.contains(asked_.name))
-      return Error::bad_input("this target has no action '" + asked_.name + "'", "leave it out");
+      return Error::bad_input("this cluster has no action '" + asked_.name + "'",
+                              "use etcd or raft on this machine, or leave it out");
     if (asked_.name == "transfer" && cluster_.options.nodes.size() < 2)
-      return Error::bad_input("there is one node, and nobody to transfer leadership to", "ask for more --nodes");
+      return Error::bad_input("a leader transfer needs at least two nodes", "ask for more --nodes");
     return {};
   }
 

@@ -36,7 +36,7 @@ struct TargetOptions {
   Duration ready_limit = std::chrono::seconds(60);
   EndpointsOptions
       access;  // its certificates, user and password, for daemons that the user's commands start. REQUIRES: they can be used
-  std::optional<MvccSettings> mvcc = {};       // of that workload: more settings of the server
+  std::optional<MvccSettings> mvcc = {};       // server settings, for that workload
   std::vector<std::string> server_flags = {};  // the user's own, after all others
 };
 

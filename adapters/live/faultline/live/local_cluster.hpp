@@ -127,7 +127,7 @@ struct LocalClusterOptions {
   bool fetches_assertions = false;  // also from other machines, by a command at the end of the run
   // The user's checks of the final state, from a thread in the client network: an event for each that fails.
   std::function<Result<std::vector<SystemEvent>>(const std::function<bool()>& is_stopping)> final_checks{};
-  // What the fault `action` can ask for, by name.
+  // The requests that the fault `action` can send, by name.
   std::map<std::string, PrepareAction> actions{};
 };
 

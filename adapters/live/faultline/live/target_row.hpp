@@ -44,7 +44,7 @@ struct TargetFacts {
   bool has_password_without_user = false;
 };
 
-// A count for the report: of the lines in one file of each node's log folder that contain one of these texts.
+// A count for the report: the lines in one log file of each node that contain one of these texts.
 struct LogCounter {
   std::string_view what;   // "snapshots sent"
   std::string_view file;   // "daemon.log"

@@ -6,6 +6,6 @@
 namespace faultline::mvcc {
 
 // See check().
-Result<Verdict> judge(const History& history, const CheckOptions& options);
+Result<Verdict> verdict_of(const History& history, const CheckOptions& options);
 
 }  // namespace faultline::mvcc

@@ -1,4 +1,4 @@
-#include "judge.hpp"
+#include "verdict.hpp"
 
 #include <fmt/format.h>
 
@@ -43,7 +43,7 @@ void explain(Verdict& verdict, const Log& log, const Violation& violation, const
                                .one_minimal = example.is_minimal,
                                .doubt = example.is_minimal ? "" : "there was no time to shrink it further",
                                .excerpt = excerpt_of(log.all, example, stop),
-                               .revisions = view_of(log, violation)});
+                               .revisions = view_of(log, shown)});
   MvccProof::Violation proof{
       .name = std::string(name_of(shown.rule)),
       .culprit = shown.culprit,
@@ -67,7 +67,7 @@ std::string why_inconclusive(const Log& log) {
 
 }  // namespace
 
-Result<Verdict> judge(const History& history, const CheckOptions& options) {
+Result<Verdict> verdict_of(const History& history, const CheckOptions& options) {
   const auto elapsed = [&] { return options.elapsed ? options.elapsed() : Duration(); };
   const Duration began = elapsed();
   const auto read = Operations::of(history);
