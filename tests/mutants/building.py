@@ -2,7 +2,7 @@
 
 A mutant compiles only the batches that its patch touches, itself or through headers, with the very commands of that build, and links
 them in front of that build's archives: of what an archive has, too, the linker takes the object named first. So the clean program is
-the build's own, and 45 mutants cost about fifty objects. An object is known by its command and everything it includes from the tree;
+the build's own, and 48 mutants cost about fifty objects. An object is known by its command and everything it includes from the tree;
 two runs may share one cache.
 
 A quick build beside a build of the tests compiles single sources instead. The rest of their batch comes from the archive and calls the new functions, because GCC
