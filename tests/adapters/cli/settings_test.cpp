@@ -80,7 +80,7 @@ TEST_F(SettingsTest, AnUnknownChoiceGetsItsNearestMatch) {
   EXPECT_EQ(problems("workload = \"regster\"\n"),
             "test.toml:1:12: error: workload = regster: 'regster' is none of register, cas-register, kv-append, set, "
             "queue, lock, "
-            "fenced-lock, lease, append, wr, long-fork, write-skew, bank; did you mean 'register'?");
+            "fenced-lock, lease, append, wr, long-fork, write-skew, bank, mvcc; did you mean 'register'?");
 }
 
 TEST_F(SettingsTest, ANumberOutOfRangeIsRefused) {
