@@ -118,11 +118,12 @@ class Etcd(AsAUser):
         self.assertIn('Revision log', self.read('runs/latest/report.html'))
 
     def test_real_actions_and_slow_syncs_take_effect(self):
-        result = self.valid(f'--target etcd {MVCC} {KNOWN} --mvcc deletes=off,range-deletes=off,leases=off,kubernetes=off,fault-interval=300ms '
-                            '--nemesis compact,defragment,transfer,slow-sync --set nemesis.compact.interrupt=yes', 12)
-        effects = ' '.join(fault['effect'] for fault in result['faults'])
-        for effect in 'compactions', 'defragmentations', 'leader transfers', 'daemons killed':
-            self.assertIn(effect, effects)
+        run = f'--target etcd {MVCC} {KNOWN} --mvcc deletes=off,range-deletes=off,leases=off,kubernetes=off,fault-interval=300ms'
+        for fault, effect in {'compact': 'compactions', 'defragment': 'defragmentations', 'transfer': 'leader transfers', 'slow-sync': 'daemons killed'}.items():
+            interrupt = '' if fault == 'slow-sync' else f'--set nemesis.{fault}.interrupt=yes'
+            result = self.valid(f'{run} --nemesis {fault} {interrupt}', 4)
+            self.assertIn(effect, result['faults'][0]['effect'])
+            self.assertIn('daemons killed', result['faults'][0]['effect'])
         self.assertEqual(result['versions']['protocol'], 'gRPC')
         self.assertIn('HashKV: 3 of 3 members agree', result['versions']['member comparison'])
 
@@ -133,8 +134,8 @@ class Etcd(AsAUser):
             self.assertGreater(result['exercised']['watch events'], 0)
 
     def test_real_daemon_gets_the_users_flags(self):
-        self.valid(f'--target etcd {MVCC} {KNOWN} --nodes 1 --nemesis none --set etcd.election-timeout=777', 2)
-        self.assertRegex(self.read('runs/latest/nodes/n1/daemon.log'), '777ms')
+        self.valid(f'--target etcd {MVCC} {KNOWN} --nodes 1 --nemesis none --set etcd.election-timeout=850', 2)
+        self.assertRegex(self.read('runs/latest/nodes/n1/daemon.log'), '850ms')
 
     def start_etcd(self):
         client, peer = (f'http://127.0.0.1:{free_port()}' for _ in range(2))
