@@ -464,14 +464,18 @@ ColumnEngine column_engine(const M& model, const History& history, const CheckOp
 
 Result<Verdict> check(const History& history, std::string_view name, const CheckOptions& options) {
   const std::string_view model = canonical_model(name);
-  const bool asks_for_less = !options.consistency.empty() && options.consistency != consistency_levels[0];
+  const bool asks_for_less = !options.consistency.empty() && options.consistency != consistency_levels[0] &&
+                             !keeps_bank_total(model, options.consistency);
   if (model == mvcc_model && !asks_for_less) return mvcc::verdict_of(history, options);
   if (model == transactions_model || asks_for_less || std::ranges::count(convergence_models, model) > 0) {
     if (model != transactions_model && !options.consistency.empty()) {
       if (auto known = refuse_level(model, options.consistency); !known) return known.error();
     }
     auto verdict = model == transactions_model ? txn::judge(history, options) : weak::judge(history, model, options);
-    if (verdict && verdict.value().kind == VerdictKind::invalid) add_recording_hint(history, options, verdict.value());
+    if (verdict && verdict.value().kind == VerdictKind::invalid) {
+      add_recording_hint(history, options, verdict.value());
+      add_level_hint(verdict.value());
+    }
     return verdict;
   }
   const auto made =

@@ -45,4 +45,15 @@ void tell_hinges(const History& history, std::string_view model, const CheckOpti
   if (!verdict.anomalies.empty()) verdict.anomalies.front().sentence += " " + hinge;
 }
 
+void add_level_hint(Verdict& verdict) {
+  if (!verdict.isolation || find_level(verdict.isolation->asked) != find_level("repeatable-read")) return;
+  const LevelProof* snapshot = verdict.isolation->proof_of(*find_level("snapshot-isolation"));
+  if (snapshot == nullptr || snapshot->refutation) return;
+  const std::string hint =
+      " Snapshot isolation holds, and that is what PostgreSQL calls REPEATABLE READ; Adya's repeatable-read is "
+      "stronger. To check the former, use --consistency snapshot-isolation.";
+  verdict.reason += hint;
+  if (!verdict.anomalies.empty()) verdict.anomalies.front().sentence += hint;
+}
+
 }  // namespace faultline

@@ -14,4 +14,8 @@ bool is_valid_otherwise(const History& history, std::string_view model, CheckOpt
 // Costs some seconds at most. REQUIRES: verdict.kind is invalid, and these are the history, model and options it is of.
 void tell_hinges(const History& history, std::string_view model, const CheckOptions& options, Verdict& verdict);
 
+// Adds a hint if repeatable-read was asked for and is broken while snapshot isolation holds: databases use the name for
+// either. REQUIRES: verdict.kind is invalid.
+void add_level_hint(Verdict& verdict);
+
 }  // namespace faultline

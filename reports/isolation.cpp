@@ -50,7 +50,10 @@ std::string steps_text(const Value& steps) {
         is_long           ? "[… " + show(value.as_list().last(2)[0], 20) + " " + show(value.as_list().back(), 20) + "]"
         : value.is_null() ? "–"
                           : show(value, 40);
-    texts.push_back(show_key(step.as_list()[0], 10) + " " + show_key(step.as_list()[1], 40) + " " + shown);
+    // Values are small numbers too.
+    const Value& key = step.as_list()[1];
+    texts.push_back(show_key(step.as_list()[0], 10) + (key.is_integer() ? " k" : " ") + show_key(key, 40) + " " +
+                    shown);
   }
   return join(texts, ", ");
 }

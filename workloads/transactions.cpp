@@ -47,6 +47,18 @@ std::vector<Value> steps_on_a_pair(bool reads_both, double reads, HotKeys& hot, 
   return steps;
 }
 
+// Both keys of up to ten neighbouring pairs.
+std::vector<Value> wide_read(const HotKeys& hot, Rng& rng) {
+  constexpr std::size_t most_pairs = 10;
+  const std::size_t pairs = std::min(hot.keys.size(), most_pairs), first = rng.below(hot.keys.size());
+  std::vector<Value> steps;
+  for (std::size_t i = first; i < first + pairs; ++i) {
+    const std::int64_t pair = hot.keys[i % hot.keys.size()].number;
+    steps.insert(steps.end(), {read_step(2 * pair), read_step(2 * pair + 1)});
+  }
+  return steps;
+}
+
 }  // namespace
 
 Generator transactions_of(TransactionShape shape, Rng rng, const WorkloadOptions& options) {
@@ -55,12 +67,15 @@ Generator transactions_of(TransactionShape shape, Rng rng, const WorkloadOptions
   HotKeys first;
   while (first.keys.size() < (has_pairs ? (options.keys + 1) / 2 : options.keys))
     first.keys.push_back({.number = first.used++});
-  return unfold<HotKeys>(
-      std::move(rng), std::move(first), [=, reads = options.read_fraction](HotKeys& hot, const Context&, Rng& r) {
-        auto steps = has_pairs ? steps_on_a_pair(shape == write_skew, shape == write_skew ? 0 : reads, hot, r)
-                               : mixed_steps(shape == append, reads, hot, r);
-        return std::optional(Invocation{"txn", Value::list(std::move(steps)), {}});
-      });
+  const auto steps_of = [=, reads = options.read_fraction, is_wide = options.wide_reads](HotKeys& hot, Rng& r) {
+    if (!has_pairs) return mixed_steps(shape == append, reads, hot, r);
+    if (shape == write_skew) return steps_on_a_pair(true, 0, hot, r);
+    if (!is_wide) return steps_on_a_pair(false, reads, hot, r);
+    return r.chance(reads) ? wide_read(hot, r) : steps_on_a_pair(false, 0, hot, r);
+  };
+  return unfold<HotKeys>(std::move(rng), std::move(first), [steps_of](HotKeys& hot, const Context&, Rng& r) {
+    return std::optional(Invocation{"txn", Value::list(steps_of(hot, r)), {}});
+  });
 }
 
 std::vector<Invocation> transactions_that_read(std::span<const Value> keys) {

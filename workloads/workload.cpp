@@ -246,7 +246,7 @@ constexpr WorkloadRow workload_rows[] = {
      use_transactions<TransactionShape::append>},
     {{"wr", "txn", "transactions on registers; each write follows a read of its key", Objects::transactions, "txn"},
      use_transactions<TransactionShape::read_then_write>},
-    {{"long-fork", "txn", "writes to one key of a pair, and reads of both", Objects::transactions, "txn"},
+    {{"long-fork", "txn", "writes to one key, and reads of many", Objects::transactions, "txn"},
      use_transactions<TransactionShape::long_fork>},
     {{"write-skew", "txn", "transactions that read both keys of a pair and write one", Objects::transactions, "txn"},
      use_transactions<TransactionShape::write_skew>},

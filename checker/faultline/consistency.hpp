@@ -21,6 +21,8 @@ inline constexpr std::string_view at_least_once = "at-least-once";
 // "sequentially consistent". REQUIRES: one of the consistency_levels, or at_least_once.
 std::string_view consistency_words(std::string_view level);
 bool has_weaker_levels(std::string_view model);
+// Whether this is `bank-total` or its variant, and an isolation level that keeps the total: snapshot isolation or more.
+bool keeps_bank_total(std::string_view model, std::string_view level);
 // Bad input: the model has no such level.
 Result<void> refuse_level(std::string_view model, std::string_view level);
 // The strongest that are proved, and verified, to hold. It spends little: of more than 100,000 operations it says nothing.

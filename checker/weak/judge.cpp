@@ -163,7 +163,18 @@ std::vector<std::string_view> levels_of_model(std::string_view model) {
 
 bool has_weaker_levels(std::string_view model) { return levels_of_model(model).size() > 1; }
 
+bool keeps_bank_total(std::string_view model, std::string_view level) {
+  const Level* isolation = find_level(level);
+  return model.starts_with("bank-total") && isolation != nullptr &&
+         implies(*isolation, *find_level("snapshot-isolation"));
+}
+
 Result<void> refuse_level(std::string_view model, std::string_view level) {
+  if (keeps_bank_total(model, level)) return {};
+  if (model.starts_with("bank-total") && find_level(level) != nullptr) {
+    return Error::bad_input(fmt::format("--consistency {}: that level does not keep the total of the accounts", level),
+                            "name snapshot-isolation or a stronger level, or use the workload append");
+  }
   const std::vector<std::string_view> known = levels_of_model(model);
   if (model == transactions_model ? find_level(level) != nullptr : std::ranges::count(known, level) > 0) return {};
   return Error::bad_input(

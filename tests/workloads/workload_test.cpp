@@ -49,6 +49,19 @@ TEST(Workload, EveryNameIsMadeAndNamesItsModel) {
                                                                   {"mvcc", "mvcc"}}));
 }
 
+TEST(Workload, WideReadsOfLongForkCoverUpToTwentyDifferentKeys) {
+  for (const auto& [keys, wide_reads, expected] : {std::tuple(6U, true, 6U), {100U, true, 20U}, {100U, false, 2U}}) {
+    const History history = history_of("long-fork", {.keys = keys, .wide_reads = wide_reads}, 200);
+    std::set<std::size_t> widths;
+    for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+      const Operation operation = history.operation(o);
+      const auto steps = operation.input.as_list();
+      if (steps.back().as_list()[0] == Value("r")) widths.insert(std::set<Value>(steps.begin(), steps.end()).size());
+    }
+    EXPECT_EQ(widths, std::set<std::size_t>{expected});
+  }
+}
+
 template <class Model>
 void expect_model_takes(std::string_view workload_name, const std::set<std::string_view>& asked) {
   std::set<std::string_view> used;

@@ -55,6 +55,9 @@ struct WorkloadOptions {
   bool final_reads = true;
   std::size_t nodes = 3;                  // mvcc: each gets a client that watches all keys
   std::optional<MvccSettings> mvcc = {};  // default: random per seed
+  // long-fork: a read covers up to 20 keys instead of one pair. Two replicas of a real database disagree about the order
+  // of two commits only for a moment, and seldom within one pair.
+  bool wide_reads = false;
 };
 
 // What the keys of a workload stand for: a client performs `read` differently on each.
