@@ -203,9 +203,10 @@ std::vector<std::string> never_came(const History& history, std::span<const std:
   std::set<std::string, std::less<>> begun;
   for (const EventIndex note : history.notes()) {
     const std::string& f = history.functions()[history.function(note)];
-    // Each action has a package of its name.
+    // Each built-in action has a package of its name.
     const Value& action = history.value(note).get("parameters").get("name");
     if (f.starts_with("start-")) begun.insert(action.is_string() ? std::string(action.as_text()) : kind_of(f));
+    if (f == "start-action") begun.emplace(actions_package);
   }
   std::vector<std::string> missing;
   for (const std::string& name : requested) {

@@ -45,9 +45,10 @@ constexpr std::array<Evidence, 1> bit_flip{{{"flipped_bits", "bits flipped"}}};
 constexpr std::array<Evidence, 1> truncated{{{"truncated_bytes", "bytes cut off"}}};
 constexpr std::array<Evidence, 1> wipe{{{"wiped", "data directories removed"}}};
 constexpr std::array<Evidence, 1> pressure{{{"slowed_events", "events slowed down"}}};
-constexpr std::array<Evidence, 5> administer{{{"compact", "compactions"},
+constexpr std::array<Evidence, 6> administer{{{"compact", "compactions"},
                                               {"defragment", "defragmentations"},
                                               {"transfer", "leader transfers"},
+                                              {"performed", "performed"},
                                               {"interrupted", "interrupted by a kill"},
                                               {"killed", "daemons killed"}}};
 }  // namespace shows
@@ -131,8 +132,8 @@ action::Any read_kill(Parameters& p) {
 }
 
 action::Any read_action(Parameters& p) {
-  constexpr std::array<std::string_view, 3> names{"compact", "defragment", "transfer"};
-  return action::Administer{std::string(names[needed_word(p, "name", names)]),
+  p.need("name");
+  return action::Administer{p.identifier("name"),
                             p.number("interrupt", {0, 10, "share from 0 to 10 of the usual duration", "0.5"})};
 }
 

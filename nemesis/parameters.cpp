@@ -186,6 +186,14 @@ std::optional<std::uint64_t> Parameters::throughput(std::string_view name) {
   return expect(name, bytes, "rate with a unit", "\"1MB/s\"");
 }
 
+std::string Parameters::identifier(std::string_view name) {
+  const std::string_view text = string_in(ask(name));
+  if (!text.empty() && text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-") == std::string_view::npos)
+    return std::string(text);
+  expect<bool>(name, std::nullopt, "word of small letters", "\"compact\"");
+  return {};
+}
+
 std::string Parameters::file() {
   const std::string_view glob = string_in(ask("file"));
   if (glob.empty()) expect<bool>("file", std::nullopt, "pattern of files", "\"wal/*\"");

@@ -138,6 +138,8 @@ asio::awaitable<Event> perform(std::shared_ptr<Client> client, Event invocation)
   co_return co_await client->perform(invocation);
 }
 
+asio::awaitable<void> prepare(std::shared_ptr<Client> client) { co_await client->prepare(); }
+
 std::string what(const std::exception_ptr& thrown) {
   try {
     std::rethrow_exception(thrown);
@@ -154,7 +156,7 @@ std::string what(const std::exception_ptr& thrown) {
 
 struct LiveWorld::Impl {
   Impl(Target& world_target, LiveWorldOptions world_options)
-      : target(world_target), options(world_options), nodes(target.nodes()) {}
+      : target(world_target), options(std::move(world_options)), nodes(target.nodes()) {}
 
   Target& target;
   LiveWorldOptions options;
@@ -184,6 +186,7 @@ struct LiveWorld::Impl {
   void abandon(std::uint64_t number, const std::string& why);
   void watch();
   Client& client_of(Process process, Slot& slot);
+  void prepare_clients();
   void start(const Event& invocation);
   void close();
 };
@@ -238,6 +241,17 @@ Client& LiveWorld::Impl::client_of(Process process, Slot& slot) {
   slot.process = process;
   FL_ASSERT(slot.client);
   return *slot.client;
+}
+
+void LiveWorld::Impl::prepare_clients() {
+  const auto waiting = std::make_shared<std::size_t>(options.concurrency);
+  for (std::size_t worker = 0; worker < options.concurrency; ++worker) {
+    client_of(static_cast<Process>(worker), slots[worker]);
+    asio::co_spawn(context, prepare(slots[worker].client), [waiting](const std::exception_ptr&) { --*waiting; });
+  }
+  while (*waiting > 0 && !options.stops_preparing()) context.run_one_for(std::chrono::milliseconds(50));
+  if (*waiting > 0) slots.clear();  // a client takes one call at a time
+  origin = Clock::now();
 }
 
 void LiveWorld::Impl::answer(std::uint64_t number, Event completion) {
@@ -306,6 +320,7 @@ Result<std::unique_ptr<LiveWorld>> LiveWorld::open(Target& target, LiveWorldOpti
   auto opened = impl->open();
   auto world = std::unique_ptr<LiveWorld>(new LiveWorld(std::move(impl)));
   if (!opened) return opened.error();
+  if (options.stops_preparing) world->impl_->prepare_clients();
   if (const auto& events = world->impl_->options.events)
     events->open([it = world.get()] { return it->now(); }, [it = world.get()] { it->interrupt(); });
   return world;

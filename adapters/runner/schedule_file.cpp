@@ -18,7 +18,8 @@ namespace {
 std::string package_of(const Fault& fault) {
   const auto asked = action::read(fault);
   if (!asked) return fault.kind;
-  if (const auto* action = std::get_if<action::Administer>(&asked.value())) return action->name;
+  if (const auto* action = std::get_if<action::Administer>(&asked.value()))
+    return is_built_in_action(action->name) ? action->name : std::string(actions_package);
   const auto* kill = std::get_if<action::Kill>(&asked.value());
   if (kill != nullptr && kill->hold > Duration()) return "slow-sync";
   return kill != nullptr && kill->loss != action::PowerLoss::keep ? "power"

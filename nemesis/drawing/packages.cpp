@@ -83,6 +83,7 @@ constexpr std::array<Question, 2> pressure_questions{{{"target", target_words}, 
 constexpr std::array<Choice, 2> any_node{{{"primaries", 1}, {"one", 2}}};
 constexpr std::array<Question, 2> maintenance_questions{{{"target", any_node}, {"interrupt", usually}}};
 constexpr std::array<Question, 1> transfer_questions{{{"interrupt", usually}}};
+constexpr std::array<Question, 1> action_questions{{{"interrupt", rarely}}};
 
 // --- answers ---------------------------------------------------------------------------------------------------------
 
@@ -253,6 +254,17 @@ Fault draw_transfer(const Drawing& drawing, Rng& rng) {
   return draw_action("transfer", "primaries", answer, rng);
 }
 
+// A cluster performs an action on the first of its nodes that has the right role.
+Fault draw_described_action(const Drawing& drawing, Rng& rng) {
+  Answers answer(action_questions, drawing, rng);
+  const NamedAction action = drawing.actions.empty() ? NamedAction{"compact", "any"} : rng.pick(drawing.actions);
+  return draw_action(action.name,
+                     action.on == "leader" ? "primaries"
+                     : action.on == "any"  ? "one"
+                                           : "all",
+                     answer, rng);
+}
+
 Fault draw_crash(const Drawing& drawing, Rng& rng) {
   Answers answer(crash_questions, drawing, rng);
   const std::string_view target = answer.target();
@@ -365,11 +377,19 @@ constexpr Package all_packages[] = {
      draw_defragment, false},
     {"transfer", "action", "makes the leader hand over to another member, and often kills it meanwhile",
      transfer_questions, draw_transfer, false},
+    {actions_package, "action", "runs the operator commands under [actions] in a description", action_questions,
+     draw_described_action, false},
 };
 
 }  // namespace
 
 std::span<const Package> packages() { return all_packages; }
+
+bool is_built_in_action(std::string_view name) {
+  return name != actions_package && std::ranges::any_of(all_packages, [name](const Package& package) {
+           return package.kind == "action" && package.name == name;
+         });
+}
 
 Result<const Package*> find_package(std::string_view name) {
   std::vector<std::string_view> known;

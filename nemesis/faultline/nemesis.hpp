@@ -61,6 +61,11 @@ struct Question {
 using Weights = std::map<std::string, std::vector<std::uint64_t>, std::less<>>;
 using Taste = Weights;  // its name in version 0.1, as in the fields `taste` and `tastes`
 
+// An action of a described system. `on` is "leader", "follower", "any" or the name of a node.
+struct NamedAction {
+  std::string name, on;
+};
+
 // What a package is told when it draws a fault.
 struct Drawing {
   bool first = false;                        // of this run: hits the primaries, where the kind has targets
@@ -72,6 +77,7 @@ struct Drawing {
   std::size_t versions = 1;                  // of the daemon, that upgrades choose from
   const Weights* taste = nullptr;            // null: the package's own weights
   bool only_files = false;                   // no disk fault is about other files than `files`
+  std::vector<NamedAction> actions = {};     // that the package `actions` chooses from
 };
 
 struct Package {
@@ -86,6 +92,11 @@ struct Package {
 
 // The package of sequences, faults that belong together, by the name that stored scenarios have. Only draw_schedule() draws them whole.
 inline constexpr std::string_view sequences_package = "plays";
+
+// The package that performs Drawing::actions.
+inline constexpr std::string_view actions_package = "actions";
+// Whether an action of this name has a package of its own: compact, defragment, transfer.
+bool is_built_in_action(std::string_view name);
 
 std::span<const Package> packages();
 // Bad input: an unknown name, with its nearest match.

@@ -161,7 +161,8 @@ TEST(Nemesis, UnknownAndRepeatedNamesAndBadOptionsAreRefused) {
       refused({"gremlins"}),
       "unknown nemesis package 'gremlins'\n  known: partition, kill, rolling, upgrade, pause, membership, "
       "directed, clog, "
-      "packet, frames, power, crash, clock, disk, wipe, pressure, plays, slow-sync, compact, defragment, transfer");
+      "packet, frames, power, crash, clock, disk, wipe, pressure, plays, slow-sync, compact, defragment, transfer, "
+      "actions");
   EXPECT_EQ(refused({"kill", "kill"}), "nemesis package 'kill' is named twice");
   EXPECT_EQ(refused({"kill"}, {.intervals = {{"pause", 1s}}}),
             "an interval is given for 'pause', which is no package of this run");

@@ -109,6 +109,7 @@ struct Cluster {
   std::vector<std::unique_ptr<FaultHandler>> active;  // applied and not healed yet, oldest first
   std::size_t version = 0;                            // that all members run once everything is healed
   std::map<std::string, Duration> action_times;       // how long each action is expected to take
+  std::ptrdiff_t actions_begun = 0;
   std::vector<std::string> unexpected_exits;
   std::vector<NodeName> stubborn;          // killed in the end, as SIGTERM did not stop them
   std::unique_ptr<Supervisor> supervisor;  // null: none was asked for; set before set_up()

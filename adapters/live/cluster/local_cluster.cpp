@@ -45,6 +45,9 @@ std::span<const NodePlace> LocalCluster::places() const { return cluster_->place
 const NodePlace& LocalCluster::place(const NodeName& node) const { return cluster_->places[cluster_->index_of(node)]; }
 NodeAddresses LocalCluster::addresses(const NodeName& node) const { return cluster_->network->addresses(node); }
 bool LocalCluster::is_stopping() const { return cluster_->stopping; }
+std::vector<NodeName> LocalCluster::known_leaders() const {
+  return cluster_->supervisor ? cluster_->supervisor->known_leaders() : std::vector<NodeName>();
+}
 std::optional<Error> LocalCluster::lost() const {
   if (auto machine = cluster_->machines->lost()) return machine;
   return cluster_->supervisor ? cluster_->supervisor->harness_error() : std::nullopt;

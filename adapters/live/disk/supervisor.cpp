@@ -53,7 +53,7 @@ struct DiskSupervisor::Impl {
   [[nodiscard]] Result<void> sees_all() const {
     if (state.blind.empty()) return {};
     return Error::environment("a power loss cannot be played: " + state.blind.begin()->second,
-                              "use kill without a disk, or another fault");
+                              "as root, add --set nemesis.power.mechanism=image; or use kill");
   }
   [[nodiscard]] Result<void> has_ended() const {
     if (!session || session->wait_until_ended(end_limit)) return {};
@@ -149,7 +149,7 @@ Result<void> DiskSupervisor::can_lose(pid_t running) const {
   const auto mapped = running == 0 ? std::nullopt : writable_mapping(running, impl_->state);
   if (!mapped) return {};
   return Error::environment("a power loss cannot be played: " + *mapped + " is mapped shared and writable",
-                            "use kill without a disk, or another fault");
+                            "as root, add --set nemesis.power.mechanism=image; or use kill");
 }
 
 Result<LossReport> DiskSupervisor::lose(DiskLoss loss, Rng& rng) {

@@ -26,8 +26,52 @@ Result<void> NodeClock::change(pid_t pid, const ClockChange& change) {
       fault_.emplace(std::move(attached).value());
     }
     patched_ = true;
+    patch_relatives();
+  }
+  return set_everywhere(change);
+}
+
+// A process may end or execute another program while it is being patched, so each gets a second attempt.
+void NodeClock::patch_relatives() {
+  unreached_ = 0;
+  for (const pid_t pid : family_of(daemon_)) {
+    bool is_done = pid == fault_->pid();
+    for (int attempt = 0; attempt < 2 && !is_done; ++attempt) {
+      std::optional<Leftovers::Id> intent;
+      auto attached = ClockFault::attach(pid, [&](const ClockUndo& undo) -> Result<void> {
+        auto noted = leftovers_->intend_clock(undo, name_);
+        if (noted) intent = noted.value();
+        return noted ? Result<void>() : noted.error();
+      });
+      is_done = attached.ok();
+      if (is_done) relatives_.push_back({std::move(attached).value(), *intent});
+      if (!is_done && intent) leftovers_->healed(*intent);
+    }
+    const auto stat = is_done ? std::nullopt : read_stat(pid);
+    if (stat && stat->state != 'Z' && stat->state != 'X') ++unreached_;
+  }
+}
+
+// One that keeps its patch reads true clocks all the same: ClockFault::restore() publishes those first.
+void NodeClock::release_relatives() {
+  for (Relative& relative : relatives_) {
+    (void)relative.fault.restore().ok();
+    leftovers_->healed(relative.intent);
+  }
+  relatives_.clear();
+}
+
+Result<void> NodeClock::set_everywhere(const ClockChange& change) {
+  for (Relative& relative : relatives_) {
+    if (auto set = relative.fault.set(change); !set) return set;
   }
   return fault_->set(change);
+}
+
+Duration NodeClock::settles_in() const {
+  Duration longest = fault_->settles_in();
+  for (const Relative& relative : relatives_) longest = std::max(longest, relative.fault.settles_in());
+  return longest;
 }
 
 Result<void> NodeClock::launch(pid_t pid, const std::function<Result<void>()>& release,
@@ -52,14 +96,21 @@ Result<void> NodeClock::launch(pid_t pid, const std::function<Result<void>()>& r
 }
 
 std::uint64_t NodeClock::reads(ClockGroup group) const {
-  const ClockReads reads = fault_->reads();
+  ClockReads reads = fault_->reads();
+  for (const Relative& relative : relatives_) {
+    reads.wall += relative.fault.reads().wall;
+    reads.mono += relative.fault.reads().mono;
+  }
   return (group == ClockGroup::mono ? 0 : reads.wall) + (group == ClockGroup::wall ? 0 : reads.mono);
 }
 
-Result<void> NodeClock::reset() { return fault_->set({.group = ClockGroup::both, .kind = ClockChange::Kind::reset}); }
+Result<void> NodeClock::reset() {
+  return set_everywhere({.group = ClockGroup::both, .kind = ClockChange::Kind::reset});
+}
 
 Result<void> NodeClock::restore() {
   if (!patched_) return {};
+  release_relatives();
   if (auto restored = fault_->restore(); !restored) return restored;
   patched_ = false;
   if (intent_) leftovers_->healed(*intent_);
@@ -68,6 +119,7 @@ Result<void> NodeClock::restore() {
 }
 
 void NodeClock::forget() {
+  release_relatives();
   fault_.reset();
   patched_ = false;
   if (intent_) leftovers_->healed(*intent_);

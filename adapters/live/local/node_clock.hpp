@@ -1,5 +1,7 @@
 // NodeClock: the clocks of one node's daemon, across its restarts: bent while a clock fault is active, and journaled as long as they are.
 //
+// Each process that the node has when a fault begins gets a patch of its own. Those forked later inherit one.
+//
 // Owned by LocalCluster, under its lock. Errors are of the environment; a daemon that has ended has nothing to heal.
 #pragma once
 
@@ -20,7 +22,7 @@ class NodeClock final : public ClockControl {
   // `leftovers` outlives it.
   NodeClock(Leftovers& leftovers, std::string name) : leftovers_(&leftovers), name_(std::move(name)) {}
 
-  // Patches the process, or the server that it has started, unless it is patched already, and makes the change.
+  // Patches the process and its descendants, unless they are patched already, and makes the change.
   Result<void> change(pid_t pid, const ClockChange& change) override;
   // A Daemon::Launch that makes the changes before the first instruction of the daemon. If that is impossible the daemon starts with its
   // clocks right, and start_error() says why.
@@ -34,7 +36,8 @@ class NodeClock final : public ClockControl {
   Result<ClockSkew> read_back() override { return fault_->read_back(); }
   // How often the daemon read the clocks of the group.
   [[nodiscard]] std::uint64_t reads(ClockGroup group) const override;
-  [[nodiscard]] Duration settles_in() const override { return fault_->settles_in(); }
+  [[nodiscard]] Duration settles_in() const override;
+  [[nodiscard]] std::size_t unreached() const override { return unreached_; }
   // Wall is right at once; mono steps forward, or slews until it is.
   Result<void> reset() override;
   // Takes the patch out.
@@ -43,13 +46,23 @@ class NodeClock final : public ClockControl {
   void forget() override;
 
  private:
+  struct Relative {
+    ClockFault fault;
+    Leftovers::Id intent = 0;
+  };
+
   Result<void> intend(const ClockUndo& undo);
+  void patch_relatives();
+  void release_relatives();
+  Result<void> set_everywhere(const ClockChange& change);
 
   Leftovers* leftovers_;
   std::string name_;
   std::optional<ClockFault> fault_;  // also after restore(), for the next change
   pid_t daemon_ = 0;                 // whose fault_ it is
   bool patched_ = false;
+  std::vector<Relative> relatives_;  // of the server, while it is patched
+  std::size_t unreached_ = 0;
   std::optional<Leftovers::Id> intent_;
   std::optional<Error> start_error_;
 };

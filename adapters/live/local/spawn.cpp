@@ -339,6 +339,11 @@ Result<void> run_in_namespace(const std::string& name_space, const std::function
   return {};
 }
 
+std::map<std::string, std::string> as_command(std::map<std::string, std::string> environment) {
+  environment[command_variable] = std::to_string(::getpid());
+  return environment;
+}
+
 std::vector<std::string> as_user(const std::string& user, std::vector<std::string> command) {
   // Unlike su and runuser, setpriv becomes the command, so that signals reach it.
   constexpr const char* script =

@@ -69,6 +69,10 @@ Result<CommandResult> run_command(const std::vector<std::string>& command, const
 Result<std::string> run_checked(const std::vector<std::string>& command, const std::string& input,
                                 const std::string& name_space);
 
+// Marks a command of the harness, unlike a daemon. The fault proxy lets its connections pass through every cut.
+inline constexpr const char* command_variable = "FAULTLINE_COMMAND_OF";
+// The variables, with that mark.
+std::map<std::string, std::string> as_command(std::map<std::string, std::string> environment);
 // The command as another user's, for root; without a user as it is.
 std::vector<std::string> as_user(const std::string& user, std::vector<std::string> command);
 // The command in this folder, with these variables.

@@ -113,7 +113,7 @@ class ThisMachine final : public Machines {
   Result<LossReport> shut_down_image(const NodeName& node) override { return volumes_.at(node)->lose(); }
 
   Result<std::string> run(const DaemonSpec& spec) override {
-    const auto command = within(spec.working_directory, spec.environment, as_user(spec.user, spec.command));
+    const auto command = within(spec.working_directory, as_command(spec.environment), as_user(spec.user, spec.command));
     return output_of(
         run_command(command, "", spec.name_space, std::chrono::minutes(2), [this] { return is_stopping_.load(); }),
         spec.command.front());

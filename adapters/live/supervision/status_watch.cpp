@@ -116,6 +116,17 @@ bool StatusWatch::leads(std::size_t node) const {
   return nodes_[node].logged && nodes_[node].logged->leads();
 }
 
+std::vector<NodeName> StatusWatch::leaders() const {
+  const std::lock_guard lock(mutex_);
+  std::multimap<Instant, NodeName, std::greater<>> claims;
+  for (const Node& node : nodes_) {
+    if (node.is_running && node.last && node.last->status.leads()) claims.emplace(node.same_since, node.place.name);
+  }
+  std::vector<NodeName> names;
+  for (const auto& claim : claims) names.push_back(claim.second);
+  return names;
+}
+
 bool StatusWatch::has_samples() const {
   const std::lock_guard lock(mutex_);
   return has_samples_;

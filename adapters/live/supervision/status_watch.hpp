@@ -29,6 +29,8 @@ class StatusWatch {
   void read_line(std::size_t node, std::string_view line);
 
   [[nodiscard]] bool leads(std::size_t node) const;
+  // The running nodes whose last sample says that they lead, the latest claim first.
+  [[nodiscard]] std::vector<NodeName> leaders() const;
   // Whether any node has given a status yet.
   [[nodiscard]] bool has_samples() const;
 

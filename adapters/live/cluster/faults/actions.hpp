@@ -7,12 +7,14 @@
 #include <future>
 #include <thread>
 
+#include <faultline/nemesis.hpp>
+
 #include "cluster/handler.hpp"
 
 namespace faultline::live {
 
-// {"compact":["n1"]} and the request's details, with "killed", "interrupted" or "refused"; healed:
-// {"restarted":{"n1":4811}}.
+// {"compact":["n1"]}, or "performed" for an action of a description, and the request's details, with "killed",
+// "interrupted" or "refused"; healed: {"restarted":{"n1":4811}}, with "undone" or "undo_refused".
 template <>
 class Handler<action::Administer> final : public FaultHandler {
  public:
@@ -22,22 +24,27 @@ class Handler<action::Administer> final : public FaultHandler {
   Result<void> check() const override {
     if (!cluster_.options.actions.contains(asked_.name))
       return Error::bad_input("this cluster has no action '" + asked_.name + "'",
-                              "use etcd or raft on this machine, or leave it out");
+                              is_built_in_action(asked_.name)
+                                  ? "use etcd or raft on this machine, or leave it out"
+                                  : "add it under [actions] in a description, or leave it out");
     if (asked_.name == "transfer" && cluster_.options.nodes.size() < 2)
       return Error::bad_input("a leader transfer needs at least two nodes", "ask for more --nodes");
     return {};
   }
 
-  // The first of the nodes that can take it.
+  // The first of the nodes that can take it. Each action begins its search one node further.
   Result<Value> apply() override {
-    for (const std::size_t at : aimed_at()) {
+    Indices candidates = aimed_at();
+    if (!candidates.empty())
+      std::ranges::rotate(candidates, candidates.begin() + cluster_.actions_begun++ % std::ssize(candidates));
+    for (const std::size_t at : candidates) {
       Result<PreparedAction> prepared = Error::environment("cannot enter the client network");
       if (node(at).state() == State::running) {
         cluster_.visit({at}, [&](std::size_t) {
           prepared = cluster_.options.actions.at(asked_.name)(cluster_.places[at], cluster_.options.attempt_limit);
         });
       }
-      if (prepared) return applied(true, perform(at, prepared.value()));
+      if (prepared) return fence_and_perform(at, prepared.value());
       skip(at, node(at).state() == State::running ? prepared.error().message : node(at).why_idle());
     }
     return applied(false, {});
@@ -46,11 +53,32 @@ class Handler<action::Administer> final : public FaultHandler {
   Result<Value> heal() override {
     const auto back = cluster_.start_those_down(taken_);
     if (!back) return back.error();
-    return Value::map({{"restarted", to_value(back.value())}});
+    Fields done{{"restarted", to_value(back.value())}};
+    if (!undo_) return to_value(done);
+    Result<void> undone = Error::environment("cannot enter the client network");
+    cluster_.visit({0}, [&](std::size_t) { undone = undo_(); });
+    undone ? done["undone"] = true : done["undo_refused"] = undone.error().message;
+    return to_value(done);
   }
 
+  bool needs_healing() const override { return static_cast<bool>(undo_); }
+
  private:
-  Fields perform(std::size_t at, const PreparedAction& action) {
+  Result<Value> fence_and_perform(std::size_t at, const PreparedAction& action) {
+    Fields killed;
+    if (!action.stops.empty()) {
+      const std::size_t fenced = cluster_.index_of(action.stops);
+      if (node(fenced).state() != State::down) {
+        if (auto stopped = node(fenced).daemon->kill(); !stopped) return stopped.error();
+        killed[action.stops] = node(fenced).pid();
+      }
+      taken_.push_back(fenced);
+    }
+    undo_ = action.undo;
+    return applied(true, perform(at, action, std::move(killed)));
+  }
+
+  Fields perform(std::size_t at, const PreparedAction& action, Fields killed) {
     Fields done;
     for (const auto& [field, value] : action.details.as_map()) done[std::string(field.as_text())] = value;
     const auto began = Steady::now();
@@ -66,14 +94,16 @@ class Handler<action::Administer> final : public FaultHandler {
       std::this_thread::sleep_until(began + std::chrono::duration_cast<Duration>(usual * *asked_.interrupt));
       if (node(at).daemon->kill()) {
         taken_.push_back(at);
-        done["killed"] = Value::map({{name(at), node(at).pid()}});
+        killed[name(at)] = node(at).pid();
       }
     }
+    if (!killed.empty()) done["killed"] = to_value(killed);
     const Result<void> sent = reply.get();
-    if (sent || holds_any()) done[asked_.name] = Value::list({Value(name(at))});
+    if (sent || holds(at))
+      done[is_built_in_action(asked_.name) ? asked_.name : "performed"] = Value::list({Value(name(at))});
     if (sent) {
       usual = took;
-    } else if (holds_any()) {
+    } else if (holds(at)) {
       done["interrupted"] = Value::list({Value(name(at))});
       usual = std::min<Duration>(usual * 23 / 20, std::chrono::seconds(2));
     } else {
@@ -83,6 +113,7 @@ class Handler<action::Administer> final : public FaultHandler {
   }
 
   action::Administer asked_;
+  std::function<Result<void>()> undo_;
 };
 
 }  // namespace faultline::live

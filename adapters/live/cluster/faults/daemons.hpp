@@ -64,9 +64,9 @@ class Handler<action::Kill> final : public FaultHandler {
       if (auto can = node(at).disk->can_lose(node(at).pid()); !can)
         return Error::environment(name(at) + ": " + can.error().message, can.error().remedy);
     }
-    const auto holds = hold_syncs();
     Fields killed;
     Failures failures;
+    const auto holds = hold_syncs(failures);
     for (const std::size_t at : aimed_at()) {
       if (node(at).state() != State::down) {
         if (!failures.check(node(at).daemon->kill())) break;
@@ -91,12 +91,12 @@ class Handler<action::Kill> final : public FaultHandler {
   }
 
   // Returns after the hold. A sync that began during it is still waiting then, and has made nothing durable.
-  std::map<std::size_t, DiskSupervisor::RuleId> hold_syncs() {
+  std::map<std::size_t, DiskSupervisor::RuleId> hold_syncs(Failures& failures) {
     std::map<std::size_t, DiskSupervisor::RuleId> rules;
     if (hold_ == Duration()) return rules;
     for (const std::size_t at : aimed_at()) {
       const auto added = node(at).disk->add(SlowRule{.latency = hold_ + std::chrono::seconds(1), .only_syncs = true});
-      if (added) rules.emplace(at, added.value());
+      if (failures.check(added, name(at))) rules.emplace(at, added.value());
     }
     const auto until = Steady::now() + hold_;
     while (Steady::now() < until && !cluster_.stopping) std::this_thread::sleep_for(std::chrono::milliseconds(2));

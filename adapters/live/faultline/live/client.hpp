@@ -15,6 +15,8 @@ namespace faultline::live {
 
 struct Client {
   virtual ~Client() = default;
+  // Gets ready for its first operation, within its own deadline: a client program has to start. Not in the history.
+  virtual boost::asio::awaitable<void> prepare() { co_return; }
   // Performs the invocation within its own deadline and returns the completion: same process, f and key; type ok, fail or info; value
   // as the history formats say; extras `node`, `error` and whatever the system told (member_id, raft_term, revision, version).
   // The time is filled in by the world. One call at a time.

@@ -15,6 +15,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 
@@ -29,6 +30,8 @@ struct LiveWorldOptions {
   Duration operation_limit = std::chrono::seconds(30);  // the net under the clients' own deadlines
   std::shared_ptr<EventBoard> events;                   // whose decisions the nemesis performs; null: none
   Duration nemesis_limit = std::chrono::seconds(3);     // how long the destructor waits for a FaultPort call under way
+  // If set, open() prepares the client of every worker, and time begins after that. It waits until this returns true.
+  std::function<bool()> stops_preparing = {};
 };
 
 class LiveWorld final : public World {

@@ -62,6 +62,8 @@ struct MembershipControl {
 struct PreparedAction {
   Value details;  // a map for the history: {"revision":812}. Recorded even if the request gets no reply
   std::function<Result<void>(Duration limit)> send;
+  std::function<Result<void>()> undo = {};  // when the fault is healed, if it was sent; bounded by itself
+  NodeName stops = {};                      // a node that is killed first, and restarted when the fault is healed
 };
 // One attempt within the limit. Preparing changes nothing.
 using PrepareAction = std::function<Result<PreparedAction>(const NodePlace& node, Duration limit)>;
@@ -166,6 +168,9 @@ class LocalCluster final : public FaultPort, public EventPort {
   [[nodiscard]] const NodePlace& place(const NodeName& node) const;
   // As they are now: those of a container change when it is restarted. Never waits. REQUIRES: as for client_route().
   [[nodiscard]] NodeAddresses addresses(const NodeName& node) const;
+  // The running nodes that led by their last status sample, the latest claim first. Never waits. REQUIRES: as for
+  // client_route().
+  [[nodiscard]] std::vector<NodeName> known_leaders() const;
   // Whether stop_waiting() was called.
   [[nodiscard]] bool is_stopping() const;
   // How the client of a worker reaches a node. Never waits. REQUIRES: set_up() succeeded, and tear_down() was not called.

@@ -167,6 +167,7 @@ struct NetworkNeeds {
   std::size_t workers = 64;   // whose clients these are, at most
   PacketMechanism mechanism = PacketMechanism::automatic;  // another one rules out the proxy
   std::size_t more_ports = 0;  // of each node, beside those for peers and clients; the proxy does not stand before them
+  bool has_one_port = false;   // peers use the port for clients, so the proxy leads there
 };
 
 struct NetworkOptions {

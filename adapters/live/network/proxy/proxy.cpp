@@ -21,6 +21,7 @@
 #include <span>
 
 #include "local/procfs.hpp"
+#include "local/spawn.hpp"
 #include "network/sounding.hpp"
 #include "socket_owner.hpp"
 #include "stream.hpp"
@@ -187,9 +188,15 @@ std::optional<std::size_t> Proxy::Core::owner(std::uint64_t inode) const {
   }
   for (std::size_t node = 0; node < processes.size(); ++node) {
     if (processes[node] <= 0) continue;
-    for (const pid_t member : group_members(processes[node])) {
-      if (owns_socket(member, inode)) return node;
+    // A child may have a session of its own, as those of PostgreSQL do.
+    for (const auto members_of : {group_members, family_of}) {
+      for (const pid_t member : members_of(processes[node])) {
+        if (owns_socket(member, inode)) return node;
+      }
     }
+  }
+  for (const pid_t command : processes_with_environment(command_variable + ("=" + std::to_string(::getpid())))) {
+    if (owns_socket(command, inode)) return targets.size() + (1U << client_bits);  // a client that no cut names
   }
   return std::nullopt;
 }

@@ -91,7 +91,7 @@ Result<void> ProxyNetwork::set_up() {
     if (!peer) return peer.error();
     auto client = reserve_port();
     if (!client) return client.error();
-    targets.push_back(peer.value().number);
+    targets.push_back((options_.needs.has_one_port ? client : peer).value().number);
     if (options_.needs.client_links) clients.push_back(client.value().number);
     peer_ports_.push_back(std::move(peer).value());
     client_ports_.push_back(std::move(client).value());
