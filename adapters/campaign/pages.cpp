@@ -10,6 +10,7 @@
 
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
+#include "ledger/findings_table.hpp"
 #include "ledger/run_options.hpp"
 #include "ledger/triage.hpp"
 
@@ -143,9 +144,11 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
   Triage triage(matrix, pages.shard, began.substr(0, 10), pages.out.string());
   std::vector<std::string> lines;
   Times times;
+  FindingsTable findings(matrix);
   const auto add = [&](const Record& record) {
     const RunSpec& run = matrix.runs[record.index];
     triage.add(record);
+    findings.add(record);
     lines.push_back(to_line(record, !matrix.simulated(run)));
     times.add(matrix, run, record.measured.seconds);
   };
@@ -180,6 +183,7 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
     report.unwritten.push_back(written.error().message);
   };
   note(write_pages(pages.out, matrix, report, lines));
+  if (const std::string table = findings.markdown(); !table.empty()) note(write_file(pages.out / "findings.md", table));
   if (remembers && !pages.interrupted && !pages.going_on) note(write_to_history(pages.history, report, times));
   return report;
 }

@@ -43,7 +43,7 @@ struct Placed {
 };
 Result<std::vector<Placed>> in_order(const Matrix& matrix, const std::vector<Part>& parts);
 
-// index.html, campaign.json, junit.xml, summary.md, annotations.txt; and, of a whole campaign that was not interrupted, its file in the history.
+// index.html, campaign.json, junit.xml, summary.md, annotations.txt, findings.md; and, of a whole campaign that was not interrupted, its file in the history.
 Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vector<Part>& parts,
                                             const CampaignPages& pages, Progress& console);
 

@@ -46,6 +46,7 @@ int merge_command(const Settings& settings, Console& console);
 int doctor_command(const Settings& settings, Console& console);
 int uninstall_command(const Settings& settings, Console& console);
 int doctor_system(const Settings& settings, Console& console);
+int targets_command(const Settings& settings, Console& console);
 int init_command(const Settings& settings, Console& console);
 
 // Prints an error as text on stderr, or under --json as {"schema":1,"error":…} on stdout; returns its exit code.

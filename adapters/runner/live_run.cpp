@@ -35,19 +35,19 @@ class LiveRun {
     if (auto possible = refuse_unavailable(target_, config_.faults.packages, console_); !possible)
       return possible.error();
     if (config_.system.is_running()) {
+      const auto& described = config_.system.description;
       console_.note(fmt::format("up to {} operations a second, on keys under {} alone, which are removed in the end{}",
                                 config_.rate, target_.describe().at("key prefix"),
-                                config_.system.is_described ? " if the client knows `delete`" : ""));
+                                described && !described->client.has_setup ? " if the client knows `delete`" : ""));
       if (compares_running_members() && !config_.system.access.skips_hashkv)
         console_.note(
             "the run ends with HashKV, which reads each member's whole database; --skip-hashkv leaves it out");
-      if (const auto& described = config_.system.description;
-          described && (described->node.status || !described->checks.empty()))
+      if (described && (described->node.status || !described->checks.empty()))
         console_.note("[node] status and [cluster] check are not used with --endpoints");
     }
     const auto recovery = plan_recovery();
     if (!recovery) return recovery.error();
-    auto world = open_world(plan_.events);
+    auto world = open_world(plan_.events, config_.system.is_described);
     if (!world) return world.error();
     if (auto noted = write_run_clock(directory_.path(), run_clock(world.value()->now())); !noted) return noted.error();
     auto journal = Journal::open(directory_.file("history.jsonl").string());
@@ -80,17 +80,20 @@ class LiveRun {
   [[nodiscard]] const std::optional<OnlineInfo>& online() const { return online_; }
 
  private:
-  Result<std::unique_ptr<live::LiveWorld>> open_world(std::shared_ptr<live::EventBoard> events) {
+  Result<std::unique_ptr<live::LiveWorld>> open_world(std::shared_ptr<live::EventBoard> events, bool prepares_clients) {
+    std::function<bool()> stops_preparing;
+    if (prepares_clients) stops_preparing = [this] { return interrupts() > 0 || target_.lost(); };
     return live::LiveWorld::open(target_, {.concurrency = config_.concurrency,
                                            .seed = config_.seed,
                                            .operation_limit = config_.operation_timeout * 3,
                                            .events = std::move(events),
-                                           .nemesis_limit = std::chrono::seconds(1)});
+                                           .nemesis_limit = std::chrono::seconds(1),
+                                           .stops_preparing = std::move(stops_preparing)});
   }
 
   // Probes the cluster before the run's clock starts, in a world of its own.
   Result<RecoveryPlan> plan_recovery() {
-    auto world = open_world(nullptr);
+    auto world = open_world(nullptr, false);
     if (!world) return world.error();
     RecoveryPlan recovery{.workload = config_.workload,
                           .nodes = target_.nodes(),

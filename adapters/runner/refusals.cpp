@@ -24,6 +24,7 @@ struct Answer {
 
 Answer ask(live::Target& target, const Package& package) {
   Answer answer;
+  if (package.name == actions_package) return answer;  // they are the description's own
   Rng rng(0);
   for (int drawn = 0; drawn < Answer::asked; ++drawn) {
     const auto supported = target.faults().supports(package.draw({}, rng));
@@ -48,6 +49,9 @@ Result<void> refuse_package(const SystemConfig& system, live::Target& target, co
   const auto package = find_package(name);
   if (!package) return {};
   const std::string what = "--nemesis " + name;
+  if (name == actions_package && !system.description)
+    return Error::bad_input(what + ": only a description has [actions]",
+                            "etcd and raft take compact, defragment and transfer");
   if (system.nodes == 1 && is_between_nodes({.kind = std::string(package.value()->kind)})) return one_node(what);
   const Answer answer = ask(target, *package.value());
   // What the machine lacks is said when it was tried.

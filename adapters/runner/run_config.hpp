@@ -45,7 +45,8 @@ struct FaultConfig {
   std::map<std::pair<std::string, std::string>, std::string> pinned;  // by package and parameter: its one value
   bool uses_disk_images = false;                                      // for power faults, instead of supervised disks
   live::PacketMechanism packets = live::PacketMechanism::automatic;
-  std::filesystem::path marks;  // the file in which the user notes faults of their own; empty: none
+  std::vector<std::string> actions = {};  // of the description, that the package `actions` may perform; empty: all
+  std::filesystem::path marks;            // the file in which the user notes faults of their own; empty: none
 
   [[nodiscard]] bool has(std::string_view package) const { return std::ranges::count(packages, package) > 0; }
 };

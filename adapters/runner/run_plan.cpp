@@ -34,6 +34,10 @@ Result<Nemesis> drawn_faults(const RunConfig& config) {
     options.drawing.versions = std::max<std::size_t>(description->node.versions.size(), 1);
     options.drawing.files = description->node.files;
     options.drawing.only_files = !description->node.files.empty();
+    for (const systems::Action& action : description->actions) {
+      if (config.faults.actions.empty() || std::ranges::count(config.faults.actions, action.name) > 0)
+        options.drawing.actions.push_back({action.name, action.on});
+    }
   }
   if (config.mvcc) {
     options.interval = config.mvcc->fault_interval;
@@ -91,7 +95,8 @@ Result<RunPlan> plan_run(const RunConfig& config) {
                      .readers = config.concurrency / 3,
                      .ttl = config.ttl,
                      .nodes = config.system.is_running() ? config.system.access.urls.size() : config.system.nodes,
-                     .mvcc = config.mvcc});
+                     .mvcc = config.mvcc,
+                     .wide_reads = true});
   if (!workload) return workload.error();
   if (auto checked = check_level(config); !checked) return checked.error();
   if (auto possible = config.is_deterministic ? Result<void>() : refuse_impossible(config); !possible)

@@ -3,6 +3,7 @@
 #include <faultline/formats.hpp>
 #include <faultline/live/leftovers.hpp>
 #include <faultline/live/programs.hpp>
+#include <faultline/systems/record.hpp>
 
 #include <fmt/format.h>
 
@@ -68,6 +69,10 @@ Result<RunDirectory> create_run_directory(const RunConfig& config, Progress& con
   console.note(fmt::format("seed {}  {}", config.seed, directory.path().string()));
   if (const auto& schedule = config.faults.schedule) {
     if (auto written = write_file(directory.file(given_schedule_file), to_json(to_value(*schedule)) + "\n"); !written)
+      return written.error();
+  }
+  if (const auto& description = config.system.description) {
+    if (auto written = write_file(directory.file(systems::record_file), systems::record_of(*description)); !written)
       return written.error();
   }
   if (auto written = write_file(directory.file("run.toml"), config.toml); !written) return written.error();

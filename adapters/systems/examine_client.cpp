@@ -9,6 +9,7 @@
 
 #include "clients/clients.hpp"
 #include "clients/relay.hpp"
+#include "examine_reconnection.hpp"
 
 namespace faultline::systems {
 namespace {
@@ -38,6 +39,26 @@ std::string shown(const Answer& answer) {
                      answer.is_ok() ? clip(to_json(answer.value), 80) : escape_controls(answer.error));
 }
 
+// The operations with which retries, caches and timeouts are tried: they put a number into one object and read it.
+struct Access {
+  std::string_view workload;
+  Objects objects = Objects::values;
+  std::string_view read, write;  // `f`, or for a transaction the kind of step
+  bool accumulates = false;      // a write adds its number, and replaces nothing
+};
+
+// Of each kind of objects, the first that the client knows is tried.
+constexpr Access accesses[] = {
+    {"register", Objects::values, "read", "write"},  {"cas-register", Objects::values, "read", "write"},
+    {"kv-append", Objects::values, "get", "put"},    {"append", Objects::transactions, "r", "append", true},
+    {"wr", Objects::transactions, "r", "w"},         {"long-fork", Objects::transactions, "r", "w"},
+    {"write-skew", Objects::transactions, "r", "w"}, {"set", Objects::sets, "read", "add", true}};
+
+// These have the operations of `wr`.
+std::string exercise_of(std::string_view workload) {
+  return std::string(workload == "long-fork" || workload == "write-skew" ? "wr" : workload);
+}
+
 class ClientExam {
  public:
   ClientExam(Clients& clients, NodeName served)
@@ -46,20 +67,27 @@ class ClientExam {
   std::vector<Finding> run() {
     std::vector<Finding> findings;
     for (const WorkloadInfo& workload : clients_.system().workloads) {
-      if (exercises().contains(std::string(workload.name))) findings.push_back(exercise(workload));
+      if (exercises().contains(exercise_of(workload.name)))
+        findings.push_back(on_some_node([&] { return exercise(workload); }));
     }
     const auto works = [&](std::string_view name) {
       return std::ranges::any_of(findings, [&](const Finding& one) { return one.name == name && one.state == ok; });
     };
-    has_strings_ = !works("register") && !works("cas-register");
-    if (has_strings_ && !works("kv-append")) {
-      findings.push_back({degraded, "client", "retries, caches and timeouts were not looked for",
-                          "that needs read and write, or get and put"});
-      return findings;
+    std::set<Objects> tried;
+    for (const Access& access : accesses) {
+      const bool is_redundant = access.objects == Objects::sets && !tried.empty();
+      if (!works(access.workload) || is_redundant || !tried.insert(access.objects).second) continue;
+      access_ = access;
+      if (access.objects == Objects::values) findings.push_back(answers_of_writes());
+      for (const auto trial : {&ClientExam::cached_reads, &ClientExam::retries, &ClientExam::timeouts}) {
+        findings.push_back(through_relay(trial));
+        if (access.objects == Objects::transactions) findings.back().name.insert(0, "txn ");
+      }
     }
-    findings.push_back(answers_of_writes());
-    for (const auto trial : {&ClientExam::cached_reads, &ClientExam::retries, &ClientExam::timeouts})
-      findings.push_back(on_some_node(trial));
+    if (tried.empty())
+      findings.push_back({degraded, "client", "retries, caches and timeouts were not looked for",
+                          "that needs a register, a set or transactions"});
+    findings.push_back(through_relay(&ClientExam::reconnection));
     return findings;
   }
 
@@ -67,15 +95,29 @@ class ClientExam {
   Site site() const { return clients_.options().site(node_, 0); }
   std::shared_ptr<Channel> open(Site at) { return clients_.channel(desk_.executor(), std::move(at), 0); }
   void take_new_key() { key_ = clients_.key(fmt::format("doctor{}", ++keys_)); }
-  Value value(int n) const { return has_strings_ ? Value(fmt::format("{},", n)) : Value(n); }
-  Question read() const { return {.f = has_strings_ ? "get" : "read", .key = key_}; }
-  Question write(int n) const { return {.f = has_strings_ ? "put" : "write", .key = key_, .value = value(n)}; }
+  Value value(int n) const { return access_.write == "put" ? Value(fmt::format("{},", n)) : Value(n); }
+  Question operation(std::string_view f, Value argument) const {
+    if (access_.objects != Objects::transactions)
+      return {.f = std::string(f), .key = key_, .value = std::move(argument), .objects = access_.objects};
+    return {.f = "txn",
+            .key = key_,
+            .value = Value::list({Value::list({f, 0, std::move(argument)})}),
+            .objects = access_.objects};
+  }
+  Question read() const { return operation(access_.read, {}); }
+  Question write(int n) const { return operation(access_.write, value(n)); }
+  // How often a read shows the number.
+  std::ptrdiff_t times_in(const Answer& answer, int n) const {
+    const Value seen =
+        access_.objects == Objects::transactions ? pointed_at(answer.value, "/0/2").value_or(Value()) : answer.value;
+    return seen.is_list() ? std::ranges::count(seen.as_list(), value(n)) : seen == value(n) ? 1 : 0;
+  }
   // A new one each time: it remembers nothing.
   Answer witness(const Question& question) { return desk_.ask(open(site()), question); }
 
   Finding exercise(const WorkloadInfo& workload) {
     const std::string name(workload.name);
-    const Value steps = parse_json(exercises().at(name)).value();
+    const Value steps = parse_json(exercises().at(exercise_of(name))).value();
     const auto channel = open(site());
     take_new_key();
     for (const Value& step : steps.as_list()) {
@@ -115,19 +157,27 @@ class ClientExam {
         R"(leave "value" out; it is ignored)"};
   }
 
-  // A node may send its clients on to another, past the relay.
-  Finding on_some_node(Finding (ClientExam::*trial)(Relay&, const std::shared_ptr<Channel>&)) {
-    Finding found;
+  // A follower may refuse, or send its clients on to another node, past the relay.
+  Finding on_some_node(const std::function<Finding()>& trial) {
     std::vector<NodeName> nodes = clients_.options().nodes;
     std::ranges::rotate(nodes, std::ranges::find(nodes, node_));
+    std::optional<Finding> first;
     for (const NodeName& node : nodes) {
       node_ = node;
+      Finding found = trial();
+      if (found.state != degraded) return found;
+      if (!first) first = std::move(found);
+    }
+    node_ = nodes.front();
+    return *first;
+  }
+
+  Finding through_relay(Finding (ClientExam::*trial)(Relay&, const std::shared_ptr<Channel>&)) {
+    return on_some_node([&] {
       take_new_key();
       Relay relay(desk_.executor(), site().route);
-      found = (this->*trial)(relay, open(relay.before(site())));
-      if (found.state != degraded) break;
-    }
-    return found;
+      return (this->*trial)(relay, open(relay.before(site())));
+    });
   }
 
   static Finding unseen(std::string name) {
@@ -141,7 +191,7 @@ class ClientExam {
     const std::uint64_t before = relay.bytes_asked();
     const Answer answer = desk_.ask(client, read());
     if (!is_prepared || !answer.is_ok()) return unseen("reads");
-    if (answer.value == value(2)) return {ok, "reads", "a read sees what another client has written", {}};
+    if (times_in(answer, 2) > 0) return {ok, "reads", "a read sees what another client has written", {}};
     if (before > 0 && relay.bytes_asked() == before)
       return {wrong, "reads", "the client caches reads: it answered with an old value, and did not ask the node",
               "ask the node every time"};
@@ -155,7 +205,7 @@ class ClientExam {
       relay.hold_answers(true);
       desk_.run_until([&] { return relay.has_answer() || writing->has_value(); });
       if (!relay.has_answer()) return false;
-      if (witness(read()).value == value(1)) return true;
+      if (times_in(witness(read()), 1) > 0) return true;
     }
     return false;
   }
@@ -166,7 +216,7 @@ class ClientExam {
     relay.cut_connections();
     const Answer answer = desk_.finish(writing);
     if (!is_prepared) return unseen("retries");
-    if (witness(read()).value == value(1))
+    if (times_in(witness(read()), 1) > (access_.accumulates ? 1 : 0))
       return {wrong, "retries", "the client retries: after a broken connection one write was done twice",
               "send once, and answer `info`; turn off the retries of its library"};
     if (answer.type == EventType::fail)
@@ -191,10 +241,16 @@ class ClientExam {
     return {ok, "timeouts", "a write without an answer is `info`", {}};
   }
 
+  Finding reconnection(Relay& relay, const std::shared_ptr<Channel>& client) {
+    if (!desk_.ask(client, clients_.first_question()).is_ok() || relay.bytes_asked() == 0) return unseen("reconnects");
+    relay.cut_connections();
+    return reconnection_of(clients_, desk_, client, node_, "its connection broke");
+  }
+
   Clients& clients_;
   Desk desk_;
   NodeName node_;
-  bool has_strings_ = false;
+  Access access_;
   int keys_ = 0;
   std::string key_;
 };

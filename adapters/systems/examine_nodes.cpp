@@ -5,7 +5,7 @@
 
 #include <faultline/systems/target.hpp>
 
-#include "clients/clients.hpp"
+#include "examine_reconnection.hpp"
 
 namespace faultline::systems {
 namespace {
@@ -25,12 +25,36 @@ Finding leader_of(FaultPort& cluster, const Description& system) {
                              : "check the fields of [node] status; status.leader is the role of a leader"};
 }
 
-Finding restart_of(FaultPort& cluster, const NodeName& node) {
+// The client is asked while the node is down too: some give up for good when a connection is refused.
+std::vector<Finding> restart_of(FaultPort& cluster, const Clients& clients, const NodeName& node) {
+  Desk desk(clients.options());
+  const auto client = clients.channel(desk.executor(), clients.options().site(node, 0), 0);
+  bool has_client = desk.ask(client, clients.first_question()).is_ok();
+  const live::Endpoint address = clients.options().site(node, 0).route.to;
   auto done = cluster.apply({.kind = "kill", .nodes = {node}});
+  for (int attempt = 0; attempt < 2 && has_client; ++attempt)
+    has_client =
+        desk.ask(client, clients.first_question()).type != EventType::info || clients.system().client.reconnects;
   if (done) done = cluster.heal_all();
-  if (done) return {ok, "restart", node + " was killed, and came back", {}};
-  return {wrong, "restart", done.error().message,
-          "`start` has to work on the data that a kill leaves; [node] first and before can prepare it"};
+  if (!done)
+    return {{wrong, "restart", done.error().message,
+             "`start` has to work on the data that a kill leaves; [node] first and before can prepare it"}};
+  std::vector<Finding> findings{{ok, "restart", node + " was killed, and came back", {}}};
+  if (!has_client || clients.options().site(node, 0).route.to != address) return findings;
+  const Finding again = reconnection_of(clients, desk, client, node, node + " was restarted");
+  if (again.state == wrong) findings.push_back(again);
+  return findings;
+}
+
+// Asks for about this long, so that the node has something to do.
+void keep_busy(const Clients& clients, const NodeName& node, Duration time) {
+  Desk desk(clients.options());
+  const auto until = std::chrono::steady_clock::now() + time;
+  const auto channel = clients.channel(desk.executor(), clients.options().site(node, 0), 0);
+  while (std::chrono::steady_clock::now() < until && !clients.options().is_stopping()) {
+    desk.ask(channel, clients.first_question());
+    std::this_thread::sleep_for(std::chrono::milliseconds(100));
+  }
 }
 
 Finding cut_of(FaultPort& cluster, Clients& clients, const NodeName& node) {
@@ -43,13 +67,7 @@ Finding cut_of(FaultPort& cluster, Clients& clients, const NodeName& node) {
   auto done = cluster.apply(cut);
   if (!done) return {degraded, "cut", done.error().message, done.error().remedy};
   // Nodes without heartbeats speak only when they are asked something.
-  Desk desk(clients.options());
-  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds(2);
-  const auto channel = clients.channel(desk.executor(), clients.options().site(node, 0), 0);
-  while (std::chrono::steady_clock::now() < until && !clients.options().is_stopping()) {
-    desk.ask(channel, clients.first_question());
-    std::this_thread::sleep_for(std::chrono::milliseconds(100));
-  }
+  keep_busy(clients, node, std::chrono::seconds(2));
   done = cluster.heal_all();
   if (!done) return {wrong, "cut", done.error().message, done.error().remedy};
   if (done.value().get("dropped_packets") > Value(0) || done.value().get("held_bytes") > Value(0))
@@ -60,14 +78,44 @@ Finding cut_of(FaultPort& cluster, Clients& clients, const NodeName& node) {
 
 }  // namespace
 
-std::vector<Finding> examine_nodes(live::Target& target) {
+std::vector<Finding> examine_nodes(live::Target& target, bool can_cut) {
   Clients& clients = dynamic_cast<HasClients&>(target).clients();
   const std::vector<NodeName> nodes = target.nodes();
-  std::vector<Finding> findings{leader_of(target.faults(), clients.system()),
-                                restart_of(target.faults(), nodes.front())};
-  if (nodes.size() > 1 && findings.back().state == ok)
+  std::vector<Finding> findings{leader_of(target.faults(), clients.system())};
+  std::ranges::move(restart_of(target.faults(), clients, nodes.front()), std::back_inserter(findings));
+  if (nodes.size() > 1 && can_cut && findings[1].state == ok)
     findings.push_back(cut_of(target.faults(), clients, nodes.back()));
   return findings;
+}
+
+std::optional<Finding> try_clock(live::Target& target) {
+  const NodeName node = target.nodes().front();
+  const Fault jump{.kind = "clock",
+                   .nodes = {node},
+                   .parameters = Value::map({{"clock", "both"}, {"change", "jump"}, {"by", "100ms"}})};
+  const auto applied = target.faults().apply(jump);
+  if (applied) keep_busy(dynamic_cast<HasClients&>(target).clients(), node, std::chrono::seconds(1));
+  const auto healed = applied ? target.faults().heal(jump) : applied;
+  const auto settled = target.faults().heal_all();
+  if (!healed || !settled) return Finding{degraded, "clock", (healed ? settled : healed).error().message, {}};
+  if (const Value& missed = applied.value().get("unreached_processes"); !missed.is_null())
+    return Finding{degraded,
+                   "clock",
+                   fmt::format("the clocks of {} of {}'s processes cannot be changed", missed.to_string(), node),
+                   {}};
+  if (healed.value().get("clock_reads") > Value(0)) return std::nullopt;
+  return Finding{degraded, "clock", node + " did not read its clocks while they were changed",
+                 "it may have no timers, or use system calls instead of the vDSO"};
+}
+
+std::optional<Finding> try_power_loss(live::Target& target) {
+  const NodeName node = target.nodes().front();
+  const auto lost =
+      target.faults().apply({.kind = "kill", .nodes = {node}, .parameters = Value::map({{"disk", "lose_unsynced"}})});
+  if (!lost) return Finding{degraded, "power", lost.error().message, lost.error().remedy};
+  const auto back = target.faults().heal_all();
+  if (back) return std::nullopt;
+  return Finding{degraded, "power", "after a power loss: " + back.error().message, back.error().remedy};
 }
 
 }  // namespace faultline::systems

@@ -1,6 +1,8 @@
 // A described system that somebody else runs: only its client counts.
 #include <fmt/format.h>
 
+#include <faultline/systems/needs.hpp>
+#include <faultline/systems/record.hpp>
 #include <faultline/systems/target.hpp>
 
 #include "adapters/http/urls.hpp"
@@ -20,6 +22,7 @@ class ReachedTarget final : public live::RunningTarget, public HasClients {
 
   Result<void> set_up() override {
     if (auto built = clients_.build(); !built) return built;
+    if (auto made = clients_.set_up(); !made) return made;
     const auto served = clients_.wait_until_served();
     return served ? Result<void>() : served.error();
   }
@@ -38,7 +41,8 @@ class ReachedTarget final : public live::RunningTarget, public HasClients {
   }
 
   Texts describe() const override {
-    Texts all{{"system", system_.file}, {"key prefix", clients_.options().key_prefix}};
+    Texts all = facts_of(system_);
+    all["key prefix"] = clients_.options().key_prefix;
     for (const NodeName& node : nodes()) all["node " + node] = client_endpoint(node).to_string();
     return all;
   }
@@ -81,11 +85,15 @@ Result<std::unique_ptr<live::Target>> reach_target(Description system, const Vis
     addresses.push_back(site.value().values.at("client"));
     site.value().values.insert(
         {{"name", names.back()}, {"index", index}, {"run", run_id}, {"here", system.file.parent_path()}});
+    site.value().values.merge(need_values(system));
     sites[names.back()] = std::move(site).value();
   }
-  for (auto& site : sites) site.second.values["nodes"] = join(addresses, system.node.separator);
+  for (auto& site : sites)
+    site.second.values.insert(
+        {{"nodes", join(addresses, system.node.separator)}, {"nodes.count", std::to_string(names.size())}});
   for (const std::string& name : placeholders_in(join(system.client.run, " "))) {
-    if (name != "build" && name != "worker" && !sites.at("n1").values.contains(name))
+    const bool is_of_client = name == "build" || name == "worker" || name == "workload" || name == "timeout";
+    if (!is_of_client && !sites.at("n1").values.contains(name))
       return Error::bad_input(
           fmt::format("{}: [client] run has {{{}}}, which --endpoints does not tell", system.file.string(), name),
           "use {client}, {host} or {nodes}");

@@ -196,4 +196,15 @@ std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
   return utf8 ? text : to_ascii(text);
 }
 
+std::string render_behaviours(const std::vector<CampaignBehaviour>& behaviours) {
+  std::string table =
+      "| system | what happens | status | found | control valid | command |\n|---|---|---|---|---|---|\n";
+  for (const CampaignBehaviour& row : behaviours) {
+    table += fmt::format("| {} | {} | {} | {} of {} | {} of {} | {} |\n", as_prose(row.system), as_prose(row.what),
+                         as_prose(row.source.empty() ? row.status : row.status + ": " + row.source), row.found,
+                         row.runs, row.valid_controls, row.controls, as_code(row.command));
+  }
+  return table;
+}
+
 }  // namespace faultline

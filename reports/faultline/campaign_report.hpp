@@ -56,6 +56,15 @@ struct CampaignCanary {
   std::string otherwise;  // what its runs failed with instead, or why they did not run
 };
 
+// A known behaviour that a campaign reproduces, beside a control that must pass.
+struct CampaignBehaviour {
+  std::string system;  // with its version
+  std::string what, status, source, command;
+  std::size_t runs = 0, found = 0, controls = 0, valid_controls = 0;
+};
+// A Markdown table.
+std::string render_behaviours(const std::vector<CampaignBehaviour>& behaviours);
+
 // What was known, was seen last time or is listed, and is not seen any more although its cells ran.
 struct CampaignGone {
   std::string id, target, workload, anomaly, last_seen;

@@ -5,9 +5,11 @@ foreach(page . adapters/systems adapters/etcd adapters/cli adapters/cli/sim adap
   # COST, here and elsewhere: what takes long begins first, so that the last minutes do not wait for one test alone.
   set_tests_properties(readme.every_command_works.${page} PROPERTIES TIMEOUT 600 COST 40)
 endforeach()
-add_test(NAME readme.every_command_works.docs/mvcc
-         COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_test.py $<TARGET_FILE:faultline> ${PROJECT_SOURCE_DIR}/docs/mvcc.md)
-set_tests_properties(readme.every_command_works.docs/mvcc PROPERTIES TIMEOUT 600 COST 40)
+foreach(page docs/catalogue docs/mvcc)
+  add_test(NAME readme.every_command_works.${page}
+           COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_test.py $<TARGET_FILE:faultline> ${PROJECT_SOURCE_DIR}/${page}.md)
+  set_tests_properties(readme.every_command_works.${page} PROPERTIES TIMEOUT 600 COST 40)
+endforeach()
 add_test(NAME readme.every_command_of_raftd_works
          COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/raft_readme_test.py $<TARGET_FILE:raftd>
                  ${PROJECT_SOURCE_DIR}/adapters/raft/README.md)

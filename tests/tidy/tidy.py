@@ -57,7 +57,8 @@ ROOMS = {
                            'adapters/live/leftovers/mounts.hpp'), False),
     # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
     'adapters/campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
-                                  'adapters/cli/options/catalogue.hpp', 'adapters/platform/spelling.hpp'), True),
+                                  'adapters/cli/options/catalogue.hpp', 'adapters/cli/options/shipped.hpp',
+                                  'adapters/platform/spelling.hpp'), True),
     'adapters/cli': (None, False),
     'tests': (None, False),
 }

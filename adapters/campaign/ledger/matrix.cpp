@@ -18,6 +18,7 @@ namespace {
 
 constexpr std::size_t most_runs = 100'000;
 constexpr std::string_view preset_prefix = "preset:";
+constexpr const char* own_choice = "default";  // of workload or nemesis: the option is left to `run`
 
 // A name for a folder: what is not plain becomes one dash.
 std::string slug(std::string_view text) {
@@ -110,23 +111,38 @@ class Expansion {
     return fine;
   }
 
-  void expand(Block block) {
-    if (block.workloads.empty()) block.workloads.push_back({"register", block.place});
-    const bool is_usual = block.mixes.empty();
-    std::size_t canary = none;
-    if (!block.canary.empty()) {
-      canary = matrix_.canaries.size();
-      matrix_.canaries.push_back({.name = block.canary, .expect = {}});
-      for (const Item& item : block.expect) matrix_.canaries.back().expect.push_back(item.text);
+  // A system of the catalogue has a workload and faults of its own, and so has a schedule.
+  static void fill_in(Block& block, const Subject& target) {
+    const bool is_shipped = target.options.contains("target") && is_in_catalogue(target.options.at("target"));
+    const auto is_schedule = [](const auto& entry) { return entry.first == "schedule"; };
+    const bool has_schedule = target.options.contains("schedule") || std::ranges::any_of(block.fixed, is_schedule) ||
+                              std::ranges::any_of(block.lists, is_schedule);
+    if (block.workloads.empty()) block.workloads.push_back({is_shipped ? own_choice : "register", block.place});
+    if (block.mixes.empty())
+      block.mixes.push_back({is_shipped || has_schedule ? own_choice : std::string(usual_faults(target)), block.place});
+  }
+
+  void expand(const Block& written) {
+    if (!written.canary.empty() && !written.is_control) {
+      Canary& added = matrix_.canaries.emplace_back(written.finding);
+      added.name = written.canary;
+      for (const Item& item : written.expect) added.expect.push_back(item.text);
     }
-    for (const Item& named : block.targets) {
+    const std::size_t last = matrix_.canaries.size() - 1;
+    const std::size_t canary = written.canary.empty() || written.is_control ? none : last;
+    for (const Item& named : written.targets) {
       const std::size_t target = target_named(named);
       if (target == none) continue;
-      if (is_usual) block.mixes = {{std::string(usual_faults(matrix_.targets[target])), block.place}};
+      Block block = written;
+      fill_in(block, matrix_.targets[target]);
       if (!block_fits(block, matrix_.targets[target])) continue;
       for (const Item& workload : block.workloads) {
         for (const Item& mix : block.mixes)
-          expand_lists(block, {.target = target, .canary = canary, .workload = workload.text, .nemesis = mix.text});
+          expand_lists(block, {.target = target,
+                               .canary = canary,
+                               .workload = workload.text,
+                               .nemesis = mix.text,
+                               .control_of = block.is_control ? last : none});
       }
     }
   }
@@ -140,12 +156,16 @@ class Expansion {
       options["workload"] = base.workload;
       const bool preset = std::string_view(base.nemesis).starts_with(preset_prefix);
       options[preset ? "preset" : "nemesis"] = preset ? base.nemesis.substr(preset_prefix.size()) : base.nemesis;
+      for (const char* name : {"workload", "nemesis"}) {
+        if (options.contains(name) && options.at(name) == own_choice) options.erase(name);
+      }
       for (const auto& [name, item] : block.fixed) options[name] = item.text;
       for (std::size_t i = 0; i < turn.size(); ++i) {
         const auto& [name, items] = block.lists[i];
         options[name] = items[turn[i]].text;
         cell.nemesis += fmt::format(" {}={}", name, items[turn[i]].text);
       }
+      if (block.is_control) cell.nemesis += " control=" + block.canary;
       add_runs(block, cell, options);
       std::size_t i = turn.size();
       while (i > 0 && ++turn[i - 1] == block.lists[i - 1].second.size()) turn[--i] = 0;
@@ -249,8 +269,9 @@ std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run) {
       if (text == "true") words.push_back("--" + name);
       continue;
     }
-    words.push_back("--" + name);
-    words.push_back(text);
+    const bool is_key = name.find('.') != std::string::npos;
+    words.push_back(is_key ? "--set" : "--" + name);
+    words.push_back(is_key ? name + "=" + text : text);
   }
   return words;
 }

@@ -9,7 +9,11 @@
 //   workload = ["register", "cas-register"]   nemesis = ["partition,kill", "none", "preset:swarm"]     seeds = "1..20"
 //   nodes = [3, 5]                            # any other option: a list multiplies, one value holds for all
 //   swarm = { concurrency = [4, 10], nemesis = ["kill", "pause"] }         # drawn for each run by its seed
+//   parameters = { isolation = ["serializable", "read-committed"] }        # of a description; a list multiplies
+//   set = { nemesis.power.target = "all" }                                 # any other dotted key of --set, likewise
 //   [[canary]]  name, expect = ["stale-read"], and the keys of a matrix: a planted bug that has to be found
+//   [[finding]] the same for a known behaviour, with what, status and source for findings.md, and
+//               control = { … }: the keys that differ in the runs that must pass
 //   [[known]]   target, class, until = 2027-03-01, why, and if wanted workload, nemesis and a part of the
 //               signature: not a failure before that day
 //
@@ -37,7 +41,8 @@ struct Place {
   std::size_t line = 0, column = 0;
 };
 
-using Options = std::map<std::string, std::string>;  // name of an option of `run` or `sim` -> its text
+using Options =
+    std::map<std::string, std::string>;  // name of an option of `run` or `sim`, or dotted key of --set -> its text
 
 struct Version {
   std::string name;
@@ -55,6 +60,8 @@ struct Subject {
 struct Canary {
   std::string name;
   std::vector<std::string> expect;  // classes; any of them
+  // Of a [[finding]]: what happens, whether it is documented or a bug, and where that is said.
+  std::string what = {}, status = {}, source = {};
 };
 
 struct Known {
@@ -92,6 +99,7 @@ struct RunSpec {
 struct Cell {
   std::size_t target = 0, canary = none;
   std::string workload, nemesis;  // nemesis with further lists behind it: "kill nodes=5"
+  std::size_t control_of = none;  // a canary
 };
 
 struct Matrix {

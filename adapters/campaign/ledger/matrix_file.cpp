@@ -22,7 +22,8 @@ constexpr std::uint64_t most_seeds = 1'000'000;
 // What the campaign decides itself for each run.
 constexpr std::array<std::string_view, 12> own_options{"seed",  "seeds",   "out",   "threads", "keep-going", "json",
                                                        "quiet", "verbose", "color", "events",  "open",       "help"};
-constexpr std::array<std::string_view, 7> top_keys{"name", "history", "budget", "targets", "matrix", "canary", "known"};
+constexpr std::array<std::string_view, 8> top_keys{"name",   "history", "budget",  "targets",
+                                                   "matrix", "canary",  "finding", "known"};
 constexpr std::array<std::string_view, 9> budget_keys{"run",    "total",       "parallel",   "parallel-live", "retries",
                                                       "shrink", "shrink-live", "candidates", "disk"};
 constexpr std::array<std::string_view, 7> known_keys{"target",    "workload", "nemesis", "class",
@@ -60,7 +61,9 @@ class Reader {
       } else if (name == "targets") {
         if (const auto* targets = table_of(node, "targets")) read_targets(*targets);
       } else if (name == "matrix" || name == "canary") {
-        each_table(node, name, [&](const toml::table& block) { read_block(block, name == "canary"); });
+        each_table(node, name, [&](const toml::table& block) { file_.blocks.push_back(read_block(block, name)); });
+      } else if (name == "finding") {
+        each_table(node, name, [&](const toml::table& block) { read_finding(block); });
       } else if (name == "known") {
         each_table(node, name, [&](const toml::table& known) { read_known(known); });
       } else {
@@ -68,7 +71,7 @@ class Reader {
       }
     }
     if (!table.contains("name")) problem({1, 1}, "the campaign has no name: write name = \"nightly\"");
-    if (!table.contains("matrix") && !table.contains("canary"))
+    if (!table.contains("matrix") && !table.contains("canary") && !table.contains("finding"))
       problem({1, 1}, "nothing is to be run: write a [matrix] with target, workload, nemesis and seeds");
   }
 
@@ -224,6 +227,13 @@ class Reader {
   void read_target_key(Subject& target, const std::string& name, const toml::key& key, const toml::node& node) {
     if (name == "world") return;
     if (name == "versions") return read_versions(target, node);
+    if (name == "parameters" || name == "set") {
+      for (const auto& [dotted, items] : dotted_keys(name, node)) {
+        if (items.size() > 1) problem(items[1].place, "a list of values belongs in a [[matrix]]");
+        target.options[dotted] = items.front().text;
+      }
+      return;
+    }
     const OptionSpec* option = find_option(verb_of(target.simulated), name);
     if (option == nullptr || is_own(name)) return unknown_option(target.simulated, name, place_of(key.source()), true);
     const auto text = option_text(*option, node);
@@ -250,7 +260,7 @@ class Reader {
     for (const OptionSpec& option : verb_of(simulated).options) {
       if (!is_own(option.name)) names.push_back(option.name);
     }
-    if (of_target) names.insert(names.end(), {"world", "versions"});
+    if (of_target) names.insert(names.end(), {"world", "versions", "parameters", "set"});
     if (find_option(verb_of(!simulated), name) != nullptr) {
       return problem(place, fmt::format("'{}' is an option of {} runs (world = \"{}\")", name,
                                         simulated ? "live" : "simulated", simulated ? "live" : "sim"));
@@ -258,35 +268,104 @@ class Reader {
     problem(place, fmt::format("unknown key '{}'{}", name, near_text(name, names)));
   }
 
-  void read_block(const toml::table& table, bool canary) {
-    Block block{.place = place_of(table.source()), .canary = {}, .seeds = {}, .fixed = {}, .lists = {}, .swarm = {}};
+  // `parameters` or `set`: each key as --set takes it, with its values.
+  Lists dotted_keys(const std::string& name, const toml::node& node) {
+    Lists keys;
+    if (const auto* table = table_of(node, name)) add_dotted_keys(keys, name == "set" ? "" : name + ".", *table);
+    return keys;
+  }
+
+  void add_dotted_keys(Lists& keys, const std::string& prefix, const toml::table& table) {
     for (const auto& [key, node] : table) {
-      const std::string name(key.str());
-      if (canary && name == "name") {
-        if (const auto text = string_of(node, "name")) block.canary = *text;
-      } else if (canary && name == "expect") {
-        block.expect = texts_of(node, "expect");
-      } else if (name == "target") {
-        block.targets = texts_of(node, name);
-      } else if (name == "workload") {
-        block.workloads = texts_of(node, name);
-      } else if (name == "nemesis") {
-        block.mixes = texts_of(node, name);
-      } else if (name == "seeds") {
-        read_seeds(block, node);
-      } else if (name == "swarm") {
-        if (const auto* swarm = table_of(node, "swarm")) read_lists(block.swarm, *swarm);
+      const std::string name = prefix + std::string(key.str());
+      if (node.is_table()) {
+        add_dotted_keys(keys, name + ".", *node.as_table());
+        continue;
+      }
+      const OptionSpec any_scalar{.name = name, .kind = OptionKind::flag, .placeholder = "VALUE"};
+      std::vector<Item> items;
+      const auto add = [&](const toml::node& one) {
+        if (const auto text = option_text(any_scalar, one)) items.push_back({*text, place_of(one.source())});
+      };
+      node.is_array() ? void(std::ranges::for_each(*node.as_array(), add)) : add(node);
+      if (items.empty() || name.find('.') == std::string::npos) {
+        problem(place_of(node.source()),
+                fmt::format("{}: a dotted key with at least one value is expected", escape_controls(name)));
       } else {
-        read_option(block, name, key, node, canary);
+        keys.emplace_back(name, std::move(items));
       }
     }
-    const std::string what = canary ? "canary" : "matrix";
+  }
+
+  // It replaces what the block has for that key.
+  void read_block_key(Block& block, const toml::key& key, const toml::node& node) {
+    const std::string name(key.str());
+    const auto forget = [&block](const std::string& option) {
+      std::erase_if(block.fixed, [&](const auto& entry) { return entry.first == option; });
+      std::erase_if(block.lists, [&](const auto& entry) { return entry.first == option; });
+    };
+    if (name == "target") {
+      block.targets = texts_of(node, name);
+    } else if (name == "workload") {
+      block.workloads = texts_of(node, name);
+    } else if (name == "nemesis") {
+      if (block.is_control) forget("schedule");
+      block.mixes = texts_of(node, name);
+    } else if (name == "seeds") {
+      block.seeds.clear();
+      read_seeds(block, node);
+    } else if (name == "swarm") {
+      block.swarm.clear();
+      if (const auto* swarm = table_of(node, "swarm")) read_lists(block.swarm, *swarm);
+    } else if (name == "parameters" || name == "set") {
+      for (auto& [dotted, items] : dotted_keys(name, node)) {
+        forget(dotted);
+        items.size() == 1 ? void(block.fixed.emplace_back(dotted, items.front()))
+                          : void(block.lists.emplace_back(dotted, std::move(items)));
+      }
+    } else {
+      forget(name);
+      read_option(block, name, key, node, !block.canary.empty());
+    }
+  }
+
+  // `what`: "matrix", "canary" or "finding".
+  Block read_block(const toml::table& table, const std::string& what) {
+    Block block{.place = place_of(table.source()), .canary = {}, .seeds = {}, .fixed = {}, .lists = {}, .swarm = {}};
+    const bool is_expected = what != "matrix";
+    if (is_expected && table.contains("name")) block.canary = string_of(*table.get("name"), "name").value_or("");
+    for (const auto& [key, node] : table) {
+      const std::string name(key.str());
+      const bool is_of_finding = name == "what" || name == "status" || name == "source" || name == "control";
+      if (is_expected && name == "expect") {
+        block.expect = texts_of(node, "expect");
+      } else if (!(is_expected && name == "name") && !(what == "finding" && is_of_finding)) {
+        read_block_key(block, key, node);
+      }
+    }
     if (!table.contains("target")) problem(block.place, fmt::format("{}: no target: write target = [\"raft\"]", what));
     if (!table.contains("seeds")) problem(block.place, fmt::format("{}: no seeds: write seeds = \"1..10\"", what));
-    if (canary && !table.contains("name")) problem(block.place, "canary: no name");
-    if (canary && !table.contains("expect"))
-      problem(block.place, "canary: it does not say what has to be found: write expect = [\"stale-read\"]");
+    if (is_expected && !table.contains("name")) problem(block.place, what + ": no name");
+    if (is_expected && !table.contains("expect"))
+      problem(block.place, what + ": it does not say what has to be found: write expect = [\"stale-read\"]");
+    return block;
+  }
+
+  void read_finding(const toml::table& table) {
+    Block block = read_block(table, "finding");
+    for (const auto& [key, text] : {std::pair("what", &block.finding.what),
+                                    {"status", &block.finding.status},
+                                    {"source", &block.finding.source}}) {
+      if (const toml::node* node = table.get(key)) *text = string_of(*node, key).value_or("");
+    }
+    const toml::table* changes = table["control"].as_table();
+    if (changes == nullptr || !table.contains("what") || !table.contains("status"))
+      return problem(block.place, R"(finding: it needs what = "…", status = "documented" and control = { … })");
+    Block control = block;
+    control.is_control = true;
+    for (const auto& [key, node] : *changes) read_block_key(control, key, node);
     file_.blocks.push_back(std::move(block));
+    file_.blocks.push_back(std::move(control));
   }
 
   void read_option(Block& block, const std::string& name, const toml::key& key, const toml::node& node, bool canary) {
@@ -294,7 +373,7 @@ class Reader {
     if (option == nullptr) option = find_option(*find_verb("sim"), name);
     if (option == nullptr || is_own(name)) {
       if (is_own(name)) return unknown_option(false, name, place_of(key.source()), false);
-      std::set<std::string_view> names{"swarm"};
+      std::set<std::string_view> names{"swarm", "parameters", "set"};
       if (canary) names.insert({"name", "expect"});
       names.insert("seeds");
       for (const char* verb : {"run", "sim"}) {
@@ -323,6 +402,10 @@ class Reader {
   void read_lists(Lists& lists, const toml::table& table) {
     for (const auto& [key, node] : table) {
       const std::string name(key.str());
+      if (name == "parameters" || name == "set") {
+        std::ranges::move(dotted_keys(name, node), std::back_inserter(lists));
+        continue;
+      }
       const OptionSpec* option = find_option(*find_verb("run"), name);
       if (option == nullptr) option = find_option(*find_verb("sim"), name);
       if (option == nullptr || is_own(name)) {
@@ -417,6 +500,8 @@ class Reader {
 }  // namespace
 
 std::string why_not_for(const Subject& target, std::string_view option, std::string_view text) {
+  if (!target.simulated && option.find('.') != std::string_view::npos) return {};  // `run` checks the keys of --set
+  if (!target.simulated && text == "default" && (option == "workload" || option == "nemesis")) return {};
   const OptionSpec* spec = find_option(verb_of(target.simulated), option);
   if (spec == nullptr) {
     return fmt::format("target '{}' is {}, and {} runs have no such option", target.name,
@@ -442,6 +527,7 @@ MatrixFile read_matrix_file(std::string_view path, std::string_view bytes) {
         {.name = std::string(name), .simulated = simulated, .options = {{"target", std::string(system)}}});
   };
   for (const live::TargetFacts& facts : target_facts) offer(facts.name, facts.name, false);
+  for (const std::string& name : split(catalogue_names(), '|')) offer(name, name, false);
   offer("sim", target_facts.front().name, true);
   std::vector<std::string_view> names;
   for (const Subject& target : file.matrix.targets) names.push_back(target.name);

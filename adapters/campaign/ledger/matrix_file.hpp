@@ -20,7 +20,7 @@ struct Item {
 
 using Lists = std::vector<std::pair<std::string, std::vector<Item>>>;  // option -> what it may be
 
-// [matrix] or [[canary]].
+// [matrix], [[canary]], [[finding]], or the control of the finding before it.
 struct Block {
   Place place;
   std::string canary;  // its name; empty: a matrix
@@ -28,6 +28,8 @@ struct Block {
   std::vector<std::uint64_t> seeds;
   std::vector<std::pair<std::string, Item>> fixed;
   Lists lists, swarm;
+  Canary finding = {};  // its texts alone
+  bool is_control = false;
 };
 
 struct Problem {

@@ -121,8 +121,8 @@ void read_live(Record& record, const Json& object, std::string_view printed) {
     const auto is_named = [&name = name](const live::TargetFacts& facts) {
       return name == facts.name || name == facts.program;
     };
-    if (version.is_string() && std::ranges::any_of(target_facts, is_named))
-      record.version = name + " " + clip(version.get<std::string>(), 80);
+    const bool is_of_target = name == text_in(object, "target") || std::ranges::any_of(target_facts, is_named);
+    if (version.is_string() && is_of_target) record.version = name + " " + clip(version.get<std::string>(), 80);
   }
   record.under_fault = number_in(coverage, "under_fault");
   record.leader_changes = number_in(object, "leader_changes");
@@ -171,6 +171,12 @@ std::vector<Finding> failures_of(const Record& record) {
   if (failures.empty() || failures.front().detector != record.anomaly())
     failures.insert(failures.begin(), {.detector = record.anomaly(), .sentence = record.sentence});
   return failures;
+}
+
+bool shows(const Record& record, const Canary& canary) {
+  return std::ranges::any_of(record.classes, [&](const std::string& seen) {
+    return std::ranges::any_of(canary.expect, [&](const std::string& wanted) { return same_class(seen, wanted); });
+  });
 }
 
 bool is_known(const Matrix& matrix, const Cell& cell, const Record& record) {

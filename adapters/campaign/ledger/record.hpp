@@ -64,6 +64,8 @@ struct Record {
 
 // What a failed run counts for: its anomaly, if it has one, with an empty signature; then each finding of the nodes.
 std::vector<Finding> failures_of(const Record& record);
+// Whether the run has one of the classes that the canary expects.
+bool shows(const Record& record, const Canary& canary);
 // Whether [[known]] names every one of them.
 bool is_known(const Matrix& matrix, const Cell& cell, const Record& record);
 

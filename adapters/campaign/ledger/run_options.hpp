@@ -4,12 +4,15 @@
 
 #include "adapters/cli/options/catalogue.hpp"
 #include "adapters/cli/options/options.hpp"
+#include "adapters/cli/options/shipped.hpp"
 #include "adapters/cli/options/units.hpp"
 
 namespace faultline::campaign {
 
+using cli::catalogue_names;
 using cli::find_option;
 using cli::find_verb;
+using cli::is_in_catalogue;
 using cli::OptionKind;
 using cli::OptionSpec;
 using cli::parse_rate;

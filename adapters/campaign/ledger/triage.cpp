@@ -137,11 +137,7 @@ void Triage::add(const Record& record) {
   }
   if (run.canary == none) return;
   CampaignCanary& canary = report_.canaries[run.canary];
-  const auto& expect = matrix_.canaries[run.canary].expect;
-  const bool found = std::any_of(record.classes.begin(), record.classes.end(), [&](const std::string& seen) {
-    return std::any_of(expect.begin(), expect.end(),
-                       [&](const std::string& wanted) { return same_class(seen, wanted); });
-  });
+  const bool found = shows(record, matrix_.canaries[run.canary]);
   ++canary.done;
   canary.found += found ? 1 : 0;
   if (record.outcome == Outcome::invalid) ++cell.violated;

@@ -19,7 +19,8 @@
 #include "adapters/campaign/pages.hpp"
 #include "adapters/deterministic/guest.hpp"
 #include "adapters/platform/system.hpp"
-#include "adapters/runner/refusals.hpp"
+#include "adapters/runner/run_plan.hpp"
+#include "adapters/runner/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "files.hpp"
@@ -28,6 +29,7 @@
 #include "print.hpp"
 #include "run/configure.hpp"
 #include "sim/simulated.hpp"
+#include "targets/targets.hpp"
 
 namespace faultline::cli {
 
@@ -55,14 +57,19 @@ Result<void> possible(const Matrix& matrix, const RunSpec& run, Console& console
     const auto drawn = cli::drawn(simulated.value());
     return drawn ? Result<void>() : drawn.error();
   }
-  const auto config = configure_run(settings.value(), nullptr, console);
+  const bool has_schedule = settings.value().given("schedule");
+  const auto schedule =
+      has_schedule ? runner::read_schedule(schedule_path(settings.value()), known_nodes(settings.value())) : Schedule();
+  if (!schedule) return schedule.error();
+  const auto config = configure_run(settings.value(), has_schedule ? &schedule.value() : nullptr, console);
   if (!config) return config.error();
   const runner::SystemConfig& system = config.value().system;
   const bool is_usual = !system.is_running() && system.binary.empty();
   const live::TargetFacts& facts = system.row->facts;
   if (const auto found = live::find_daemon(facts); is_usual && !facts.package.empty() && !found)
     return Error::environment(fmt::format("there is no {} in PATH", facts.program), found.error().remedy);
-  return runner::refuse_impossible(config.value());
+  const auto plan = runner::plan_run(config.value());
+  return plan ? Result<void>() : plan.error();
 }
 
 void locate_descriptions(const std::string& campaign_file, campaign::Options& options) {

@@ -20,6 +20,7 @@ int main(int argc, char** argv) {
                       {"serve", serve_command},
                       {"campaign", campaign_command},
                       {"merge", merge_command},
+                      {"targets", targets_command},
                       {"init", init_command},
                       {"doctor", doctor_command},
                       {"uninstall", uninstall_command}});

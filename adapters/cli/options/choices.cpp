@@ -9,6 +9,7 @@
 
 #include "adapters/systems/starters/languages.hpp"
 #include "catalogue.hpp"
+#include "shipped.hpp"
 #include "units.hpp"
 
 namespace faultline::cli {
@@ -36,8 +37,9 @@ Choices choices_of(bool is_live) {
   const auto package = [=](const Package& one) {
     return one.name != sequences_package && (is_live || one.is_simulated) ? one.name : "";
   };
-  return {is_live ? gathered(target_facts, target) : join(simulated_names(), "|"), gathered(workloads(), workload),
-          gathered(packages(), package) + "|none"};
+  return {
+      is_live ? gathered(target_facts, target) + "|" + std::string(catalogue_names()) : join(simulated_names(), "|"),
+      gathered(workloads(), workload), gathered(packages(), package) + "|none"};
 }
 
 }  // namespace

@@ -150,7 +150,11 @@ std::string help_text(const VerbSpec& verb) {
                                 verb.name, verb.arguments);
   out += option_lines(verb.options);
   if (verb.name == "run") {
-    out += explained("--set KEY=VALUE", "any key of the configuration: nemesis.pause.interval=5s", option_indent);
+    out += explained("--set KEY=VALUE",
+                     "any key of the configuration, as nemesis.pause.interval=5s, or a parameter of the description",
+                     option_indent);
+  } else if (verb.name == "doctor") {
+    out += explained("--set NAME=VALUE", "a parameter of the description", option_indent);
   }
   out += "\n" + option_lines(common_options());
   const auto line = [](std::string_view name, std::string_view meaning) { return explained(name, meaning, 15); };

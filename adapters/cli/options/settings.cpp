@@ -14,6 +14,7 @@
 
 #include "files.hpp"
 #include "password.hpp"
+#include "shipped.hpp"
 #include "units.hpp"
 
 namespace faultline::cli {
@@ -71,6 +72,13 @@ std::optional<std::string> text_of(const OptionSpec& option, const toml::node& n
   problem = fmt::format("{}: a {} cannot be read from this type", option.name,
                         option.placeholder.empty() ? "true or false" : option.placeholder);
   return std::nullopt;
+}
+
+std::optional<std::string> scalar_text(const toml::node& node) {
+  if (node.is_integer()) return std::to_string(**node.as_integer());
+  if (node.is_floating_point()) return fmt::format("{}", **node.as_floating_point());
+  if (node.is_boolean()) return **node.as_boolean() ? "true" : "false";
+  return node.value_exact<std::string>();
 }
 
 std::string place_of(const std::string& path, const toml::source_position& position) {
@@ -143,6 +151,8 @@ void Settings::assign_dotted(const std::string& name, const std::string& text, c
                              std::vector<std::string>& problems) {
   const auto parts = split(name, '.');
   if (parts.size() == 1) return assign(name, text, place, problems);
+  if (parts.size() == 2 && parts[0] == "parameters") return set_parameter(parts[1], text);
+  if (find_option(*verb_, "nemesis") == nullptr) return assign(name, text, place, problems);
   if (parts.size() == 2 && parts[0] == "mvcc") return assign("mvcc", parts[1] + "=" + text, place, problems);
   if (parts.size() == 2 && parts[0] == "etcd") {
     if (text.find(' ') == std::string::npos)
@@ -152,8 +162,10 @@ void Settings::assign_dotted(const std::string& name, const std::string& text, c
     return;
   }
   if (parts.size() != 3 || parts[0] != "nemesis") {
-    problems.push_back(fmt::format(
-        "{}: error: unknown key '{}'; nested keys are nemesis.FAULT.PARAMETER, mvcc.NAME and etcd.FLAG", place, name));
+    problems.push_back(
+        fmt::format("{}: error: unknown key '{}'; nested keys are nemesis.FAULT.PARAMETER, parameters.NAME, mvcc.NAME "
+                    "and etcd.FLAG",
+                    place, name));
     return;
   }
   const OptionSpec& nemesis = *find_option(*verb_, "nemesis");
@@ -188,6 +200,27 @@ void Settings::assign_dotted(const std::string& name, const std::string& text, c
   nemesis_[parts[1] + "." + parts[2]] = text;
 }
 
+// With a description, a plain key that is no option, or an option of built-in targets alone, is one of its parameters.
+void Settings::assign_keys(const std::vector<std::string>& pairs, std::vector<std::string>& problems) {
+  const bool has_description =
+      is_described() || std::ranges::any_of(pairs, [](const std::string& pair) {
+        return pair.starts_with("system=") || (pair.starts_with("target=") && is_in_catalogue(pair.substr(7)));
+      });
+  for (const std::string& pair : pairs) {
+    const std::size_t equals = pair.find('=');
+    const std::string key = pair.substr(0, equals);
+    const bool is_option = find_option(*verb_, key) != nullptr && key != "reads" && key != "fsync" && key != "user";
+    if (equals == std::string::npos) {
+      problems.push_back(fmt::format("--set {}: error: KEY=VALUE is expected", escape_controls(pair)));
+    } else if (has_description && !is_option && key.find('.') == std::string::npos) {
+      set_parameter(key, pair.substr(equals + 1));
+    } else {
+      set_by_key_.insert(key);
+      assign_dotted(key, pair.substr(equals + 1), "--set", problems);
+    }
+  }
+}
+
 void Settings::read_file(const std::string& path, std::vector<std::string>& problems) {
   toml::table table;
   try {
@@ -215,6 +248,15 @@ void Settings::read_file(const std::string& path, std::vector<std::string>& prob
           assign_dotted(fmt::format("nemesis.{}.{}", package.str(), parameter.str()), text ? **text : "",
                         place_of(path, parameter.source().begin), problems);
         }
+      }
+      continue;
+    }
+    if (name == "parameters" && node.is_table()) {
+      for (const auto& [parameter, setting] : *node.as_table()) {
+        const auto text = scalar_text(setting);
+        text ? set_parameter(std::string(parameter.str()), *text)
+             : problems.push_back(fmt::format("{}: error: a parameter is a text, a number, true or false",
+                                              place_of(path, setting.source().begin)));
       }
       continue;
     }
@@ -263,7 +305,7 @@ Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::st
   for (const OptionSpec& option : verb.options) declare(option);
   for (const OptionSpec& option : common_options()) declare(option);
   std::vector<std::string> sets;
-  if (verb.name == "run") app.add_option("--set", sets)->allow_extra_args(false);
+  if (verb.name == "run" || verb.name == "doctor") app.add_option("--set", sets)->allow_extra_args(false);
 
   Settings settings(verb);
   std::vector<std::string> problems;
@@ -295,14 +337,11 @@ Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::st
       settings.read_file(settings.arguments_[0], problems);
     }
   }
-  for (const std::string& text : sets) {
-    const std::size_t equals = text.find('=');
-    if (equals == std::string::npos) {
-      problems.push_back(fmt::format("--set {}: error: KEY=VALUE is expected", escape_controls(text)));
-    } else {
-      settings.assign_dotted(text.substr(0, equals), text.substr(equals + 1), "--set", problems);
-    }
+  // These decide what a plain key means. Their problems are reported with the other flags.
+  for (const std::string_view name : {"system", "target"}) {
+    if (typed.contains(name) && !typed[name]->empty()) settings.set(name, typed[name]->back());
   }
+  settings.assign_keys(sets, problems);
   for (const auto& [name, option] : options) {
     if (option->count() == 0) continue;
     const std::string text = find_option(verb, name)->kind == OptionKind::flag ? "true" : typed[name]->back();
@@ -318,6 +357,15 @@ Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::st
 }
 
 bool Settings::given(std::string_view name) const { return find(name) != nullptr; }
+
+bool Settings::is_from_catalogue() const {
+  return !given("system") && given("target") && find_option(*verb_, "system") != nullptr &&
+         is_in_catalogue(text("target"));
+}
+
+std::string Settings::description_path() const {
+  return given("system") ? text("system") : (catalogue_directory(text("target")) / "system.toml").string();
+}
 
 std::string Settings::text(std::string_view name) const {
   if (const std::string* text = find(name)) return *text;
@@ -398,6 +446,9 @@ std::string Settings::to_toml() const {
     }
     table.insert("nemesis", std::move(packages));
   }
+  toml::table parameters;
+  parameters.insert(parameters_.begin(), parameters_.end());
+  if (!parameters.empty()) table.insert("parameters", std::move(parameters));
   // Quoted and escaped: the library's other ways of writing a string fail where it holds their own quotes.
   constexpr auto unsafe = toml::format_flags::allow_multi_line_strings | toml::format_flags::allow_literal_strings;
   std::ostringstream out;

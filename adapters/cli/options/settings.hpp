@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,6 +45,17 @@ class Settings {
   [[nodiscard]] std::optional<std::string> nemesis_parameter(std::string_view package, std::string_view name) const;
   [[nodiscard]] const std::map<std::string, std::string>& nemesis_parameters() const { return nemesis_; }
 
+  // The target is one of the catalogue, and no --system is given.
+  [[nodiscard]] bool is_from_catalogue() const;
+  [[nodiscard]] bool is_described() const { return given("system") || is_from_catalogue(); }
+  // REQUIRES: is_described().
+  [[nodiscard]] std::string description_path() const;
+  // Of the description, by name.
+  [[nodiscard]] const std::map<std::string, std::string>& parameters() const { return parameters_; }
+  // Whether `--set NAME=…` was taken for the option of that name.
+  [[nodiscard]] bool is_option_set_by_key(const std::string& name) const { return set_by_key_.contains(name); }
+
+  void set_parameter(const std::string& name, std::string text) { parameters_[name] = std::move(text); }
   void set(std::string_view name, std::string text) { values_[std::string(name)] = std::move(text); }
   void set_nemesis_parameter(const std::string& dotted, std::string text) { nemesis_[dotted] = std::move(text); }
 
@@ -57,12 +69,15 @@ class Settings {
               std::vector<std::string>& problems);
   void assign_dotted(const std::string& name, const std::string& text, const std::string& place,
                      std::vector<std::string>& problems);
+  void assign_keys(const std::vector<std::string>& pairs, std::vector<std::string>& problems);
   [[nodiscard]] const std::string* find(std::string_view name) const;
 
   const VerbSpec* verb_;
   std::vector<std::string> arguments_;
   std::map<std::string, std::string, std::less<>> values_;  // given ones only
   std::map<std::string, std::string> nemesis_;              // "pause.interval" -> "5s"
+  std::map<std::string, std::string> parameters_;
+  std::set<std::string> set_by_key_;
 };
 
 }  // namespace faultline::cli

@@ -3,6 +3,7 @@
 #include <faultline/formats.hpp>
 #include <faultline/outcome.hpp>
 #include <faultline/schedule.hpp>
+#include <faultline/systems/record.hpp>
 
 #include <fmt/format.h>
 
@@ -144,6 +145,17 @@ int replay_live(Settings live, const Schedule& schedule, const Settings& asked,
   return code;
 }
 
+// A replay tests the system as it is now.
+void note_changed_description(const Settings& live, const RunDirectory& directory, Console& console) {
+  const auto record = read_file(directory.file(systems::record_file));
+  if (!record || !live.is_described()) return;
+  const auto system = systems::read_description(live.description_path(), live.parameters());
+  if (!system) return;  // the run says why
+  if (const auto changed = systems::changed_since(record.value(), system.value()); !changed.empty())
+    console.note(fmt::format("changed since the recorded run: {}; {} has the description that it tested",
+                             join(changed, ", "), directory.file(systems::record_file).string()));
+}
+
 // Runs a deterministic run again, and compares.
 int replay_exactly(Settings settings, const std::filesystem::path& recorded, Console& console) {
   const auto text = read_file(recorded / "verdict.json");
@@ -187,6 +199,7 @@ int replay_command(const Settings& settings, Console& console) {
     return replay_live(std::move(live).value(), aimed_at_roles(std::move(schedule).value()), settings, std::nullopt,
                        console);
   }
+  if (world == "live") note_changed_description(*recorded.live, *recorded.directory, console);
   if (world == "live" && recorded.live->flag("deterministic")) {
     if (settings.given("out")) recorded.live->set("out", settings.text("out"));
     return replay_exactly(std::move(*recorded.live), recorded.directory->path(), console);

@@ -1,5 +1,7 @@
 #include "configure.hpp"
 
+#include <faultline/systems/needs.hpp>
+
 #include <fmt/format.h>
 
 #include "adapters/runner/schedule_file.hpp"
@@ -36,7 +38,8 @@ live::NetworkKind network_of(const Settings& settings) {
 }
 
 runner::FaultConfig faults_in(const Settings& settings) {
-  runner::FaultConfig faults{.packages = settings.list("nemesis"), .marks = settings.text("mark")};
+  runner::FaultConfig faults{
+      .packages = settings.list("nemesis"), .actions = settings.list("actions"), .marks = settings.text("mark")};
   std::erase(faults.packages, "none");
   for (const auto& [dotted, text] : settings.nemesis_parameters()) {
     const auto parts = split(dotted, '.');
@@ -58,7 +61,7 @@ runner::RunConfig plain_config(const Settings& settings, std::string system_name
   const Limits limits = limits_of(settings, "check-time-limit", Stopwatch());
   return {.system = {.name = std::move(system_name),
                      .row = &target_row(settings),
-                     .is_described = settings.given("system"),
+                     .is_described = settings.is_described(),
                      .access = {.urls = settings.list("endpoints")},
                      .nodes = settings.number("nodes"),
                      .network = network_of(settings),
@@ -96,13 +99,18 @@ Result<live::remote::RemoteOptions> remote_in(const Settings& settings, const ru
                                      .uploads = node != nullptr ? node->uploads : system.upgrades,
                                      .note = [&console](const std::string& text) { console.note(text); },
                                      .program = node != nullptr
-                                                    ? "the commands under [node] in " + settings.text("system")
+                                                    ? "the commands under [node] in " + settings.description_path()
                                                     : std::string(system.row->facts.program),
                                      .more_ports = node != nullptr ? node->ports.size() - 2 : 0};
 }
 
+systems::NodesAre where_nodes_are(const Settings& settings, const Described& described) {
+  if (settings.given("endpoints")) return systems::NodesAre::running;
+  return settings.given("inventory") || described.containers ? systems::NodesAre::elsewhere : systems::NodesAre::here;
+}
+
 Result<void> check_server_options(const Settings& settings) {
-  if (settings.given("server-flags") && (settings.given("endpoints") || settings.given("system")))
+  if (settings.given("server-flags") && (settings.given("endpoints") || settings.is_described()))
     return Error::bad_input(
         "--server-flags and --set etcd.FLAG are for the daemons of a built-in target that faultline starts",
         "leave them out");
@@ -126,7 +134,8 @@ std::string toml_for_guest(Settings settings) {
 Result<runner::RunConfig> configure_run(Settings settings, const Schedule* schedule, Console& console) {
   if (settings.flag("keep-going") && !settings.flag("online"))
     return Error::bad_input("--keep-going says what to do with what --online finds", "add --online, or leave it out");
-  if (schedule != nullptr && settings.given("system"))
+  const bool has_default_faults = !settings.given("nemesis") && schedule == nullptr;
+  if (schedule != nullptr && settings.is_described())
     settings.set("nemesis", join(runner::packages_of(*schedule), ","));
   const auto read = described_by(settings);
   if (!read) return read.error();
@@ -135,6 +144,11 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
   if (!mvcc) return mvcc.error();
   if (auto settled = settle_target(settings, described); !settled) return settled.error();
   if (auto fitting = check_server_options(settings); !fitting) return fitting.error();
+  if (settings.text("workload") == "long-fork" && !settings.given("keys")) settings.set("keys", "20");
+  if (described && has_default_faults && !settings.given("endpoints") && settings.number("nodes") > 1 &&
+      !can_cut_links(settings, described->system))
+    console.note(
+        "no partitions: this system's nodes reach each other past the fault proxy, and network namespaces need root");
   const auto packages = schedule == nullptr ? requested_faults(settings, console)
                                             : Result<std::vector<std::string>>(runner::packages_of(*schedule));
   if (!packages) return packages.error();
@@ -149,7 +163,9 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
   system.server_flags = server_flags(settings);
   config.mvcc = mvcc.value();
   if (described) {
-    system.description = described->system;
+    auto complete = systems::with_needs(described->system, where_nodes_are(settings, *described));
+    if (!complete) return complete.error();
+    system.description = std::move(complete).value();
     system.containers = described->containers;
     system.recovery_limit = described->system.node.recovery_limit;
   }
@@ -167,6 +183,16 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
   config.toml = settings.to_toml();
   config.guest_toml = toml_for_guest(settings);
   return config;
+}
+
+std::filesystem::path schedule_path(const Settings& settings) {
+  namespace fs = std::filesystem;
+  std::error_code ignored;
+  fs::path named = settings.text("schedule");
+  if (!settings.is_described() || fs::exists(named, ignored)) return named;
+  const fs::path description = settings.description_path();
+  const fs::path beside = (fs::is_directory(description, ignored) ? description : description.parent_path()) / named;
+  return fs::exists(beside, ignored) ? beside : named;
 }
 
 runner::RunConfig recorded_config(const Settings& settings) { return plain_config(settings, name_of_target(settings)); }

@@ -12,5 +12,7 @@ namespace faultline::cli {
 Result<runner::RunConfig> configure_run(Settings settings, const Schedule* schedule, Console& console);
 // What the run.toml of an earlier run says by itself: enough to check its history again, not to repeat it.
 runner::RunConfig recorded_config(const Settings& settings);
+// The file that --schedule names: in the working directory, or else beside the description.
+std::filesystem::path schedule_path(const Settings& settings);
 
 }  // namespace faultline::cli

@@ -54,7 +54,7 @@ Result<std::optional<MvccSettings>> settle_mvcc(Settings& settings, bool has_sch
   const Rng rng = Rng(settings.number("seed")).fork("mvcc options");
   sample_option(settings, "concurrency", {"12"}, rng);
   sample_option(settings, "keys", {"3", "10"}, rng);
-  if (is_shared || settings.given("system")) return std::optional(sampled.value());
+  if (is_shared || settings.is_described()) return std::optional(sampled.value());
   sample_option(settings, "rate", {"15/s", "40/s", "100/s", "200/s"}, rng);
   sample_option(settings, "operation-timeout", {"2s"}, rng);
   if (!settings.given("nemesis") && !has_schedule) {

@@ -46,7 +46,7 @@ int run_and_tell(Settings settings, Console& console, const Afterword& afterword
                                  "leave --schedule out, or let faultline start the cluster"),
                 console);
   }
-  const auto schedule = runner::read_schedule(settings.text("schedule"), known_nodes(settings));
+  const auto schedule = runner::read_schedule(schedule_path(settings), known_nodes(settings));
   if (!schedule) return fail(schedule.error(), console);
   auto named = settings.list("nemesis");
   std::erase(named, "none");

@@ -96,7 +96,7 @@ Result<void> settle_access(Settings& settings, const live::TargetFacts& facts) {
   // With an inventory the variables alone mean nothing: they may be those of another cluster.
   const bool is_named = std::ranges::any_of(std::array{"cacert", "cert", "user"},
                                             [&](const char* option) { return settings.given(option); });
-  if (settings.given("endpoints") || (is_named && settings.given("inventory") && !settings.given("system"))) {
+  if (settings.given("endpoints") || (is_named && settings.given("inventory") && !settings.is_described())) {
     if (auto settled = settle_certificates(settings, facts); !settled) return settled;
     return settle_user(settings, facts);
   }

@@ -1,8 +1,9 @@
 #include "described.hpp"
 
+#include <faultline/live/local_cluster.hpp>
 #include <faultline/nemesis.hpp>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -42,12 +43,79 @@ Result<containers::ContainerOptions> containers_of(const Settings& settings, con
   return options;
 }
 
+// Those of all workloads if `workload` is empty. A cluster that already runs takes no faults, and has a low rate.
+Result<void> apply_defaults(Settings& settings, const systems::Description& system, std::string_view workload) {
+  for (const systems::OptionDefault& usual : system.defaults) {
+    if (const auto why = why_not(*find_option(*find_verb("run"), usual.option), usual.text))
+      return Error::bad_input(
+          fmt::format("{}: error: {} = {}: {}", usual.place, usual.option, escape_controls(usual.text), *why));
+    const bool is_for_own_nodes = usual.option == "nemesis" || usual.option == "rate";
+    const bool applies =
+        workload.empty() ? usual.option == "workload" : usual.workload.empty() || usual.workload == workload;
+    if (applies && !settings.given(usual.option) && !(is_for_own_nodes && settings.given("endpoints")))
+      settings.set(usual.option, usual.text);
+  }
+  return {};
+}
+
+bool is_on_links(const std::string& name) {
+  const auto package = find_package(name);
+  return package && (package.value()->kind == "partition" || live::is_traffic_fault(package.value()->kind));
+}
+
+// Faults that this cluster cannot take are left out of the defaults, and refused if the user has asked for them.
+Result<void> settle_link_faults(Settings& settings, const systems::Description& system, bool are_asked_for) {
+  std::vector<std::string> names = settings.list("nemesis");
+  const auto on_links = std::ranges::find_if(names, is_on_links);
+  if (settings.given("endpoints") || on_links == names.end()) return {};
+  const bool is_alone = settings.number("nodes") == 1 && !settings.given("inventory");
+  if (is_alone ? are_asked_for : can_cut_links(settings, system)) return {};
+  if (are_asked_for) {
+    return Error::bad_input(
+        fmt::format("--nemesis {}: the nodes of {} reach each other past the fault proxy", *on_links, system.name),
+        "run as root and without --network proxy, or leave it out");
+  }
+  std::erase_if(names, is_on_links);
+  settings.set("nemesis", names.empty() ? "none" : join(names, ","));
+  return {};
+}
+
+Result<void> settle_actions(Settings& settings, const systems::Description& system) {
+  std::vector<std::string> known;
+  for (const systems::Action& action : system.actions) known.push_back(action.name);
+  for (const std::string& name : settings.list("actions")) {
+    if (std::ranges::count(known, name) > 0) continue;
+    return Error::bad_input(fmt::format("--actions {}: {} has no such action", escape_controls(name), system.name),
+                            known.empty() ? "add it under [actions]" : "it has: " + join(known, ", "));
+  }
+  std::vector<std::string> names = settings.list("nemesis");
+  if (!settings.given("actions") || std::ranges::count(names, actions_package) > 0) return {};
+  std::erase(names, "none");
+  names.emplace_back(actions_package);
+  settings.set("nemesis", join(names, ","));
+  return {};
+}
+
+// The run records every value, so that a changed default does not change its replay.
+Result<void> settle_parameters(Settings& settings, const systems::Description& system) {
+  for (const systems::Parameter& parameter : system.parameters) {
+    if (settings.is_option_set_by_key(parameter.name)) {
+      return Error::bad_input(
+          fmt::format("--set {}: that is both an option and a parameter of {}", parameter.name, system.name),
+          fmt::format("write --{0} for the option, or --set parameters.{0}=VALUE", parameter.name));
+    }
+    if (parameter.variable.empty()) settings.set_parameter(parameter.name, parameter.value);
+  }
+  return {};
+}
+
 Result<void> settle_workload(Settings& settings, const systems::Description& system) {
   std::vector<std::string> known;
   for (const WorkloadInfo& workload : system.workloads) known.emplace_back(workload.name);
+  if (auto applied = apply_defaults(settings, system, ""); !applied) return applied;
   if (!settings.given("workload")) settings.set("workload", known.front());
   const std::string name = settings.text("workload");
-  if (std::ranges::count(known, name) > 0) return {};
+  if (std::ranges::count(known, name) > 0) return apply_defaults(settings, system, name);
   return Error::bad_input(fmt::format("--workload {}: {} has only {}", name, system.file.string(), join(known, ", ")),
                           fmt::format("it needs a client that knows {}, and `{} = {{}}` under [workloads]",
                                       join(split(find_workload(name).value().functions, '|'), ", "), name));
@@ -71,12 +139,15 @@ Result<void> settle_containers(Settings& settings, const containers::ContainerOp
 
 Result<std::optional<Described>> described_by(const Settings& settings) {
   const bool asks_for_containers = settings.given("compose") || settings.given("nodes-of");
-  if (!settings.given("system")) {
+  if (!settings.is_described()) {
     if (!asks_for_containers) return std::optional<Described>();
     return Error::bad_input("--compose and --nodes-of need --system, which describes the client",
                             "`faultline init NAME --from FILE` writes one");
   }
-  auto system = systems::read_description(settings.text("system"));
+  if (settings.is_from_catalogue() && !std::filesystem::exists(settings.description_path()))
+    return Error::environment("the catalogue is not installed: there is no " + settings.description_path(),
+                              "keep the directory share/faultline beside the program's bin");
+  auto system = systems::read_description(settings.description_path(), settings.parameters());
   if (!system) return system.error();
   Described described{.system = std::move(system).value()};
   const systems::NodeDescription& node = described.system.node;
@@ -96,26 +167,52 @@ Result<std::optional<Described>> described_by(const Settings& settings) {
 
 Result<void> settle_described(Settings& settings, const Described& described) {
   const systems::Description& system = described.system;
-  settings.set("system", system.file);
-  for (const char* option : {"target", "binary", "upgrade-to", "user", "password-file"}) {
-    if (settings.given(option))
+  if (settings.given("system")) settings.set("system", system.file);
+  for (const std::string_view option : {"target", "binary", "upgrade-to", "user", "password-file"}) {
+    if (settings.given(option) && (option != "target" || settings.given("system")))
       return Error::bad_input(fmt::format("--{} is for built-in targets", option),
                               "with --system the description says that");
   }
+  const bool are_faults_asked_for = settings.given("nemesis");
+  if (settings.given("endpoints")) settings.set("nodes", std::to_string(settings.list("endpoints").size()));
+  if (!settings.given("nodes") && !system.sizes.empty() && !described.containers)
+    settings.set("nodes", std::to_string(system.sizes.front()));
+  if (auto settled = settle_parameters(settings, system); !settled) return settled;
+  if (auto settled = settle_workload(settings, system); !settled) return settled;
+  if (auto settled = described.containers ? settle_containers(settings, *described.containers) : Result<void>();
+      !settled)
+    return settled;
+  if (auto settled = settle_link_faults(settings, system, are_faults_asked_for); !settled) return settled;
+  if (auto settled = settle_actions(settings, system); !settled) return settled;
   for (const std::string& name : settings.list("nemesis")) {
-    const auto package = find_package(name);
-    if (const auto lines = package ? lines_for(system, package.value()->kind) : std::nullopt)
+    if (const auto lines = lines_for(system, name))
       return Error::bad_input(fmt::format("--nemesis {}: {} does not say how", name, system.file.string()),
                               "add " + *lines);
   }
-  if (settings.given("endpoints")) settings.set("nodes", std::to_string(settings.list("endpoints").size()));
-  if (auto settled = settle_workload(settings, system); !settled) return settled;
-  return described.containers ? settle_containers(settings, *described.containers) : Result<void>();
+  return {};
+}
+
+Result<void> check_size(const Settings& settings, const systems::Description& system) {
+  const std::uint64_t nodes = settings.number("nodes");
+  const bool is_listed = system.sizes.empty() || std::ranges::count(system.sizes, nodes) > 0;
+  if (settings.given("endpoints") || (is_listed && nodes >= system.least_nodes)) return {};
+  return Error::bad_input(
+      is_listed ? fmt::format("--nodes {}: {} names n{}", nodes, system.file.string(), system.least_nodes)
+                : fmt::format("--nodes {}: the size of {} is {}", nodes, system.name, fmt::join(system.sizes, " or ")),
+      "choose another number, or leave --nodes out");
+}
+
+bool can_cut_links(const Settings& settings, const systems::Description& system) {
+  if (system.node.takes_proxy || system.node.versions.empty() || settings.given("inventory")) return true;
+  static const bool has_namespaces = live::namespaces_work().ok();
+  return settings.text("network") == "namespaces" ||
+         (settings.text("network") == "auto" && (has_namespaces || settings.flag("deterministic")));
 }
 
 std::string name_of_target(const Settings& settings) {
-  if (!settings.given("system")) return settings.text(settings.given("endpoints") ? "endpoints" : "target");
-  const auto system = systems::read_description(settings.text("system"));
+  if (!settings.is_described()) return settings.text(settings.given("endpoints") ? "endpoints" : "target");
+  if (settings.is_from_catalogue()) return settings.text("target");
+  const auto system = systems::read_description(settings.text("system"), settings.parameters());
   return system ? system.value().name : settings.text("system");  // of an old run it may be gone
 }
 

@@ -13,10 +13,15 @@ struct Described {
   std::optional<live::containers::ContainerOptions> containers;  // if its nodes are
 };
 
-// Nothing without --system. Bad input: the files are wrong, or do not say how nodes start.
+// Nothing for a built-in target. Bad input: the files are wrong, or do not say how nodes start.
 Result<std::optional<Described>> described_by(const Settings& settings);
-// Its whole path, the workload, the number of nodes. Bad input: options, workloads and faults that it does not have.
+// Its whole path, its parameters and defaults, the workload, the number of nodes. Bad input: options, workloads and faults
+// that it does not have.
 Result<void> settle_described(Settings& settings, const Described& described);
+// Bad input: the system cannot have that many nodes. A cluster that already runs has any number.
+Result<void> check_size(const Settings& settings, const systems::Description& system);
+// Whether the links between its nodes can be cut: the fault proxy does not stand between those of every system.
+bool can_cut_links(const Settings& settings, const systems::Description& system);
 
 // What results call the system under test.
 std::string name_of_target(const Settings& settings);

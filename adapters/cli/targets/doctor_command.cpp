@@ -211,7 +211,7 @@ int heal(const Settings& settings, Console& console) {
 }  // namespace
 
 int doctor_command(const Settings& settings, Console& console) {
-  if (settings.given("system")) return doctor_system(settings, console);
+  if (settings.is_described()) return doctor_system(settings, console);
   if (settings.given("compose") || settings.given("check-client"))
     return fail(Error::bad_input("--compose and --check-client are about a description", "name it with --system"),
                 console);

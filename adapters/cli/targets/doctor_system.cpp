@@ -10,6 +10,7 @@
 #include "adapters/runner/refusals.hpp"
 #include "adapters/runner/targets.hpp"
 #include "commands.hpp"
+#include "described.hpp"
 #include "inventory.hpp"
 #include "options/choices.hpp"
 #include "options/units.hpp"
@@ -25,14 +26,56 @@ Result<runner::RunConfig> as_run(const Settings& doctor, const std::string& neme
   for (const OptionSpec& option : find_verb("run")->options) {
     if (doctor.given(option.name)) run.set(option.name, doctor.text(option.name));
   }
+  for (const auto& [name, value] : doctor.parameters()) run.set_parameter(name, value);
   return configure_run(std::move(run), nullptr, console);
 }
 
-// What a run with each package would be told: before it starts, and by the machines.
-std::vector<Finding> available_faults(const Settings& doctor, const live::Target& target, Console& console) {
+bool is_wrong(const std::vector<Finding>& findings) {
+  return std::ranges::count(findings, Finding::State::wrong, &Finding::state) > 0;
+}
+
+// What doctor has found out so far.
+struct Examination {
+  std::vector<Finding> findings;
+  bool has_broken_nodes = false;
+  std::map<std::string, std::string> unavailable = {};  // by kind of fault, as the machines say
+  std::map<std::string, Finding> failed_trials = {};    // by package
+};
+
+// In a thread of its own, which stays in the clients' network. The cluster is torn down afterwards.
+Result<void> with_started(const runner::RunConfig& run, const std::filesystem::path& logs, Console& console,
+                          const std::function<void(live::Target&)>& work) {
+  const auto target = runner::make_target(run, logs);
+  if (!target) return target.error();
+  Result<void> up;
+  std::jthread([&] {
+    up = runner::set_up_unless_interrupted(*target.value(), run.system);
+    if (up) up = target.value()->enter_client_network();
+    if (up) work(*target.value());
+  }).join();
+  if (auto down = target.value()->tear_down(); !down) console.error(down.error().to_string());
+  return up;
+}
+
+// Whether a power loss can be played shows only with daemons whose disks are supervised from their start.
+void try_power(const Settings& doctor, const std::filesystem::path& logs, Examination& exam, Console& console) {
+  const auto run = as_run(doctor, "power", console);
+  if (!run || run.value().system.containers || !runner::refuse_impossible(run.value())) return;
+  std::optional<Finding> failed;
+  const auto up =
+      with_started(run.value(), logs, console, [&](live::Target& target) { failed = systems::try_power_loss(target); });
+  if (!up)
+    failed = {Finding::State::degraded, "power", "with supervised disks: " + up.error().message, up.error().remedy};
+  if (!failed) return;
+  exam.failed_trials["power"] = *failed;
+  exam.failed_trials["slow-sync"] = {Finding::State::degraded, "slow-sync", "it needs supervised power losses", {}};
+}
+
+// What a run with each package would be told: before it starts, by the machines, and by the trials.
+std::vector<Finding> available_faults(const Settings& doctor, const Examination& exam, Console& console) {
   std::vector<Finding> findings;
   std::vector<std::string> available;
-  const auto unavailable = target.unavailable_faults();
+  const auto& unavailable = exam.unavailable;
   for (const std::string& name : split(live_choices().packages, '|')) {
     const auto package = find_package(name);
     if (!package) continue;
@@ -40,6 +83,9 @@ std::vector<Finding> available_faults(const Settings& doctor, const live::Target
     auto possible = run ? runner::refuse_impossible(run.value()) : run.error();
     if (const auto why = unavailable.find(std::string(package.value()->kind)); possible && why != unavailable.end())
       possible = Error::environment(why->second);
+    if (!possible && is_built_in_action(name)) continue;  // few systems have these
+    if (const auto failed = exam.failed_trials.find(name); possible && failed != exam.failed_trials.end())
+      possible = Error::environment(failed->second.what, failed->second.remedy);
     possible ? available.push_back(name)
              : findings.push_back({Finding::State::degraded, name, possible.error().message, possible.error().remedy});
   }
@@ -47,21 +93,22 @@ std::vector<Finding> available_faults(const Settings& doctor, const live::Target
   return findings;
 }
 
-std::vector<Finding> examine_started(const Settings& doctor, const runner::RunConfig& run, live::Target& target,
-                                     Console& console) {
-  auto up = runner::set_up_unless_interrupted(target, run.system);
-  if (up) up = target.enter_client_network();
-  if (!up) return {{Finding::State::wrong, "start", up.error().message, up.error().remedy}};
-  std::vector<Finding> findings{{Finding::State::ok,
+Examination examine_started(const Settings& doctor, const runner::RunConfig& run, live::Target& target) {
+  Examination exam{.findings = {{Finding::State::ok,
                                  "start",
                                  join(target.nodes(), ", ") + (target.nodes().size() == 1 ? " is ready" : " are ready"),
-                                 {}}};
-  const auto add = [&](const std::vector<Finding>& more) { findings.insert(findings.end(), more.begin(), more.end()); };
-  add(systems::examine_client(target));
-  if (doctor.flag("check-client") || doctor.given("endpoints") || interrupts() > 0) return findings;
-  add(systems::examine_nodes(target));
-  add(available_faults(doctor, target, console));
-  return findings;
+                                 {}}}};
+  std::ranges::move(systems::examine_client(target), std::back_inserter(exam.findings));
+  if (doctor.flag("check-client") || doctor.given("endpoints") || interrupts() > 0) return exam;
+  const bool can_cut = doctor.given("inventory") ||
+                       can_cut_links(Settings::parse(*find_verb("run"), {}).value(), *run.system.description);
+  std::ranges::move(systems::examine_nodes(target, can_cut), std::back_inserter(exam.findings));
+  exam.has_broken_nodes = true;
+  exam.unavailable = target.unavailable_faults();
+  const auto clock =
+      exam.unavailable.contains("clock") || is_wrong(exam.findings) ? std::nullopt : systems::try_clock(target);
+  if (clock) exam.failed_trials["clock"] = *clock;
+  return exam;
 }
 
 void print_findings(const std::vector<Finding>& findings, Console& console) {
@@ -86,18 +133,22 @@ int doctor_system(const Settings& settings, Console& console) {
   if (auto agreed = agree_to_inventory(run.value(), settings.flag("yes"), console); !agreed)
     return fail(agreed.error(), console);
   const auto logs = std::filesystem::temp_directory_path() / ("faultline-doctor-" + live::fresh_run_id());
-  const auto target = runner::make_target(run.value(), logs);
-  if (!target) return fail(target.error(), console);
-  std::vector<Finding> findings;
-  // In a thread of its own, which stays in the clients' network.
-  std::jthread([&] { findings = examine_started(settings, run.value(), *target.value(), console); }).join();
-  if (auto down = target.value()->tear_down(); !down) console.error(down.error().to_string());
-  const bool is_wrong = interrupts() == 0 && std::ranges::count(findings, Finding::State::wrong, &Finding::state) > 0;
+  if (auto possible = runner::refuse_impossible(run.value()); !possible) return fail(possible.error(), console);
+  Examination exam;
+  const auto up = with_started(run.value(), logs, console,
+                               [&](live::Target& target) { exam = examine_started(settings, run.value(), target); });
+  if (!up) exam.findings = {{Finding::State::wrong, "start", up.error().message, up.error().remedy}};
+  const bool has_failed = is_wrong(exam.findings);
+  if (exam.has_broken_nodes && interrupts() == 0) {
+    if (!has_failed) try_power(settings, logs / "power", exam, console);
+    std::ranges::move(available_faults(settings, exam, console), std::back_inserter(exam.findings));
+  }
   std::error_code ignored;
-  is_wrong ? console.note("logs: " + logs.string()) : void(std::filesystem::remove_all(logs, ignored));
+  has_failed&& interrupts() == 0 ? console.note("logs: " + logs.string())
+                                 : void(std::filesystem::remove_all(logs, ignored));
   if (interrupts() > 0) return 130;
-  print_findings(findings, console);
-  return is_wrong ? 3 : 0;
+  print_findings(exam.findings, console);
+  return has_failed ? 3 : 0;
 }
 
 }  // namespace faultline::cli

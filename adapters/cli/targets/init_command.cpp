@@ -7,8 +7,10 @@
 
 #include <algorithm>
 
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
+#include "options/shipped.hpp"
 #include "options/units.hpp"
 
 namespace faultline::cli {
@@ -18,8 +20,27 @@ namespace fs = std::filesystem;
 
 using live::containers::NodeServices;
 
+// A Compose file of that name comes first.
+bool copies_from_catalogue(const Settings& settings) {
+  std::error_code ignored;
+  return is_in_catalogue(settings.text("from")) && !fs::is_regular_file(settings.text("from"), ignored);
+}
+
+Result<systems::Texts> catalogue_files(const std::string& name) {
+  systems::Texts files;
+  std::error_code error;
+  for (const auto& entry : fs::directory_iterator(catalogue_directory(name), error)) {
+    if (!entry.is_regular_file()) continue;
+    auto text = read_file(entry.path());
+    if (!text) return text.error();
+    files[entry.path().filename()] = std::move(text).value();
+  }
+  if (!error) return files;
+  return Error::environment(catalogue_directory(name).string() + ": " + error.message(), "install the catalogue again");
+}
+
 Result<NodeServices> services_from(const Settings& settings) {
-  if (!settings.given("from")) return NodeServices();
+  if (!settings.given("from") || copies_from_catalogue(settings)) return NodeServices();
   return live::containers::node_services(settings.text("from"), settings.list("nodes-of"));
 }
 
@@ -69,14 +90,20 @@ std::vector<std::string> guesses_about(const NodeServices& services, bool are_na
 }  // namespace
 
 int init_command(const Settings& settings, Console& console) {
-  const fs::path folder = settings.arguments().empty() ? "" : settings.arguments()[0];
+  const bool is_copy = copies_from_catalogue(settings);
+  const fs::path folder = !settings.arguments().empty() ? settings.arguments()[0]
+                          : is_copy                     ? settings.text("from")
+                                                        : "";
   if (folder.empty() && !settings.given("from"))
     return fail(Error::bad_input("faultline init: error: the folder has no name", "for example: faultline init mykv"),
                 console);
   const auto services = services_from(settings);
   if (!services) return fail(services.error(), console);
-  const systems::Texts files =
-      systems::starter_files(starter_options(settings, folder.empty() ? "." : folder, services.value()));
+  const auto made =
+      is_copy ? catalogue_files(settings.text("from"))
+              : systems::starter_files(starter_options(settings, folder.empty() ? "." : folder, services.value()));
+  if (!made) return fail(made.error(), console);
+  const systems::Texts& files = made.value();
   std::error_code ignored;  // writing tells
   std::vector<std::string> paths;
   for (const auto& file : files) {
@@ -92,12 +119,11 @@ int init_command(const Settings& settings, Console& console) {
   }
   const auto guesses = guesses_about(services.value(), settings.given("nodes-of"));
   for (const std::string& guess : guesses) console.note(guess);
-  console.result(
-      console.json()
-          ? nlohmann::ordered_json{{"schema", 1}, {"files", paths}, {"guesses", guesses}}.dump(2) + "\n"
-          : fmt::format(
-                "Wrote {0}. What to change is marked FILL IN.\n  {1} doctor --system {2}\n  {1} run --system {2}\n",
-                join(paths, ", "), called_as(), shell_word((folder / "system.toml").string())));
+  console.result(console.json()
+                     ? nlohmann::ordered_json{{"schema", 1}, {"files", paths}, {"guesses", guesses}}.dump(2) + "\n"
+                     : fmt::format("Wrote {0}.{3}\n  {1} doctor --system {2}\n  {1} run --system {2}\n",
+                                   join(paths, ", "), called_as(), shell_word((folder / "system.toml").string()),
+                                   is_copy ? "" : " What to change is marked FILL IN."));
   return 0;
 }
 

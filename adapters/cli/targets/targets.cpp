@@ -83,7 +83,7 @@ Result<void> check_workload(const Settings& settings, const live::TargetFacts& f
 // A cluster with other clients.
 Result<void> settle_endpoints(Settings& settings, const live::TargetRow& row) {
   if (!settings.given("rate")) settings.set("rate", "50/s");
-  if (settings.given("system")) return {};
+  if (settings.is_described()) return {};
   if (row.reach == nullptr)
     return Error::bad_input(fmt::format("--target {} cannot be used with --endpoints", row.facts.name),
                             "let faultline start it");
@@ -146,7 +146,7 @@ Result<void> settle_binaries(Settings& settings) {
     }
     settings.set(option, join(programs, ","));
   }
-  if (!asks_for(settings, "upgrade") || settings.given("upgrade-to") || settings.given("system")) return {};
+  if (!asks_for(settings, "upgrade") || settings.given("upgrade-to") || settings.is_described()) return {};
   return Error::bad_input("--nemesis upgrade needs another version of the daemon to go on to",
                           "name it with --upgrade-to, or use --nemesis rolling");
 }
@@ -158,7 +158,7 @@ const live::TargetRow& reached_as(const live::TargetRow& row) {
 }
 
 const live::TargetRow& target_row(const Settings& settings) {
-  if (settings.given("system")) return systems::row;
+  if (settings.is_described()) return systems::row;
   const live::TargetRow& row = row_named(settings.text("target"));
   return settings.given("endpoints") ? reached_as(row) : row;
 }
@@ -171,17 +171,23 @@ Nodes known_nodes(const Settings& settings) {
     for (const auto& node : described.value()->containers->nodes) nodes.push_back(node.name);
     return nodes;
   }
-  for (std::uint64_t n = 1; n <= settings.number("nodes"); ++n) nodes.push_back(fmt::format("n{}", n));
+  const bool has_size = described.value() && !described.value()->system.sizes.empty() && !settings.given("nodes");
+  const std::uint64_t count = has_size ? described.value()->system.sizes.front() : settings.number("nodes");
+  for (std::uint64_t n = 1; n <= count; ++n) nodes.push_back(fmt::format("n{}", n));
   return nodes;
 }
 
 Result<void> settle_target(Settings& settings, const std::optional<Described>& described) {
+  if (!described && (settings.given("actions") || !settings.parameters().empty()))
+    return Error::bad_input("--actions and parameters are for a description or a system of the catalogue",
+                            "leave them out");
   if (described) {
     if (auto settled = settle_described(settings, *described); !settled) return settled;
   }
   const live::TargetRow& row = target_row(settings);
   const bool is_ours = !settings.given("endpoints");
   if (auto settled = settle_inventory(settings); !settled) return settled;
+  if (auto fitting = described ? check_size(settings, described->system) : Result<void>(); !fitting) return fitting;
   if (auto settled = settle_access(settings, reached_as(row).facts); !settled) return settled;
   if (auto usable = is_ours ? check_tls_and_user(settings, reached_as(row)) : Result<void>(); !usable) return usable;
   if (!is_ours) {

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include <faultline/live/daemon.hpp>
+#include <faultline/systems/needs.hpp>
 #include <faultline/text.hpp>
 
 #include "adapters/live/local/spawn.hpp"
@@ -30,30 +31,47 @@ class Clients::Worker {
  public:
   struct Handle final : live::Client {
     explicit Handle(std::shared_ptr<Worker> its) : worker(std::move(its)) {}
+    asio::awaitable<void> prepare() override { return worker->prepare(); }
     asio::awaitable<Event> perform(Event invocation) override { return worker->perform(std::move(invocation)); }
     std::shared_ptr<Worker> worker;
   };
 
-  Worker(Clients& all, const asio::any_io_executor& executor, std::size_t number, NodeName node)
-      : all_(all), number_(number), node_(std::move(node)), node_value_(node_), timer_(executor) {}
+  Worker(Clients& all, const asio::any_io_executor& executor, std::size_t number, const NodeName& node)
+      : all_(all),
+        number_(number),
+        route_(all.routes_.try_emplace(number, all.options_.nodes, node).first->second),
+        timer_(executor) {}
 
   [[nodiscard]] bool is_busy() const { return is_busy_; }
 
+  // A program that has answered once has started and connected, whatever it has answered.
+  asio::awaitable<void> prepare() {
+    if (all_.system_.client.run.empty()) co_return;
+    const ClientDescription& client = all_.system_.client;
+    const std::set<NodeName> nodes{next_node(client.reads_at_leader), next_node(client.writes_at_leader)};
+    is_busy_ = true;
+    for (const NodeName& node : nodes) co_await ask(node, all_.first_question());
+    is_busy_ = false;
+  }
+
   asio::awaitable<Event> perform(Event invocation) {
     const Question question = question_of(invocation);
+    const ClientDescription& client = all_.system_.client;
+    const bool needs_leader = is_read_only(question) ? client.reads_at_leader : client.writes_at_leader;
+    const NodeName node = next_node(needs_leader);
     const Deadline asked = Steady::now();
     Answer answer;
     is_busy_ = true;
     if (question.objects == Objects::locks && question.f == "write") {
       answer = write_behind_fence(invocation);
+      if (!all_.mistake_) all_.mistake_ = all_.mistake_in(answer, question, number_);
     } else {
-      if (!channel_ || !is_at_address(node_)) connect();
-      answer = co_await channel_->ask(question, asked + all_.options_.timeout);
+      answer = co_await ask(node, question);
+      route_.answered(node, needs_leader, answer, all_.node_named(answer.redirect));
     }
     const Deadline answered = Steady::now();
-    if (!answer.is_ok() && !all_.mistake_) all_.mistake_ = all_.mistake_in(answer, question, number_);
-    answer.extra.emplace_back("node", answering_node());
-    if (answer.type == EventType::info && !all_.system_.client.reconnects) channel_.reset();
+    const auto server = all_.node_named(answer.served_by);
+    answer.extra.emplace_back("node", server && server != node ? *server : answering_node(node));
     if (answer.type == EventType::info || !answer.is_own) {
       timer_.expires_after(rest_after_trouble);
       co_await timer_.async_wait(awaited);
@@ -64,6 +82,27 @@ class Clients::Worker {
   }
 
  private:
+  // The way to one node.
+  struct Link {
+    live::Endpoint address;
+    std::optional<Relay> relay;
+    std::shared_ptr<Channel> channel;
+  };
+
+  [[nodiscard]] NodeName next_node(bool needs_leader) const {
+    const auto& leaders = all_.options_.leaders;
+    return route_.next(needs_leader, needs_leader && leaders ? leaders() : std::vector<NodeName>());
+  }
+
+  asio::awaitable<Answer> ask(NodeName node, Question question) {
+    Link& link = links_[node];
+    if (!link.channel || !is_at(node, link.address)) connect(node, link);
+    Answer answer = co_await link.channel->ask(question, Steady::now() + all_.options_.timeout);
+    if (!answer.is_ok() && !all_.mistake_) all_.mistake_ = all_.mistake_in(answer, question, number_);
+    if (answer.type == EventType::info && !all_.system_.client.reconnects) link.channel.reset();
+    co_return answer;
+  }
+
   Question question_of(const Event& invocation) {
     if (invocation.f == "grant") all_.lease_ttl_ = invocation.value;
     return {.f = invocation.f,
@@ -82,40 +121,39 @@ class Clients::Worker {
     return {.type = EventType::fail, .error = "a newer token was seen", .is_own = true};
   }
 
-  [[nodiscard]] bool is_at_address(const NodeName& node) const {
-    return !all_.options_.address || all_.options_.address(node, number_) == address_;
+  [[nodiscard]] bool is_at(const NodeName& node, const live::Endpoint& address) const {
+    return !all_.options_.address || all_.options_.address(node, number_) == address;
   }
 
   // While a request was in flight, a restarted container may have been given the address of one that is down.
-  [[nodiscard]] Value answering_node() const {
-    if (is_at_address(node_)) return node_value_;
-    const auto heir = std::ranges::find_if(all_.options_.nodes, std::bind_front(&Worker::is_at_address, this));
-    return heir == all_.options_.nodes.end() ? node_value_ : Value(*heir);
+  [[nodiscard]] NodeName answering_node(const NodeName& asked) const {
+    const auto link = links_.find(asked);
+    if (link == links_.end() || is_at(asked, link->second.address)) return asked;
+    const auto heir = std::ranges::find_if(all_.options_.nodes,
+                                           [&](const NodeName& node) { return is_at(node, link->second.address); });
+    return heir == all_.options_.nodes.end() ? asked : *heir;
   }
 
-  void connect() {
-    channel_.reset();
-    Site site = all_.options_.site(node_, number_);
-    address_ = site.route.to;
+  void connect(const NodeName& node, Link& link) {
+    link.channel.reset();
+    Site site = all_.options_.site(node, number_);
+    link.address = site.route.to;
     if (all_.options_.are_cut_off && all_.system_.client.http.empty())
-      site = relay_.emplace(timer_.get_executor(), site.route).before(site);
-    channel_ = all_.channel(timer_.get_executor(), std::move(site), number_);
+      site = link.relay.emplace(timer_.get_executor(), site.route).before(site);
+    link.channel = all_.channel(timer_.get_executor(), std::move(site), number_);
   }
 
   Clients& all_;
   const std::size_t number_;
-  const NodeName node_;
-  const Value node_value_;
+  Route& route_;
   asio::steady_timer timer_;
-  live::Endpoint address_;
-  std::optional<Relay> relay_;
-  std::shared_ptr<Channel> channel_;
+  std::map<NodeName, Link> links_;
   bool is_busy_ = false;
 };
 
-Desk::Pending Desk::begin(std::shared_ptr<Channel> channel, Question question) {
+Desk::Pending Desk::begin(std::shared_ptr<Channel> channel, Question question, std::optional<Duration> limit) {
   auto pending = std::make_shared<std::optional<Answer>>();
-  asio::co_spawn(loop_, channel->ask(std::move(question), Steady::now() + options_.timeout),
+  asio::co_spawn(loop_, channel->ask(std::move(question), Steady::now() + limit.value_or(options_.timeout)),
                  [pending, channel](const std::exception_ptr&, Answer answer) { *pending = std::move(answer); });
   return pending;
 }
@@ -132,9 +170,9 @@ Answer Desk::finish(const Pending& pending) {
 
 Result<std::string> run_beside(const Description& system, const Command& command, Duration limit,
                                const std::function<bool()>& is_stopping) {
-  return live::output_of(
-      live::run_command(live::within(system.file.parent_path(), {}, command), "", "", limit, is_stopping),
-      command.front());
+  return live::output_of(live::run_command(live::within(system.file.parent_path(), live::as_command({}), command), "",
+                                           "", limit, is_stopping),
+                         command.front());
 }
 
 Clients::~Clients() {
@@ -148,7 +186,8 @@ Result<void> Clients::build() {
   has_built_ = std::filesystem::create_directories(options_.folder / "build", error);
   if (error) return Error::environment("cannot create " + options_.folder.string() + ": " + error.message());
   for (const Command& command : system_.client.build) {
-    const Texts values{{"build", options_.folder / "build"}, {"here", system_.file.parent_path()}};
+    Texts values = need_values(system_);
+    values.insert({{"build", options_.folder / "build"}, {"here", system_.file.parent_path()}});
     const auto built = run_beside(system_, filled(command, values), std::chrono::minutes(10), options_.is_stopping);
     if (!built) return Error::environment("the client cannot be built: " + built.error().message);
   }
@@ -169,13 +208,45 @@ Error Clients::failure(const std::string& what, std::size_t worker, std::string 
 std::optional<Error> Clients::mistake_in(const Answer& answer, const Question& question, std::size_t worker) const {
   if (!answer.mistake.empty()) return failure("the client does not work: " + answer.mistake, worker, {});
   if (!answer.is_unsupported()) return std::nullopt;
+  if (question.is_probe)
+    return Error::environment(fmt::format("the client does not know `{}`, which the description asks for", question.f));
   return Error::environment(
       fmt::format("the client does not know `{}`, which the workload {} needs", question.f, options_.workload.name),
       "teach it, or choose another --workload; [workloads] names those that it knows");
 }
 
+// A client that gives up a little earlier can say what it knows, and need not be restarted.
+Site Clients::completed(Site site, std::size_t worker, Duration limit) const {
+  site.values.insert({{"build", options_.folder / "build"},
+                      {"worker", std::to_string(worker)},
+                      {"workload", std::string(options_.workload.name)},
+                      {"timeout", fmt::format("{:.3f}", 0.8 * std::chrono::duration<double>(limit).count())}});
+  return site;
+}
+
+std::shared_ptr<Channel> Clients::probe_channel(asio::any_io_executor executor, Site site, const std::string& log,
+                                                Duration limit) const {
+  return program_channel(std::move(executor), system_, completed(std::move(site), options_.concurrency, limit),
+                         options_.folder / (log + ".log"));
+}
+
+std::optional<NodeName> Clients::node_named(const std::string& text) {
+  if (text.empty()) return std::nullopt;
+  if (std::ranges::count(options_.nodes, text) > 0) return text;
+  for (const NodeName& node : options_.nodes) {
+    auto& [route, address] = client_addresses_[node];
+    if (address.empty() || (options_.address && options_.address(node, 0) != route)) {
+      const Site site = options_.site(node, 0);
+      route = site.route.to;
+      address = site.values.at("client");
+    }
+    if (address == text) return node;
+  }
+  return std::nullopt;
+}
+
 std::shared_ptr<Channel> Clients::channel(asio::any_io_executor executor, Site site, std::size_t worker) const {
-  site.values.insert({{"build", options_.folder / "build"}, {"worker", std::to_string(worker)}});
+  site = completed(std::move(site), worker, options_.timeout);
   if (system_.client.http.empty())
     return program_channel(std::move(executor), system_, std::move(site), log_of(worker));
   return http_channel(
@@ -199,6 +270,17 @@ Question Clients::first_question() const {
 }
 
 Result<NodeName> Clients::wait_until_served() const {
+  return ask_until_served([this] { return first_question(); }, fmt::format("`{}` of a new key", first_question().f));
+}
+
+Result<void> Clients::set_up() {
+  if (!system_.client.has_setup) return {};
+  is_set_up_ = true;  // also by an attempt whose answer is lost
+  const auto done = ask_until_served([] { return Question{.f = "setup", .is_probe = true}; }, "`setup`");
+  return done ? Result<void>() : done.error();
+}
+
+Result<NodeName> Clients::ask_until_served(const std::function<Question()>& next, const std::string& what) const {
   const Deadline until = Steady::now() + system_.node.ready_limit;
   Question question;
   Desk desk(options_);
@@ -207,7 +289,7 @@ Result<NodeName> Clients::wait_until_served() const {
   for (std::size_t tried = 0; Steady::now() < until && !options_.is_stopping(); ++tried) {
     const NodeName& node = options_.nodes[tried % options_.nodes.size()];
     if (!channels[node]) channels[node] = channel(desk.executor(), options_.site(node, 0), 0);
-    question = first_question();
+    question = next();
     last = desk.ask(channels[node], question);
     if (auto mistake = mistake_in(last, question, 0)) return *mistake;
     if (last.is_ok()) return node;
@@ -216,11 +298,12 @@ Result<NodeName> Clients::wait_until_served() const {
   }
   const bool is_silent = !last.is_own && system_.client.http.empty();
   return failure(
-      fmt::format("no `{}` of a new key succeeded within {}; last: {}", question.f, to_text(system_.node.ready_limit),
+      fmt::format("no {} succeeded within {}; last: {}", what, to_text(system_.node.ready_limit),
                   escape_controls(last.error)),
       0,
-      is_silent
-          ? "a client answers each line of its input with one line, and flushes it"
+      is_silent ? "a client answers each line of its input with one line, and flushes it"
+      : question.is_probe
+          ? "check the client's access to the cluster; a slow cluster needs [node] ready.within"
           : "a key that is not there is `ok` with null (`absent` for HTTP); a slow cluster needs [node] ready.within");
 }
 
@@ -232,11 +315,27 @@ std::unique_ptr<live::Client> Clients::open(asio::any_io_executor executor, Proc
 }
 
 std::string Clients::key(std::string_view name) {
-  if (options_.key_prefix.empty()) return std::string(name);
+  if (options_.key_prefix.empty() || system_.client.has_setup) return options_.key_prefix + std::string(name);
   return *keys_.insert(options_.key_prefix + std::string(name)).first;
 }
 
+Result<void> Clients::tear_down() {
+  if (!std::exchange(is_set_up_, false)) return {};
+  ClientsOptions patient = options_;
+  patient.is_stopping = [] { return false; };
+  Desk desk(patient);
+  Answer last;
+  for (const NodeName& node : options_.nodes) {
+    last = desk.ask(channel(desk.executor(), options_.site(node, 0), 0), {.f = "teardown", .is_probe = true});
+    if (last.is_ok()) return {};
+  }
+  return Error::environment(fmt::format("what `setup` made for the run {} may stay in the cluster; `teardown`: {}",
+                                        options_.site(options_.nodes.front(), 0).values.at("run"),
+                                        escape_controls(last.error)));
+}
+
 Result<void> Clients::remove_keys() {
+  if (system_.client.has_setup) return tear_down();
   const std::set<std::string> keys = std::exchange(keys_, {});
   if (keys.empty() || mistake_) return {};
   ClientsOptions patient = options_;

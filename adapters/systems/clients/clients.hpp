@@ -10,6 +10,7 @@
 #include <faultline/live/client.hpp>
 
 #include "channel.hpp"
+#include "route.hpp"
 
 namespace faultline::systems {
 
@@ -25,6 +26,8 @@ struct ClientsOptions {
   bool are_cut_off = false;  // by some fault of this run
   // The `route.to` of a site, cheap enough for each operation. Empty: addresses never change.
   std::function<live::Endpoint(const NodeName& node, std::size_t worker)> address;
+  // The nodes that claim to lead, the latest claim first; as cheap. Empty: that is not known.
+  std::function<std::vector<NodeName>()> leaders;
 };
 
 // A loop for whoever waits for answers. It outlives the channels on it.
@@ -34,7 +37,8 @@ class Desk {
 
   explicit Desk(const ClientsOptions& options) : options_(options) {}
   asio::any_io_executor executor() { return loop_.get_executor(); }
-  Pending begin(std::shared_ptr<Channel> channel, Question question);
+  // `limit`: instead of the timeout of operations.
+  Pending begin(std::shared_ptr<Channel> channel, Question question, std::optional<Duration> limit = {});
   // Also ends when the run does.
   void run_until(const std::function<bool()>& is_so);
   Answer finish(const Pending& pending);
@@ -58,21 +62,32 @@ class Clients {
   [[nodiscard]] const ClientsOptions& options() const { return options_; }
 
   Result<void> build();
+  // The request `setup`, if the client knows it, until some node takes it within the limit of readiness.
+  Result<void> set_up();
   // One that succeeds on any system that works, about a new key.
   [[nodiscard]] Question first_question() const;
   // The first node through which an operation succeeds, within the limit of readiness.
   Result<NodeName> wait_until_served() const;
   std::unique_ptr<live::Client> open(asio::any_io_executor executor, Process process, const NodeName& node);
   [[nodiscard]] std::shared_ptr<Channel> channel(asio::any_io_executor executor, Site site, std::size_t worker) const;
+  // For requests that are no operations, which wait for `limit`. `log` names the file of its standard error.
+  [[nodiscard]] std::shared_ptr<Channel> probe_channel(asio::any_io_executor executor, Site site,
+                                                       const std::string& log, Duration limit) const;
   // The first one that a client has made: the run cannot go on.
   [[nodiscard]] const std::optional<Error>& mistake() const { return mistake_; }
   // With the prefix; it is remembered.
   std::string key(std::string_view name);
-  // If the client knows `delete`.
+  // By `teardown` if the client has `setup`, else by `delete` if it knows that.
   Result<void> remove_keys();
 
  private:
   class Worker;
+  [[nodiscard]] Site completed(Site site, std::size_t worker, Duration limit) const;
+  // Asks the nodes in turn until one answers `ok`.
+  Result<NodeName> ask_until_served(const std::function<Question()>& next, const std::string& what) const;
+  Result<void> tear_down();
+  // By its name or its address for clients.
+  std::optional<NodeName> node_named(const std::string& text);
   [[nodiscard]] std::filesystem::path log_of(std::size_t worker) const;
   [[nodiscard]] std::optional<Error> mistake_in(const Answer& answer, const Question& question,
                                                 std::size_t worker) const;
@@ -82,9 +97,11 @@ class Clients {
   const ClientsOptions options_;
   const Deadline origin_ = std::chrono::steady_clock::now();
   std::map<std::size_t, std::weak_ptr<Worker>> workers_;
+  std::map<std::size_t, Route> routes_;                                          // by worker; they outlast its programs
+  std::map<NodeName, std::pair<live::Endpoint, std::string>> client_addresses_;  // each while its route leads there
   std::optional<Error> mistake_;
   std::set<std::string> keys_;
-  bool has_built_ = false;
+  bool has_built_ = false, is_set_up_ = false;
   etcd::Fence fence_;
   Value lease_ttl_;  // as it was last granted
 };

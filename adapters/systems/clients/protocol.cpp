@@ -153,6 +153,12 @@ std::optional<Value> pointed_at(Value json, std::string_view pointer) {
   return json;
 }
 
+bool is_read_only(const Question& question) {
+  if (question.f != "txn") return question.f == "read" || question.f == "get";
+  return std::ranges::all_of(question.value.as_list(),
+                             [](const Value& step) { return step.as_list()[0] == Value("r"); });
+}
+
 bool has_result(const Question& question) {
   const std::string& f = question.f;
   return f == "read" || f == "get" || f == "dequeue" || f == "acquire" || f == "keep" || f == "txn";
@@ -170,9 +176,11 @@ Answer answer_of(const Value& said, const Question& question) {
   for (const char* name : {"revision", "version"}) {
     if (said.get(name).is_integer()) answer.extra.emplace_back(name, said.get(name));
   }
+  if (said.get("node").is_string()) answer.served_by = said.get("node").as_text();
+  if (said.get("redirect").is_string()) answer.redirect = said.get("redirect").as_text();
   if (question.f == "acquire" && !said.get("token").is_null()) answer.value = said.get("token");
   const std::string type = plain_text(said.get("type"));
-  const bool may_be_false = has_result(question) && question.f != "acquire";
+  const bool may_be_false = question.is_probe || (has_result(question) && question.f != "acquire");
   if (type == "ok" && (!answer.error.empty() || (answer.value == Value(false) && !may_be_false))) {
     answer.mistake = R"(it says "ok" together with an error or `false`; what was refused is "fail")";
   } else if (type == "ok" || type == "fail") {
@@ -191,6 +199,7 @@ HttpRequest request_of(const Mapping& mapping, const Question& question, Texts v
   Arguments arguments{{"key", question.key}, {"value", question.value}, {"process", question.process}};
   if (question.value.is_pair())
     arguments.insert({{"from", question.value.as_list()[0]}, {"to", question.value.as_list()[1]}});
+  if (!question.revision.is_null()) arguments.emplace("revision", question.revision);
   for (const auto& [name, argument] : arguments) {
     values[name] = values[name + ".text"] = plain_text(argument);
     values[name + ".base64"] = etcd::to_base64(values[name]);
@@ -242,7 +251,11 @@ Answer answer_of(const http::Reply& reply, const Question& question, const Mappi
   of_key.value = filled(mapping.value, {{"key", question.key}});
   const auto result = has_result(question) ? result_in(reply.body, question, of_key) : Value();
   if (!result) return unclear(EventType::info, " with nothing at `value`:");
-  return {.type = EventType::ok, .value = *result, .is_own = true};
+  Answer answer{.type = EventType::ok, .value = *result, .is_own = true};
+  if (const auto json = mapping.revision.empty() ? Result<Value>(Value()) : parse_json(reply.body);
+      json && !json.value().is_null())
+    answer.revision = pointed_at(json.value(), mapping.revision).value_or(Value());
+  return answer;
 }
 
 Event completion_of(Event invocation, const Question& question, Answer answer, Duration asked, Duration answered) {

@@ -15,6 +15,8 @@ struct Question {
   Value value;
   Objects objects = Objects::values;
   Process process = 0;
+  Value revision;         // of a `cas` over HTTP, as a read has fetched it
+  bool is_probe = false;  // it is no operation, and its answer may have any value
 };
 
 struct Answer {
@@ -24,6 +26,8 @@ struct Answer {
   std::vector<Value::Entry> extra;  // revision, version, token
   bool is_own = false;              // the client or its server said so, rather than falling silent
   std::string mistake;              // how the client broke the protocol: nothing that it says can be trusted
+  Value revision;                   // at Mapping::revision
+  std::string served_by, redirect;  // a node's name or address: the one that answered, and a better one to ask next
 
   [[nodiscard]] bool is_ok() const { return type == EventType::ok; }
   [[nodiscard]] bool is_unsupported() const { return error == "unsupported"; }
@@ -49,6 +53,8 @@ Answer answer_of(const http::Reply& reply, const Question& question, const Mappi
 // RFC 6901; "json" is the whole.
 std::optional<Value> pointed_at(Value json, std::string_view pointer);
 
+// Whether it changes nothing: a read, or a transaction of reads.
+bool is_read_only(const Question& question);
 // Whether its answer has a value.
 bool has_result(const Question& question);
 // `asked`, `answered`: since any moment that is the same for all clients.

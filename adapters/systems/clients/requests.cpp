@@ -22,6 +22,32 @@ class Requests final : public Channel {
       : executor_(std::move(executor)), client_(system.client), site_(std::move(site)), find_(std::move(find)) {}
 
   asio::awaitable<Answer> ask(Question question, Deadline deadline) override {
+    const bool needs_read = question.f == "cas" && client_.compares_revisions;
+    return needs_read ? compare_and_set(std::move(question), deadline) : send(std::move(question), deadline);
+  }
+
+ private:
+  // Reads the value and its revision, and writes if the revision is still that.
+  asio::awaitable<Answer> compare_and_set(Question question, Deadline deadline) {
+    Question read = question;
+    read.f = "read";
+    read.value = Value();
+    Answer found = co_await send(std::move(read), deadline);
+    if (!found.is_ok()) {
+      found.type = EventType::fail;  // nothing was written
+      co_return found;
+    }
+    if (found.value != question.value.as_list()[0])
+      co_return Answer{.type = EventType::fail, .error = "precondition-failed", .is_own = true};
+    if (found.revision.is_null()) co_return Answer{.mistake = "the reply to a read has nothing at `revision`"};
+    question.revision = found.revision;
+    Answer answer = co_await send(std::move(question), deadline);
+    // The same value may have been written again, so this does not show that it differs.
+    if (answer.error == "precondition-failed") answer.error = "conflict";
+    co_return answer;
+  }
+
+  asio::awaitable<Answer> send(Question question, Deadline deadline) {
     using End = http::Exchange::End;
     constexpr int most_redirections = 3;
     const auto mapping = client_.http.find(question.f);
@@ -47,7 +73,6 @@ class Requests final : public Channel {
     }
   }
 
- private:
   Answer answer_of(const http::Exchange& exchange, const Question& question, const Mapping& mapping) const {
     const http::Reply& reply = exchange.reply;
     // Unless an empty body is how this server says that a key is absent.

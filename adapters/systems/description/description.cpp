@@ -4,71 +4,110 @@
 
 #include <algorithm>
 #include <fstream>
+#include <sstream>
 
 #include <faultline/formats.hpp>
+#include <faultline/nemesis.hpp>
 #include <faultline/text.hpp>
 
 #include "history/base/phrases.hpp"
+#include "parameters.hpp"
 #include "pattern.hpp"
-#include "section.hpp"
+#include "run_tables.hpp"
 
 namespace faultline::systems {
 namespace {
 
 namespace fs = std::filesystem;
 
-Allowed with(Allowed some, const Allowed& more) {
-  some.insert(some.end(), more.begin(), more.end());
-  return some;
-}
-
-// "GET /kv/{key}"
-Mapping request_at(Section& section, std::string_view key, const Allowed& allowed) {
-  const auto parts = split(section.text(key, allowed), ' ');
-  if (parts.size() == 2 && !parts[0].empty() && parts[1].starts_with('/'))
-    return {.method = parts[0], .path = parts[1]};
-  section.complain(key, fmt::format(R"({0} is a method and a path: {0} = "GET /path")", key));
-  return {};
-}
-
-// With those of `common` that it does not replace. Names are compared in any case.
-Texts headers_at(Section& section, const Allowed& allowed, const Texts& common = {}) {
-  Texts headers;
-  const auto add = [&headers](const std::string& name, const std::string& text) {
-    const auto lower = [](unsigned char c) { return std::tolower(c); };
-    const auto is_same = [&](const auto& header) { return std::ranges::equal(header.first, name, {}, lower, lower); };
-    if (std::ranges::none_of(headers, is_same)) headers.emplace(name, text);
-  };
-  for (const auto& [name, text] : section.texts("headers", allowed)) {
-    if (name.empty() || name.find_first_of("\r\n: ") != std::string::npos ||
-        text.find_first_of("\r\n") != std::string::npos)
-      section.complain("headers",
-                       fmt::format("headers: '{}' must be one word with one line of text; give each header a key",
-                                   escape_controls(name)));
-    add(name, text);
-  }
-  for (const auto& [name, text] : common) add(name, text);
-  return headers;
-}
-
 class DescriptionReader {
  public:
-  explicit DescriptionReader(const fs::path& file) { system_.file = fs::absolute(file).lexically_normal(); }
+  DescriptionReader(const fs::path& file, Reading& reading) : file_(file), reading_(reading) {
+    system_.file = fs::absolute(file).lexically_normal();
+  }
 
-  Description read(Section top) {
+  Description read(const toml::table& table) {
+    Section top(&table, reading_);
     system_.name = top.text("name", {}, system_.file.stem());
-    system_.is_durable = top.find("durable") == nullptr || top.flag("durable");
-    read_node(top.section("node"));
+    system_.about = top.text("about");
+    system_.is_durable = top.flag("durable", true);
+    system_.sizes = read_sizes(top);
+    system_.needs = read_needs(top.section("needs"));
+    for (const Need& need : system_.needs) {
+      system_.paths[need.name] = need.programs.empty() ? need.files.front() : need.programs.front();
+      of_needs_ = with(of_needs_, {need.name, need.name + ".directory"});
+    }
+    system_.version = noted(top.words("version", with(of_needs_, {"here"})));
+    has_program_ = static_cast<bool>(table["client"]["run"]);
+    read_node(top.section("node"), top.section("files"));
     read_cluster(top.section("cluster"));
     read_membership(top.section("membership"));
+    system_.actions = read_actions(top.section("actions"), scope(), knows_leader());
+    for (const Action& action : system_.actions) {
+      std::ranges::for_each(action.run, [this](const Probe& step) { noted(step.run); });
+    }
     read_client(top.section("client"));
     read_workloads(top.section("workloads"));
     if (system_.workloads.empty())
       top.complain("client", "these requests are enough for no workload; `register` needs read and write");
+    Section defaults = top.section("defaults");
+    std::ranges::move(read_defaults(defaults, "", file_), std::back_inserter(system_.defaults));
+    check_names(top);
+    note_placeholders();
     return std::move(system_);
   }
 
  private:
+  [[nodiscard]] ProbeScope scope() const { return {of_cluster_, system_.node.ports, has_program_}; }
+
+  [[nodiscard]] bool knows_leader() const {
+    const auto& status = system_.node.status;
+    return system_.node.leader ||
+           (status && (!status->role.empty() || status->log.find("<role>") != std::string::npos));
+  }
+
+  // Parameters and needs are placeholders, so their names must be free.
+  void check_names(Section& top) {
+    Allowed taken = with(of_cluster_, {"before", "build", "worker", "workload", "timeout", "contact", "process", "key",
+                                       "value", "from", "to", "revision"});
+    for (const auto& parameter : reading_.parameters) taken.push_back(parameter.first);
+    for (const char* table : {"parameters", "needs"}) {
+      const toml::node* node = top.find(table);
+      if (node != nullptr && !node->is_table()) top.section(table);
+      if (node == nullptr || !node->is_table()) continue;
+      for (const auto& entry : *node->as_table()) {
+        const std::string name(entry.first.str());
+        if (is_plain_name(name) && node_in(name).first == 0 && std::ranges::count(taken, name) == 1) continue;
+        reading_.complain(entry.first.source(),
+                          fmt::format("{}: '{}' is taken, or no word of small letters", table, escape_controls(name)));
+      }
+    }
+    top.find("when");  // is resolved already; an unknown key may be a misspelling of it
+  }
+
+  // The proxy cuts only the connections to the addresses that it hands out.
+  void note_placeholders() {
+    bool names_peers = false;
+    for (const std::string& name : reading_.placeholders) {
+      const auto [number, own] = node_in(name);
+      system_.least_nodes = std::max(system_.least_nodes, number);
+      names_peers = names_peers || name == "peers" || name == "others" || name == "peer" ||
+                    name.starts_with("advertise") || own.starts_with("advertise") || own.starts_with("peer");
+    }
+    system_.node.takes_proxy = system_.node.takes_proxy && names_peers;
+  }
+
+  // Remembers the files beside the description that a command on this machine names.
+  Command noted(Command command) {
+    for (const std::string& word : command) {
+      const fs::path path = system_.file.parent_path() / (word.starts_with("{here}/") ? word.substr(7) : word);
+      std::error_code ignored;
+      if (!word.starts_with('/') && fs::is_regular_file(path, ignored))
+        system_.own_files.insert(path.lexically_normal());
+    }
+    return command;
+  }
+
   // A daemon starts in its data directory, perhaps on another machine: words that name something beside the description become whole paths.
   Command located(Command command) {
     for (std::string& word : command) {
@@ -84,6 +123,7 @@ class DescriptionReader {
       if (fs::exists(path, ignored) && std::ranges::count(system_.node.uploads, path.string()) == 0)
         system_.node.uploads.push_back(path);
     }
+    system_.own_files.insert(system_.node.uploads.begin(), system_.node.uploads.end());
     return command;
   }
 
@@ -100,7 +140,7 @@ class DescriptionReader {
     } else {
       names = section.words("ports");
     }
-    const Allowed lists{"peers", "others", "nodes"};
+    const Allowed lists{"peers", "others", "nodes", "nodes.count"};
     for (const std::string& name : names) {
       if (std::ranges::count(with(of_node_, lists), name) > 0 || placeholders_in("{" + name + "}") != Allowed{name})
         section.complain("ports",
@@ -108,90 +148,101 @@ class DescriptionReader {
       if (std::ranges::count(node.ports, name) == 0) node.ports.push_back(name);
     }
     for (const std::string& name : node.ports) of_node_ = with(of_node_, {name, name + ".port"});
+    of_node_ = with(of_node_, of_needs_);
     of_cluster_ = with(of_node_, lists);
   }
 
-  Probe read_probe(Section& section) {
-    Probe probe{.port = section.text("on", {}, section.text("tcp", {}, "client")),
-                .run = section.words("run", of_cluster_),
-                .says = section.text("says", of_cluster_)};
-    if (section.find("http") != nullptr) probe.http = request_at(section, "http", of_cluster_);
-    if (probe.http && !probe.run.empty()) section.complain("run", "either `http` or `run` asks the node, not both");
-    if (std::ranges::count(system_.node.ports, probe.port) == 0)
-      section.complain("on", fmt::format("there is no port '{}': add it to [node] ports", escape_controls(probe.port)));
-    return probe;
-  }
-
   void read_probes(Section& section) {
+    NodeDescription& node = system_.node;
     Section ready = section.section("ready");
-    system_.node.ready = read_probe(ready);
-    const auto limit = parse_duration(ready.text("within", {}, "30s"));
-    limit ? void(system_.node.ready_limit = limit.value())
-          : ready.complain("within", R"(within: a duration needs a unit: "30s")");
-    const auto recovery = parse_duration(section.text("recovers-within", {}, "0s"));
-    if (!recovery || (section.find("recovers-within") != nullptr && recovery.value() <= Duration::zero()))
-      section.complain("recovers-within", R"(recovers-within: a duration above zero needs a unit: "60s")");
-    const bool is_given = recovery && recovery.value() > Duration::zero();
-    system_.node.recovery_limit =
-        is_given ? recovery.value() : std::max(system_.node.recovery_limit, system_.node.ready_limit);
+    node.ready = read_probe(ready, scope());
+    node.ready_limit = ready.duration("within", node.ready_limit);
+    node.recovery_limit = section.duration("recovers-within", std::max(node.recovery_limit, node.ready_limit));
+    node.stop_limit = section.duration("stops-within", node.stop_limit);
     if (Section leader = section.section("leader")) {
-      const Probe& probe = system_.node.leader.emplace(read_probe(leader));
-      if (!probe.http && probe.run.empty()) leader.complain("run", "leader needs `http` or `run` to ask the node");
+      if (!node.leader.emplace(read_probe(leader, scope())).has_answer())
+        leader.complain("run", "leader needs `http`, `run`, `send` or `client` to ask the node");
     }
-    if (Section status = section.section("status")) system_.node.status = read_status(status);
-  }
-
-  StatusDescription read_status(Section& section) {
-    StatusDescription status;
-    if (const Value leader = section.value("leader", {}); !leader.is_null())
-      status.leader = leader.is_string() ? std::string(leader.as_text()) : to_json(leader);
-    if (section.find("log") != nullptr) {
-      const std::vector<std::string> patterns = section.patterns("log");
-      status.log = patterns.empty() ? "" : patterns.front();
-      const auto names = [&](const char* group) { return status.log.find(group) != std::string::npos; };
-      if (patterns.size() > 1 || (!patterns.empty() && !names("<role>") && !names("<term>") && !names("<commit>")))
-        section.complain("log", R"(log is one pattern with named groups, as 'now (?<role>\w+) in term (?<term>\d+)')");
-      return status;
-    }
-    const Probe& probe = status.probe.emplace(read_probe(section));
-    if (!probe.http && probe.run.empty()) section.complain("run", "status needs `http`, `run` or `log`");
-    bool has_field = false;
-    for (const auto& [key, pointer] : {std::pair("role", &status.role),
-                                       {"term", &status.term},
-                                       {"commit", &status.commit},
-                                       {"applied", &status.applied},
-                                       {"digest", &status.digest}}) {
-      if (section.find(key) == nullptr) continue;
-      has_field = true;
-      *pointer = section.text(key);
-      if (!pointer->starts_with('/')) section.complain(key, fmt::format(R"({0} is a JSON pointer, as "/{0}")", key));
-    }
-    if (!has_field) section.complain("role", R"(status needs a field to read, as role = "/role" or term = "/term")");
-    return status;
+    if (Section status = section.section("status")) node.status = read_status(status, scope());
   }
 
   void read_cluster(Section section) {
-    system_.form = section.commands("form", of_cluster_);
-    system_.checks = section.commands("check", of_cluster_);
+    system_.form = read_steps(section, "form", scope());
+    for (const Probe& step : system_.form) noted(step.run);
+    if (Section ready = section.section("ready")) system_.formed = read_probe(ready, scope());
+    for (const Command& command : section.commands("check", of_cluster_)) system_.checks.push_back(noted(command));
   }
 
-  void read_node(Section section) {
+  // The keys that the section has replace those of `launch`; variables are added.
+  Launch read_launch(Section& section, Launch launch) {
+    const Allowed of_start = with(of_cluster_, {"before"});
+    const auto has = [&section](const char* key) { return section.find(key) != nullptr; };
+    if (has("start")) {
+      launch.versions.resize(std::max<std::size_t>(launch.versions.size(), 1));
+      launch.versions.front() = located(section.words("start", of_start));
+    }
+    if (has("upgrade")) launch.versions.resize(std::min<std::size_t>(launch.versions.size(), 1));
+    for (const Command& command : section.commands("upgrade", of_start)) launch.versions.push_back(located(command));
+    if (has("bootstrap")) launch.bootstrap = section.words("bootstrap", of_cluster_);
+    if (has("restart")) launch.restart = section.words("restart", of_start);
+    for (auto& [name, text] : section.texts("environment", of_start)) launch.environment[name] = std::move(text);
+    if (has("first")) launch.first.clear();
+    for (const Command& command : section.commands("first", of_cluster_)) launch.first.push_back(located(command));
+    if (has("before")) launch.before = located(section.words("before", of_cluster_));
+    return launch;
+  }
+
+  static bool is_role(const std::string& key) { return node_in(key).first > 0 && node_in(key).second.empty(); }
+
+  void read_templates(Section& section, Launch& launch) {
+    constexpr std::size_t most_bytes = 64 << 10;  // it is passed to the node as one argument
+    for (const std::string& name : section.keys()) {
+      if (is_role(name) && section.find(name)->is_table()) continue;
+      const fs::path path = fs::path(name).lexically_normal();
+      if (path.is_absolute() || !path.has_filename() || path == "." || *path.begin() == "..")
+        section.complain(name, fmt::format("files: '{}' is no file below {{data}}", escape_controls(name)));
+      if (section.find(name)->is_table())
+        section.complain(
+            name, fmt::format(R"(files: put a name with a dot in quotes: "{}.conf" = "…")", escape_controls(name)));
+      else if ((launch.templates[path] = section.text(name, of_cluster_)).size() > most_bytes)
+        section.complain(name, "files: a template has 64 KiB at most; copy a larger file with [node] first");
+    }
+  }
+
+  // [node.n1] and [files.n1].
+  void read_roles(Section& section, Section& files) {
+    NodeDescription& node = system_.node;
+    for (const std::string& key : with(section.keys(), files.keys())) {
+      const bool has_files = is_role(key) && files.find(key) != nullptr && files.find(key)->is_table();
+      if (!is_role(key) || node.roles.contains(node_in(key).first) || !(has_files || section.find(key) != nullptr))
+        continue;
+      Section own = section.section(key);
+      Launch& launch = node.roles[node_in(key).first] = read_launch(own, node);
+      if (launch.versions.size() != node.versions.size())
+        own.complain("start", "[node] itself needs `start`, and as many versions in `upgrade` as this node");
+      if (!has_files) continue;
+      Section own_files = files.section(key);
+      read_templates(own_files, launch);
+    }
+  }
+
+  void read_node(Section section, Section files) {
     NodeDescription& node = system_.node;
     read_ports(section);
-    const Allowed of_start = with(of_cluster_, {"before"});
     const bool starts = section.find("start") != nullptr;
-    if (starts) node.versions.push_back(located(section.words("start", of_start)));
-    for (const Command& command : section.commands("upgrade", of_start)) node.versions.push_back(located(command));
+    static_cast<Launch&>(node) = read_launch(section, {});
+    read_templates(files, node);
+    read_roles(section, files);
+    if (files && !starts) files.complain("start", "[files] is for a daemon: there is no [node] start");
+    node.has_one_port = section.flag("one-port");
+    node.takes_proxy = section.flag("proxy", true);
     node.peers = section.text("peers", of_node_, node.peers);
     node.separator = section.text("separator", {}, node.separator);
-    node.environment = section.texts("environment", of_start);
     read_probes(section);
     node.fatal = section.patterns("fatal");
     node.harmless = section.patterns("harmless");
     node.files = section.words("files");
     node.user = section.text("user");
-    for (const Command& command : section.commands("first", of_cluster_)) node.first.push_back(located(command));
-    node.before = located(section.words("before", of_cluster_));
     node.after = section.text("after");
     node.container = section.text("container", {"index", "name"});
     if (const std::string file = section.text("compose"); !file.empty())
@@ -210,7 +261,7 @@ class DescriptionReader {
       section.complain(
           "ports",
           R"(the ports of a daemon are given to it, as {client.port}: name them alone, ports = ["client", "peer"])");
-    for (const char* key : {"upgrade", "environment", "user", "first", "before", "after"}) {
+    for (const char* key : {"upgrade", "bootstrap", "restart", "environment", "user", "first", "before", "after"}) {
       if (!starts && section.find(key) != nullptr)
         section.complain(key, fmt::format("{} is for a daemon: there is no `start`", key));
     }
@@ -225,50 +276,26 @@ class DescriptionReader {
       section.complain("remove", R"([membership] needs remove = ["./ctl", "remove", "{name}", "--at={contact}"])");
   }
 
-  Mapping read_mapping(Section section, const std::string& f, const Texts& headers) {
-    Allowed allowed = with(of_cluster_, {"process"});
-    for (const std::string& name : f == "cas" ? Allowed{"key", "from", "to"} : Allowed{"key", "value"})
-      allowed = with(allowed, {name, name + ".text", name + ".base64"});
-    Mapping mapping = request_at(section, "request", allowed);
-    mapping.headers = headers_at(section, allowed, headers);
-    mapping.error = section.text("error");
-    if (!mapping.error.empty() && !mapping.error.starts_with('/'))
-      section.complain("error", R"(error is a JSON pointer, as "/status/message")");
-    mapping.body = section.text("body", allowed);
-    mapping.json = section.value("json", allowed);
-    if (!mapping.json.is_null() && !mapping.body.empty())
-      section.complain("json", "a request has `body` or `json`, not both");
-    mapping.value = section.text("value", {"key"}, mapping.value);
-    if (mapping.value != "text" && mapping.value != "json" && !mapping.value.starts_with('/'))
-      section.complain("value", R"(value is "text", "json" or a JSON pointer, as "/node/value")");
-    mapping.is_base64 = section.flag("base64");
-    if (section.find("done") != nullptr) mapping.done = section.text("done");
-    if (mapping.done && *mapping.done != "json" && !mapping.done->starts_with('/'))
-      section.complain("done", R"(done is "json" or a JSON pointer, as "/succeeded")");
-    const toml::node* absent = section.find("absent");
-    mapping.may_be_missing = absent != nullptr && absent->value_or(std::string()) == "missing";
-    if (!mapping.may_be_missing) mapping.absent = section.numbers("absent", 200, 599);
-    mapping.refused = section.numbers("refused", 200, 599);
-    return mapping;
-  }
-
   void read_client(Section section) {
     ClientDescription& client = system_.client;
-    const Allowed allowed = with(of_cluster_, {"build", "worker"});
-    client.run = section.words("run", allowed);
-    client.build = section.commands("build", {"build", "here"});
+    const Allowed allowed = with(of_cluster_, {"build", "worker", "workload", "timeout"});
+    client.run = noted(section.words("run", allowed));
+    for (const Command& command : section.commands("build", with(of_needs_, {"build", "here"})))
+      client.build.push_back(noted(command));
     client.environment = section.texts("environment", allowed);
     client.reconnects = section.flag("reconnects");
+    client.has_setup = section.flag("setup");
+    if (client.has_setup && !has_program_) section.complain("setup", "setup needs a client program: [client] run");
+    for (const auto& [key, is_at_leader] :
+         {std::pair("reads", &client.reads_at_leader), {"writes", &client.writes_at_leader}}) {
+      const std::string where = section.text(key, {}, "any");
+      *is_at_leader = where == "leader";
+      if (where != "leader" && where != "any") section.complain(key, fmt::format(R"({} is "leader" or "any")", key));
+    }
     Section http = section.section("http");
     client.certainly_not = http.numbers("certainly-not", 300, 599);
-    const Texts headers = headers_at(http, of_cluster_);
-    std::set<std::string> functions{"delete"};
-    for (const WorkloadInfo& workload : workloads()) {
-      for (const std::string& f : split(workload.functions, '|')) functions.insert(f);
-    }
-    for (const std::string& f : functions) {
-      if (http.find(f) != nullptr) client.http[f] = read_mapping(http.section(f), f, headers);
-    }
+    client.http = read_operations(http, of_cluster_);
+    client.compares_revisions = client.http.contains("cas") && needs_revision(client.http.at("cas"));
     if ((section.find("run") != nullptr) != client.http.empty())
       section.complain(
           "run",
@@ -278,7 +305,9 @@ class DescriptionReader {
   void read_workloads(Section section) {
     const auto& http = system_.client.http;
     for (const WorkloadInfo& workload : workloads()) {
-      const bool is_named = static_cast<bool>(section.section(workload.name));
+      Section own = section.section(workload.name);
+      const bool is_named = static_cast<bool>(own);
+      std::ranges::move(read_defaults(own, workload.name, file_), std::back_inserter(system_.defaults));
       std::vector<std::string> lacking = split(workload.functions, '|');
       std::erase_if(lacking, [&](const std::string& f) { return http.empty() || http.contains(f); });
       if (is_named && !lacking.empty())
@@ -290,47 +319,86 @@ class DescriptionReader {
     if (system_.workloads.empty() && !section.keys().empty()) system_.workloads.push_back(workloads().front());
   }
 
+  const std::string file_;  // as the user names it
+  Reading& reading_;
   Description system_;
+  bool has_program_ = false;
+  Allowed of_needs_;
   Allowed of_node_{"name", "index", "host", "data", "run", "here", "advertise", "advertise.port"};
   Allowed of_cluster_;  // and the lists of nodes
 };
 
+std::string toml_text(const toml::table& table) {
+  // The library's other ways of writing a string fail where it holds their own quotes.
+  constexpr auto unsafe = toml::format_flags::allow_multi_line_strings | toml::format_flags::allow_literal_strings;
+  std::ostringstream out;
+  out << toml::toml_formatter(table, toml::toml_formatter::default_flags & ~unsafe) << "\n";
+  return out.str();
+}
+
+// Throws toml::parse_error. A copy of a table loses its places, so each reading parses the text.
+Result<Description> read_with_variants(const std::string& text, const fs::path& file, const Texts& chosen,
+                                       Reading& reading) {
+  toml::table table = toml::parse(text);
+  const auto parameters = read_parameters(table, chosen, reading);
+  if (!parameters) return parameters.error();
+  std::vector<Variant> applied;
+  for (const Variant& variant : read_variants(table, parameters.value(), reading)) {
+    if (reading.parameters.at(variant.parameter) == variant.value) {
+      applied.push_back(variant);
+      continue;
+    }
+    // A mistake in a variant shows now, and not in the night that first uses it.
+    toml::table other = toml::parse(text);
+    resolve(other, {variant}, {});
+    DescriptionReader(file, reading).read(other);
+  }
+  reading.placeholders.clear();
+  resolve(table, applied, parameters.value());
+  Description system = DescriptionReader(file, reading).read(table);
+  system.parameters = parameters.value();
+  system.resolved = toml_text(table);
+  return system;
+}
+
 }  // namespace
 
-Result<Description> parse_description(const std::string& text, const fs::path& file) {
-  Problems problems;
-  Description system;
+Result<Description> parse_description(const std::string& text, const fs::path& file, const Texts& chosen) {
+  Reading reading;
   try {
-    const toml::table table = toml::parse(utf8_text(text));
-    system = DescriptionReader(file).read({&table, problems});
+    auto system = read_with_variants(utf8_text(text), file, chosen, reading);
+    if (reading.problems.empty()) return system;
   } catch (const toml::parse_error& error) {
-    problems.emplace(std::pair(error.source().begin.line, error.source().begin.column),
-                     without_escapes(error.description()));
+    reading.complain(error.source(), without_escapes(error.description()));
   }
-  if (problems.empty()) return system;
   std::vector<std::string> lines;
-  for (const auto& [at, problem] : problems)
+  for (const auto& [at, problem] : reading.problems)
     lines.push_back(fmt::format("{}:{}:{}: error: {}", file.string(), at.first, at.second, problem));
   return Error::bad_input(join(lines, "\n"));
 }
 
-Result<Description> read_description(const fs::path& given) {
+Result<Description> read_description(const fs::path& given, const Texts& chosen) {
   constexpr std::uintmax_t most_bytes = 1 << 20;
   std::error_code error;
   const fs::path file = fs::is_directory(given, error) ? given / "system.toml" : given;
   const std::uintmax_t bytes = fs::file_size(file, error);
   std::ifstream in;
   if (!error && bytes <= most_bytes) in.open(file, std::ios::binary);
-  if (in.is_open()) return parse_description({std::istreambuf_iterator<char>(in), {}}, file);
+  if (in.is_open()) return parse_description({std::istreambuf_iterator<char>(in), {}}, file, chosen);
   return Error::bad_input(
       fmt::format("{}: error: {}", file.string(), error ? error.message() : "it is not readable, or larger than 1 MiB"),
       "name the description of a system; `faultline init NAME` writes one");
 }
 
-std::optional<std::string> lines_for(const Description& system, std::string_view kind) {
+std::optional<std::string> lines_for(const Description& system, std::string_view package) {
+  if (package == actions_package && system.actions.empty())
+    return R"([actions] snapshot = ["./ctl", "snapshot", "{client}"])";
+  if (is_built_in_action(package) && std::ranges::count(system.actions, package, &Action::name) == 0)
+    return fmt::format(R"([actions] {0} = ["./ctl", "{0}", "{{client}}"])", package);
   if (system.node.versions.empty()) return std::nullopt;
-  if (kind == "upgrade" && system.node.versions.size() < 2) return R"([node] upgrade = [["./next-version", …]])";
-  if ((kind == "membership" || kind == "wipe") && !system.membership) return "[membership] remove = […], add = […]";
+  if (package == "upgrade" && system.node.versions.size() < 2) return R"([node] upgrade = [["./next-version", …]])";
+  if ((package == "membership" || package == "wipe") && !system.membership)
+    return "[membership] remove = […], add = […]";
   return std::nullopt;
 }
 

@@ -10,7 +10,15 @@
 #include "pattern.hpp"
 
 namespace faultline::systems {
-namespace {
+
+Allowed with(Allowed some, const Allowed& more) {
+  some.insert(some.end(), more.begin(), more.end());
+  return some;
+}
+
+bool is_plain_name(const std::string& name) {
+  return name.find('.') == std::string::npos && placeholders_in("{" + name + "}") == Allowed{name};
+}
 
 std::string instead_of(std::string_view word, const std::vector<std::string>& known) {
   if (known.empty()) return "there are none here";
@@ -18,14 +26,19 @@ std::string instead_of(std::string_view word, const std::vector<std::string>& kn
   return near.empty() ? fmt::format("known here: {}", fmt::join(known, ", ")) : fmt::format("did you mean '{}'?", near);
 }
 
-}  // namespace
+void Reading::complain(const toml::source_region& at, const std::string& problem) {
+  const std::pair place(std::max(at.begin.line, 1U), std::max(at.begin.column, 1U));
+  const auto [first, last] = problems.equal_range(place);
+  if (std::none_of(first, last, [&](const auto& known) { return known.second == problem; }))
+    problems.emplace(place, problem);
+}
 
 Section::~Section() {
   if (table_ == nullptr) return;
   for (const auto& [key, node] : *table_) {
     if (std::ranges::count(asked_, key.str()) == 0)
-      complain(key.source(),
-               fmt::format("unknown key '{}'; {}", escape_controls(key.str()), instead_of(key.str(), asked_)));
+      reading_.complain(key.source(),
+                        fmt::format("unknown key '{}'; {}", escape_controls(key.str()), instead_of(key.str(), asked_)));
   }
 }
 
@@ -41,28 +54,33 @@ std::vector<std::string> Section::keys() const {
   return all;
 }
 
-void Section::complain(const toml::source_region& at, const std::string& problem) {
-  problems_.emplace(std::pair(std::max(at.begin.line, 1U), std::max(at.begin.column, 1U)), problem);
-}
-
 void Section::complain(std::string_view key, const std::string& problem) {
   const toml::node* at = find(key) != nullptr ? find(key) : table_;
-  complain(at == nullptr ? toml::source_region{} : at->source(), problem);
+  reading_.complain(at == nullptr ? toml::source_region{} : at->source(), problem);
 }
 
 Section Section::section(std::string_view key) {
   const toml::node* node = find(key);
   if (node != nullptr && !node->is_table()) complain(key, fmt::format("{0} is a table: {0} = {{ … }}", key));
-  return {node == nullptr ? nullptr : node->as_table(), problems_};
+  return {node == nullptr ? nullptr : node->as_table(), reading_};
 }
 
 std::string Section::text_of(const toml::node& node, std::string_view key, const Allowed& allowed) {
   if (node.is_integer()) return std::to_string(**node.as_integer());
-  if (!node.is_string()) complain(node.source(), fmt::format("{}: text in quotes is expected", key));
-  std::string text = node.value_or(std::string());
+  if (!node.is_string()) reading_.complain(node.source(), fmt::format("{}: text in quotes is expected", key));
+  std::string text = partly_filled(node.value_or(std::string()), reading_.parameters);
+  const auto is_allowed = [&allowed](const std::string& name) { return std::ranges::count(allowed, name) > 0; };
   for (const std::string& name : placeholders_in(text)) {
-    if (std::ranges::count(allowed, name) == 0)
-      complain(node.source(), fmt::format("{}: unknown placeholder {{{}}}; {}", key, name, instead_of(name, allowed)));
+    reading_.placeholders.insert(name);
+    // Where the lists of all nodes are known, so are the addresses and directories of each.
+    const std::string own = node_in(name).second;
+    const bool is_of_node = own == "name" || own == "host" || own == "data" || is_allowed(own + ".port") ||
+                            (own.ends_with(".port") && is_allowed(own));
+    if (is_allowed(name) || (is_of_node && is_allowed("nodes") && !own.starts_with("contact"))) continue;
+    Allowed known = allowed;
+    for (const auto& parameter : reading_.parameters) known.push_back(parameter.first);
+    reading_.complain(node.source(),
+                      fmt::format("{}: unknown placeholder {{{}}}; {}", key, name, instead_of(name, known)));
   }
   return text;
 }
@@ -72,16 +90,30 @@ std::string Section::text(std::string_view key, const Allowed& allowed, std::str
   return node == nullptr ? std::move(otherwise) : text_of(*node, key, allowed);
 }
 
-bool Section::flag(std::string_view key) {
+bool Section::flag(std::string_view key, bool otherwise) {
   const toml::node* node = find(key);
   if (node != nullptr && !node->is_boolean()) complain(key, fmt::format("{} is true or false", key));
-  return node != nullptr && node->value_or(false);
+  return node == nullptr ? otherwise : node->value_or(otherwise);
+}
+
+Duration Section::duration(std::string_view key, Duration otherwise) {
+  if (find(key) == nullptr) return otherwise;
+  const auto parsed = parse_duration(text(key));
+  if (parsed && parsed.value() > Duration::zero()) return parsed.value();
+  complain(key, fmt::format(R"({}: a duration above zero needs a unit: "60s")", key));
+  return otherwise;
+}
+
+std::vector<std::string> Section::list(std::string_view key) {
+  const toml::node* node = find(key);
+  return node == nullptr || node->is_array() ? words(key) : Command{text(key)};
 }
 
 Command Section::words_of(const toml::node& node, std::string_view key, const Allowed& allowed) {
   if (!node.is_array() || node.as_array()->empty()) {
-    complain(node.source(),
-             fmt::format(R"({}: a list of words is expected, as ["a", "b"]; no shell takes a text apart)", key));
+    reading_.complain(
+        node.source(),
+        fmt::format(R"({}: a list of words is expected, as ["a", "b"]; no shell takes a text apart)", key));
     return {};
   }
   Command words;
@@ -103,13 +135,32 @@ std::vector<Command> Section::commands(std::string_view key, const Allowed& allo
   return all;
 }
 
+std::vector<Probe> Section::steps(std::string_view key, const Allowed& allowed,
+                                  const std::function<Probe(Section&)>& read) {
+  std::vector<Probe> all;
+  const auto add = [&](const toml::node& node) {
+    Section table(node.as_table(), reading_);
+    all.push_back(table ? read(table) : Probe{.run = words_of(node, key, allowed)});
+    if (table && !all.back().has_answer())
+      reading_.complain(node.source(), fmt::format("{}: a step needs `run`, `http`, `send` or `client`", key));
+  };
+  const toml::node* node = find(key);
+  const toml::array* several = node == nullptr ? nullptr : node->as_array();
+  if (several != nullptr && !several->empty() && !several->front().is_value()) {
+    std::ranges::for_each(*several, add);
+  } else if (node != nullptr) {
+    add(*node);
+  }
+  return all;
+}
+
 std::vector<std::string> Section::patterns(std::string_view key) {
   std::vector<std::string> all;
   const auto add = [&](const toml::node& node) {
     const auto checked = node.is_string() ? live::LogPatterns::check(**node.as_string())
                                           : Error::bad_input("a regular expression in quotes is expected");
     checked ? all.push_back(**node.as_string())
-            : complain(node.source(), fmt::format("{}: {}", key, checked.error().message));
+            : reading_.complain(node.source(), fmt::format("{}: {}", key, checked.error().message));
   };
   const toml::node* node = find(key);
   if (node != nullptr && !node->is_array()) add(*node);
@@ -131,7 +182,7 @@ std::set<unsigned> Section::numbers(std::string_view key, unsigned least, unsign
     if (number >= least && number <= most) {
       all.insert(static_cast<unsigned>(number));
     } else {
-      complain(node.source(), fmt::format("{}: a number from {} to {} is expected", key, least, most));
+      reading_.complain(node.source(), fmt::format("{}: a number from {} to {} is expected", key, least, most));
     }
   };
   if (const toml::node* node = find(key))

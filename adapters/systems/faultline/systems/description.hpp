@@ -1,6 +1,6 @@
-// Description: a system under test as a TOML file says it: how a node starts, and how a client talks to it. ../../README.md has the keys.
+// Description: a system under test as a TOML file says it: how a node starts, and how a client talks to it. docs/descriptions.md has the keys.
 //
-// Plain data. Texts still hold their {placeholders}, all of which are known to be valid where they stand. Reading reports every problem at
+// Plain data, for one choice of parameters. Texts still hold their other {placeholders}, all of which are known to be valid where they stand. Reading reports every problem at
 // once as bad input, each with FILE:LINE:COLUMN.
 #pragma once
 
@@ -28,16 +28,23 @@ struct Mapping {
   bool is_base64 = false;           // the result
   std::optional<std::string> done;  // a JSON pointer to what is true if it was done
   std::string error;                // a JSON pointer to the error in a 2xx; empty: any member named like one
+  std::string revision;             // of a read: a JSON pointer to what a `cas` gets as {revision}
   std::set<unsigned> absent, refused;
   bool may_be_missing = false;  // nothing at `value` means absent, too
 };
 
-// A question to a node: a command, else a request, else whether the port takes connections.
+// A request to a node: a command, an HTTP request, a text over TCP, or a request to the client program. With none of
+// these it tests whether the port takes connections.
 struct Probe {
   std::string port = "client";
   std::optional<Mapping> http;
   Command run;
-  std::string says;  // a part of the right answer
+  std::string send;
+  std::string client;  // the `f` of the request
+  Value value;         // and its `value`
+  std::string says;    // a part of the right answer
+
+  [[nodiscard]] bool has_answer() const { return http || !run.empty() || !send.empty() || !client.empty(); }
 };
 
 // [node] status: a question whose answer is JSON, or a pattern of log lines.
@@ -48,21 +55,31 @@ struct StatusDescription {
   std::string leader = "leader";                    // the role of a leader
 };
 
-struct NodeDescription {
+// How a daemon is prepared and started. It may differ between nodes.
+struct Launch {
   std::vector<Command> versions;  // `start`, then those of `upgrade`
+  Command bootstrap, restart;     // words behind `start`: at the node's very first start; at starts with old data
+  Texts environment;
+  Texts templates;  // by path below {data}
+  std::vector<Command> first;
+  Command before;
+};
+
+struct NodeDescription : Launch {
+  std::map<std::size_t, Launch> roles;  // by node number, from 1: instead of the common one
+  bool has_one_port = false;            // peers use the port for clients
+  bool takes_proxy = true;              // peers reach each other only at addresses that the fault proxy can stand at
   std::string peers = "{peer}", separator = ",";
   std::vector<std::string> ports{"client", "peer"};
-  Texts environment;
   Probe ready;
   Duration ready_limit = std::chrono::seconds(30);
-  Duration recovery_limit = ready_limit;     // recovers-within
-  std::vector<std::string> fatal, harmless;  // patterns of log lines
+  Duration recovery_limit = ready_limit;          // recovers-within
+  Duration stop_limit = std::chrono::seconds(2);  // stops-within
+  std::vector<std::string> fatal, harmless;       // patterns of log lines
   std::optional<Probe> leader;
   std::optional<StatusDescription> status;
   std::vector<std::string> files;
   std::string user;
-  std::vector<Command> first;
-  Command before;
   std::string after;
   std::vector<std::string> uploads;  // files beside the description that these commands name
 
@@ -72,6 +89,10 @@ struct NodeDescription {
   std::vector<std::string> services;
   std::map<std::string, std::uint16_t> port_numbers;
   std::map<std::string, std::uint16_t> client_ports;  // by service or node
+
+  [[nodiscard]] const Launch& launch_of(std::size_t number) const {
+    return roles.contains(number) ? roles.at(number) : *this;
+  }
 };
 
 struct MembershipDescription {
@@ -84,28 +105,75 @@ struct ClientDescription {
   std::vector<Command> build;
   Texts environment;
   bool reconnects = false;
+  bool has_setup = false;  // it knows `setup` and `teardown`
+  bool reads_at_leader = false, writes_at_leader = false;
   std::map<std::string, Mapping> http;  // by operation; instead of `run`
   std::set<unsigned> certainly_not;
+  bool compares_revisions = false;  // the request of `cas` names {revision}, which a read has to fetch first
+};
+
+struct Parameter {
+  std::string name, about;
+  std::string usual, value;         // the default, and what this run has. Both are empty for a secret
+  std::vector<std::string> values;  // empty: any text
+  std::string variable;             // of the environment, from which a secret is taken
+};
+
+// Something that has to be installed. The placeholder {name} is the path of the program or file that was found.
+struct Need {
+  std::string name, package;
+  std::vector<std::string> programs, files;  // any one of them
+  std::vector<std::string> directories;      // globs, searched for the programs after PATH
+  std::vector<std::string> modules;          // that the program, a Python, must be able to import
+};
+
+// An operator's command, for the fault `actions`.
+struct Action {
+  std::string name;
+  std::string on = "any";  // or "leader", "follower", or a node
+  std::string stops;       // a node that is killed first
+  std::vector<Probe> run, undo;
+  Duration limit = std::chrono::seconds(10);
+};
+
+// The value that an option of `run` has unless the user gives one.
+struct OptionDefault {
+  std::string option, text;
+  std::string workload;  // empty: all
+  std::string place;     // FILE:LINE:COLUMN
 };
 
 struct Description {
   std::filesystem::path file;  // absolute
-  std::string name;
+  std::string name, about;
+  std::vector<Parameter> parameters;
+  std::string resolved;  // as TOML, with the [when] tables applied and the values of the parameters as defaults
+  std::set<std::filesystem::path> own_files;  // beside it, that its commands name
+  std::vector<Need> needs;
+  Texts paths;                          // by need: the bare name, until find_needs() has looked
+  Command version;                      // prints the system's version
+  std::vector<std::size_t> sizes;       // the numbers of nodes that it can have, the default first; empty: any
+  std::size_t least_nodes = 1;          // as its placeholders name nodes
+  std::vector<OptionDefault> defaults;  // those of one workload first
+  std::vector<Action> actions;
   bool is_durable = true;  // it promises to keep acknowledged writes
   NodeDescription node;
-  std::vector<Command> form;
+  std::vector<Probe> form;
+  std::optional<Probe> formed;  // [cluster] ready
   std::vector<Command> checks;  // of the final state
   std::optional<MembershipDescription> membership;
   ClientDescription client;
   std::vector<WorkloadInfo> workloads;  // that may be asked for, the default first; never empty
 };
 
-Result<Description> read_description(const std::filesystem::path& file);
+// `chosen`: values of parameters, by name.
+Result<Description> read_description(const std::filesystem::path& file, const Texts& chosen = {});
 // The same from its text.
-Result<Description> parse_description(const std::string& text, const std::filesystem::path& file);
+Result<Description> parse_description(const std::string& text, const std::filesystem::path& file,
+                                      const Texts& chosen = {});
 
-// What the description lacks for faults of this kind, as the lines that would add it; nothing if it lacks nothing.
-std::optional<std::string> lines_for(const Description& system, std::string_view kind);
+// What the description lacks for the faults of this package, as the lines that would add it; nothing if it lacks nothing.
+std::optional<std::string> lines_for(const Description& system, std::string_view package);
 // The container of the node with this number, from 1.
 std::string container_of(const Description& system, std::size_t number);
 

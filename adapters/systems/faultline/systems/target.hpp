@@ -34,6 +34,10 @@ struct Finding {
 // Each REQUIRES a target of this header that is set up, and a thread in its client network. The first does operations of each kind and
 // plays the usual mistakes of clients; the second kills a node, cuts one off and looks for the leader.
 std::vector<Finding> examine_client(live::Target& target);
-std::vector<Finding> examine_nodes(live::Target& target);
+std::vector<Finding> examine_nodes(live::Target& target, bool can_cut);
+// The same REQUIRES. Each injects the fault into the first node, and returns why it does not work, if it does not. A power
+// loss needs supervised disks.
+std::optional<Finding> try_clock(live::Target& target);
+std::optional<Finding> try_power_loss(live::Target& target);
 
 }  // namespace faultline::systems

@@ -13,8 +13,8 @@ Result<std::optional<SystemEvent>> run_check(const Description& system, const st
                                              const std::function<bool()>& is_stopping) {
   constexpr int not_executable = 126, not_found = 127;  // by the shell's convention
   constexpr std::ptrdiff_t most_lines = 20;
-  auto ran = live::run_command(live::within(system.file.parent_path(), {}, command), "", "", std::chrono::minutes(2),
-                               is_stopping);
+  auto ran = live::run_command(live::within(system.file.parent_path(), live::as_command({}), command), "", "",
+                               std::chrono::minutes(2), is_stopping);
   if (!ran || ran.value().status == not_executable || ran.value().status == not_found) {
     return Error::environment("[cluster] check: " + live::output_of(std::move(ran), command.front()).error().message,
                               "name a command that can be run in the description's directory");

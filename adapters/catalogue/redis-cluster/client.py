@@ -1,0 +1,98 @@
+"""Redis Cluster client. An operation goes to the worker's node first, and follows one MOVED, which changes nothing."""
+import json
+import os
+import socket
+import sys
+from typing import Any
+
+HOME, USER, TIMEOUT, WAIT = sys.argv[1:]
+
+
+class ServerError(Exception):
+    """An error reply: the command was not executed."""
+
+
+class Connection:
+    def __init__(self, address: str) -> None:
+        host, _, port = address.rpartition(':')
+        link = socket.create_connection((host.strip('[]'), int(port)), 1)
+        link.settimeout(float(TIMEOUT))
+        self.stream = link.makefile('rwb')
+        if 'REDISCLI_AUTH' in os.environ:
+            self.call('AUTH', USER, os.environ['REDISCLI_AUTH'])
+
+    def call(self, *words: Any) -> Any:
+        encoded = [str(word).encode() for word in words]
+        self.stream.write(b'*%d\r\n' % len(encoded) + b''.join(b'$%d\r\n%s\r\n' % (len(word), word) for word in encoded))
+        self.stream.flush()
+        return self.reply()
+
+    def reply(self) -> Any:
+        line = self.stream.readline().decode()
+        if not line.endswith('\r\n'):
+            raise OSError('connection closed')
+        kind, rest = line[0], line[1:-2]
+        if kind == '-':
+            raise ServerError(rest)
+        if kind == '*':
+            return [self.reply() for _ in range(int(rest))]
+        if kind != '$':
+            return rest
+        data = b'' if rest == '-1' else self.stream.read(int(rest) + 2)
+        if rest != '-1' and len(data) < int(rest) + 2:
+            raise OSError('connection closed')
+        return data[:-2].decode() if data else None
+
+
+def status(node: Connection) -> dict[str, Any]:
+    own = next(line.split() for line in node.call('CLUSTER', 'NODES').splitlines() if 'myself' in line)
+    is_first = any(slots.split('-')[0] == '0' for slots in own[8:])
+    info = node.call('INFO', 'replication')
+    replicates = 'state=online' in info or 'master_link_status:up' in info
+    return {'role': 'first master' if is_first else 'master' if 'master' in own[2] else 'replica',
+            'replicates': replicates and 'cluster_state:ok' in node.call('CLUSTER', 'INFO')}
+
+
+def perform(node: Connection, request: dict[str, Any]) -> dict[str, Any]:
+    f, key, value = request['f'], request['key'], request['value']
+    if f == 'status':
+        return {'type': 'ok', 'value': status(node)}
+    if f == 'command':
+        return {'type': 'ok', 'value': node.call(*value)}
+    if f == 'read' and request.get('object') == 'set':
+        return {'type': 'ok', 'value': [int(member) for member in node.call('SMEMBERS', key)]}
+    if f == 'read':
+        return {'type': 'ok', 'value': json.loads(node.call('GET', key) or 'null')}
+    if f not in ('write', 'add', 'delete'):
+        return {'type': 'fail', 'error': 'unsupported'}
+    node.call(*{'write': ['SET', key, value], 'add': ['SADD', key, value], 'delete': ['DEL', key]}[f])
+    try:
+        if WAIT != '0' and int(node.call('WAIT', WAIT, int(500 * float(TIMEOUT)))) < int(WAIT):
+            return {'type': 'info', 'error': 'not replicated'}
+    except ServerError as error:
+        return {'type': 'info', 'error': str(error)}
+    return {'type': 'ok'}
+
+
+def answer(nodes: dict[str, Connection], address: str, request: dict[str, Any]) -> dict[str, Any]:
+    try:
+        if address not in nodes:
+            nodes[address] = Connection(address)
+        return {**perform(nodes[address], request), 'node': address}
+    except ServerError as error:
+        words = str(error).split()
+        if words[0] == 'MOVED' and address == HOME != words[2]:
+            return answer(nodes, words[2], request)
+        return {'type': 'fail', 'error': str(error), 'node': address}
+    except OSError as error:
+        return {'type': 'info' if nodes.pop(address, None) else 'fail', 'error': str(error), 'node': address}
+
+
+def main() -> None:
+    nodes: dict[str, Connection] = {}
+    for line in sys.stdin:
+        request = json.loads(line)
+        print(json.dumps({'id': request['id'], **answer(nodes, HOME, request)}), flush=True)
+
+
+main()

@@ -1,0 +1,25 @@
+#include "shipped.hpp"
+
+#include <algorithm>
+
+#include "units.hpp"
+
+namespace faultline::cli {
+
+std::string_view catalogue_names() {
+  return
+#include "catalogue_names.inc"
+      ;
+}
+
+bool is_in_catalogue(std::string_view name) { return std::ranges::count(split(catalogue_names(), '|'), name) > 0; }
+
+std::filesystem::path catalogue_directory(std::string_view name) {
+  std::error_code error;
+  const auto prefix = std::filesystem::read_symlink("/proc/self/exe", error).parent_path().parent_path();
+  const auto directory = prefix / "share/faultline/catalogue" / name;
+  const auto real = std::filesystem::canonical(directory, error);
+  return error ? directory : real;
+}
+
+}  // namespace faultline::cli

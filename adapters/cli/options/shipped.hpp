@@ -1,0 +1,15 @@
+// The catalogue: the descriptions that ship with faultline, one directory each in adapters/catalogue.
+#pragma once
+
+#include <filesystem>
+#include <string_view>
+
+namespace faultline::cli {
+
+// "consul|galera|…"
+std::string_view catalogue_names();
+bool is_in_catalogue(std::string_view name);
+// The system's directory in share/faultline/catalogue beside the program's own. It may be missing.
+std::filesystem::path catalogue_directory(std::string_view name);
+
+}  // namespace faultline::cli

@@ -1,0 +1,60 @@
+#include <faultline/systems/record.hpp>
+
+#include <fmt/format.h>
+
+#include <fstream>
+
+#include <faultline/text.hpp>
+
+#include "history/base/phrases.hpp"
+#include "history/base/sha256.hpp"
+
+namespace faultline::systems {
+namespace {
+
+std::string name_beside(const Description& system, const std::filesystem::path& file) {
+  return escape_controls(file.lexically_relative(system.file.parent_path()).string());
+}
+
+// A server may be large, so the digest is that of the digests of its pieces of 1 MiB.
+std::string digest_line(const Description& system, const std::filesystem::path& file) {
+  std::ifstream in(file, std::ios::binary);
+  std::string piece(1 << 20, '\0'), digests;
+  while (in.read(piece.data(), std::ssize(piece)) || in.gcount() > 0)
+    digests += hexadecimal(sha256(std::string_view(piece.data(), static_cast<std::size_t>(in.gcount()))));
+  return fmt::format("# {} {}\n", hexadecimal(sha256(digests)).substr(0, 16), name_beside(system, file));
+}
+
+}  // namespace
+
+std::string record_of(const Description& system) {
+  std::string text =
+      fmt::format("# {} as this run tested it, and digests of its files.\n", escape_controls(system.file.string()));
+  for (const auto& file : system.own_files) text += digest_line(system, file);
+  return text + "\n" + system.resolved;
+}
+
+std::vector<std::string> changed_since(const std::string& record, const Description& system) {
+  std::vector<std::string> changed;
+  if (!record.ends_with("\n\n" + system.resolved)) changed.push_back(name_beside(system, system.file));
+  for (const auto& file : system.own_files) {
+    if (record.find(digest_line(system, file)) == std::string::npos) changed.push_back(name_beside(system, file));
+  }
+  return changed;
+}
+
+Texts facts_of(const Description& system) {
+  std::vector<std::string> pairs, programs;
+  for (const Parameter& parameter : system.parameters) {
+    if (parameter.variable.empty()) pairs.push_back(parameter.name + "=" + parameter.value);
+  }
+  for (const auto& found : system.paths) {
+    if (found.second.starts_with('/')) programs.push_back(found.second);
+  }
+  Texts facts{{"system", system.file}};
+  if (!pairs.empty()) facts["parameters"] = join(pairs, ", ");
+  if (!programs.empty()) facts["programs"] = join(programs, ", ");
+  return facts;
+}
+
+}  // namespace faultline::systems

@@ -1,0 +1,151 @@
+#include "requests.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include <faultline/formats.hpp>
+#include <faultline/text.hpp>
+
+#include "history/base/phrases.hpp"
+#include "pattern.hpp"
+
+namespace faultline::systems {
+namespace {
+
+// "GET /kv/{key}"
+Mapping request_at(Section& section, std::string_view key, const Allowed& allowed) {
+  const auto parts = split(section.text(key, allowed), ' ');
+  if (parts.size() == 2 && !parts[0].empty() && parts[1].starts_with('/'))
+    return {.method = parts[0], .path = parts[1]};
+  section.complain(key, fmt::format(R"({0} is a method and a path: {0} = "GET /path")", key));
+  return {};
+}
+
+// With those of `common` that it does not replace. Names are compared in any case.
+Texts headers_at(Section& section, const Allowed& allowed, const Texts& common = {}) {
+  Texts headers;
+  const auto add = [&headers](const std::string& name, const std::string& text) {
+    const auto lower = [](unsigned char c) { return std::tolower(c); };
+    const auto is_same = [&](const auto& header) { return std::ranges::equal(header.first, name, {}, lower, lower); };
+    if (std::ranges::none_of(headers, is_same)) headers.emplace(name, text);
+  };
+  for (const auto& [name, text] : section.texts("headers", allowed)) {
+    if (name.empty() || name.find_first_of("\r\n: ") != std::string::npos ||
+        text.find_first_of("\r\n") != std::string::npos)
+      section.complain("headers",
+                       fmt::format("headers: '{}' must be one word with one line of text; give each header a key",
+                                   escape_controls(name)));
+    add(name, text);
+  }
+  for (const auto& [name, text] : common) add(name, text);
+  return headers;
+}
+
+Mapping read_mapping(Section section, const std::string& f, const Texts& headers, const Allowed& of_cluster) {
+  Allowed allowed = with(of_cluster, {"process"});
+  for (const std::string& name : f == "cas" ? Allowed{"key", "from", "to"} : Allowed{"key", "value"})
+    allowed = with(allowed, {name, name + ".text", name + ".base64"});
+  if (f == "cas") allowed = with(allowed, {"revision", "revision.text"});
+  Mapping mapping = request_at(section, "request", allowed);
+  mapping.headers = headers_at(section, allowed, headers);
+  mapping.error = section.text("error");
+  if (!mapping.error.empty() && !mapping.error.starts_with('/'))
+    section.complain("error", R"(error is a JSON pointer, as "/status/message")");
+  if (f == "read") mapping.revision = section.text("revision");
+  if (!mapping.revision.empty() && !mapping.revision.starts_with('/'))
+    section.complain("revision", R"(revision is a JSON pointer, as "/0/ModifyIndex")");
+  mapping.body = section.text("body", allowed);
+  mapping.json = section.value("json", allowed);
+  if (!mapping.json.is_null() && !mapping.body.empty())
+    section.complain("json", "a request has `body` or `json`, not both");
+  mapping.value = section.text("value", {"key"}, mapping.value);
+  if (mapping.value != "text" && mapping.value != "json" && !mapping.value.starts_with('/'))
+    section.complain("value", R"(value is "text", "json" or a JSON pointer, as "/node/value")");
+  mapping.is_base64 = section.flag("base64");
+  if (section.find("done") != nullptr) mapping.done = section.text("done");
+  if (mapping.done && *mapping.done != "json" && !mapping.done->starts_with('/'))
+    section.complain("done", R"(done is "json" or a JSON pointer, as "/succeeded")");
+  const toml::node* absent = section.find("absent");
+  mapping.may_be_missing = absent != nullptr && absent->value_or(std::string()) == "missing";
+  if (!mapping.may_be_missing) mapping.absent = section.numbers("absent", 200, 599);
+  mapping.refused = section.numbers("refused", 200, 599);
+  return mapping;
+}
+
+}  // namespace
+
+Probe read_probe(Section& section, const ProbeScope& scope) {
+  Probe probe{.port = section.text("on", {}, section.text("tcp", {}, "client")),
+              .run = section.words("run", scope.allowed),
+              .send = section.text("send", scope.allowed),
+              .client = section.text("client"),
+              .says = section.text("says", scope.allowed)};
+  if (section.find("http") != nullptr) probe.http = request_at(section, "http", scope.allowed);
+  if (!probe.client.empty()) probe.value = section.value("value", scope.allowed);
+  if (probe.http.has_value() + !probe.run.empty() + !probe.send.empty() + !probe.client.empty() > 1)
+    section.complain("run", "only one of `http`, `run`, `send` and `client` asks the node");
+  if (!probe.client.empty() && !(scope.has_program && is_plain_name(probe.client)))
+    section.complain("client", R"(client names a request to the program of [client] run, as client = "status")");
+  if (std::ranges::count(scope.ports, probe.port) == 0)
+    section.complain("on", fmt::format("there is no port '{}': add it to [node] ports", escape_controls(probe.port)));
+  return probe;
+}
+
+std::vector<Probe> read_steps(Section& section, std::string_view key, const ProbeScope& scope) {
+  return section.steps(key, scope.allowed, [&scope](Section& table) { return read_probe(table, scope); });
+}
+
+StatusDescription read_status(Section& section, const ProbeScope& scope) {
+  StatusDescription status;
+  if (const Value leader = section.value("leader", {}); !leader.is_null())
+    status.leader = leader.is_string() ? std::string(leader.as_text()) : to_json(leader);
+  if (section.find("log") != nullptr) {
+    const std::vector<std::string> patterns = section.patterns("log");
+    status.log = patterns.empty() ? "" : patterns.front();
+    const auto names = [&](const char* group) { return status.log.find(group) != std::string::npos; };
+    if (patterns.size() > 1 || (!patterns.empty() && !names("<role>") && !names("<term>") && !names("<commit>")))
+      section.complain("log", R"(log is one pattern with named groups, as 'now (?<role>\w+) in term (?<term>\d+)')");
+    return status;
+  }
+  const Probe& probe = status.probe.emplace(read_probe(section, scope));
+  if (!probe.has_answer()) section.complain("run", "status needs `http`, `run`, `send`, `client` or `log`");
+  bool has_field = false;
+  for (const auto& [key, pointer] : {std::pair("role", &status.role),
+                                     {"term", &status.term},
+                                     {"commit", &status.commit},
+                                     {"applied", &status.applied},
+                                     {"digest", &status.digest}}) {
+    if (section.find(key) == nullptr) continue;
+    has_field = true;
+    *pointer = section.text(key);
+    if (!pointer->starts_with('/')) section.complain(key, fmt::format(R"({0} is a JSON pointer, as "/{0}")", key));
+  }
+  if (!has_field) section.complain("role", R"(status needs a field to read, as role = "/role" or term = "/term")");
+  return status;
+}
+
+std::map<std::string, Mapping> read_operations(Section& http, const Allowed& allowed) {
+  const Texts headers = headers_at(http, allowed);
+  std::set<std::string> functions{"delete"};
+  for (const WorkloadInfo& workload : workloads()) {
+    for (const std::string& f : split(workload.functions, '|')) functions.insert(f);
+  }
+  std::map<std::string, Mapping> operations;
+  for (const std::string& f : functions) {
+    if (http.find(f) != nullptr) operations[f] = read_mapping(http.section(f), f, headers, allowed);
+  }
+  const bool has_revision = operations.contains("read") && !operations.at("read").revision.empty();
+  if (operations.contains("cas") && needs_revision(operations.at("cas")) && !has_revision)
+    http.complain("cas", R"({revision} needs a read that fetches it: add revision = "/pointer" to `read`)");
+  return operations;
+}
+
+bool needs_revision(const Mapping& cas) {
+  std::string texts = cas.path + " " + cas.body + " " + to_json(cas.json);
+  for (const auto& header : cas.headers) texts += " " + header.second;
+  return std::ranges::any_of(placeholders_in(texts),
+                             [](const std::string& name) { return name.starts_with("revision"); });
+}
+
+}  // namespace faultline::systems

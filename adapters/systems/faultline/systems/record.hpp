@@ -1,0 +1,18 @@
+// What a run records of the description that it tested, and whether that has changed since.
+#pragma once
+
+#include <faultline/systems/description.hpp>
+
+namespace faultline::systems {
+
+// The name of the record in a run directory.
+inline constexpr const char* record_file = "description.toml";
+
+// The resolved description, after a comment with a digest of each file beside it that its commands name.
+std::string record_of(const Description& system);
+// The names of the files that differ from such a record, the description's own first.
+std::vector<std::string> changed_since(const std::string& record, const Description& system);
+// For a run's page: "system", and if it has any, "parameters" without the secrets and the "programs" that were found.
+Texts facts_of(const Description& system);
+
+}  // namespace faultline::systems

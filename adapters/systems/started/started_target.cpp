@@ -1,0 +1,320 @@
+// A described system whose nodes are ours to start and to break.
+#include <fmt/ranges.h>
+
+#include <unistd.h>
+
+#include <mutex>
+#include <thread>
+
+#include <faultline/systems/needs.hpp>
+#include <faultline/systems/record.hpp>
+#include <faultline/systems/target.hpp>
+#include <faultline/text.hpp>
+
+#include "check_command.hpp"
+#include "clients/status.hpp"
+#include "description/pattern.hpp"
+#include "history/base/phrases.hpp"
+#include "prober.hpp"
+
+namespace faultline::systems {
+namespace {
+
+using live::NodePlace;
+
+constexpr Duration probe_limit = std::chrono::seconds(3);  // commands have to start first
+
+live::TargetOptions fitted(live::TargetOptions options, const Description& system) {
+  options.needs.more_ports = system.node.ports.size() - 2;
+  options.needs.has_one_port = system.node.has_one_port;
+  options.ready_limit = system.node.ready_limit;
+  return options;
+}
+
+// Only root can be another user.
+Description as_this_user(Description system, const live::TargetOptions& options) {
+  if (!options.machines && ::geteuid() != 0) system.node.user.clear();
+  return system;
+}
+
+// "15.18" of "postgres (PostgreSQL) 15.18 (Debian 15.18-0+deb12u1)": the first number with a dot that is in no path.
+std::string version_in(std::string text) {
+  std::ranges::replace(text, '\n', ' ');
+  for (const std::string& word : split(text, ' ')) {
+    const std::size_t begin = std::min(word.find_first_of("0123456789"), word.size());
+    std::string number = word.substr(begin, word.find_first_not_of("0123456789.", begin) - begin);
+    number.erase(number.find_last_not_of('.') + 1);
+    if (word.find('/') == std::string::npos && number.find('.') != std::string::npos) return number;
+  }
+  return clip(text, 80);
+}
+
+class StartedTarget final : public live::ClusterTarget, public HasClients {
+ public:
+  StartedTarget(Description system, live::TargetOptions options, const WorkloadInfo& workload)
+      : ClusterTarget(fitted(std::move(options), system)),
+        system_(as_this_user(std::move(system), options_)),
+        layout_(system_, options_, cluster_),
+        clients_(system_, {.nodes = cluster_options().nodes,
+                           .site =
+                               [this](const NodeName& node, std::size_t worker) {
+                                 return Site{.values = layout_.values_of(cluster_->place(node)),
+                                             .route = cluster_->client_route(node, worker)};
+                               },
+                           .is_stopping = [this] { return cluster_->is_stopping(); },
+                           .folder = std::filesystem::absolute(options_.run_directory / "clients"),
+                           // Other machines and containers may have data from before.
+                           .key_prefix = options_.machines ? fmt::format("faultline-{}-", options_.run_id) : "",
+                           .workload = workload,
+                           .concurrency = options_.concurrency,
+                           .timeout = options_.operation_timeout,
+                           .are_cut_off = options_.needs.client_links,
+                           .address = [this](const NodeName& node,
+                                             std::size_t worker) { return cluster_->client_route(node, worker).to; },
+                           .leaders = [this] { return cluster_->known_leaders(); }}),
+        prober_(layout_, clients_) {
+    cluster_.emplace(with_system(cluster_options()));
+  }
+  ~StartedTarget() override { (void)tear_down().ok(); }
+
+  Result<void> set_up() override {
+    const std::lock_guard lock(setting_up_);
+    if (auto built = clients_.build(); !built) return built;
+    if (auto asked = ask_version(); !asked) return asked;
+    if (auto started = cluster_->set_up(); !started) return started;
+    Result<void> formed;
+    std::jthread([&] { formed = form(); }).join();
+    return formed;
+  }
+
+  Result<void> tear_down() override {
+    cluster_->stop_waiting();
+    const std::lock_guard lock(setting_up_);
+    const bool has_own_data = !options_.machines || !options_.machines->keeps_data();
+    const Result<void> removed = has_own_data ? Result<void>() : clients_.remove_keys();
+    const Result<void> down = cluster_->tear_down();
+    prober_.stop();
+    if (!down || !removed) return down ? removed : down;
+    const std::vector<NodeName> stubborn = cluster_->take_stubborn();
+    if (stubborn.empty()) return {};
+    return Error::environment(join(stubborn, ", ") + " did not end soon after SIGTERM, and got SIGKILL",
+                              "[node] stops-within gives it more time");
+  }
+
+  std::unique_ptr<live::Client> open_client(asio::any_io_executor executor, Process process,
+                                            const NodeName& node) override {
+    return clients_.open(std::move(executor), process, node);
+  }
+  std::optional<Error> lost() const override { return clients_.mistake() ? clients_.mistake() : cluster_->lost(); }
+  Clients& clients() override { return clients_; }
+  Texts describe() const override {
+    Texts all = facts_of(system_);
+    all.emplace("network", cluster_->network_description());
+    if (!version_.empty()) all.emplace(system_.name, version_);
+    return all;
+  }
+
+ private:
+  // Of a node's daemon, up to the one that is being made.
+  struct Starts {
+    unsigned count = 0;
+    bool is_new = true;  // its data directory is empty
+    std::string said_before;
+  };
+
+  // The programs of other machines may differ from those here.
+  Result<void> ask_version() {
+    if (system_.version.empty() || options_.machines) return {};
+    Texts values = need_values(system_);
+    values.emplace("here", system_.file.parent_path());
+    const auto said = prober_.run(system_.version, values, std::chrono::minutes(1));
+    if (!said) return Error::environment("version: " + said.error().message);
+    version_ = version_in(said.value());
+    return {};
+  }
+
+  const Launch& launch_of(const NodePlace& node) const { return system_.node.launch_of(node.index + 1); }
+
+  live::NodeSpec on_node(const NodePlace& node, const Command& command) {
+    Texts values = layout_.values_of(node);
+    values["before"] = starts_[node.name].said_before;
+    return {.command = layout_.words_of(command, values),
+            .environment = filled(launch_of(node).environment, values),
+            .user = system_.node.user};
+  }
+
+  live::NodeSpec daemon_of(const NodePlace& node) {
+    const Launch& launch = launch_of(node);
+    Command command = launch.versions.empty() ? Command{system_.name} : launch.versions[node.version];
+    const auto add = [&command](const Command& words) { command.insert(command.end(), words.begin(), words.end()); };
+    const Starts& starts = starts_[node.name];
+    if (starts.count == 1 && !node.joins) add(launch.bootstrap);
+    if (!starts.is_new) add(launch.restart);
+    if (node.joins && system_.membership) add(system_.membership->join);
+    live::NodeSpec spec = on_node(node, command);
+    spec.environment[live::family_variable] = options_.run_id + "/" + node.name;
+    return spec;
+  }
+
+  // Commands, because the node may be another machine.
+  std::vector<live::NodeSpec> first_commands(const NodePlace& node) {
+    constexpr const char* write_file = R"sh(mkdir -p -- "$(dirname -- "$1")" && printf %s "$2" >"$1")sh";
+    std::vector<live::NodeSpec> commands;
+    for (const auto& [path, text] : filled(launch_of(node).templates, layout_.values_of(node)))
+      commands.push_back({.command = {"sh", "-c", write_file, "sh", path, text}, .user = system_.node.user});
+    for (const Command& command : launch_of(node).first) commands.push_back(on_node(node, command));
+    // A power loss is to take only what the daemon has written.
+    if (options_.disks.images && !commands.empty()) commands.push_back({.command = {"sync", "-f", "."}});
+    return commands;
+  }
+
+  Result<void> before_start(const NodePlace& node, bool is_new, const live::RunOnNode& run) {
+    Starts& starts = starts_[node.name];
+    starts = {.count = starts.count + 1, .is_new = is_new};
+    std::vector<live::NodeSpec> commands;
+    // Each time: what a power loss brings back is made by the harness.
+    if (!system_.node.user.empty())
+      commands.push_back({.command = {"chown", "-R", "--", system_.node.user + ":", node.data_directory}});
+    if (is_new) std::ranges::move(first_commands(node), std::back_inserter(commands));
+    if (!is_new && !launch_of(node).before.empty()) commands.push_back(on_node(node, launch_of(node).before));
+    for (const live::NodeSpec& command : commands) {
+      const auto output = run(command);
+      if (!output) return output.error();
+      const std::string said = output.value().substr(0, output.value().find_last_not_of("\r\n") + 1);
+      if (!is_new) starts.said_before = said.substr(said.rfind('\n') + 1);
+    }
+    return {};
+  }
+
+  live::StatusProbe status_probe(const StatusDescription& status) {
+    if (!status.probe) return {.in_log = live::status_by_pattern(status.log, status.leader), .is_required = true};
+    const auto ask = [this, &status](const NodePlace& node, Duration limit, bool) -> Result<NodeStatus> {
+      const auto said = prober_.answer_to(*status.probe, node, limit);
+      return said ? status_in(said.value(), status) : said.error();
+    };
+    // A command costs a process each time, and a client program a request to the server.
+    const int interval = !status.probe->run.empty() ? 500 : !status.probe->client.empty() ? 200 : 50;
+    return {.ask = ask, .interval = std::chrono::milliseconds(interval), .is_required = true};
+  }
+
+  Result<std::vector<SystemEvent>> run_checks(const std::function<bool()>& is_stopping) const {
+    std::vector<SystemEvent> failed;
+    const Texts values = layout_.values_of(cluster_->places().front(), /*from_outside=*/true);
+    for (const Command& command : system_.checks) {
+      auto event = run_check(system_, join(command, " "), layout_.words_of(command, values), is_stopping);
+      if (!event) return event.error();
+      if (event.value()) failed.push_back(std::move(*event.value()));
+    }
+    return failed;
+  }
+
+  live::MembershipControl::Step step_of(const Command& command) const {
+    return [this, command](const NodePlace& contact, const NodePlace& member, Duration limit) -> Result<void> {
+      if (command.empty()) return {};
+      Texts values = layout_.values_of(member, /*from_outside=*/true);
+      name_port(values, "contact", contact.addresses.client.host, contact.addresses.client.port);
+      const auto done = prober_.run(command, values, limit);
+      return done ? Result<void>() : done.error();
+    };
+  }
+
+  Result<void> serves() const {
+    const auto served = clients_.wait_until_served();
+    return served ? Result<void>() : served.error();
+  }
+
+  bool leads(const NodePlace& node, Duration limit) {
+    const NodeDescription& described = system_.node;
+    if (described.leader) return prober_.ask(*described.leader, node, limit).ok();
+    if (!described.status->probe) return std::ranges::count(cluster_->known_leaders(), node.name) > 0;
+    const auto said = prober_.answer_to(*described.status->probe, node, limit);
+    const auto status = said ? status_in(said.value(), *described.status) : said.error();
+    return status && status.value().leads();
+  }
+
+  Result<void> perform(const std::vector<Probe>& steps, const NodePlace& node, Duration limit) {
+    for (const Probe& step : steps) {
+      if (auto done = prober_.perform(step, node, limit); !done) return done;
+    }
+    return {};
+  }
+
+  Result<live::PreparedAction> prepare_action(const Action& action, const NodePlace& node, Duration limit) {
+    const std::size_t named = node_in(action.on).first, stopped = node_in(action.stops).first;
+    if (named > 0 && named != node.index + 1) return Error::environment("is not " + action.on);
+    if ((action.on == "leader" || action.on == "follower") && leads(node, limit) != (action.on == "leader"))
+      return Error::environment("is no " + action.on);
+    if (stopped > options_.nodes) return Error::environment("there is no node " + action.stops + " to stop");
+    live::PreparedAction prepared{.details = Value::map({}), .send = [this, &action, node](Duration) {
+                                    return perform(action.run, node, action.limit);
+                                  }};
+    if (!action.undo.empty())
+      prepared.undo = [this, &action, node] { return perform(action.undo, node, action.limit); };
+    if (stopped > 0) prepared.stops = cluster_->places()[stopped - 1].name;
+    return prepared;
+  }
+
+  // A command runs once; a request is repeated until it succeeds.
+  Result<void> form() {
+    if (auto entered = enter_client_network(); !entered) return entered;
+    const NodePlace& first = cluster_->places().front();
+    const Duration limit = system_.node.ready_limit;
+    for (const Probe& step : system_.form) {
+      const auto done = step.run.empty() ? prober_.repeat([&] { return prober_.perform(step, first, limit); }, limit)
+                                         : prober_.perform(step, first, std::chrono::minutes(2));
+      if (!done) return Error::environment("[cluster] form: " + done.error().message);
+    }
+    if (auto made = clients_.set_up(); !made) return made;
+    for (const NodePlace& node : cluster_->places().first(system_.formed ? options_.nodes : 0)) {
+      const auto ready = prober_.repeat([&] { return prober_.ask(*system_.formed, node, probe_limit); }, limit);
+      if (!ready) return Error::environment(fmt::format("[cluster] ready: {}: {}", node.name, ready.error().message));
+    }
+    return serves();
+  }
+
+  live::LocalClusterOptions with_system(live::LocalClusterOptions cluster) {
+    const NodeDescription& described = system_.node;
+    cluster.versions = std::max<std::size_t>(described.versions.size(), 1);
+    cluster.attempt_limit = probe_limit;
+    cluster.stop_grace = described.stop_limit;
+    cluster.first_node = described.after;
+    cluster.node_spec = [this](const NodePlace& node, std::span<const NodePlace>) { return daemon_of(node); };
+    cluster.before_start = std::bind_front(&StartedTarget::before_start, this);
+    cluster.ready = [this](const NodePlace& node, Duration limit) {
+      return prober_.ask(system_.node.ready, node, limit);
+    };
+    cluster.listens = [this](const NodePlace& node) {
+      return prober_.ask({}, node, std::chrono::milliseconds(100)).ok();
+    };
+    cluster.log_patterns = live::LogPatterns(described.fatal, described.harmless);
+    cluster.serves = [this] { return serves(); };
+    cluster.fetches_assertions = !described.versions.empty();
+    cluster.final_checks = std::bind_front(&StartedTarget::run_checks, this);
+    if (described.status) cluster.status = status_probe(*described.status);
+    if (described.leader || (described.status && !described.status->role.empty()))
+      cluster.leads = std::bind_front(&StartedTarget::leads, this);
+    for (const Action& action : system_.actions)
+      cluster.actions[action.name] = std::bind_front(&StartedTarget::prepare_action, this, std::cref(action));
+    if (const auto& steps = system_.membership)
+      cluster.membership = {
+          .remove = step_of(steps->remove), .add = step_of(steps->add), .promote = step_of(steps->promote)};
+    return cluster;
+  }
+
+  const Description system_;
+  const Layout layout_;
+  Clients clients_;
+  Prober prober_;
+  std::string version_;
+  std::map<NodeName, Starts> starts_;  // under the cluster's lock
+  std::mutex setting_up_;              // an interrupt tears down from another thread
+};
+
+}  // namespace
+
+std::unique_ptr<live::Target> make_target(Description system, live::TargetOptions options,
+                                          const WorkloadInfo& workload) {
+  return std::make_unique<StartedTarget>(std::move(system), std::move(options), workload);
+}
+
+}  // namespace faultline::systems

@@ -1,0 +1,74 @@
+"""The catalogue. A system that is not installed is skipped; programs from conda-forge are found in the caller's PATH."""
+import json
+import os
+
+from as_a_user import ROOT, AsAUser
+
+NAMES = sorted(path.parent.name for path in ROOT.glob('adapters/catalogue/*/system.toml'))
+
+
+class Catalogue(AsAUser):
+    def setUp(self):
+        super().setUp()
+        self.environment['PATH'] += ':' + os.environ['PATH']
+
+    def test_every_system_is_listed_and_can_be_copied(self):
+        listed = {entry['name']: entry for entry in json.loads(self.sh('faultline targets --json'))['targets']}
+        self.assertEqual(list(listed), ['raft', 'etcd', 'redis', *NAMES])
+        for name in NAMES:
+            self.assertTrue(listed[name]['about'] and listed[name]['actions'], name)
+            self.assertTrue(all(parameter['about'] for parameter in listed[name]['parameters']), name)
+            self.assertEqual(listed[name]['installed'], not listed[name]['remedy'])
+        self.expect('faultline targets postgres', 0, r'append \(serializable\).*isolation=serializable \(or repeatable-read')
+        self.expect('faultline targets postgre', 64, "did you mean 'postgres'")
+        self.sh(f'faultline init mine --from postgres; diff -r mine {ROOT}/adapters/catalogue/postgres')
+        self.expect('faultline init mine --from postgres', 64, 'nothing was written')
+        self.expect('faultline run --target postgres --nodes 5', 64, 'the size of postgres is 1 or 2 or 3')
+
+    def test_the_findings_campaign_lacks_nothing_but_servers_and_root(self):
+        self.sh(f'faultline campaign {ROOT}/tests/campaigns/findings.toml --dry-run', None)
+        problems = self.said.splitlines() if self.code != 0 else []
+        self.assertEqual([line for line in problems if 'not installed' not in line and 'past the fault proxy' not in line], [])
+
+    def survives(self, name, options=''):
+        """The run is valid. The machine is busy, so recovery gets more time."""
+        entry = json.loads(self.sh(f'faultline targets {name} --json'))['targets'][0]
+        if not entry['installed']:
+            self.skipTest(f'{name} is not installed: {entry["remedy"]}')
+        self.sh(f'faultline run --target {name} --time-limit 20s --recovers-within 3m {options}')
+        self.assertIn(f'target = "{name}"', self.read('runs/latest/run.toml'))
+
+    def test_real_consul(self):
+        self.survives('consul', '--workload cas-register')
+
+    def test_real_galera(self):
+        self.survives('galera')
+
+    def test_real_mongodb(self):
+        self.survives('mongodb')
+
+    def test_real_nats(self):
+        self.survives('nats')
+
+    def test_real_ovsdb(self):
+        self.survives('ovsdb', '--workload cas-register')
+
+    def test_real_postgres(self):
+        self.survives('postgres')
+        self.sh('faultline doctor --target postgres --check-client')
+        self.expect('faultline run --target postgres --set isolation=repeatable-read --workload write-skew --keys 2 --nemesis none '
+                    '--time-limit 5s --consistency repeatable-read', 1, 'G2-item.*what PostgreSQL calls REPEATABLE READ')
+
+    def test_real_postgres_promotion(self):
+        options = '--nodes 2 --schedule promote-behind-a-partition.json --time-limit 8s'
+        self.survives('postgres', options)
+        self.sh(f'faultline run --target postgres {options} --set replication=asynchronous', 1)
+
+    def test_real_pysyncobj(self):
+        self.survives('pysyncobj', '--nemesis pause')  # it forgets its term when it is killed
+
+    def test_real_redis_cluster(self):
+        self.survives('redis-cluster')
+
+    def test_real_zookeeper(self):
+        self.survives('zookeeper')
