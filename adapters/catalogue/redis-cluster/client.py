@@ -1,6 +1,7 @@
 """Redis Cluster client. An operation goes to the worker's node first, and follows one MOVED, which changes nothing."""
 import json
 import os
+import re
 import socket
 import sys
 from typing import Any
@@ -57,8 +58,11 @@ def perform(node: Connection, request: dict[str, Any]) -> dict[str, Any]:
     f, key, value = request['f'], request['key'], request['value']
     if f == 'status':
         return {'type': 'ok', 'value': status(node)}
-    if f == 'command':
-        return {'type': 'ok', 'value': node.call(*value)}
+    if f == 'failover':  # a master hands over to its replica
+        found = re.search(r'slave0:ip=(.+?),port=(\d+)', node.call('INFO', 'replication'))
+        return {'type': 'ok', 'value': (Connection(f'{found[1]}:{found[2]}') if found else node).call('CLUSTER', 'FAILOVER')}
+    if f == 'rewrite':
+        return {'type': 'ok', 'value': node.call('BGREWRITEAOF')}
     if f == 'read' and request.get('object') == 'set':
         return {'type': 'ok', 'value': [int(member) for member in node.call('SMEMBERS', key)]}
     if f == 'read':
