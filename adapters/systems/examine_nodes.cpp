@@ -101,7 +101,8 @@ std::optional<Finding> try_clock(live::Target& target) {
   if (const Value& missed = applied.value().get("unreached_processes"); !missed.is_null())
     return Finding{degraded,
                    "clock",
-                   fmt::format("the clocks of {} of {}'s processes cannot be changed", missed.to_string(), node),
+                   fmt::format("the clocks of {} of {}'s processes cannot be changed: {}", missed.to_string(), node,
+                               applied.value().get("unreached_because").as_text()),
                    {}};
   if (healed.value().get("clock_reads") > Value(0)) return std::nullopt;
   return Finding{degraded, "clock", node + " did not read its clocks while they were changed",

@@ -33,7 +33,8 @@ ROOMS = {
     'adapters/live/containers': (('history', 'nemesis', 'adapters/live'), False),
     'adapters/http': (('history', 'adapters/live'), False),
     # Of etcd it uses the fence of locks, and base64.
-    'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/etcd'), False),
+    'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/etcd',
+                          'adapters/platform/toml_text.hpp'), False),
     'adapters/raft/core': (('history/base',), True),
     'adapters/raft/kv': (('history/base', 'adapters/raft/core'), True),
     'adapters/raft/storage': (('history/base', 'adapters/raft/core'), True),

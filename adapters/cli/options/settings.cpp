@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <memory>
 
+#include "adapters/platform/toml_text.hpp"
 #include "files.hpp"
 #include "password.hpp"
 #include "shipped.hpp"
@@ -72,13 +73,6 @@ std::optional<std::string> text_of(const OptionSpec& option, const toml::node& n
   problem = fmt::format("{}: a {} cannot be read from this type", option.name,
                         option.placeholder.empty() ? "true or false" : option.placeholder);
   return std::nullopt;
-}
-
-std::optional<std::string> scalar_text(const toml::node& node) {
-  if (node.is_integer()) return std::to_string(**node.as_integer());
-  if (node.is_floating_point()) return fmt::format("{}", **node.as_floating_point());
-  if (node.is_boolean()) return **node.as_boolean() ? "true" : "false";
-  return node.value_exact<std::string>();
 }
 
 std::string place_of(const std::string& path, const toml::source_position& position) {
@@ -449,11 +443,7 @@ std::string Settings::to_toml() const {
   toml::table parameters;
   parameters.insert(parameters_.begin(), parameters_.end());
   if (!parameters.empty()) table.insert("parameters", std::move(parameters));
-  // Quoted and escaped: the library's other ways of writing a string fail where it holds their own quotes.
-  constexpr auto unsafe = toml::format_flags::allow_multi_line_strings | toml::format_flags::allow_literal_strings;
-  std::ostringstream out;
-  out << toml::toml_formatter(table, toml::toml_formatter::default_flags & ~unsafe) << "\n";
-  return out.str();
+  return toml_text(table);
 }
 
 }  // namespace faultline::cli

@@ -147,8 +147,7 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
   if (settings.text("workload") == "long-fork" && !settings.given("keys")) settings.set("keys", "20");
   if (described && has_default_faults && !settings.given("endpoints") && settings.number("nodes") > 1 &&
       !can_cut_links(settings, described->system))
-    console.note(
-        "no partitions: this system's nodes reach each other past the fault proxy, and network namespaces need root");
+    console.note("no partitions: this system's nodes bypass the fault proxy, and network namespaces need root");
   const auto packages = schedule == nullptr ? requested_faults(settings, console)
                                             : Result<std::vector<std::string>>(runner::packages_of(*schedule));
   if (!packages) return packages.error();

@@ -63,17 +63,17 @@ bool is_on_links(const std::string& name) {
   return package && (package.value()->kind == "partition" || live::is_traffic_fault(package.value()->kind));
 }
 
-// Faults that this cluster cannot take are left out of the defaults, and refused if the user has asked for them.
+// Faults that this cluster cannot take are left out of the defaults. They are refused if the user has asked for them, or
+// if no other fault would remain.
 Result<void> settle_link_faults(Settings& settings, const systems::Description& system, bool are_asked_for) {
   std::vector<std::string> names = settings.list("nemesis");
   const auto on_links = std::ranges::find_if(names, is_on_links);
   if (settings.given("endpoints") || on_links == names.end()) return {};
   const bool is_alone = settings.number("nodes") == 1 && !settings.given("inventory");
   if (is_alone ? are_asked_for : can_cut_links(settings, system)) return {};
-  if (are_asked_for) {
-    return Error::bad_input(
-        fmt::format("--nemesis {}: the nodes of {} reach each other past the fault proxy", *on_links, system.name),
-        "run as root and without --network proxy, or leave it out");
+  if (are_asked_for || (!is_alone && std::ranges::all_of(names, is_on_links))) {
+    return Error::bad_input(fmt::format("--nemesis {}: the nodes of {} bypass the fault proxy", *on_links, system.name),
+                            "run as root and without --network proxy, or choose other faults");
   }
   std::erase_if(names, is_on_links);
   settings.set("nemesis", names.empty() ? "none" : join(names, ","));
@@ -196,10 +196,11 @@ Result<void> check_size(const Settings& settings, const systems::Description& sy
   const std::uint64_t nodes = settings.number("nodes");
   const bool is_listed = system.sizes.empty() || std::ranges::count(system.sizes, nodes) > 0;
   if (settings.given("endpoints") || (is_listed && nodes >= system.least_nodes)) return {};
-  return Error::bad_input(
-      is_listed ? fmt::format("--nodes {}: {} names n{}", nodes, system.file.string(), system.least_nodes)
-                : fmt::format("--nodes {}: the size of {} is {}", nodes, system.name, fmt::join(system.sizes, " or ")),
-      "choose another number, or leave --nodes out");
+  return Error::bad_input(is_listed
+                              ? fmt::format("--nodes {}: {} names n{}", nodes, system.file.string(), system.least_nodes)
+                              : fmt::format("--nodes {}: {} supports these cluster sizes: {}", nodes, system.name,
+                                            fmt::join(system.sizes, ", ")),
+                          "choose another number, or leave --nodes out");
 }
 
 bool can_cut_links(const Settings& settings, const systems::Description& system) {

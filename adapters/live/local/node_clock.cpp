@@ -33,9 +33,10 @@ Result<void> NodeClock::change(pid_t pid, const ClockChange& change) {
 
 // A process may end or execute another program while it is being patched, so each gets a second attempt.
 void NodeClock::patch_relatives() {
-  unreached_ = 0;
+  unreached_.clear();
   for (const pid_t pid : family_of(daemon_)) {
     bool is_done = pid == fault_->pid();
+    std::string reason;
     for (int attempt = 0; attempt < 2 && !is_done; ++attempt) {
       std::optional<Leftovers::Id> intent;
       auto attached = ClockFault::attach(pid, [&](const ClockUndo& undo) -> Result<void> {
@@ -44,19 +45,20 @@ void NodeClock::patch_relatives() {
         return noted ? Result<void>() : noted.error();
       });
       is_done = attached.ok();
+      if (!is_done) reason = attached.error().message;
       if (is_done) relatives_.push_back({std::move(attached).value(), *intent});
       if (!is_done && intent) leftovers_->healed(*intent);
     }
     const auto stat = is_done ? std::nullopt : read_stat(pid);
-    if (stat && stat->state != 'Z' && stat->state != 'X') ++unreached_;
+    if (stat && stat->state != 'Z' && stat->state != 'X') unreached_.push_back(reason);
   }
 }
 
-// One that keeps its patch reads true clocks all the same: ClockFault::restore() publishes those first.
+// A process that keeps its patch reads true clocks all the same, because ClockFault::restore() publishes those first. Its
+// entry stays in the journal, so the cleanup of the run tries again.
 void NodeClock::release_relatives() {
   for (Relative& relative : relatives_) {
-    (void)relative.fault.restore().ok();
-    leftovers_->healed(relative.intent);
+    if (relative.fault.restore() || !read_stat(relative.fault.pid())) leftovers_->healed(relative.intent);
   }
   relatives_.clear();
 }

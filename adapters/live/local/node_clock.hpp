@@ -37,7 +37,7 @@ class NodeClock final : public ClockControl {
   // How often the daemon read the clocks of the group.
   [[nodiscard]] std::uint64_t reads(ClockGroup group) const override;
   [[nodiscard]] Duration settles_in() const override;
-  [[nodiscard]] std::size_t unreached() const override { return unreached_; }
+  [[nodiscard]] std::vector<std::string> unreached() const override { return unreached_; }
   // Wall is right at once; mono steps forward, or slews until it is.
   Result<void> reset() override;
   // Takes the patch out.
@@ -62,7 +62,7 @@ class NodeClock final : public ClockControl {
   pid_t daemon_ = 0;                 // whose fault_ it is
   bool patched_ = false;
   std::vector<Relative> relatives_;  // of the server, while it is patched
-  std::size_t unreached_ = 0;
+  std::vector<std::string> unreached_;
   std::optional<Leftovers::Id> intent_;
   std::optional<Error> start_error_;
 };

@@ -10,6 +10,7 @@
 #include <faultline/nemesis.hpp>
 #include <faultline/text.hpp>
 
+#include "adapters/platform/toml_text.hpp"
 #include "history/base/phrases.hpp"
 #include "parameters.hpp"
 #include "pattern.hpp"
@@ -327,14 +328,6 @@ class DescriptionReader {
   Allowed of_node_{"name", "index", "host", "data", "run", "here", "advertise", "advertise.port"};
   Allowed of_cluster_;  // and the lists of nodes
 };
-
-std::string toml_text(const toml::table& table) {
-  // The library's other ways of writing a string fail where it holds their own quotes.
-  constexpr auto unsafe = toml::format_flags::allow_multi_line_strings | toml::format_flags::allow_literal_strings;
-  std::ostringstream out;
-  out << toml::toml_formatter(table, toml::toml_formatter::default_flags & ~unsafe) << "\n";
-  return out.str();
-}
 
 // Throws toml::parse_error. A copy of a table loses its places, so each reading parses the text.
 Result<Description> read_with_variants(const std::string& text, const fs::path& file, const Texts& chosen,

@@ -7,18 +7,18 @@
 
 #include <faultline/text.hpp>
 
+#include "adapters/platform/toml_text.hpp"
+
 namespace faultline::systems {
 namespace {
 
 // Each variant is checked by reading the whole file again.
 constexpr std::size_t most_variants = 100;
 
-std::string scalar_text(const toml::node& node, Reading& reading) {
-  if (node.is_integer()) return std::to_string(**node.as_integer());
-  if (node.is_floating_point()) return fmt::format("{}", **node.as_floating_point());
-  if (node.is_boolean()) return **node.as_boolean() ? "true" : "false";
-  if (!node.is_string()) reading.complain(node.source(), "the value of a parameter is a text, a number, true or false");
-  return node.value_or(std::string());
+std::string parameter_text(const toml::node& node, Reading& reading) {
+  const auto text = scalar_text(node);
+  if (!text) reading.complain(node.source(), "the value of a parameter is a text, a number, true or false");
+  return text.value_or("");
 }
 
 bool allows(const Parameter& parameter, const std::string& value) {
@@ -28,7 +28,7 @@ bool allows(const Parameter& parameter, const std::string& value) {
 Parameter read_parameter(const std::string& name, const toml::node& node, Reading& reading) {
   Parameter parameter{.name = name};
   if (!node.is_table()) {
-    parameter.usual = scalar_text(node, reading);
+    parameter.usual = parameter_text(node, reading);
     return parameter;
   }
   Section table(node.as_table(), reading);
@@ -39,10 +39,10 @@ Parameter read_parameter(const std::string& name, const toml::node& node, Readin
   if (values != nullptr && (!values->is_array() || values->as_array()->empty())) {
     table.complain("values", R"(values is a list: values = ["on", "off"])");
   } else if (values != nullptr) {
-    for (const toml::node& value : *values->as_array()) parameter.values.push_back(scalar_text(value, reading));
+    for (const toml::node& value : *values->as_array()) parameter.values.push_back(parameter_text(value, reading));
   }
   const toml::node* usual = table.find("default");
-  if (usual != nullptr) parameter.usual = scalar_text(*usual, reading);
+  if (usual != nullptr) parameter.usual = parameter_text(*usual, reading);
   if (usual == nullptr || !allows(parameter, parameter.usual))
     table.complain("default", fmt::format("{} needs a `default`, which is one of its `values` if it has any", name));
   return parameter;

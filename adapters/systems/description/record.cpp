@@ -19,6 +19,7 @@ std::string name_beside(const Description& system, const std::filesystem::path& 
 // A server may be large, so the digest is that of the digests of its pieces of 1 MiB.
 std::string digest_line(const Description& system, const std::filesystem::path& file) {
   std::ifstream in(file, std::ios::binary);
+  if (!in) return fmt::format("# {:<16} {}\n", "unreadable", name_beside(system, file));
   std::string piece(1 << 20, '\0'), digests;
   while (in.read(piece.data(), std::ssize(piece)) || in.gcount() > 0)
     digests += hexadecimal(sha256(std::string_view(piece.data(), static_cast<std::size_t>(in.gcount()))));

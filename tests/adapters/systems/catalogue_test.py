@@ -23,12 +23,12 @@ class Catalogue(AsAUser):
         self.expect('faultline targets postgre', 64, "did you mean 'postgres'")
         self.sh(f'faultline init mine --from postgres; diff -r mine {ROOT}/adapters/catalogue/postgres')
         self.expect('faultline init mine --from postgres', 64, 'nothing was written')
-        self.expect('faultline run --target postgres --nodes 5', 64, 'the size of postgres is 1 or 2 or 3')
+        self.expect('faultline run --target postgres --nodes 5', 64, 'postgres supports these cluster sizes: 1, 2, 3')
 
     def test_the_findings_campaign_lacks_nothing_but_servers_and_root(self):
         self.sh(f'faultline campaign {ROOT}/tests/campaigns/findings.toml --dry-run', None)
         problems = self.said.splitlines() if self.code != 0 else []
-        self.assertEqual([line for line in problems if 'not installed' not in line and 'past the fault proxy' not in line], [])
+        self.assertEqual([line for line in problems if 'not installed' not in line and 'bypass the fault proxy' not in line], [])
 
     def survives(self, name, options=''):
         """The run is valid. The machine is busy, so recovery gets more time."""

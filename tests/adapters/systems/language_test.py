@@ -115,7 +115,9 @@ class Clusters(WithStandby):
     def test_partitions_that_the_proxy_would_miss_are_refused(self):
         self.edit('system.toml', 'one-port = true', 'one-port = true\nproxy = false')
         self.edit('system.toml', 'nemesis = "none"', 'nemesis = "partition"')
-        self.expect('faultline run --system . --network proxy --nemesis partition', 64, 'past the fault proxy.*run as root')
+        self.expect('faultline run --system . --network proxy --nemesis partition', 64, 'bypass the fault proxy.*run as root')
+        self.expect('faultline run --system . --network proxy', 64, 'bypass the fault proxy')
+        self.edit('system.toml', 'nemesis = "partition"', 'nemesis = "partition,pause"')
         self.expect('faultline run --system . --network proxy --time-limit 1s', 0, 'no partitions')
 
     def test_operations_go_where_they_are_served(self):

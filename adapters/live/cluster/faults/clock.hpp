@@ -1,7 +1,7 @@
 // The fault `clock`.
 //
 // It tells {"skew_ms":2000,"skewed":{"n1":2000},"clock_reads":812} as read in the daemons, "unread":["n2"] for daemons that did not look,
-// "unreached_processes":1 for children that could not be patched,
+// "unreached_processes":1 and "unreached_because" for children that could not be patched,
 // "beyond_model":true if a monotonic clock steps back. Healed: the same up to then, {"healed":["n1"]}, and {"slewing_ms":{"n1":400}}
 // where a monotonic clock was ahead.
 #pragma once
@@ -47,8 +47,10 @@ class Handler<action::Clock> final : public FaultHandler {
     Fields value = seen.fields();
     if (is_beyond_model_) value["beyond_model"] = true;
     for (const std::size_t at : taken_) {
-      const auto unreached = static_cast<std::int64_t>(node(at).clock->unreached());
-      if (unreached > 0) add_count(value, "unreached_processes", unreached);
+      for (const std::string& reason : node(at).clock->unreached()) {
+        add_count(value, "unreached_processes", 1);
+        value["unreached_because"] = reason;
+      }
     }
     return applied(holds_any(), value);
   }

@@ -90,8 +90,8 @@ struct ClockControl {
   // How often the daemon read the clocks of the group.
   [[nodiscard]] virtual std::uint64_t reads(ClockGroup group) const = 0;
   [[nodiscard]] virtual Duration settles_in() const = 0;
-  // How many other processes of the node kept their true clocks, because they could not be patched.
-  [[nodiscard]] virtual std::size_t unreached() const { return 0; }
+  // The reason for each other process of the node that could not be patched, and kept its true clocks.
+  [[nodiscard]] virtual std::vector<std::string> unreached() const { return {}; }
   // Wall is right at once; mono steps forward, or slews until it is.
   virtual Result<void> reset() = 0;
   // Takes the patch out.
