@@ -150,7 +150,11 @@ action::Any read_pressure(Parameters& p) {
 }
 
 action::Any read_membership(Parameters& p) {
-  return action::Membership{.grows = needed_word(p, "change", TwoWords{"shrink", "grow"}) == 1};
+  const action::Membership membership{.grows = needed_word(p, "change", TwoWords{"shrink", "grow"}) == 1,
+                                      .keeps_running = p.flag("keeps_running")};
+  if (membership.grows && membership.keeps_running)
+    p.refuse(Error::bad_input("'keeps_running' is for a member that is removed", "leave it out"));
+  return membership;
 }
 
 action::Any read_clock(Parameters& p) {
@@ -164,7 +168,10 @@ action::Any read_clock(Parameters& p) {
       .change = static_cast<Change>(needed_word(p, "change", changes)),
       .by = p.skew("by").value_or(Duration()),
       .rate = p.number("rate", {0, 100, "rate from 0 to 100", "0.3: three tenths as fast"}).value_or(1),
-      .period = p.duration("period").value_or(Duration())};
+      .period = p.duration("period").value_or(Duration()),
+      .stays = p.flag("stays")};
+  if (clock.stays && (clock.mono || clock.change != Change::jump))
+    p.refuse(Error::bad_input("only a jump of the wall clock can stay", "leave 'stays' out"));
   if (clock.change == Change::jump) p.need("by", "a clock that jumps");
   if (clock.change == Change::rate) p.need("rate", "a clock of another rate");
   if (clock.change == Change::strobe) {

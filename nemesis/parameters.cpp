@@ -186,6 +186,12 @@ std::optional<std::uint64_t> Parameters::throughput(std::string_view name) {
   return expect(name, bytes, "rate with a unit", "\"1MB/s\"");
 }
 
+bool Parameters::flag(std::string_view name) {
+  const Value& value = ask(name);
+  if (value != Value(true) && value != Value(false)) expect<bool>(name, std::nullopt, "true or false", "true");
+  return value == Value(true);
+}
+
 std::string Parameters::identifier(std::string_view name) {
   const std::string_view text = string_in(ask(name));
   if (!text.empty() && text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-") == std::string_view::npos)

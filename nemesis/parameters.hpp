@@ -35,6 +35,7 @@ class Parameters {
   std::optional<std::uint64_t> count(std::string_view name);       // from 1
   std::optional<std::uint64_t> size(std::string_view name);        // "64KiB"
   std::optional<std::uint64_t> throughput(std::string_view name);  // "1MB/s"
+  bool flag(std::string_view name);                                // true or false
   std::string identifier(std::string_view name);                   // "fail-over"
   std::string file();                                              // "wal/*"
   std::vector<action::Link> links();                               // [["n1","n2"],["c0","n1"]]

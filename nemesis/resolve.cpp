@@ -12,9 +12,11 @@ namespace faultline {
 
 namespace {
 
-constexpr std::array<std::string_view, 8> shapes{"halves", "random_halves",   "isolate_one", "minority",
-                                                 "bridge", "majorities_ring", "primaries",   "one_way"};
-constexpr std::array<std::string_view, 6> targets{"one", "minority", "majority", "primaries", "random", "all"};
+constexpr std::array<std::string_view, 9> shapes{"halves",    "random_halves", "isolate_one",
+                                                 "minority",  "bridge",        "majorities_ring",
+                                                 "primaries", "one_way",       "follower"};
+constexpr std::array<std::string_view, 7> targets{"one",    "minority", "majority", "primaries",
+                                                  "random", "all",      "follower"};
 
 // Of `count` at random, in the cluster's order.
 Nodes some(const Nodes& nodes, std::size_t count, Rng& rng) {
@@ -35,12 +37,14 @@ Nodes select(std::string_view target, const Nodes& nodes, const Nodes& primaries
   if (target == "majority") return some(nodes, quorum(n), rng);
   if (target == "random") return some(nodes, 1 + rng.below(n), rng);
   if (target == "minority") return some(nodes, 1 + rng.below(std::max<std::size_t>(1, n - quorum(n))), rng);
-  FL_ASSERT(target == "primaries");
+  const bool leads = target == "primaries";
+  FL_ASSERT(leads || target == "follower");
   Nodes known;
   for (const NodeName& node : nodes) {
-    if (std::find(primaries.begin(), primaries.end(), node) != primaries.end()) known.push_back(node);
+    if ((std::find(primaries.begin(), primaries.end(), node) != primaries.end()) == leads) known.push_back(node);
   }
-  return known.empty() ? some(nodes, 1, rng) : known;
+  if (known.empty()) return some(nodes, 1, rng);
+  return leads ? known : some(known, 1, rng);
 }
 
 Grudge shape_grudge(std::string_view shape, const Nodes& nodes, const Nodes& primaries, Rng& rng) {
@@ -50,8 +54,7 @@ Grudge shape_grudge(std::string_view shape, const Nodes& nodes, const Nodes& pri
   if (shape == "minority") return minority(nodes, rng);
   if (shape == "bridge") return bridge(nodes, rng);
   if (shape == "majorities_ring") return majorities_ring(nodes, rng);
-  FL_ASSERT(shape == "primaries");
-  return isolate(nodes, select("primaries", nodes, primaries, rng));
+  return isolate(nodes, select(shape, nodes, primaries, rng));
 }
 
 std::string_view text_of(const Value& parameters, std::string_view name) {
@@ -118,7 +121,7 @@ Result<void> validate_target(const Fault& fault, const Nodes& nodes) {
 // A cluster grows by a node that is not in it: the port knows which. It shrinks by nodes it has, one or its leader, for
 // with fewer than a majority left it could not even be healed.
 Result<void> validate_membership(const Fault& fault, const Nodes& nodes) {
-  static constexpr std::array<std::string_view, 2> few{"one", "primaries"};
+  static constexpr std::array<std::string_view, 3> few{"one", "primaries", "follower"};
   const Value& change = fault.parameters.get("change");
   const Value& target = fault.parameters.get("target");
   if (change.as_text() == "grow") {
@@ -216,7 +219,7 @@ bool is_explicit(const Fault& fault) {
 bool needs_primaries(const Fault& fault) {
   if (is_explicit(fault)) return false;
   for (const std::string_view name : {"shape", "of", "target"}) {
-    if (text_of(fault.parameters, name) == "primaries") return true;
+    if (text_of(fault.parameters, name) == "primaries" || text_of(fault.parameters, name) == "follower") return true;
   }
   return false;
 }

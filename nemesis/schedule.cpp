@@ -9,6 +9,7 @@
 
 #include "drawing/draw.hpp"
 #include "strict.hpp"
+#include "victims.hpp"
 
 namespace faultline {
 
@@ -37,7 +38,12 @@ struct TriggerWriter {
     add("edge", t.after ? "after" : "before");
   }
   void operator()(const RoleTrigger& t) { add("role", t.role), add("node", t.node), add_nth(t.nth); }
-  void operator()(const HealTrigger& t) { fields.emplace_back("heal", number(t.decision)); }
+  void operator()(const HealTrigger& t) {
+    fields.emplace_back(t.at_start ? "start" : "heal", number(t.decision));
+    if (t.victims != HealTrigger::Victims::own) add("victims", victims_words[static_cast<std::size_t>(t.victims)]);
+  }
+  void operator()(const LogTrigger& t) { add("log", t.pattern), add("node", t.node), add_nth(t.nth); }
+  void operator()(const RecoveryTrigger& t) { add("recovery", exact(t.within)); }
 };
 
 Value to_value(const Decision& decision) {
@@ -145,13 +151,24 @@ Result<EventTrigger> trigger_from_value(const Value& value, const Nodes& nodes) 
   } else if (has("role")) {
     read.only({"role", "node", "nth", "after"});
     trigger.what = RoleTrigger{read.word("role", roles), read.node("node", false), read.nth()};
-  } else if (has("heal")) {
-    read.only({"heal", "after"});
-    const auto decision = read_number(value.get("heal"), "'heal'", 1);
+  } else if (has("heal") || has("start")) {
+    const std::string_view edge = has("heal") ? "heal" : "start";
+    read.only({edge, "victims", "after"});
+    const auto decision = read_number(value.get(edge), in_quotes(edge), 1);
     if (!decision) return decision.error();
-    trigger.what = HealTrigger{decision.value()};
+    const std::string victims = has("victims") ? read.word("victims", victims_words) : "own";
+    const auto index = read.error() ? 0 : std::ranges::find(victims_words, victims) - victims_words.begin();
+    trigger.what = HealTrigger{decision.value(), edge == "start", static_cast<HealTrigger::Victims>(index)};
+  } else if (has("log")) {
+    read.only({"log", "node", "nth", "after"});
+    trigger.what = LogTrigger{read.text("log", true), read.node("node", false), read.nth()};
+  } else if (has("recovery")) {
+    read.only({"recovery", "after"});
+    const auto within = read_duration(value.get("recovery"), "'recovery'");
+    if (!within) return within.error();
+    trigger.what = RecoveryTrigger{within.value()};
   } else {
-    return Error::bad_input("unknown trigger: " + found(value), "known: frame, call, role, heal");
+    return Error::bad_input("unknown trigger: " + found(value), "known: frame, call, role, log, start, heal, recovery");
   }
   if (read.error()) return *read.error();
   if (has("after")) {
@@ -164,6 +181,18 @@ Result<EventTrigger> trigger_from_value(const Value& value, const Nodes& nodes) 
 
 namespace {
 
+// A fault with relative victims needs no target of its own.
+Result<void> validate_fault(const Decision& decision, const Nodes& nodes) {
+  const HealTrigger::Victims victims = victims_in(decision);
+  const Fault& fault = decision.fault;
+  if (victims == HealTrigger::Victims::own) return validate(fault, nodes);
+  if (victims == HealTrigger::Victims::inbound && fault.kind != "packet" && fault.kind != "clog")
+    return Error::bad_input("the victims 'inbound' are for a packet fault or a clog", "use same, others or another");
+  const Nodes any_two{"n1", "n2"};
+  Rng rng(0);
+  return validate(aimed_relative_to(fault, victims, {}, any_two, rng), any_two);
+}
+
 Result<Decision> read_decision(const Value& value, const Nodes& nodes) {
   constexpr std::array<std::string_view, 5> fields{"id", "at", "on", "for", "fault"};
   if (const auto checked = only_fields(value, "a decision", fields); !checked) return checked.error();
@@ -171,7 +200,6 @@ Result<Decision> read_decision(const Value& value, const Nodes& nodes) {
   if (!id) return id.error();
   const auto fault = fault_from_value(value.get("fault"));
   if (!fault) return fault.error();
-  if (const auto valid = validate(fault.value(), nodes); !valid) return valid.error();
   Decision decision{.id = id.value(), .when = Duration::zero(), .lasts = {}, .fault = fault.value()};
   const Value& at = value.get("at");
   const Value& on = value.get("on");
@@ -185,6 +213,7 @@ Result<Decision> read_decision(const Value& value, const Nodes& nodes) {
     if (!trigger) return trigger.error();
     decision.when = trigger.value();
   }
+  if (const auto valid = validate_fault(decision, nodes); !valid) return valid.error();
   if (const Value& lasts = value.get("for"); !lasts.is_null()) {
     const auto duration = read_duration(lasts, "'for'");
     if (!duration) return duration.error();
@@ -204,14 +233,28 @@ Result<void> check_references(const std::vector<Decision>& decisions) {
     const auto* healed = trigger == nullptr ? nullptr : std::get_if<HealTrigger>(&trigger->what);
     if (healed == nullptr) continue;
     if (!ids.contains(healed->decision) || healed->decision == decision.id) {
-      return Error::bad_input(fmt::format("decision {} waits for the heal of decision {}, which is none other",
-                                          decision.id, healed->decision));
+      return Error::bad_input(fmt::format("decision {} waits for the {} of decision {}, which is none other",
+                                          decision.id, healed->at_start ? "start" : "heal", healed->decision));
     }
   }
   return {};
 }
 
 }  // namespace
+
+bool needs_watching(const EventTrigger& trigger) {
+  return !std::holds_alternative<HealTrigger>(trigger.what) && !std::holds_alternative<RecoveryTrigger>(trigger.what);
+}
+
+bool follows_history(const Schedule& schedule) {
+  return std::ranges::any_of(schedule.decisions, [](const Decision& decision) {
+    const auto* trigger = std::get_if<EventTrigger>(&decision.when);
+    if (trigger == nullptr) return false;
+    const auto* earlier = std::get_if<HealTrigger>(&trigger->what);
+    return std::holds_alternative<RecoveryTrigger>(trigger->what) ||
+           (earlier != nullptr && (earlier->at_start || earlier->victims != HealTrigger::Victims::own));
+  });
+}
 
 Value to_value(const EventTrigger& trigger) {
   TriggerWriter writer;

@@ -48,6 +48,7 @@ std::string whom(const Fault& fault) {
   }
   const std::string word = text_of(target);
   if (word == "primaries") return "the leader";
+  if (word == "follower") return "a follower";
   if (word == "one") return "one node";
   if (word == "all") return "every node";
   if (word == "minority" || word == "majority") return "a " + word + " of the nodes";
@@ -195,7 +196,10 @@ std::string clock_text(const Fault& fault) {
                             : p.get("clock") == Value("mono") ? "monotonic clock"
                                                               : "clock";
   const Value& change = p.get("change");
-  if (change == Value("jump")) return fmt::format("the {} of {} jumps by {}", which, whom(fault), text_of(p.get("by")));
+  if (change == Value("jump")) {
+    return fmt::format("the {} of {} jumps by {}{}", which, whom(fault), text_of(p.get("by")),
+                       p.get("stays") == Value(true) ? " for good" : "");
+  }
   if (change == Value("rate")) {
     return fmt::format("the {} of {} runs at {} of its rate", which, whom(fault), text_of(p.get("rate")));
   }
@@ -230,7 +234,8 @@ std::string disk_text(const Fault& fault) {
 
 std::string membership_text(const Fault& fault) {
   if (fault.parameters.get("change") == Value("grow")) return "a new member joins";
-  return fmt::format("{} {} removed from the cluster", whom(fault), is_or_are(fault));
+  return fmt::format("{} {} removed from the cluster{}", whom(fault), is_or_are(fault),
+                     fault.parameters.get("keeps_running") == Value(true) ? ", and left running" : "");
 }
 
 std::string action_text(const Fault& fault) {
@@ -345,8 +350,13 @@ std::string sentence_when(const Decision& decision) {
   } else if (const auto* role = std::get_if<RoleTrigger>(&trigger.what)) {
     text = fmt::format("the {} time {} becomes {}", ordinal(role->nth), role->node.empty() ? "a node" : role->node,
                        role->role);
+  } else if (const auto* log = std::get_if<LogTrigger>(&trigger.what)) {
+    text = fmt::format("the {} log line{} that matches {}", ordinal(log->nth),
+                       log->node.empty() ? "" : " of " + log->node, in_quotes(log->pattern));
+  } else if (const auto* earlier = std::get_if<HealTrigger>(&trigger.what)) {
+    text = fmt::format("the {} of decision {}", earlier->at_start ? "start" : "end", earlier->decision);
   } else {
-    text = fmt::format("the end of decision {}", std::get<HealTrigger>(trigger.what).decision);
+    text = "the cluster's recovery";
   }
   if (trigger.after > Duration::zero()) return fmt::format("{} after {}", to_text(trigger.after), text);
   return std::holds_alternative<CallTrigger>(trigger.what) ? text : "at " + text;

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include <map>
+
 #include "nodes.hpp"
 
 namespace faultline::detail {
@@ -31,10 +33,11 @@ class Loop {
 
   // Asks, records and dispatches until the generator is exhausted, the deadline has come, or the run was stopped (by
   // `ends_at` or more) or has failed. Operations may be outstanding afterwards.
-  void generate(Generator generator, Instant deadline, Stop ends_at) {
+  void generate(Generator generator, Instant deadline, Stop ends_at, Duration replace_after = {}) {
     generator_ = std::move(generator);
     while (!failure_) {
       take_ready();
+      if (replace_after > Duration()) replace_hanging(replace_after);
       const Instant now = world_.now();
       if (failure_ || now >= deadline || must_return(ends_at)) break;
       const Context asked = context(now);
@@ -57,7 +60,10 @@ class Loop {
     const Instant deadline = later(world_.now(), limit);
     while (!failure_ && !must_return(Stop::abandon)) {
       take_ready();
-      if ((free_ & workers) == workers) return true;
+      const auto is_of_these = [&](const auto& hanging) {
+        return workers.contains(worker_of(hanging.first, processes_.size()));
+      };
+      if ((free_ & workers) == workers && std::ranges::none_of(replaced_, is_of_these)) return true;
       if (world_.now() >= deadline) return false;
       wait(deadline);
     }
@@ -111,7 +117,7 @@ class Loop {
 
   RunResult result() && {
     RunResult result;
-    result.outstanding = all_.size() - free_.size();
+    result.outstanding = all_.size() - free_.size() + replaced_.size();
     result.history = std::move(history_);
     result.failure = std::move(failure_);
     result.stopped = stop_ != Stop::no;
@@ -128,6 +134,30 @@ class Loop {
   bool must_return(Stop ends_at) {
     if (options_.stop) stop_ = std::max(stop_, options_.stop());
     return stop_ >= ends_at;
+  }
+
+  // A poll of a watch waits by design, and a second maintenance request would only add to the first.
+  static bool is_replaceable(const Event& invocation) {
+    return invocation.f != "watch" && invocation.f != "compact" && invocation.f != "defragment";
+  }
+
+  // The generator is told of a timeout, and never of the true completion.
+  void replace_hanging(Duration limit) {
+    const Instant now = world_.now();
+    if (now < next_look_for_hanging_) return;
+    next_look_for_hanging_ = now + limit / 16;
+    for (Worker worker = 0; worker < static_cast<Worker>(processes_.size()); ++worker) {
+      if (!slot(worker) || now - slot(worker)->time < limit || !is_replaceable(*slot(worker))) continue;
+      const auto is_its = [&](const auto& hanging) { return worker_of(hanging.first, processes_.size()) == worker; };
+      if (std::cmp_greater_equal(std::ranges::count_if(replaced_, is_its), most_replaced_per_worker)) continue;
+      Event timeout = std::exchange(slot(worker), std::nullopt).value();
+      replaced_.emplace(timeout.process, timeout);
+      free_.insert(worker);
+      processes_[static_cast<std::size_t>(worker)] += static_cast<Process>(processes_.size());
+      timeout.type = EventType::info;
+      timeout.time = now;
+      generator_ = generator_.update(context(now), timeout);
+    }
   }
 
   void take_notes() {
@@ -179,11 +209,14 @@ class Loop {
   void complete(Event event) {
     const Instant now = world_.now();
     const Worker worker = worker_of(event.process, processes_.size());
-    if (std::string broken = contradiction(event, slot(worker)); !broken.empty()) {
+    const auto replaced = replaced_.extract(event.process);
+    if (std::string broken = replaced ? contradiction(event, replaced.mapped()) : contradiction(event, slot(worker));
+        !broken.empty()) {
       return fail(Error::environment("the world broke its contract: " + broken));
     }
     // A completion is never recorded before what was recorded already: more overlap is safe.
     event.time = event.time == no_time ? now : std::clamp(event.time, std::min(last_time_, now), now);
+    if (replaced) return void(record(event));
     slot(worker).reset();
     free_.insert(worker);
     if (worker == nemesis_worker) {
@@ -239,6 +272,8 @@ class Loop {
   std::vector<Process> processes_;
   std::vector<std::optional<Event>> outstanding_;  // by worker, the nemesis first
   std::vector<bool> is_probing_;                   // by client worker: its outstanding operation is a probe
+  std::map<Process, Event> replaced_;              // invocations of processes that their workers have left
+  Instant next_look_for_hanging_{};
   ServiceProbe* probe_ = nullptr;
   std::uint64_t dispatched_ = 0;
   Instant last_time_{};

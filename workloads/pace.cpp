@@ -73,6 +73,34 @@ struct Paced final : Generator::Node {
   Generator generator;
 };
 
+struct Bursts final : Generator::Node {
+  Bursts(Rng r, Duration m, Instant b, Instant e, Generator g)
+      : rng(std::move(r)), mean_silence(m), begins(b), ends(e), generator(std::move(g)) {}
+  Step op(const Context& context) const override {
+    if (context.now < begins) return Step::pending(begins);
+    if (context.now >= ends) {
+      Rng next = rng;
+      const auto some = [&](std::uint64_t factor) {
+        return Duration(
+            static_cast<Duration::rep>(1 + next.below(factor * static_cast<std::uint64_t>(mean_silence.count()))));
+      };
+      const Instant from = ends == Instant() ? context.now : context.now + some(2), to = from + some(4);
+      return Step::pending(from, make_generator<Bursts>(next, mean_silence, from, to, generator));
+    }
+    return wrapped(generator, generator.op(context), [&](Generator next) { return around(std::move(next)); });
+  }
+  std::optional<Generator> update(const Context& context, const Event& event) const override {
+    return updated(generator, context, event, [&](Generator next) { return around(std::move(next)); });
+  }
+  [[nodiscard]] Generator around(Generator next) const {
+    return make_generator<Bursts>(rng, mean_silence, begins, ends, std::move(next));
+  }
+  Rng rng;
+  Duration mean_silence;
+  Instant begins, ends;  // of the present or next burst; zero: it was not asked yet
+  Generator generator;
+};
+
 struct Map final : Generator::Node {
   using Change = std::shared_ptr<const std::function<Event(Event)>>;
   Map(Change c, Generator g) : change(std::move(c)), generator(std::move(g)) {}
@@ -136,6 +164,11 @@ Generator stagger(Rng rng, Duration mean, Generator generator) {
 Generator delay(Duration interval, Generator generator) {
   FL_ASSERT(interval >= Duration::zero());
   return make_generator<Paced>(std::nullopt, interval, std::nullopt, std::move(generator));
+}
+
+Generator in_bursts(Rng rng, Duration mean_silence, Generator generator) {
+  FL_ASSERT(mean_silence > Duration::zero());
+  return make_generator<Bursts>(std::move(rng), mean_silence, Instant(), Instant(), std::move(generator));
 }
 
 Generator map(std::function<Event(Event)> change, Generator generator) {

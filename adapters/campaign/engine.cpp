@@ -4,13 +4,10 @@
 
 #include <fmt/format.h>
 
-#include <signal.h>
-
 #include <algorithm>
 #include <chrono>
 
 #include "adapters/live/leftovers/mounts.hpp"
-#include "adapters/platform/read_file.hpp"
 #include "ledger/run_options.hpp"
 
 namespace faultline::campaign {
@@ -21,11 +18,6 @@ namespace fs = std::filesystem;
 
 constexpr double default_seconds_simulated = 1, default_seconds_beside_live = 6;
 constexpr std::uint64_t mib = 1ULL << 20;
-
-std::uint64_t now_ms() {
-  using namespace std::chrono;
-  return static_cast<std::uint64_t>(duration_cast<milliseconds>(system_clock::now().time_since_epoch()).count());
-}
 
 // What the option is, given or not.
 std::string option_of(const RunSpec& run, const char* name) {
@@ -125,11 +117,10 @@ CampaignEngine::End CampaignEngine::run() {
     begin_runs();
     if (jobs_.empty()) break;
     std::vector<const Child*> children;
-    for (const Job& job : jobs_) children.push_back(&*job.child);
+    for (const Job& job : jobs_) children.push_back(&job.child->child());
     wait_for_any(children, std::chrono::milliseconds(500));
     for (auto job = jobs_.begin(); job != jobs_.end();) {
-      look_after(*job);
-      const auto ended = job->child->ended();
+      const auto ended = job->child->poll();
       if (!ended || go_on(*job, *ended)) {
         ++job;
         continue;
@@ -214,62 +205,38 @@ bool CampaignEngine::start_run(Job& job) {
     return false;
   }
   job.step = Step::run;
-  job.attempt_began = watch_.elapsed();
-  std::vector<std::string> words = command_of(matrix_, *job.spec);
-  words.insert(words.end(), {"--json", "--quiet", "--out", job.folder.string()});
-  if (!matrix_.simulated(*job.spec) && job.spec->options.count("memory-limit") == 0)
-    words.insert(words.end(),
-                 {"--memory-limit",
-                  fmt::format("{}MiB", std::max<std::uint64_t>(64, default_memory_limit() / parallel_.all / mib))});
-  return start(job, program_, std::move(words), "", matrix_.budget.run);
+  return start(job, program_, child_words(matrix_, *job.spec, job.folder, parallel_.all), "", matrix_.budget.run);
 }
 
 bool CampaignEngine::start(Job& job, const std::string& program, std::vector<std::string> words,
                            const std::string& path_first, Duration limit) {
-  auto child = Child::start({.program = program,
-                             .words = std::move(words),
-                             .path_first = path_first,
-                             .out = job.folder / "printed.json",
-                             .err = job.folder / "said.txt",
-                             .ends_at_once = matrix_.simulated(*job.spec) || job.step == Step::shrink});
+  const bool ends_at_once = matrix_.simulated(*job.spec) || job.step == Step::shrink;
+  auto child = TimedChild::start({.program = program,
+                                  .words = std::move(words),
+                                  .path_first = path_first,
+                                  .out = {},
+                                  .err = {},
+                                  .ends_at_once = ends_at_once},
+                                 job.folder, limit);
   if (!child) {
     fail_with(child.error());
     return false;
   }
   job.child.emplace(std::move(child).value());
-  job.step_began = watch_.elapsed();
-  job.deadline = job.step_began + limit;
-  job.warned = 0;
   return true;
-}
-
-// A child that takes too long is asked to end, then made to.
-void CampaignEngine::look_after(Job& job) {
-  constexpr std::array<Duration, 3> patience{std::chrono::seconds(0), std::chrono::seconds(20),
-                                             std::chrono::seconds(30)};
-  if (job.warned >= static_cast<int>(patience.size()) || watch_.elapsed() < job.deadline + patience[job.warned]) return;
-  const bool at_once =
-      matrix_.simulated(*job.spec) || job.step == Step::shrink || ++job.warned == static_cast<int>(patience.size());
-  if (at_once) job.warned = static_cast<int>(patience.size());
-  job.child->signal(at_once ? SIGKILL : SIGTERM);
 }
 
 void CampaignEngine::stop_children() {
   told_interrupts_ = interrupts();
   for (Job& job : jobs_) {
-    if (job.child) job.child->signal(matrix_.simulated(*job.spec) || job.step == Step::shrink ? SIGKILL : SIGTERM);
+    if (job.child) job.child->stop();
   }
-}
-
-std::string CampaignEngine::printed(const Job& job) const {
-  const auto text = read_file(job.folder / "printed.json");
-  return text ? text.value() : "";
 }
 
 bool CampaignEngine::go_on(Job& job, const ChildEnd& end) {
   // Of an interrupted run nothing is known: it is run anew when the campaign goes on.
   if (end_.interrupted || end_.failure) return false;
-  const Duration took = watch_.elapsed() - job.step_began;
+  const Duration took = job.child->elapsed();
   job.step == Step::run ? improving_.ran(took) : improving_.improved(took);
   job.allowed = {};
   const bool goes_on = job.step == Step::run      ? after_run(job, end)
@@ -281,27 +248,11 @@ bool CampaignEngine::go_on(Job& job, const ChildEnd& end) {
 }
 
 bool CampaignEngine::after_run(Job& job, const ChildEnd& end) {
-  const std::string output = printed(job);
   const std::string earlier = job.record.measured.earlier;
-  job.record = read_outcome(matrix_, *job.spec, end.exit_code, output);
+  job.record = job.child->record(matrix_, *job.spec, end);
   job.record.measured.earlier = earlier;
   job.record.measured.attempts = job.attempt;
-  job.record.measured.seconds = seconds_of(watch_.elapsed() - job.attempt_began);
-  job.directory = directory_in(matrix_, *job.spec, output);
-  if (job.warned > 0) {
-    job.record.outcome = Outcome::broken;
-    job.record.classes.clear();
-    job.record.of_nodes.clear();
-    job.record.sentence = fmt::format("it took longer than {} (budget.run)", to_text(matrix_.budget.run));
-  } else if (end.signal != 0) {
-    job.record.outcome = Outcome::broken;
-    job.record.sentence = fmt::format("signal {} ended it", end.signal);
-  }
-  if (job.record.outcome == Outcome::broken && job.warned == 0) {
-    const auto said = read_file(job.folder / "said.txt");
-    if (said && !said.value().empty() && job.record.printed_nothing && end.signal == 0)
-      job.record.sentence += ": " + clip(said.value(), 400);
-  }
+  job.directory = directory_in(matrix_, *job.spec, job.child->printed());
   if (job.record.outcome == Outcome::broken && is_full(*job.spec)) return false;
   // Options that make no sense do not make more the second time.
   if (job.record.outcome == Outcome::broken && end.exit_code != 64 && job.attempt <= matrix_.budget.retries)

@@ -19,7 +19,6 @@
 #include <string>
 #include <vector>
 
-#include "adapters/platform/process/process.hpp"
 #include "adapters/platform/progress.hpp"
 #include "adapters/platform/system.hpp"
 #include "folder.hpp"
@@ -27,6 +26,7 @@
 #include "ledger/matrix.hpp"
 #include "ledger/record.hpp"
 #include "ledger/shard.hpp"
+#include "timed_child.hpp"
 
 namespace faultline::campaign {
 
@@ -78,10 +78,9 @@ class CampaignEngine {
     Step step = Step::run;
     std::size_t attempt = 1;
     std::filesystem::path folder;  // of this attempt
-    std::optional<Child> child;
-    Duration deadline{}, began{}, attempt_began{}, step_began{};
+    std::optional<TimedChild> child;
+    Duration began{};
     Duration allowed{};  // to improve a failure, in this step
-    int warned = 0;      // signals sent since the deadline
     Record record;
     std::string directory;                     // the run's, absolute or as the user would name it
     std::size_t low = 0, high = 0, probe = 0;  // versions: the first failing one is in [low, high]
@@ -101,7 +100,6 @@ class CampaignEngine {
   bool start(Job& job, const std::string& program, std::vector<std::string> words, const std::string& path_first,
              Duration limit);
   bool start_run(Job& job);
-  void look_after(Job& job);
   // What comes after a step; true if the job goes on.
   bool go_on(Job& job, const ChildEnd& end);
   bool after_run(Job& job, const ChildEnd& end);
@@ -128,7 +126,6 @@ class CampaignEngine {
   void tell();
   void stop_children();
   [[nodiscard]] bool room() const;
-  [[nodiscard]] std::string printed(const Job& job) const;
 
   const Matrix& matrix_;
   CampaignFolder& folder_;

@@ -93,7 +93,7 @@ bool CampaignEngine::after_shrink(Job& job) {
   const fs::path directory = job.directory;
   if (matrix_.simulated(*job.spec)) {
     if (const auto scenario = read_file(directory / "scenario.json"))
-      add_scenario(job.record, printed(job), scenario.value());
+      add_scenario(job.record, job.child->printed(), scenario.value());
   } else if (const auto minimal = read_file(directory / "minimal.jsonl")) {
     add_minimal(job.record, minimal.value());
   }
@@ -114,7 +114,7 @@ bool CampaignEngine::begin_faults(Job& job) {
 }
 
 bool CampaignEngine::after_faults(Job& job) {
-  add_faults(job.record, printed(job));
+  add_faults(job.record, job.child->printed());
   return begin_version(job);
 }
 
@@ -142,14 +142,14 @@ bool CampaignEngine::start_version(Job& job) {
   job.allowed = needed;
   const std::string& path = versions[job.probe].path;
   const bool searched = fs::is_directory(path, ignored);
-  std::vector<std::string> words = command_of(matrix_, *job.spec);
+  std::vector<std::string> words = command_of(matrix_, without_idle_keys(*job.spec));
   words.insert(words.end(), {"--json", "--quiet", "--out", (job.folder / "versions").string()});
   return start(job, searched ? program_ : path, std::move(words), searched ? path : "", matrix_.budget.run);
 }
 
 bool CampaignEngine::after_version(Job& job, const ChildEnd& end) {
   const auto& versions = matrix_.targets[job.spec->target].versions;
-  const Record seen = read_outcome(matrix_, *job.spec, end.exit_code, printed(job));
+  const Record seen = read_outcome(matrix_, *job.spec, end.exit_code, job.child->printed());
   const bool fails = seen.outcome == Outcome::invalid && same_class(seen.anomaly(), job.record.anomaly());
   if (job.high == versions.size()) {
     if (!fails) {

@@ -154,6 +154,7 @@ CampaignFolder::~CampaignFolder() {
 }
 
 Result<void> CampaignFolder::append(const Record& record) {
+  done_.resize(std::max(done_.size(), record.index + 1), false);  // a hunt's matrix grows
   FL_ASSERT(!done_[record.index]);
   const std::string line = to_line(record, true);
   if (auto written = write_all(file_, path_ / "results.jsonl", line); !written) {

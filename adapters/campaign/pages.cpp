@@ -141,7 +141,7 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
   auto placed = in_order(matrix, parts);
   if (!placed) return placed.error();
   const std::string began = earliest(parts);
-  Triage triage(matrix, pages.shard, began.substr(0, 10), pages.out.string());
+  Triage triage(matrix, matrix.hunt ? Shard() : pages.shard, began.substr(0, 10), pages.out.string());
   std::vector<std::string> lines;
   Times times;
   FindingsTable findings(matrix);
@@ -170,6 +170,7 @@ Result<CampaignReport> write_campaign_pages(const Matrix& matrix, const std::vec
   report.interrupted = pages.interrupted;
   report.stopped = pages.stopped;
   report.tool = tool_versions();
+  if (pages.amend) pages.amend(report);
   const bool remembers = !pages.history.empty() && pages.shard.whole();
   if (remembers) {
     std::vector<PastCampaign> earlier =

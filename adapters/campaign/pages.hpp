@@ -33,7 +33,8 @@ struct CampaignPages {
   bool going_on = false;  // it is not the last time that they are written; the history gets no file yet
   bool interrupted = false;
   std::string stopped;
-  std::vector<Record> proved;  // failures that are not in the results yet, in order of the matrix
+  std::vector<Record> proved;                       // failures that are not in the results yet, in order of the matrix
+  std::function<void(CampaignReport&)> amend = {};  // with what only a hunt knows
 };
 
 // One line of one part. Runs that several parts have done count once; bad input: they differ in what must be the same.

@@ -42,6 +42,8 @@ int verify_command(const Settings& settings, Console& console);
 int report_command(const Settings& settings, Console& console);
 int serve_command(const Settings& settings, Console& console);
 int campaign_command(const Settings& settings, Console& console);
+int hunt_command(const Settings& settings, Console& console);
+int bundle_command(const Settings& settings, Console& console);
 int merge_command(const Settings& settings, Console& console);
 int doctor_command(const Settings& settings, Console& console);
 int uninstall_command(const Settings& settings, Console& console);

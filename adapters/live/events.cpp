@@ -18,7 +18,7 @@ bool can_wait_for(const Decision& decision) {
 EventBoard::EventBoard(const Schedule& schedule) {
   for (const Decision& decision : schedule.decisions) {
     const auto* trigger = std::get_if<EventTrigger>(&decision.when);
-    if (trigger == nullptr || std::holds_alternative<HealTrigger>(trigger->what)) continue;
+    if (trigger == nullptr || !needs_watching(*trigger)) continue;
     watched_.push_back({decision.id, *trigger});
     states_[decision.id].may_hold = can_wait_for(decision);
   }

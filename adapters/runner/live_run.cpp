@@ -32,8 +32,10 @@ class LiveRun {
     console_.phase("setup");
     target_.supervise(config_.system.recovery_limit);
     if (auto ready = set_up_unless_interrupted(target_, config_.system); !ready) return ready.error();
-    if (auto possible = refuse_unavailable(target_, config_.faults.packages, console_); !possible)
-      return possible.error();
+    if (auto possible = refuse_unavailable(target_, config_.faults.packages, console_); !possible) {
+      if (!config_.faults.is_sampled) return possible.error();
+      console_.note(possible.error().message);
+    }
     if (config_.system.is_running()) {
       const auto& described = config_.system.description;
       console_.note(fmt::format("up to {} operations a second, on keys under {} alone, which are removed in the end{}",
@@ -61,6 +63,7 @@ class LiveRun {
     if (plan_.events) {
       if (auto watched = target_.events()->watch(plan_.events); !watched) return watched.error();
     }
+    target_.take_file_calls();  // those of the setup
     RunResult result = run(plan(recovery.value()), live, options(live, journal.value()));
     if (auto noted = note_last_events(result, live, journal.value()); !noted && !result.failure)
       result.failure = noted.error();
@@ -163,6 +166,9 @@ class LiveRun {
     Plan plan{.main = config_.faults.packages.empty() ? on_clients(clients)
                       : config_.mvcc                  ? with_nemesis_in_view(clients, faults, !config_.faults.schedule)
                                                       : by_role(clients, faults)};
+    // Such a schedule sees the clients' events, to know when the cluster serves.
+    if (config_.faults.schedule && follows_history(*config_.faults.schedule))
+      plan.main = any({config_.mvcc ? clients : on_clients(clients), faults});
     if (!config_.faults.packages.empty()) plan.heal = plan_.faults.heal;
     plan.final = final_reads_for(plan_.workload, config_.check.consistency);
     plan.recovery = recovery;
@@ -174,6 +180,7 @@ class LiveRun {
                        .seed = config_.seed,
                        .time_limit = config_.time_limit,
                        .operation_timeout = config_.operation_timeout};
+    options.replace_after = config_.replace_after;
     options.drain_limit = options.operation_timeout * 3 + std::chrono::seconds(1);
     // The target bounds its own wait for the nodes, and reports those that do not come back.
     options.heal_limit = std::chrono::minutes(2) + 4 * config_.system.recovery_limit;

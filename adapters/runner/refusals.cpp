@@ -109,6 +109,14 @@ Result<void> refuse_impossible(const RunConfig& config) {
   return {};
 }
 
+bool takes_every_fault_of(RunConfig config, const std::string& group) {
+  config.faults.packages = {group};
+  std::error_code ignored;
+  const auto target = make_target(config, std::filesystem::temp_directory_path(ignored));
+  return target && refuse_package(config.system, *target.value(), group) &&
+         ask(*target.value(), *find_package(group).value()).refused == 0;
+}
+
 // Of a package of which the target takes a part, the rest fails in the run, and is shown so.
 Result<void> refuse_unavailable(live::Target& target, const std::vector<std::string>& nemesis, Progress& console) {
   const auto unavailable = target.unavailable_faults();

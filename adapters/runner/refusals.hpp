@@ -17,5 +17,7 @@ Result<void> refuse_impossible(const RunConfig& config);
 
 // REQUIRES: the target is set up.
 Result<void> refuse_unavailable(live::Target& target, const std::vector<std::string>& nemesis, Progress& console);
+// As far as that is known before the nodes are started. REQUIRES: the group exists, and `config` has no schedule.
+bool takes_every_fault_of(RunConfig config, const std::string& group);
 
 }  // namespace faultline::runner

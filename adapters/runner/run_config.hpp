@@ -47,6 +47,7 @@ struct FaultConfig {
   live::PacketMechanism packets = live::PacketMechanism::automatic;
   std::vector<std::string> actions = {};  // of the description, that the package `actions` may perform; empty: all
   std::filesystem::path marks;            // the file in which the user notes faults of their own; empty: none
+  bool is_sampled = false;  // the schedule is a preset's: a fault that cannot be injected is only recorded
 
   [[nodiscard]] bool has(std::string_view package) const { return std::ranges::count(packages, package) > 0; }
 };
@@ -73,6 +74,9 @@ struct RunConfig {
   Duration ttl = std::chrono::seconds(10);
   Duration time_limit = std::chrono::seconds(30);  // of operations and faults
   Duration operation_timeout = std::chrono::seconds(5);
+  Duration replace_after{};  // a client that hangs; zero: never
+  Duration silence{};        // the mean time between bursts of operations; zero: a steady rate
+  bool writes_landmarks = false;
 
   bool is_deterministic = false;
   std::filesystem::path out = "runs";  // where run directories go

@@ -5,6 +5,7 @@
 #include <faultline/short_run.hpp>
 
 #include "refusals.hpp"
+#include "sampling.hpp"
 #include "targets.hpp"
 
 namespace faultline::runner {
@@ -16,52 +17,20 @@ std::vector<std::uint64_t> clocks_of(const live::TargetFacts& facts) {
   return facts.reads_wall_clock ? std::vector<std::uint64_t>{1, 0, 1} : std::vector<std::uint64_t>{0, 1, 1};
 }
 
-// The weights with which a question is always answered by this word.
-std::vector<std::uint64_t> only(const Package& package, std::string_view name, std::string_view word) {
-  std::vector<std::uint64_t> weights;
-  for (const Question& question : package.questions) {
-    if (question.name != name) continue;
-    for (const Choice& choice : question.choices) weights.push_back(choice.word == word ? 1 : 0);
-  }
-  return weights;
-}
-
 Result<Nemesis> drawn_faults(const RunConfig& config) {
   NemesisOptions options{.seed = config.seed};
-  options.drawing.clients = config.concurrency;
-  options.drawing.versions = 1 + config.system.upgrades.size();
-  if (const auto& description = config.system.description) {
-    options.drawing.versions = std::max<std::size_t>(description->node.versions.size(), 1);
-    options.drawing.files = description->node.files;
-    options.drawing.only_files = !description->node.files.empty();
-    for (const systems::Action& action : description->actions) {
-      if (config.faults.actions.empty() || std::ranges::count(config.faults.actions, action.name) > 0)
-        options.drawing.actions.push_back({action.name, action.on});
-    }
-  }
-  if (config.mvcc) {
-    options.interval = config.mvcc->fault_interval;
-    options.drawing.scale = config.mvcc->election_timeout;
-  }
+  options.drawing = drawing_of(config);
+  options.tastes = pinned_weights(config.faults);
+  if (config.mvcc) options.interval = config.mvcc->fault_interval;
   options.intervals.insert(config.faults.intervals.begin(), config.faults.intervals.end());
-  for (const auto& [parameter, word] : config.faults.pinned) {
-    if (const auto package = find_package(parameter.first))
-      options.tastes[parameter.first][parameter.second] = only(*package.value(), parameter.second, word);
-  }
-  // A file system that is shut down knows one way to lose what was not synced.
-  if (config.faults.uses_disk_images)
-    options.tastes["power"].try_emplace("disk", only(*find_package("power").value(), "disk", "lose_unsynced"));
-  if (config.faults.has("clock")) {
-    options.tastes["clock"].try_emplace("clock", clocks_of(config.system.row->facts));
-    if (config.system.reads == "lease") options.drawing.drift = config.system.max_clock_drift;
-  }
+  if (config.faults.has("clock")) options.tastes["clock"].try_emplace("clock", clocks_of(config.system.row->facts));
   return make_nemesis(config.faults.packages, options, config.time_limit);
 }
 
-Result<Nemesis> scheduled_faults(const Schedule& schedule, const std::shared_ptr<live::EventBoard>& events) {
+Result<Nemesis> scheduled_faults(const RunConfig& config, const std::shared_ptr<live::EventBoard>& events) {
   HasHappened happened;
   if (events) happened = [events](std::uint64_t decision) { return events->when(decision); };
-  auto performed = replay(schedule, std::move(happened));
+  auto performed = replay(*config.faults.schedule, std::move(happened), node_names(config.system));
   if (!performed) return performed.error();
   return Nemesis{.faults = std::move(performed).value(), .heal = Invocation{"heal-all", {}, {}}};
 }
@@ -98,12 +67,14 @@ Result<RunPlan> plan_run(const RunConfig& config) {
                      .mvcc = config.mvcc,
                      .wide_reads = true});
   if (!workload) return workload.error();
+  if (config.silence > Duration())
+    workload.value().clients = in_bursts(Rng(config.seed).fork("bursts"), config.silence, workload.value().clients);
   if (auto checked = check_level(config); !checked) return checked.error();
   if (auto possible = config.is_deterministic ? Result<void>() : refuse_impossible(config); !possible)
     return possible.error();
   const auto& schedule = config.faults.schedule;
   const auto events = schedule ? board_of(*schedule) : nullptr;
-  auto faults = schedule ? scheduled_faults(*schedule, events) : drawn_faults(config);
+  auto faults = schedule ? scheduled_faults(config, events) : drawn_faults(config);
   if (!faults) return faults.error();
   return RunPlan{.workload = std::move(workload).value(), .faults = std::move(faults).value(), .events = events};
 }

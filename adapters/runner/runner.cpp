@@ -10,7 +10,9 @@
 #include "adapters/deterministic/guest.hpp"
 #include "history/base/phrases.hpp"
 #include "live_run.hpp"
+#include "record/landmarks.hpp"
 #include "record/run_info.hpp"
+#include "results/run_files.hpp"
 #include "targets.hpp"
 
 namespace faultline::runner {
@@ -91,6 +93,8 @@ Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, c
   ProgressFile progress(directory.path(), config);
   auto [ran, online] = run_live(config, plan, target, directory, console, progress);
   const auto versions = target.describe();
+  const live::FileCalls file_calls = target.take_file_calls();
+  const bool sees_leaders = target.events() != nullptr && target.events()->can_watch({RoleTrigger{"leader", {}}});
   console.phase("tear down");
   progress.phase("tear down");
   if (auto down = target.tear_down(); !down) console.error(down.error().to_string());
@@ -99,6 +103,11 @@ Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, c
   auto history = std::make_unique<const History>(ran ? std::move(ran.value().history) : History());
   input.run = run_info(directory.path(), config, *history, versions);
   input.online = std::move(online);
+  if (config.writes_landmarks) {
+    const Value landmarks =
+        landmarks_of(config, *history, *input.run, {.file_calls = file_calls, .sees_leaders = sees_leaders});
+    keep_or_tell(write_file(directory.file("landmarks.json"), to_json(landmarks) + "\n"), input, console);
+  }
   if (ran && !ran.value().failure) ran.value().failure = target.damage();
   if (!ran || ran.value().failure) {
     const Error& error = ran ? *ran.value().failure : ran.error();

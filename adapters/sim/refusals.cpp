@@ -43,11 +43,14 @@ struct Refusal {
     return Error::bad_input("fault 'action' is not available in the simulator", "run it live");
   }
   Result<void> operator()(const action::Membership& membership) const {
+    if (membership.keeps_running)
+      return Error::bad_input("a removed member cannot keep running in the simulator", "leave 'keeps_running' out");
     if (engine.system.changes_members()) return membership.grows ? Result<void>() : hits_somebody();
     return Error::bad_input(
         "fault 'membership' is not available: this system's members cannot be changed while it runs", "leave it out");
   }
   Result<void> operator()(const action::Clock& clock) const {
+    if (clock.stays) return Error::bad_input("a clock step cannot stay in the simulator", "leave 'stays' out");
     const bool strobes = clock.change == action::Clock::Change::strobe;
     if ((strobes || clock.change == action::Clock::Change::jump) && clock.by == Duration::zero())
       return Error::bad_input("fault 'clock': a clock that jumps by nothing is right", R"(e.g. {"by":"2s"})");

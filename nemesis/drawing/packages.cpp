@@ -104,7 +104,15 @@ class Answers {
     return pick(question->choices, rng_);
   }
   bool yes(std::string_view name) { return (*this)(name) == "yes"; }
-  std::string_view target() { return drawing_.first ? std::string_view("primaries") : (*this)("target"); }
+  // The first fault of a run gets this word, unless the run's weights rule it out.
+  std::string_view first_or_any(std::string_view name, std::string_view word) {
+    if (!drawing_.first) return (*this)(name);
+    if (drawing_.taste == nullptr || !drawing_.taste->contains(name)) return word;
+    const auto choices = std::ranges::find(questions_, name, &Question::name)->choices;
+    const auto index = static_cast<std::size_t>(std::ranges::find(choices, word, &Choice::word) - choices.begin());
+    return drawing_.taste->find(name)->second[index] > 0 ? word : (*this)(name);
+  }
+  std::string_view target() { return first_or_any("target", "primaries"); }
   // Log-uniform in the third of [low, high] (by factors) that the run likes.
   std::uint64_t sized(std::uint64_t low, std::uint64_t high) {
     std::uint64_t third = 1;
@@ -142,7 +150,7 @@ void add_file(Entries& entries, const Drawing& drawing, Rng& rng) {
 
 Fault draw_shape(std::span<const Question> questions, const Drawing& drawing, Rng& rng, bool primaries) {
   Answers answer(questions, drawing, rng);
-  const std::string_view shape = primaries ? "primaries" : answer("shape");
+  const std::string_view shape = primaries ? answer.first_or_any("shape", "primaries") : answer("shape");
   Entries entries{{"shape", shape}};
   if (shape == "one_way") entries.emplace_back("of", answer("of"));
   if (drawing.clients > 0 && answer.yes("clients"))
@@ -161,7 +169,7 @@ Fault draw_kill(const Drawing& drawing, Rng& rng) {
 // Mostly the whole cluster, node by node, as administrators do it.
 Fault draw_rolling(const Drawing& drawing, Rng& rng) {
   Answers answer(rolling_questions, drawing, rng);
-  const std::string_view target = drawing.first ? std::string_view("all") : answer.target();
+  const std::string_view target = answer.first_or_any("target", "all");
   return fault_with("restart", {{"target", target}, {"down", exact(answer.sized(drawing.scale / 100, drawing.scale))}});
 }
 // Whole upgrades and ways back, and clusters that stay mixed for a while.
@@ -384,6 +392,15 @@ constexpr Package all_packages[] = {
 }  // namespace
 
 std::span<const Package> packages() { return all_packages; }
+
+std::vector<std::uint64_t> only_choice(const Package& package, std::string_view question, std::string_view word) {
+  std::vector<std::uint64_t> weights;
+  for (const Question& asked : package.questions) {
+    if (asked.name != question) continue;
+    for (const Choice& choice : asked.choices) weights.push_back(choice.word == word ? 1 : 0);
+  }
+  return weights;
+}
 
 bool is_built_in_action(std::string_view name) {
   return name != actions_package && std::ranges::any_of(all_packages, [name](const Package& package) {

@@ -24,10 +24,14 @@ constexpr std::array<Word, 14> everything{"partition", "kill",  "pause", "member
 constexpr std::array<Word, 15> and_sequences{"partition", "kill",   "pause",  "membership", "directed",
                                              "clog",      "packet", "frames", "power",      "crash",
                                              "clock",     "disk",   "wipe",   "pressure",   sequences_package};
+constexpr std::array<Word, 20> hunting{"partition",  "kill",      "pause",      "rolling",  "upgrade",
+                                       "membership", "directed",  "clog",       "packet",   "power",
+                                       "crash",      "slow-sync", "clock",      "disk",     "wipe",
+                                       "pressure",   "compact",   "defragment", "transfer", actions_package};
 constexpr std::array<std::pair<Word, Word>, 1> lease{{{"reads", "lease"}}};
 constexpr std::array<std::pair<Word, Word>, 1> often{{{"snapshot_entries", "16"}}};
 
-constexpr std::array<Preset, 13> all_presets{{
+constexpr std::array<Preset, 14> all_presets{{
     {"none", "no fault at all", {}, false, {}},
     {"kill", "daemons killed", kill, false, {}},
     {"partition", "networks cut, all shapes", partition, false, {}},
@@ -41,6 +45,7 @@ constexpr std::array<Preset, 13> all_presets{{
     {"snapshot", "snapshots every few entries under cuts, kills, pauses and bad packets", snapshot, false, often},
     {"swarm", "a draw of everything there is, anew for each run", everything, true, {}},
     {"default", "as swarm, and of faults that belong together", and_sequences, true, {}},
+    {"hunt", "dense, nested faults and sequences by role, paced by recovery", hunting, true, {}, true},
 }};
 
 // Other weights for each question; a word gets none once in four times.
@@ -116,6 +121,12 @@ Mix draw_mix(const Rng& rng, std::span<const std::string> from, double quiet) {
 Mix mix_of(const Preset& preset, const Rng& rng) {
   const std::vector<std::string> names(preset.packages.begin(), preset.packages.end());
   Mix mix;
+  if (preset.has_episodes) {
+    for (const Package* package : among(names)) {
+      if (package->is_simulated) mix.packages.emplace_back(package->name);
+    }
+    return mix;
+  }
   if (preset.swarm) {
     mix = draw_mix(rng, names);
     // A sequence shows most where nothing disturbs it.

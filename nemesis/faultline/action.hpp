@@ -93,14 +93,16 @@ struct Pressure {
 };
 struct Membership {
   bool grows = false;
+  bool keeps_running = false;  // a removed member runs on with its data until the fault ends
 };
 struct Clock {
   enum class Change : std::uint8_t { jump, rate, strobe, freeze };
   bool wall = true, mono = false;
   Change change = Change::jump;
-  Duration by{};      // jump, strobe
-  double rate = 1;    // rate
-  Duration period{};  // strobe
+  Duration by{};       // jump, strobe
+  double rate = 1;     // rate
+  Duration period{};   // strobe
+  bool stays = false;  // a jump of the wall clock that healing does not undo
 
   // A monotonic clock steps back, which no real one does: what a system does then says nothing about its correctness.
   [[nodiscard]] bool is_beyond_model() const {

@@ -42,9 +42,9 @@ Grudge one_way(const Grudge& grudge, const Nodes& nodes, Rng& rng);
 // `second` hears nothing from `first`.
 Grudge directed(std::span<const std::pair<NodeName, NodeName>> links);
 
-// halves, random_halves, isolate_one, minority, bridge, majorities_ring, primaries, one_way.
+// halves, random_halves, isolate_one, minority, bridge, majorities_ring, primaries, one_way, follower.
 std::span<const std::string_view> shape_names();
-// one, minority, majority, primaries, random, all.
+// one, minority, majority, primaries, random, all, follower.
 std::span<const std::string_view> target_names();
 
 // --- when a decision fires -------------------------------------------------------------------------------------------

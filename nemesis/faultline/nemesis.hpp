@@ -10,7 +10,7 @@
 // kinds, targets and sizes.
 //
 // To run several packages at once, kinds take turns: a shuffled deck, so that each kind comes early; sometimes a second
-// kind begins before the first has ended. The first fault of each kind hits the primaries, so that a short run, too,
+// kind begins before the first has ended. The first fault of each kind hits the primaries, unless its weights rule that out, so that a short run, too,
 // sees the leader change.
 #pragma once
 
@@ -64,6 +64,7 @@ using Taste = Weights;  // its name in version 0.1, as in the fields `taste` and
 // An action of a described system. `on` is "leader", "follower", "any" or the name of a node.
 struct NamedAction {
   std::string name, on;
+  bool is_delicate = false;  // another fault at the same time could leave it half done, for good
 };
 
 // What a package is told when it draws a fault.
@@ -101,6 +102,9 @@ bool is_built_in_action(std::string_view name);
 std::span<const Package> packages();
 // Bad input: an unknown name, with its nearest match.
 Result<const Package*> find_package(std::string_view name);
+
+// The weights with which a question of the package is always answered by this word.
+std::vector<std::uint64_t> only_choice(const Package& package, std::string_view question, std::string_view word);
 
 struct NemesisOptions {
   std::uint64_t seed = 0;

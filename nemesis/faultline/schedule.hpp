@@ -43,13 +43,31 @@ struct RoleTrigger {
   std::uint64_t nth = 1;
   friend bool operator==(const RoleTrigger&, const RoleTrigger&) = default;
 };
-// The end of another decision's fault.
+// The end of another decision's fault, or the moment when it has been applied.
 struct HealTrigger {
+  // The nodes that this decision hits, relative to those that the other one hit. `own`: as its fault says. `inbound`: the
+  // links that lead to the same nodes, for a packet fault or a clog.
+  enum class Victims : std::uint8_t { own, same, others, another, inbound };
+
   std::uint64_t decision = 0;
+  bool at_start = false;
+  Victims victims = Victims::own;
   friend bool operator==(const HealTrigger&, const HealTrigger&) = default;
 };
+// The nth line of a node's log that matches a regular expression.
+struct LogTrigger {
+  std::string pattern;
+  NodeName node;  // empty: any
+  std::uint64_t nth = 1;
+  friend bool operator==(const LogTrigger&, const LogTrigger&) = default;
+};
+// The first successful write after the decisions above this one have ended, or the end of the wait for it.
+struct RecoveryTrigger {
+  Duration within{};
+  friend bool operator==(const RecoveryTrigger&, const RecoveryTrigger&) = default;
+};
 struct EventTrigger {
-  std::variant<FrameTrigger, CallTrigger, RoleTrigger, HealTrigger> what;
+  std::variant<FrameTrigger, CallTrigger, RoleTrigger, HealTrigger, LogTrigger, RecoveryTrigger> what;
   Duration after{};  // further delay
   friend bool operator==(const EventTrigger&, const EventTrigger&) = default;
 };
@@ -86,7 +104,17 @@ Schedule schedule_to_repeat(const History& history, std::uint64_t seed);
 // In that sense what schedule_from_history() told of a run.
 Schedule aimed_at_roles(Schedule schedule);
 
-// Whether, and when, what a decision waits for has happened: a frame, a call, a role. Asked again and again, of these
+// Whether the success of a client's operation shows that the cluster has recovered: a stale read needs no quorum.
+[[nodiscard]] bool shows_recovery(std::string_view f);
+
+// Whether the trigger needs a world that watches for it. The others are seen in the history.
+[[nodiscard]] bool needs_watching(const EventTrigger& trigger);
+
+// Whether a decision waits for recovery or for the start of another, or has relative victims. Only replay() performs
+// such a schedule.
+[[nodiscard]] bool follows_history(const Schedule& schedule);
+
+// Whether, and when, what a decision waits for has happened: a frame, a call, a role, a log line. Asked again and again, of these
 // decisions alone, until it says a time; it never takes that back. (The heal of another decision is seen in the
 // history.)
 using HasHappened = std::function<std::optional<Instant>(std::uint64_t decision)>;
@@ -94,7 +122,10 @@ using HasHappened = std::function<std::optional<Instant>(std::uint64_t decision)
 // Performs the schedule as process -1, at its times since the run began and after the events it waits for; a decision
 // that is late happens at once. What lasts, lasts from when it was asked for, if it waited for an event. Invocations
 // carry the extra `decision`, and `on` with the trigger if there is one. Without `happened`, a schedule that waits for
-// frames, calls or roles is refused, naming the decisions.
+// frames, calls, roles or log lines is refused, naming the decisions.
 Result<Generator> replay(const Schedule& schedule, HasHappened happened = {});
+// The same for a schedule with relative victims, which needs the cluster's nodes. A recovery is seen only if the generator
+// is told of the clients' events too, as under any(); under on_nemesis() each such wait takes its whole time.
+Result<Generator> replay(const Schedule& schedule, HasHappened happened, const Nodes& nodes);
 
 }  // namespace faultline

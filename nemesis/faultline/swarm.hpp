@@ -61,9 +61,10 @@ struct Preset {
   bool swarm;  // packages and weights are drawn per run; else all of these, with weights drawn per run
   // What else a simulated run is told, by the names of its options: {"snapshot_entries", "16"}.
   std::span<const std::pair<std::string_view, std::string_view>> settings;
+  bool has_episodes = false;  // simulated runs take their schedule from sample_episodes(), as all live runs do
 };
 
-// none, kill, partition, directed, frames, power, io, pause, clock, membership, snapshot, swarm, default.
+// none, kill, partition, directed, frames, power, io, pause, clock, membership, snapshot, swarm, default, hunt.
 std::span<const Preset> presets();
 // Bad input: an unknown name, with its nearest match.
 Result<const Preset*> find_preset(std::string_view name);

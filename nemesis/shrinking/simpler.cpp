@@ -54,6 +54,7 @@ Value items_without(const Value& list, const NodeName& node) {
 bool trigger_mentions(const EventTrigger& trigger, const NodeName& node) {
   if (const auto* frame = std::get_if<FrameTrigger>(&trigger.what)) return frame->from == node || frame->to == node;
   if (const auto* call = std::get_if<CallTrigger>(&trigger.what)) return call->node == node;
+  if (const auto* log = std::get_if<LogTrigger>(&trigger.what)) return log->node == node;
   const auto* role = std::get_if<RoleTrigger>(&trigger.what);
   return role != nullptr && role->node == node;
 }

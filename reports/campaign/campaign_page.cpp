@@ -1,6 +1,6 @@
 // index.html, the morning page: one file, no request. First what broke and whether the campaign tested anything at all, then how to
 // repeat it, then the whole matrix, the trend and the coverage. Its content security policy allows one style sheet, and the script of the copy buttons.
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <sstream>
@@ -71,6 +71,9 @@ void write_facts(HtmlWriter& html, const CampaignReport& report) {
   fact(html, "live · simulated",
        fmt::format("{} · {}", grouped(report.coverage.live_runs), grouped(report.coverage.simulated_runs)));
   fact(html, "took", time_text(report.seconds));
+  if (report.hunt) fact(html, "CPU time", time_text(report.hunt->cpu_seconds));
+  if (report.hunt && report.hunt->recovery_seconds > 0)
+    fact(html, "recovery time", time_text(report.hunt->recovery_seconds));
   fact(html, "operations", grouped(report.coverage.operations));
   fact(html, "began", outside(report.utc));
   for (const auto& [target, version] : report.versions) fact(html, outside(target, 40), outside(version));
@@ -392,6 +395,40 @@ void write_coverage(HtmlWriter& html, const CampaignReport& report) {
   html.close("section").line_break();
 }
 
+std::string with_commas(const std::vector<std::string>& words) {
+  return outside(fmt::format("{}", fmt::join(words, ", ")));
+}
+
+void write_landmarks(HtmlWriter& html, const HuntSummary& hunt) {
+  constexpr std::size_t most_rows = 300;
+  open_section(html, "Situations that were reached, and never reached");
+  if (!hunt.groups_never_injected.empty()) {
+    html.open("p").text("These faults were never injected; the system or this machine may not offer them: ");
+    html.value(with_commas(hunt.groups_never_injected)).close("p");
+  }
+  html.element(
+      "p", {},
+      "A landmark is something that a node did in at least two runs. A cell is one fault, victim and delay at a "
+      "landmark; it is covered once that fault was injected there. The rarest landmarks come first.");
+  open_table(html, "long");
+  heads(html, {"landmark", "runs that reached it", "cells covered", "tried", "never injected there"});
+  html.open("tbody");
+  for (std::size_t i = 0; i < std::min(hunt.landmarks.size(), most_rows); ++i) {
+    const HuntLandmark& one = hunt.landmarks[i];
+    html.open("tr")
+        .value_element("td", {}, outside(one.name, 200))
+        .element("td", {{"class", "num"}}, grouped(one.runs));
+    html.element("td", {{"class", "num"}}, fmt::format("{} of {}", one.covered, one.cells))
+        .element("td", {{"class", "num"}}, grouped(one.tried))
+        .value_element("td", {}, with_commas(one.missing))
+        .close("tr");
+  }
+  close_table(html);
+  if (hunt.landmarks.size() > most_rows)
+    html.element("p", {}, fmt::format("and {} more in hunt.json", hunt.landmarks.size() - most_rows));
+  html.close("section").line_break();
+}
+
 void write_notes(HtmlWriter& html, std::string_view title, const std::vector<CampaignRunNote>& notes,
                  std::string_view what, std::string_view seconds) {
   if (notes.empty()) return;
@@ -433,6 +470,7 @@ std::string render_campaign_html(const CampaignReport& report) {
   write_gone(html, report);
   write_notes(html, "Undecided runs", report.unknowns, "why", "took");
   write_coverage(html, report);
+  if (report.hunt) write_landmarks(html, *report.hunt);
   write_trend(html, report);
   write_notes(html, "Slowest checks", report.slowest, "of", "check took");
   write_notes(html, "Runs that were tried again", report.retried, "why", "took");

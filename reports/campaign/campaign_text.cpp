@@ -176,7 +176,7 @@ std::string render_campaign_annotations(const CampaignReport& report) {
 
 std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
   std::string text = campaign_headline(report) + "\n" + spoken(campaign_sentence(report)) + "\n";
-  constexpr std::size_t most_blocks = 5;
+  const std::size_t most_blocks = report.hunt ? 20 : 5;
   std::size_t blocks = 0;
   for (const CampaignFinding& f : report.findings) {
     if (f.state == FindingState::known || ++blocks > most_blocks) continue;

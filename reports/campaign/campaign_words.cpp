@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "words.hpp"
 
 namespace faultline {
@@ -112,10 +114,14 @@ int campaign_exit_code(const CampaignReport& report) {
   const CampaignCounts counts = campaign_counts(report);
   // A shard may be left without a run; a whole campaign without one has shown nothing.
   const bool is_empty = counts.done == 0 && report.shard.empty();
-  return exit_code(OutcomeFlags{.is_interrupted = report.interrupted,
-                                .has_finding = counts.violated > 0,
-                                .has_harness_error = counts.broken > 0 || counts.canaries_missed > 0,
-                                .is_undecided = counts.unknown > 0 || counts.not_run > 0 || is_empty});
+  const auto took_effect = [](const auto& fault) { return fault.second.bit > 0; };
+  const bool has_hunted = counts.valid + counts.known > counts.unknown + counts.idle &&
+                          std::ranges::any_of(report.coverage.faults, took_effect);
+  return exit_code(
+      OutcomeFlags{.is_interrupted = report.interrupted,
+                   .has_finding = counts.violated > 0,
+                   .has_harness_error = counts.broken > 0 || counts.canaries_missed > 0,
+                   .is_undecided = report.hunt ? !has_hunted : counts.unknown > 0 || counts.not_run > 0 || is_empty});
 }
 
 std::string campaign_verdict(const CampaignReport& report) {
@@ -148,6 +154,7 @@ std::string campaign_headline(const CampaignReport& report) {
     return text;
   }
   if (verdict == "clean") return "✓ Clean";
+  if (report.hunt) return "? Too few runs with faults were decided";
   if (counts.not_run == 0 && counts.unknown == 0) return "? Nothing was run";
   std::string text = "? ";
   if (counts.unknown > 0) text += counted(counts.unknown, "run") + " undecided";
@@ -182,6 +189,11 @@ std::string campaign_sentence(const CampaignReport& report) {
     text += report.shard.empty() ? fmt::format("; {} of {} planted {} found", found, report.canaries.size(),
                                                report.canaries.size() == 1 ? "bug was" : "bugs were")
                                  : "; whether the planted bugs were found, the merged result says";
+  }
+  if (report.hunt) {
+    const auto& landmarks = report.hunt->landmarks;
+    const auto hit = std::ranges::count_if(landmarks, [](const HuntLandmark& one) { return one.covered > 0; });
+    text += fmt::format("; faults were aimed at {} of {}", hit, counted(landmarks.size(), "landmark"));
   }
   if (!report.gone.empty())
     text += ". " + counted(report.gone.size(), "earlier failure is", "earlier failures are") + " gone";

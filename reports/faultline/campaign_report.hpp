@@ -5,12 +5,14 @@
 // a hostile system, and each format escapes it in its own way.
 //
 // The verdict of a campaign, the worst that holds: a violation that is not a known one (exit code 1); a canary that was not found, or a run
-// that the harness could not finish (3); a run that is undecided or was not done (2); else clean (0).
+// that the harness could not finish (3); a run that is undecided or was not done (2); else clean (0). A hunt's faults are so dense
+// that some runs are undecided: it is clean if most runs were decided and a fault took effect.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -95,6 +97,20 @@ struct CampaignRunNote {  // of a slow, undecided, broken or retried run
   double seconds = 0;
 };
 
+// Something that the nodes visibly do, and at which a hunt aims faults. A cell is one fault, victim and delay there.
+struct HuntLandmark {
+  std::string name;
+  std::size_t runs = 0;                           // that reached it
+  std::size_t cells = 0, tried = 0, covered = 0;  // covered: the fault was injected
+  std::vector<std::string> missing;               // faults that were never injected there: "kill"
+};
+
+struct HuntSummary {
+  double cpu_seconds = 0, recovery_seconds = 0;  // the latter is 0 if it was not measured
+  std::vector<HuntLandmark> landmarks;           // in the order in which it aims at them
+  std::vector<std::string> groups_never_injected;
+};
+
 struct CampaignReport {
   std::string name, utc, shard;  // shard: "2/4"; empty: the whole campaign
   bool interrupted = false;
@@ -113,6 +129,7 @@ struct CampaignReport {
   bool going_on = false;                    // more runs will be added; planted bugs may still be found
   std::map<std::string, std::string> versions = {};  // of the systems tested, by target
   std::string folder = {};                           // the whole path of the page's folder, as commands name it
+  std::optional<HuntSummary> hunt = {};
 };
 
 struct CampaignCounts {

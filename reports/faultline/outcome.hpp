@@ -35,6 +35,9 @@ RunOutcome outcome_of(const ReportInput& input);
 // is no such object gives a harness error.
 RunOutcome read_outcome(std::string_view verdict_json);
 
+// Keeps the findings with this class, or with this CLASS:SIGNATURE. Bad input if there is none; it names those that there are.
+Result<void> keep_findings_named(RunOutcome& outcome, std::string_view name);
+
 // Whether a finding of one is also in the other: the same class and signature.
 bool share_a_finding(const RunOutcome& a, const RunOutcome& b);
 

@@ -93,6 +93,19 @@ RunOutcome read_outcome(std::string_view verdict_json) {
 
 std::vector<Finding> read_findings(std::string_view verdict_json) { return read_outcome(verdict_json).findings; }
 
+Result<void> keep_findings_named(RunOutcome& outcome, std::string_view name) {
+  std::string classes;
+  for (const Finding& finding : outcome.findings) classes += (classes.empty() ? "" : ", ") + finding.detector;
+  std::erase_if(outcome.findings, [name](const Finding& finding) {
+    // Campaigns have an older name for a violation that could not be explained.
+    const bool is_unexplained = name == "not-linearizable" && finding.detector == "no-legal-order";
+    return finding.detector != name && finding.detector + ":" + finding.signature != name && !is_unexplained;
+  });
+  if (!outcome.findings.empty()) return {};
+  return Error::bad_input("--finding " + std::string(name) + ": the run has no such finding",
+                          "it has: " + (classes.empty() ? "none" : classes));
+}
+
 bool share_a_finding(const RunOutcome& a, const RunOutcome& b) {
   // Whether a missed write is known to be lost depends on who happens to read afterwards.
   const auto kind = [](const Finding& one) {

@@ -5,7 +5,7 @@ foreach(page . adapters/systems adapters/etcd adapters/cli adapters/cli/sim adap
   # COST, here and elsewhere: what takes long begins first, so that the last minutes do not wait for one test alone.
   set_tests_properties(readme.every_command_works.${page} PROPERTIES TIMEOUT 600 COST 40)
 endforeach()
-foreach(page docs/catalogue docs/mvcc)
+foreach(page docs/catalogue docs/hunting docs/mvcc)
   add_test(NAME readme.every_command_works.${page}
            COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_test.py $<TARGET_FILE:faultline> ${PROJECT_SOURCE_DIR}/${page}.md)
   set_tests_properties(readme.every_command_works.${page} PROPERTIES TIMEOUT 600 COST 40)

@@ -163,6 +163,8 @@ Generator time_limit(Duration duration, Generator generator);
 Generator stagger(Rng rng, Duration mean, Generator generator);
 // The same with exact intervals.
 Generator delay(Duration interval, Generator generator);
+// Bursts with silences between them. A silence is uniform in [0, 2 × mean), a burst in [0, 4 × mean). REQUIRES: mean > 0.
+Generator in_bursts(Rng rng, Duration mean_silence, Generator generator);
 
 // --- which operations ------------------------------------------------------------------------------------------------
 // `change` may replace anything but process, type and time.

@@ -49,6 +49,9 @@ enum class Stop : std::uint8_t {
 enum class Phase : std::uint8_t { main, heal, drain, final_reads, done, recovery };
 std::string_view to_string(Phase phase);
 
+// A worker is not replaced while so many of its former processes still wait.
+inline constexpr std::size_t most_replaced_per_worker = 3;
+
 struct RunOptions {
   Worker concurrency = 10;                // 1 … max_workers
   std::uint64_t seed = 0;                 // decides which free worker takes an operation
@@ -66,6 +69,10 @@ struct RunOptions {
   std::function<Stop()> stop;
   // Polled as often: notes of process -1 from outside, which are recorded at that time.
   std::function<std::vector<Event>()> notes = {};
+  // In the main phase, a worker whose operation has taken this long continues as a new process, as if it had timed out.
+  // The operation stays in flight, and its true completion is recorded. Zero: never. REQUIRES: the world can perform
+  // operations of several processes of one worker.
+  Duration replace_after{};
 };
 
 struct RunResult {

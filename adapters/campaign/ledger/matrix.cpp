@@ -44,6 +44,7 @@ class Expansion {
 
   void go() {
     for (const Block& block : file_.blocks) expand(block);
+    if (matrix_.hunt && !file_.hunted.text.empty()) matrix_.hunt->target = target_named(file_.hunted);
     if (file_.problems.empty()) matrix_.hash = hash();
   }
 
@@ -227,6 +228,10 @@ class Expansion {
       for (const Version& version : target.versions) h = fnv(fnv(h, version.name), version.path);
     }
     for (const Canary& canary : matrix_.canaries) h = fnv(h, canary.name + "=" + join(canary.expect, ","));
+    if (const auto& hunt = matrix_.hunt) {
+      h = fnv(fnv(h, join(hunt->workloads, ",")), hunt->seed ? std::to_string(*hunt->seed) : "");
+      for (const auto& [name, text] : matrix_.targets[hunt->target].options) h = fnv(fnv(h, name), text);
+    }
     for (const RunSpec& run : matrix_.runs) {
       h = fnv(h, run.id);
       for (const std::string& word : command_of(matrix_, run)) h = fnv(h, word);
@@ -274,6 +279,19 @@ std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run) {
     words.push_back(is_key ? name + "=" + text : text);
   }
   return words;
+}
+
+RunSpec without_idle_keys(RunSpec run) {
+  const bool has_schedule = run.options.contains("schedule");
+  if (!has_schedule && !run.options.contains("nemesis")) return run;
+  std::vector<std::string> groups = has_schedule ? std::vector<std::string>() : split(run.options.at("nemesis"), ',');
+  if (run.options.contains("actions")) groups.emplace_back("actions");
+  std::erase_if(run.options, [&](const auto& option) {
+    const std::vector<std::string> parts = split(option.first, '.');
+    return parts.size() == 3 && parts[0] == "nemesis" && parts[2] != "mechanism" &&
+           std::ranges::count(groups, parts[1]) == 0;
+  });
+  return run;
 }
 
 const Known* known_for(const Matrix& matrix, const Cell& cell, std::string_view anomaly, std::string_view signature) {

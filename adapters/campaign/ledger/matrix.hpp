@@ -14,6 +14,7 @@
 //   [[canary]]  name, expect = ["stale-read"], and the keys of a matrix: a planted bug that has to be found
 //   [[finding]] the same for a known behaviour, with what, status and source for findings.md, and
 //               control = { … }: the keys that differ in the runs that must pass
+//   [hunt]      target, and if wanted workloads and seed: instead of matrices, for budget.total; see docs/hunting.md
 //   [[known]]   target, class, until = 2027-03-01, why, and if wanted workload, nemesis and a part of the
 //               signature: not a failure before that day
 //
@@ -28,7 +29,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -102,6 +105,13 @@ struct Cell {
   std::size_t control_of = none;  // a canary
 };
 
+// A campaign that plans its own runs. Its matrix has those that are done.
+struct Hunt {
+  std::size_t target = 0;
+  std::optional<std::uint64_t> seed = {};   // default: random
+  std::vector<std::string> workloads = {};  // default: those of the system
+};
+
 struct Matrix {
   std::string name, history;  // history: as written; empty: none
   Budget budget;
@@ -109,7 +119,8 @@ struct Matrix {
   std::vector<Canary> canaries;
   std::vector<Known> known;
   std::vector<Cell> cells;
-  std::vector<RunSpec> runs;
+  std::deque<RunSpec> runs;
+  std::optional<Hunt> hunt = {};
   std::string hash;  // of all that decides what is run
 
   [[nodiscard]] bool simulated(const RunSpec& run) const { return targets[run.target].simulated; }
@@ -120,6 +131,9 @@ Result<Matrix> read_matrix(std::string_view path, std::string_view bytes);
 
 // What follows `faultline`, but for --json and --out.
 std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run);
+
+// A key of `set` holds for all runs of a matrix, but `run` refuses one for a fault that it does not have.
+RunSpec without_idle_keys(RunSpec run);
 
 // The known failure that covers this, whatever its date; nullptr: none.
 const Known* known_for(const Matrix& matrix, const Cell& cell, std::string_view anomaly,

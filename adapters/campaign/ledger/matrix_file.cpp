@@ -22,8 +22,8 @@ constexpr std::uint64_t most_seeds = 1'000'000;
 // What the campaign decides itself for each run.
 constexpr std::array<std::string_view, 12> own_options{"seed",  "seeds",   "out",   "threads", "keep-going", "json",
                                                        "quiet", "verbose", "color", "events",  "open",       "help"};
-constexpr std::array<std::string_view, 8> top_keys{"name",   "history", "budget",  "targets",
-                                                   "matrix", "canary",  "finding", "known"};
+constexpr std::array<std::string_view, 9> top_keys{"name",   "history", "budget", "targets", "matrix",
+                                                   "canary", "finding", "known",  "hunt"};
 constexpr std::array<std::string_view, 9> budget_keys{"run",    "total",       "parallel",   "parallel-live", "retries",
                                                       "shrink", "shrink-live", "candidates", "disk"};
 constexpr std::array<std::string_view, 7> known_keys{"target",    "workload", "nemesis", "class",
@@ -64,12 +64,15 @@ class Reader {
         each_table(node, name, [&](const toml::table& block) { file_.blocks.push_back(read_block(block, name)); });
       } else if (name == "finding") {
         each_table(node, name, [&](const toml::table& block) { read_finding(block); });
+      } else if (name == "hunt") {
+        if (const auto* hunt = table_of(node, "hunt")) read_hunt(*hunt);
       } else if (name == "known") {
         each_table(node, name, [&](const toml::table& known) { read_known(known); });
       } else {
         problem(place_of(key.source()), fmt::format("unknown key '{}'{}", name, near_text(name, top_keys)));
       }
     }
+    if (file_.matrix.hunt) return complete_hunt(table);
     if (!table.contains("name")) problem({1, 1}, "the campaign has no name: write name = \"nightly\"");
     if (!table.contains("matrix") && !table.contains("canary") && !table.contains("finding"))
       problem({1, 1}, "nothing is to be run: write a [matrix] with target, workload, nemesis and seeds");
@@ -152,6 +155,35 @@ class Reader {
     problem(place_of(node.source()), fmt::format("{}: a {} cannot be read from this type", option.name,
                                                  option.placeholder.empty() ? "true or false" : option.placeholder));
     return std::nullopt;
+  }
+
+  void read_hunt(const toml::table& table) {
+    constexpr std::array<std::string_view, 3> keys{"target", "workloads", "seed"};
+    Hunt& hunt = file_.matrix.hunt.emplace();
+    for (const auto& [key, node] : table) {
+      const Place place = place_of(node.source());
+      if (key == "target") {
+        file_.hunted = {string_of(node, "target").value_or(""), place};
+      } else if (key == "workloads") {
+        for (Item& item : texts_of(node, "workloads")) {
+          if (const std::string why = why_not_for({}, "workload", item.text); !why.empty()) problem(item.place, why);
+          hunt.workloads.push_back(std::move(item.text));
+        }
+      } else if (key == "seed" && node.value_or(std::int64_t{-1}) >= 0) {
+        hunt.seed = node.value_or(std::uint64_t{0});
+      } else {
+        problem(place, key == "seed" ? "hunt.seed: a whole number from 0 is expected"
+                                     : fmt::format("unknown key 'hunt.{}'{}", key.str(), near_text(key.str(), keys)));
+      }
+    }
+    if (!table.contains("target")) problem(place_of(table.source()), R"(hunt: no target: write target = "etcd")");
+  }
+
+  void complete_hunt(const toml::table& file) {
+    if (!file.contains("name")) file_.matrix.name = file_.hunted.text;
+    if (!file["budget"]["total"]) file_.matrix.budget.total = std::chrono::minutes(10);
+    if (!file_.blocks.empty())
+      problem(file_.blocks.front().place, "a hunt plans its own runs: move this to another file");
   }
 
   // nullptr: it is none.

@@ -41,6 +41,7 @@ struct MatrixFile {
   Matrix matrix;  // without cells and runs
   std::vector<Block> blocks;
   std::vector<Problem> problems;
+  Item hunted = {};  // the target of [hunt]
 };
 
 MatrixFile read_matrix_file(std::string_view path, std::string_view bytes);

@@ -59,6 +59,7 @@ Json measured_json(const Measured& m) {
   object["peak_rss_bytes"] = m.peak_rss_bytes;
   object["began_ms"] = m.began_ms;
   object["ended_ms"] = m.ended_ms;
+  if (m.cpu_seconds > 0) object["cpu_seconds"] = rounded(m.cpu_seconds);
   if (!m.directory.empty()) object["directory"] = m.directory;
   if (!m.earlier.empty()) object["earlier"] = m.earlier;
   return object;
@@ -72,7 +73,8 @@ Measured measured_from(const Json& object) {
           .directory = text_in(object, "directory"),
           .earlier = text_in(object, "earlier"),
           .began_ms = number_in(object, "began_ms"),
-          .ended_ms = number_in(object, "ended_ms")};
+          .ended_ms = number_in(object, "ended_ms"),
+          .cpu_seconds = real_in(object, "cpu_seconds")};
 }
 
 // It takes the place of the packages that were asked for and draw its kind. One that drew nothing stays, as asked for in vain.
@@ -112,7 +114,7 @@ void read_simulated(Record& record, const Json& object) {
   }
 }
 
-void read_live(Record& record, const Json& object, std::string_view printed) {
+void read_live(Record& record, const Json& object, std::string_view printed, bool keeps_each_class) {
   const Json& coverage = object_in(object, "coverage");
   record.operations = number_in(coverage, "operations");
   record.ok = number_in(coverage, "ok");
@@ -140,7 +142,8 @@ void read_live(Record& record, const Json& object, std::string_view printed) {
       finding.detector = "not-linearizable";
     if (std::ranges::count(record.classes, finding.detector) == 0) record.classes.push_back(finding.detector);
     finding.sentence = clip(finding.sentence, longest_sentence);
-    if (finding.is_of_nodes()) record.of_nodes.push_back(std::move(finding));
+    if (finding.is_of_nodes() || keeps_each_class)
+      (finding.is_of_nodes() ? record.of_nodes : record.of_history).push_back(std::move(finding));
   }
 }
 
@@ -167,8 +170,9 @@ std::string_view to_string(Outcome outcome) {
 }
 
 std::vector<Finding> failures_of(const Record& record) {
-  std::vector<Finding> failures = record.of_nodes;
-  if (failures.empty() || failures.front().detector != record.anomaly())
+  std::vector<Finding> failures = record.of_history;
+  failures.insert(failures.end(), record.of_nodes.begin(), record.of_nodes.end());
+  if (failures.empty() || (record.of_history.empty() && failures.front().detector != record.anomaly()))
     failures.insert(failures.begin(), {.detector = record.anomaly(), .sentence = record.sentence});
   return failures;
 }
@@ -191,6 +195,10 @@ std::string to_line(const Record& record, bool with_measured) {
   if (!record.sentence.empty()) object["sentence"] = record.sentence;
   for (const Finding& one : record.of_nodes)
     object["of_nodes"].push_back({{"class", one.detector}, {"signature", one.signature}, {"sentence", one.sentence}});
+  for (const Finding& one : record.of_history)
+    object["of_history"].push_back({{"class", one.detector}, {"sentence", one.sentence}});
+  if (const auto& planned = record.planned)
+    object["planned"] = {{"seed", planned->seed}, {"stage", planned->stage}, {"options", planned->options}};
   if (record.vacuous) object["vacuous"] = true;
   object["operations"] = record.operations;
   object["ok"] = record.ok;
@@ -230,6 +238,14 @@ Result<Record> record_from(std::string_view line) {
     record.of_nodes.push_back({.detector = text_in(one, "class"),
                                .sentence = text_in(one, "sentence"),
                                .signature = text_in(one, "signature")});
+  for (const Json& one : list_in(object, "of_history"))
+    record.of_history.push_back({.detector = text_in(one, "class"), .sentence = text_in(one, "sentence")});
+  if (const Json& planned = object_in(object, "planned"); !planned.empty()) {
+    record.planned = {number_in(planned, "seed"), text_in(planned, "stage"), {}};
+    const Json& options = object_in(planned, "options");
+    for (const auto& option : options.items())
+      record.planned->options[option.key()] = text_in(options, option.key().c_str());
+  }
   record.vacuous = flag_in(object, "vacuous");
   record.operations = number_in(object, "operations");
   record.ok = number_in(object, "ok");
@@ -277,11 +293,12 @@ Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std
     if (record.sentence.empty()) record.sentence = fmt::format("it ended with exit code {}", exit_code);
     return record;
   }
-  matrix.simulated(run) ? read_simulated(record, object) : read_live(record, object, printed);
+  matrix.simulated(run) ? read_simulated(record, object) : read_live(record, object, printed, matrix.hunt.has_value());
   if (record.outcome == Outcome::invalid && record.classes.empty()) record.classes.push_back("not-linearizable");
   if (record.outcome != Outcome::invalid) {
     record.classes.clear();
     record.of_nodes.clear();
+    record.of_history.clear();
   }
   return record;
 }
@@ -292,6 +309,22 @@ std::string directory_in(const Matrix& matrix, const RunSpec& run, std::string_v
   if (!matrix.simulated(run)) return text_in(object, "run");
   for (const Json& failure : list_in(object, "failures")) return text_in(failure, "run");
   return {};
+}
+
+void add_planned_run(Matrix& matrix, Record& record) {
+  Planned planned = *record.planned;
+  const Cell wanted{.target = matrix.hunt->target, .workload = planned.options["workload"], .nemesis = planned.stage};
+  auto cell = std::ranges::find_if(matrix.cells, [&](const Cell& known) {
+    return known.workload == wanted.workload && known.nemesis == wanted.nemesis;
+  });
+  if (cell == matrix.cells.end()) cell = matrix.cells.insert(cell, wanted);
+  record.index = matrix.runs.size();
+  matrix.runs.push_back({.index = record.index,
+                         .id = record.run,
+                         .target = wanted.target,
+                         .cell = static_cast<std::size_t>(cell - matrix.cells.begin()),
+                         .seed = planned.seed,
+                         .options = std::move(planned.options)});
 }
 
 void add_scenario(Record& record, std::string_view printed, std::string_view scenario) {

@@ -39,6 +39,14 @@ struct Measured {
   std::string directory;                     // of the run, relative to the campaign's; empty: not kept
   std::string earlier;                       // why an earlier attempt broke
   std::uint64_t began_ms = 0, ended_ms = 0;  // since 1970
+  double cpu_seconds = 0;                    // of all its processes; measured by a hunt
+};
+
+// How a hunt planned a run: all that its matrix needs to know.
+struct Planned {
+  std::uint64_t seed = 0;
+  std::string stage;  // "no faults", "sampled", "aimed", …
+  Options options;
 };
 
 struct Record {
@@ -55,14 +63,16 @@ struct Record {
   std::string shape, shrunk, story;             // of a failure
   std::string first_failing;                    // version
   Measured measured;
-  std::string version;                 // of a live system, as it says itself
-  std::vector<Finding> of_nodes = {};  // class, signature and sentence; their classes are among `classes`
-  bool printed_nothing = false;        // of a broken run; not stored
+  std::string version;                   // of a live system, as it says itself
+  std::vector<Finding> of_nodes = {};    // class, signature and sentence; their classes are among `classes`
+  std::vector<Finding> of_history = {};  // the same, of a hunt: each class of anomaly
+  std::optional<Planned> planned = {};   // of a hunt
+  bool printed_nothing = false;          // of a broken run; not stored
 
   [[nodiscard]] std::string anomaly() const { return classes.empty() ? "" : classes.front(); }
 };
 
-// What a failed run counts for: its anomaly, if it has one, with an empty signature; then each finding of the nodes.
+// What a failed run counts for: its anomaly, if it has one, with an empty signature (in a hunt, each class); then each finding of the nodes.
 std::vector<Finding> failures_of(const Record& record);
 // Whether the run has one of the classes that the canary expects.
 bool shows(const Record& record, const Canary& canary);
@@ -78,6 +88,9 @@ Result<Record> record_from(std::string_view line);
 Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std::string_view printed);
 // The run directory that the output names; empty: none.
 std::string directory_in(const Matrix& matrix, const RunSpec& run, std::string_view printed);
+
+// Adds the run of a hunt's record to the matrix, and gives the record its index. REQUIRES: it has `planned`.
+void add_planned_run(Matrix& matrix, Record& record);
 
 // From what `faultline shrink` printed and the scenario it wrote (simulated) or the minimal history (live).
 void add_scenario(Record& record, std::string_view printed, std::string_view scenario);

@@ -52,6 +52,10 @@ std::string signature_id(std::string_view target, std::string_view workload, std
   return fmt::format("{:08x}", mix64(h) >> 32);
 }
 
+std::string hunt_finding_id(const Matrix& matrix, const Finding& finding) {
+  return signature_id(matrix.targets[matrix.hunt->target].name, "", finding.detector, finding.signature);
+}
+
 Triage::Triage(const Matrix& matrix, const Shard& shard, std::string today, std::string folder)
     : matrix_(matrix),
       today_(std::move(today)),
@@ -157,7 +161,8 @@ bool Triage::add_finding(const Record& record, const RunSpec& run, const Finding
   const std::string shape = failure.is_of_nodes()  ? failure.signature
                             : record.shape.empty() ? "not shrunk"
                                                    : record.shape;
-  const std::string id = signature_id(target.name, cell.workload, failure.detector, shape);
+  const std::string id = matrix_.hunt ? hunt_finding_id(matrix_, failure)
+                                      : signature_id(target.name, cell.workload, failure.detector, shape);
   const Known* known = known_for(matrix_, cell, failure.detector, failure.signature);
   const bool accepted = known != nullptr && today_ <= known->until;
   // A failure that is known under one mix of faults alone is another finding under the others.
@@ -181,7 +186,8 @@ bool Triage::add_finding(const Record& record, const RunSpec& run, const Finding
     finding.repro = repro_of(matrix_, run, record, folder_);
     if (!record.measured.directory.empty()) finding.page = record.measured.directory + "/report.html";
   }
-  ++finding.failed;
+  // Two keys of one run may have the same class.
+  if (!matrix_.hunt || std::exchange(last_run_of_[found->first], run.id) != run.id) ++finding.failed;
   cells_of_[found->first].insert(run.cell);
   remember(finding.mixes, cell.nemesis, most_ids);
   remember(finding.run_ids, run.id, most_ids);
@@ -233,7 +239,7 @@ std::string repro_of(const Matrix& matrix, const RunSpec& run, const Record& rec
   const std::string& kept = record.measured.directory;
   if (!kept.empty()) return command_on("replay", folder.empty() ? kept : fmt::format("{}/{}", folder, kept));
   std::string command = called_as();
-  for (const std::string& word : command_of(matrix, run)) command += " " + shell_word(word);
+  for (const std::string& word : command_of(matrix, without_idle_keys(run))) command += " " + shell_word(word);
   return command;
 }
 

@@ -24,6 +24,9 @@ namespace faultline::campaign {
 std::string signature_id(std::string_view target, std::string_view workload, std::string_view anomaly,
                          std::string_view shape);
 
+// The id of a hunt's finding. A hunt has few runs of each kind, and tells findings apart by class and signature alone.
+std::string hunt_finding_id(const Matrix& matrix, const Finding& finding);
+
 class Triage {
  public:
   // `today`, "2026-11-20", decides which known failures are overdue; `folder` is the campaign's, as the user would name it.
@@ -49,6 +52,7 @@ class Triage {
   CampaignReport report_;
   std::map<std::string, CampaignFinding> findings_;  // by id
   std::map<std::string, std::set<std::size_t>> cells_of_;
+  std::map<std::string, std::string> last_run_of_;
   std::vector<std::size_t> done_;  // per cell
   bool shard_whole_;
   double begin_ms_ = 0, end_ms_ = 0;

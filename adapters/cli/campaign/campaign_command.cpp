@@ -3,7 +3,6 @@
 // Order of safety: everything that can be wrong with the file or the machine is said before anything is made; the folder is printed first
 // and last; what is finished is on disk as it happens (folder.hpp); the pages are written when a failure is proved, and at every end,
 // also of an interrupted one.
-#include <faultline/live/programs.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -12,24 +11,19 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <set>
 
 #include "adapters/campaign/engine.hpp"
 #include "adapters/campaign/pages.hpp"
 #include "adapters/deterministic/guest.hpp"
 #include "adapters/platform/system.hpp"
-#include "adapters/runner/run_plan.hpp"
-#include "adapters/runner/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "files.hpp"
-#include "options/password.hpp"
+#include "hunt_command.hpp"
 #include "options/units.hpp"
+#include "preparation.hpp"
 #include "print.hpp"
-#include "run/configure.hpp"
-#include "sim/simulated.hpp"
-#include "targets/targets.hpp"
 
 namespace faultline::cli {
 
@@ -38,39 +32,6 @@ namespace {
 namespace fs = std::filesystem;
 using campaign::Matrix;
 using campaign::RunSpec;
-
-// What `run` or `sim` would say to a run, before any of them begins.
-Result<void> possible(const Matrix& matrix, const RunSpec& run, Console& console) {
-  std::vector<std::string> words = campaign::command_of(matrix, run);
-  const VerbSpec& verb = *find_verb(words[0]);
-  words.erase(words.begin());
-  auto settings = Settings::parse(verb, words);
-  if (!settings) return settings.error();
-  // Each run is a process, and what it is told can be seen by all.
-  if (!kept_password().empty())
-    return Error::bad_input("user: a campaign names no password",
-                            "name the user alone, and give password-file, or ETCDCTL_PASSWORD in the environment");
-  if (matrix.simulated(run)) {
-    auto simulated = sim_run_of(settings.value());
-    if (!simulated) return simulated.error();
-    simulated.value().seed = run.seed;
-    const auto drawn = cli::drawn(simulated.value());
-    return drawn ? Result<void>() : drawn.error();
-  }
-  const bool has_schedule = settings.value().given("schedule");
-  const auto schedule =
-      has_schedule ? runner::read_schedule(schedule_path(settings.value()), known_nodes(settings.value())) : Schedule();
-  if (!schedule) return schedule.error();
-  const auto config = configure_run(settings.value(), has_schedule ? &schedule.value() : nullptr, console);
-  if (!config) return config.error();
-  const runner::SystemConfig& system = config.value().system;
-  const bool is_usual = !system.is_running() && system.binary.empty();
-  const live::TargetFacts& facts = system.row->facts;
-  if (const auto found = live::find_daemon(facts); is_usual && !facts.package.empty() && !found)
-    return Error::environment(fmt::format("there is no {} in PATH", facts.program), found.error().remedy);
-  const auto plan = runner::plan_run(config.value());
-  return plan ? Result<void>() : plan.error();
-}
 
 void locate_descriptions(const std::string& campaign_file, campaign::Options& options) {
   for (auto& [name, text] : options) {
@@ -110,11 +71,6 @@ Result<void> check_runs(const std::string& path, const Matrix& matrix, Console& 
   return bad_input ? Error::bad_input(join(problems, "\n")) : Error::environment(join(problems, "\n"));
 }
 
-std::optional<std::string> environment(std::string_view name) {
-  const char* text = std::getenv(std::string(name).c_str());
-  return text == nullptr ? std::nullopt : std::optional<std::string>(text);
-}
-
 std::string time_words(double seconds) {
   const auto whole = static_cast<std::uint64_t>(seconds + 0.5);
   return whole < 120 ? fmt::format("{} s", whole) : fmt::format("{} min", (whole + 30) / 60);
@@ -137,7 +93,8 @@ class CampaignVerb {
     for (campaign::Subject& target : matrix_.targets) locate_descriptions(file, target.options);
     for (RunSpec& run : matrix_.runs) locate_descriptions(file, run.options);
     if (settings_.given("parallel")) matrix_.budget.parallel = settings_.number("parallel");
-    auto shard = campaign::shard_of(settings_.text("shard"), environment);
+    if (matrix_.hunt) return hunt(std::move(matrix_), toml.value(), settings_, console_);
+    auto shard = shard_in(settings_);
     if (!shard) return fail(shard.error(), console_);
     shard_ = std::move(shard).value();
     if (auto checked = check_runs(file, matrix_, console_); !checked) return fail(checked.error(), console_);

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "adapters/campaign/hunt/hunt_directory.hpp"
 #include "adapters/campaign/ledger/record.hpp"
 #include "adapters/campaign/pages.hpp"
 #include "adapters/platform/system.hpp"
@@ -89,6 +90,44 @@ Result<void> refuse_other(const fs::path& out, const campaign::Matrix& matrix) {
   return {};
 }
 
+Result<void> prepare_merged(const fs::path& out, const campaign::Matrix& matrix, const std::string& toml) {
+  campaign::Matrix there = matrix;
+  if (auto added = there.hunt ? add_recorded_runs(there, out) : std::vector<campaign::Record>(); !added)
+    return added.error();
+  if (auto fine = refuse_other(out, there); !fine) return fine;
+  std::error_code error;
+  fs::create_directories(out / "runs", error);
+  if (!error) return write_file(out / "campaign.toml", toml);
+  return Error::environment(fmt::format("{}: cannot create the folder: {}", out.string(), error.message()),
+                            "choose a writable one with --out");
+}
+
+Result<CampaignReport> merge_matrices(const campaign::Matrix& matrix, const std::string& toml,
+                                      const std::vector<std::string>& folders, const campaign::CampaignPages& pages,
+                                      Console& console) {
+  auto parts = parts_of(folders, matrix);
+  if (!parts) return parts.error();
+  const auto placed = in_order(matrix, parts.value());
+  if (!placed) return placed.error();
+  if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
+  console.phase("merge", fmt::format("{} runs of {} folders", placed.value().size(), parts.value().size()));
+  for (const auto& written : {copy_kept(matrix, parts.value(), placed.value(), pages.out),
+                              write_results(matrix, parts.value(), placed.value(), pages.out)}) {
+    if (!written) return written.error();
+  }
+  return write_campaign_pages(matrix, parts.value(), pages, console);
+}
+
+Result<CampaignReport> merge_shards_of_hunt(campaign::Matrix matrix, const std::string& toml,
+                                            const std::vector<std::string>& folders, campaign::CampaignPages pages,
+                                            Console& console) {
+  if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
+  const auto state = merge_hunts(matrix, folders, pages.out);
+  if (!state) return state.error();
+  if (!state.value().is_finished) pages.stopped = "A shard did not use up its budget.";
+  return write_hunt_pages(matrix, state.value(), pages, console);
+}
+
 }  // namespace
 
 int merge_command(const Settings& settings, Console& console) {
@@ -96,26 +135,14 @@ int merge_command(const Settings& settings, Console& console) {
   std::string toml;
   const auto matrix = plan_in(settings.arguments()[0], toml);
   if (!matrix) return fail(matrix.error(), console);
-  auto parts = parts_of(settings.arguments(), matrix.value());
-  if (!parts) return fail(parts.error(), console);
-  const auto placed = in_order(matrix.value(), parts.value());
-  if (!placed) return fail(placed.error(), console);
-  if (auto fine = refuse_other(out, matrix.value()); !fine) return fail(fine.error(), console);
-  std::error_code error;
-  fs::create_directories(out / "runs", error);
-  if (error)
-    return fail(Error::environment(fmt::format("{}: cannot create the folder: {}", out.string(), error.message()),
-                                   "choose a writable one with --out"),
-                console);
-  console.phase("merge", fmt::format("{} runs of {} folders", placed.value().size(), parts.value().size()));
-  for (const auto& written :
-       {write_file(out / "campaign.toml", toml), copy_kept(matrix.value(), parts.value(), placed.value(), out),
-        write_results(matrix.value(), parts.value(), placed.value(), out)}) {
-    if (!written) return fail(written.error(), console);
-  }
-  const std::string history = settings.given("history") ? settings.text("history") : matrix.value().history;
-  const auto report = write_campaign_pages(matrix.value(), parts.value(),
-                                           {.out = out, .history = history, .shard = {}, .stopped = {}}, console);
+  const campaign::CampaignPages pages{
+      .out = out,
+      .history = settings.given("history") ? settings.text("history") : matrix.value().history,
+      .shard = {},
+      .stopped = {}};
+  const auto report = matrix.value().hunt
+                          ? merge_shards_of_hunt(matrix.value(), toml, settings.arguments(), pages, console)
+                          : merge_matrices(matrix.value(), toml, settings.arguments(), pages, console);
   if (!report) return fail(report.error(), console);
   print_campaign(report.value(), out, console);
   if (settings.flag("open")) open_in_browser(out / "index.html", console);

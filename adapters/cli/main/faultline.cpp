@@ -19,6 +19,8 @@ int main(int argc, char** argv) {
                       {"report", report_command},
                       {"serve", serve_command},
                       {"campaign", campaign_command},
+                      {"hunt", hunt_command},
+                      {"bundle", bundle_command},
                       {"merge", merge_command},
                       {"targets", targets_command},
                       {"init", init_command},

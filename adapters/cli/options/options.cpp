@@ -83,16 +83,23 @@ OptionSpec deterministic_option() {
           ""};
 }
 
+OptionSpec finding_option() {
+  return {"finding", text, "CLASS", "", "of a live run with several findings: only this one", ""};
+}
+
 std::vector<OptionSpec> shrink_options() {
   return with_meaning({
       deterministic_option(),
       {"time-limit", duration, "DURATION", "60s", "judge and shrink for this long at most", ""},
       {"out", text, "FILE", "",
-       "where the result goes [minimal.jsonl; of a run into its directory; of a simulated one scenario.json]", ""},
+       "where the result goes [minimal.jsonl; of a run into its directory; of a simulated one scenario.json]; with "
+       "--faults a directory",
+       ""},
       {"save", text, "FILE", "", "of a simulated run: keep the scenario as a regression, too", ""},
       {"candidates", number, "N", "2000", "of a run's faults: try so many smaller schedules at most", ""},
       {"faults", flag, "", "",
        "of a live run: shrink its faults instead, by running it again and again with fewer (--time-limit 10m)", ""},
+      finding_option(),
   });
 }
 
@@ -176,6 +183,15 @@ std::vector<OptionSpec> run_options() {
       {"mvcc", list, "NAME=VALUE,…", "", "mvcc: pin settings that are random per seed; also --set mvcc.NAME=VALUE", ""},
       {"avoid", list, "CLASS,…", "", "mvcc: keep away from these known findings", avoid_choices()},
       {"nemesis", list, "FAULTS", "partition,kill,pause", "which faults to inject", live.packages},
+      {"preset", choice, "PRESET", "",
+       "sample dense, nested faults, the load and the settings from the seed; `hunt` takes all faults",
+       preset_choices()},
+      {"without", list, "FAULTS", "", "with --preset: leave these fault groups out", live.packages},
+      {"recovery-time", duration, "DURATION", "",
+       "with --preset: the time that a failover takes, the unit of all faults; default: 1s", ""},
+      {"aim", text, "JSON", "",
+       "with --preset: also inject a fault at a log line, a file call, an election or an action", ""},
+      {"landmarks", flag, "", "", "write landmarks.json, which lists what --aim can wait for", ""},
       {"actions", list, "NAME,…", "", "perform only these [actions] of the description; adds `actions` to --nemesis",
        ""},
       {"schedule", text, "FILE", "", "perform these faults, at their times and events, instead of drawn ones", ""},
@@ -195,6 +211,10 @@ std::vector<OptionSpec> run_options() {
       {"ttl", duration, "DURATION", "10s", "lock, fenced-lock, lease: of a lease that is not kept alive", ""},
       {"time-limit", duration, "DURATION", "30s", "how long to generate operations and faults", ""},
       {"operation-timeout", duration, "DURATION", "5s", "a client gives up on an operation after this long", ""},
+      {"replace-after", duration, "DURATION", "",
+       "replace a client that has waited this long; 0s: never; default: a quarter of the timeout, at least 1s", ""},
+      {"silence", duration, "DURATION", "",
+       "send operations in bursts, with silences of about this length between them", ""},
       {"recovers-within", duration, "DURATION", "",
        "time that the cluster gets to serve again after healing; default: 30s", ""},
       {"skip-hashkv", flag, "", "", "etcd: compare the members without HashKV, which reads the whole database", ""},
@@ -263,6 +283,35 @@ std::vector<OptionSpec> campaign_options() {
   };
 }
 
+std::vector<OptionSpec> hunt_options() {
+  std::vector<OptionSpec> options{
+      {"budget", duration, "DURATION", "10m", "how long to hunt; a longer one extends a hunt that --out names", ""},
+      {"workload", list, "WORKLOAD,…", "", "only these, the main one first; default: those of the system",
+       live_choices().workloads},
+      {"nemesis", list, "FAULTS", "", "only these; default: all that the system can take", live_choices().packages},
+      {"time-limit", duration, "DURATION", "", "the length of one run; default: 12 recovery times, 15s to 60s", ""},
+      {"known", text, "FILE.toml", "", "[[known]] tables, as in a campaign: these findings do not fail the hunt", ""},
+      {"seed", number, "SEED", "", "the seed from which those of the runs follow; default: random", ""},
+      {"out", text, "DIR", "", "the hunt's directory; reuse it to resume [hunts/NAME/UTC]", ""},
+      {"shard", text, "I/N", "", "hunt as one of several machines; default: as the environment of the CI says", ""},
+      {"history", text, "DIR", "", "directory with a small file per hunt, to tell new findings from old ones", ""},
+      {"parallel", number, "N", "", "runs at once; default: as many as keep the cores busy", ""},
+  };
+  std::vector<OptionSpec> of_runs = run_options();
+  std::erase_if(of_runs,
+                [](const OptionSpec& option) { return std::ranges::count(options_of_hunted_runs, option.name) == 0; });
+  for (OptionSpec& option : of_runs) option.fallback = option.name == "target" ? option.fallback : "";
+  options.insert(options.begin(), of_runs.begin(), of_runs.end());
+  return options;
+}
+
+std::vector<OptionSpec> bundle_options() {
+  return {
+      {"out", text, "DIR", "finding", "the directory to write; it must not exist, or be empty", ""},
+      finding_option(),
+  };
+}
+
 std::vector<OptionSpec> merge_options() {
   return {
       {"out", text, "DIR", "merged", "where the merged result goes", ""},
@@ -328,6 +377,10 @@ const std::vector<VerbSpec>& verb_table() {
        serve_options()},
       {"campaign", "FILE.toml", "matrices of runs, unattended: what broke, since when, how to repeat it",
        "faultline campaign tests/campaigns/smoke.toml", 1, 1, campaign_options()},
+      {"hunt", "", "look for bugs in a system, unattended and without configuration",
+       "faultline hunt --target etcd --budget 10m", 0, 0, hunt_options()},
+      {"bundle", "RUN", "write a failing live run as a directory for the system's maintainers, without secrets",
+       "faultline bundle runs/latest --out finding", 1, 1, bundle_options()},
       {"merge", "DIR…", "one result of the shards of a campaign", "faultline merge shard-1 shard-2 --out merged", 1,
        many, merge_options()},
       {"targets",

@@ -2,6 +2,7 @@
 // derived from it, so a flag and a configuration key of the same name can never drift apart.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <span>
 #include <string>
@@ -55,5 +56,11 @@ std::string help_text();
 std::string help_text(const VerbSpec& verb);
 std::string completion_script(std::string_view shell);  // empty for an unknown shell
 std::string man_page();
+
+// The options of `run` that `hunt` takes too, and passes on to each of its runs.
+inline constexpr std::array<std::string_view, 19> options_of_hunted_runs{
+    "target",  "system",        "compose",         "nodes-of", "consistency",  "mvcc",         "avoid",
+    "without", "recovery-time", "actions",         "binary",   "upgrade-to",   "server-flags", "inventory",
+    "yes",     "nodes",         "recovers-within", "network",  "deterministic"};
 
 }  // namespace faultline::cli

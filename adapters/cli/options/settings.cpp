@@ -3,7 +3,7 @@
 #include <faultline/nemesis.hpp>
 #include <faultline/text.hpp>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <toml++/toml.h>
 #include <CLI/CLI.hpp>
 
@@ -21,9 +21,6 @@
 namespace faultline::cli {
 
 namespace {
-
-// Package parameters of the nemesis that may be set, each a duration.
-constexpr std::array<std::string_view, 2> nemesis_parameter_names{"interval", "dwell"};
 
 Error all_problems(const std::vector<std::string>& problems) { return Error::bad_input(join(problems, "\n")); }
 
@@ -139,6 +136,15 @@ std::vector<std::string> mechanisms_of(std::string_view package) {
   return {};
 }
 
+std::vector<std::string_view> nemesis_keys(std::string_view package) {
+  std::vector<std::string_view> keys{"interval"};
+  if (const auto known = find_package(package)) {
+    for (const Question& question : known.value()->questions) keys.push_back(question.name);
+  }
+  if (!mechanisms_of(package).empty()) keys.emplace_back("mechanism");
+  return keys;
+}
+
 }  // namespace
 
 void Settings::assign_dotted(const std::string& name, const std::string& text, const std::string& place,
@@ -181,9 +187,12 @@ void Settings::assign_dotted(const std::string& name, const std::string& text, c
     }
     return;
   }
-  const std::vector<std::string_view> known(nemesis_parameter_names.begin(), nemesis_parameter_names.end());
-  if (std::find(known.begin(), known.end(), parts[2]) == known.end()) {
-    problems.push_back(fmt::format("{}: error: unknown key '{}'{}", place, name, suggestion(parts[2], known)));
+  if (parts[2] != "interval") {
+    const std::vector<std::string_view> known = nemesis_keys(parts[1]);
+    const std::string near = suggestion(parts[2], known);
+    problems.push_back(
+        fmt::format("{}: error: unknown key '{}'{}", place, name,
+                    near.empty() ? fmt::format("; {} has: {}", parts[1], fmt::join(known, ", ")) : near));
     return;
   }
   if (!parse_duration(text)) {
@@ -225,6 +234,9 @@ void Settings::read_file(const std::string& path, std::vector<std::string>& prob
         fmt::format("{}: error: {}", place_of(path, error.source().begin), without_escapes(error.description())));
     return;
   }
+  std::error_code ignored;
+  const bool is_of_a_run =
+      std::filesystem::exists(std::filesystem::path(path).parent_path() / "history.jsonl", ignored);
   std::vector<std::string> packages;
   for (const auto& [key, node] : table) {
     const std::string name(key.str());
@@ -238,6 +250,7 @@ void Settings::read_file(const std::string& path, std::vector<std::string>& prob
           continue;
         }
         for (const auto& [parameter, setting] : *parameters.as_table()) {
+          if (parameter == "dwell" && is_of_a_run) continue;  // earlier versions accepted it, to no effect
           const auto* text = setting.as_string();
           assign_dotted(fmt::format("nemesis.{}.{}", package.str(), parameter.str()), text ? **text : "",
                         place_of(path, parameter.source().begin), problems);
@@ -299,7 +312,8 @@ Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::st
   for (const OptionSpec& option : verb.options) declare(option);
   for (const OptionSpec& option : common_options()) declare(option);
   std::vector<std::string> sets;
-  if (verb.name == "run" || verb.name == "doctor") app.add_option("--set", sets)->allow_extra_args(false);
+  if (verb.name == "run" || verb.name == "doctor" || verb.name == "hunt")
+    app.add_option("--set", sets)->allow_extra_args(false);
 
   Settings settings(verb);
   std::vector<std::string> problems;

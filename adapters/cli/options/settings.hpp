@@ -58,6 +58,8 @@ class Settings {
   void set_parameter(const std::string& name, std::string text) { parameters_[name] = std::move(text); }
   void set(std::string_view name, std::string text) { values_[std::string(name)] = std::move(text); }
   void set_nemesis_parameter(const std::string& dotted, std::string text) { nemesis_[dotted] = std::move(text); }
+  void unset(std::string_view name) { values_.erase(std::string(name)); }
+  void unset_nemesis_parameter(const std::string& dotted) { nemesis_.erase(dotted); }
 
   // All values, resolved, as a configuration that repeats the run.
   [[nodiscard]] std::string to_toml() const;

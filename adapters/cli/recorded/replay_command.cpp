@@ -161,6 +161,7 @@ int replay_exactly(Settings settings, const std::filesystem::path& recorded, Con
   const auto text = read_file(recorded / "verdict.json");
   const auto verdict = text ? parse_json(text.value()) : text.error();
   const Value before = verdict ? verdict.value().get("versions") : Value();
+  if (!settings.given("replace-after")) settings.set("replace-after", "0s");  // it was recorded without the option
   bool differs = false;
   const int code =
       run_and_tell(std::move(settings), console, [&](const ReportInput& input) -> std::optional<std::string> {

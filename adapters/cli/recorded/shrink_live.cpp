@@ -53,6 +53,11 @@ class LiveShrinking {
       console_.result("The run does not fail. Nothing to shrink.\n");
       return 0;
     }
+    if (auto kept =
+            settings_.given("finding") ? keep_findings_named(outcome_, settings_.text("finding")) : Result<void>();
+        !kept)
+      return fail(kept.error(), console_);
+    work_ = settings_.given("out") ? fs::path(settings_.text("out")) : folder_;
     if (schedule.value().decisions.empty()) return tell_that_no_fault_was_needed();
     run_.emplace(std::move(run).value());
     if (settings_.flag("deterministic")) run_->set("deterministic", "true");
@@ -60,7 +65,7 @@ class LiveShrinking {
       return fail(built.error(), console_);
     limit_ = settings_.given("time-limit") ? settings_.duration("time-limit") : std::chrono::minutes(10);
     const int code = shrink({.schedule = aimed_at_roles(std::move(schedule).value()), .sizes = {}, .nodes = {}});
-    (void)live::remove_tree(folder_ / "candidate").ok();
+    (void)live::remove_tree(work_ / "candidate").ok();
     return code;
   }
 
@@ -85,7 +90,8 @@ class LiveShrinking {
     }
     measured_ = runs_;
     if (failure_) return fail(*failure_, console_);
-    add_to_tally(folder_, measured_, failed_);
+    // The run's tally is of any of its findings.
+    if (!settings_.given("finding")) add_to_tally(folder_, measured_, failed_);
     if (failed_ == 0) return tell_that_it_passes();
     if (!is_exact) attempts_ = attempts_for(static_cast<double>(failed_) / static_cast<double>(measured_));
     const ShrinkOutcome outcome =
@@ -104,10 +110,10 @@ class LiveShrinking {
     return false;
   }
 
-  // Runs it; a run that fails is moved to `shrunk` in the run directory.
+  // Runs it; a run that fails is moved to `shrunk` in the run directory, or below --out.
   bool fails_once(const Schedule& schedule) {
     console_.progress(fmt::format("{} runs  {} decisions", runs_, schedule.decisions.size()));
-    const fs::path folder = folder_ / "candidate";
+    const fs::path folder = work_ / "candidate";
     std::error_code ignored;
     (void)live::remove_tree(folder).ok();
     fs::create_directories(folder, ignored);
@@ -122,8 +128,8 @@ class LiveShrinking {
     if (code == 64 || code == 3) ++broken_;
     const RunOutcome seen = read_outcome(printed.value());
     if (code != 1 || !share_a_finding(seen, outcome_) || seen.directory.empty()) return false;
-    (void)live::remove_tree(folder_ / "shrunk").ok();
-    fs::rename(seen.directory, folder_ / "shrunk", ignored);
+    (void)live::remove_tree(work_ / "shrunk").ok();
+    fs::rename(seen.directory, work_ / "shrunk", ignored);
     return true;
   }
 
@@ -194,7 +200,7 @@ class LiveShrinking {
 
   int tell(const ShrinkOutcome& outcome) {
     const Schedule& schedule = outcome.scenario.schedule;
-    const fs::path shrunk = folder_ / "shrunk";
+    const fs::path shrunk = work_ / "shrunk";
     const fs::path file = shrunk / "schedule.json", toml = shrunk / "run.toml";
     // What is kept is what was asked for, not how the run at hand resolved it.
     for (const auto& written : {write_file(file, to_json(to_value(schedule)) + "\n"),
@@ -227,7 +233,7 @@ class LiveShrinking {
 
   const Settings& settings_;
   Console& console_;
-  fs::path folder_;
+  fs::path folder_, work_;  // of the run; where `shrunk` goes
   std::optional<Settings> run_;
   RunOutcome outcome_;  // of the recorded run
   Duration limit_{};

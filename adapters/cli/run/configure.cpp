@@ -4,10 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "adapters/runner/refusals.hpp"
 #include "adapters/runner/schedule_file.hpp"
 #include "check/judge.hpp"
 #include "mvcc_options.hpp"
 #include "options/units.hpp"
+#include "preset_options.hpp"
 #include "targets/access.hpp"
 #include "targets/targets.hpp"
 
@@ -85,6 +87,9 @@ runner::RunConfig plain_config(const Settings& settings, std::string system_name
           .ttl = settings.duration("ttl"),
           .time_limit = settings.duration("time-limit"),
           .operation_timeout = settings.duration("operation-timeout"),
+          .replace_after = settings.optional_duration("replace-after").value_or(Duration()),
+          .silence = settings.optional_duration("silence").value_or(Duration()),
+          .writes_landmarks = settings.flag("landmarks"),
           .is_deterministic = settings.flag("deterministic"),
           .out = settings.text("out")};
 }
@@ -119,6 +124,54 @@ Result<void> check_server_options(const Settings& settings) {
   return {};
 }
 
+// A cluster that already runs gets no further clients, and the holder of a lock or lease cannot be replaced.
+Result<void> settle_clients(Settings& settings, bool has_faults) {
+  const bool holds = are_held(find_workload(settings.text("workload")).value().objects);
+  for (const char* name : {"replace-after", "silence"}) {
+    if (holds && settings.optional_duration(name).value_or(Duration()) > Duration())
+      return Error::bad_input(fmt::format("--{} cannot be used with the workload {}", name, settings.text("workload")),
+                              "leave it out");
+  }
+  if (settings.given("replace-after")) return {};
+  const auto usual = std::max<Duration>(settings.duration("operation-timeout") / 4, std::chrono::seconds(1));
+  settings.set("replace-after",
+               has_faults && !holds ? fmt::format("{}ms", usual / std::chrono::milliseconds(1)) : "0s");
+  return {};
+}
+
+// Refuses a key of --set that would change nothing. Keys that a sampled choice of faults has left without their group,
+// and those of a run that is repeated by its schedule, are dropped.
+Result<void> settle_fault_keys(Settings& settings, const std::vector<std::string>& groups, bool has_schedule,
+                               bool are_groups_sampled) {
+  for (const auto& entry : std::map(settings.nemesis_parameters())) {
+    const auto parts = split(entry.first, '.');
+    const bool is_in_run = std::ranges::count(groups, parts[0]) > 0, has_preset = settings.given("preset");
+    if (parts[1] == "mechanism" || (is_in_run && !has_schedule && !(has_preset && parts[1] == "interval"))) continue;
+    const std::string key = "nemesis." + entry.first;
+    settings.unset_nemesis_parameter(entry.first);
+    if (!settings.is_option_set_by_key(key) || are_groups_sampled) continue;
+    if (has_schedule)
+      return Error::bad_input("--set " + key + " has no effect with --schedule", "change the schedule instead");
+    if (is_in_run) return Error::bad_input("--set " + key + " has no effect with --preset", "use --recovery-time");
+    return Error::bad_input(
+        fmt::format("--set {} has no effect: {} is not among the faults of this run", key, parts[0]),
+        fmt::format("add {} to --nemesis", parts[0]));
+  }
+  return {};
+}
+
+Result<void> check_option_pairs(const Settings& settings, bool has_schedule) {
+  if (settings.flag("keep-going") && !settings.flag("online"))
+    return Error::bad_input("--keep-going says what to do with what --online finds", "add --online, or leave it out");
+  if (has_schedule && settings.given("preset"))
+    return Error::bad_input("--preset cannot be used with --schedule", "leave one of them out");
+  for (const char* name : {"aim", "recovery-time", "without"}) {
+    if (settings.given(name) && !settings.given("preset"))
+      return Error::bad_input(fmt::format("--{} requires --preset", name), "add --preset hunt");
+  }
+  return {};
+}
+
 // The verdict that counts is found outside, so its limits do not change the run.
 std::string toml_for_guest(Settings settings) {
   settings.set("deterministic", "");
@@ -129,11 +182,8 @@ std::string toml_for_guest(Settings settings) {
   return settings.to_toml();
 }
 
-}  // namespace
-
-Result<runner::RunConfig> configure_run(Settings settings, const Schedule* schedule, Console& console) {
-  if (settings.flag("keep-going") && !settings.flag("online"))
-    return Error::bad_input("--keep-going says what to do with what --online finds", "add --online, or leave it out");
+// All but the faults of a preset.
+Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* schedule, Console& console) {
   const bool has_default_faults = !settings.given("nemesis") && schedule == nullptr;
   if (schedule != nullptr && settings.is_described())
     settings.set("nemesis", join(runner::packages_of(*schedule), ","));
@@ -152,6 +202,8 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
                                             : Result<std::vector<std::string>>(runner::packages_of(*schedule));
   if (!packages) return packages.error();
   settings.set("nemesis", packages.value().empty() ? "none" : join(packages.value(), ","));
+  if (auto settled = settle_clients(settings, !packages.value().empty() || settings.given("preset")); !settled)
+    return settled.error();
 
   runner::RunConfig config = plain_config(settings, described ? described->system.name : name_of_target(settings));
   runner::SystemConfig& system = config.system;
@@ -174,14 +226,35 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
     if (!remote) return remote.error();
     system.remote = std::move(remote).value();
   }
-  if (schedule != nullptr) {
-    config.faults.schedule = *schedule;
-    settings.set("schedule", runner::given_schedule_file);
+  return config;
+}
+
+}  // namespace
+
+Result<runner::RunConfig> configure_run(Settings settings, const Schedule* schedule, Console& console) {
+  if (auto fitting = check_option_pairs(settings, schedule != nullptr); !fitting) return fitting.error();
+  const bool has_preset = settings.given("preset"), names_faults = settings.given("nemesis");
+  if (auto sampled = has_preset ? sample_settings(settings) : Result<void>(); !sampled) return sampled.error();
+  auto made = configure_system(settings, schedule, console);
+  if (!made) return made;
+  runner::RunConfig& config = made.value();
+  const auto groups = has_preset && !names_faults ? possible_groups(settings, config) : config.faults.packages;
+  const bool are_groups_sampled = config.mvcc && !names_faults && schedule == nullptr && !has_preset;
+  if (auto settled = settle_fault_keys(settings, groups, schedule != nullptr, are_groups_sampled); !settled)
+    return settled.error();
+  if (has_preset) {
+    if (auto possible = names_faults && !config.is_deterministic ? runner::refuse_impossible(config) : Result<void>();
+        !possible)
+      return possible.error();
+    if (auto sampled = sample_faults(settings, config, groups); !sampled) return sampled.error();
+    if (auto settled = settle_fault_keys(settings, {}, true, true); !settled) return settled.error();
   }
+  if (schedule != nullptr) config.faults.schedule = *schedule;
+  if (config.faults.schedule) settings.set("schedule", runner::given_schedule_file);
   settings.set("yes", "");  // a user who repeats the run elsewhere is asked again
   config.toml = settings.to_toml();
   config.guest_toml = toml_for_guest(settings);
-  return config;
+  return made;
 }
 
 std::filesystem::path schedule_path(const Settings& settings) {

@@ -50,7 +50,7 @@ int run_and_tell(Settings settings, Console& console, const Afterword& afterword
   if (!schedule) return fail(schedule.error(), console);
   auto named = settings.list("nemesis");
   std::erase(named, "none");
-  if (settings.given("nemesis") && named != runner::packages_of(schedule.value())) {
+  if (settings.given("nemesis") && !std::ranges::is_permutation(named, runner::packages_of(schedule.value()))) {
     return fail(Error::bad_input(fmt::format("--nemesis {} beside --schedule, which has all the faults of a run",
                                              settings.text("nemesis")),
                                  "leave one of them out"),

@@ -58,11 +58,6 @@ Result<void> apply_defaults(Settings& settings, const systems::Description& syst
   return {};
 }
 
-bool is_on_links(const std::string& name) {
-  const auto package = find_package(name);
-  return package && (package.value()->kind == "partition" || live::is_traffic_fault(package.value()->kind));
-}
-
 // Faults that this cluster cannot take are left out of the defaults. They are refused if the user has asked for them, or
 // if no other fault would remain.
 Result<void> settle_link_faults(Settings& settings, const systems::Description& system, bool are_asked_for) {
@@ -201,6 +196,11 @@ Result<void> check_size(const Settings& settings, const systems::Description& sy
                               : fmt::format("--nodes {}: {} supports these cluster sizes: {}", nodes, system.name,
                                             fmt::join(system.sizes, ", ")),
                           "choose another number, or leave --nodes out");
+}
+
+bool is_on_links(const std::string& name) {
+  const auto package = find_package(name);
+  return package && (package.value()->kind == "partition" || live::is_traffic_fault(package.value()->kind));
 }
 
 bool can_cut_links(const Settings& settings, const systems::Description& system) {

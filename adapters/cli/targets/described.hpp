@@ -25,5 +25,7 @@ bool can_cut_links(const Settings& settings, const systems::Description& system)
 
 // What results call the system under test.
 std::string name_of_target(const Settings& settings);
+// Whether the fault group acts on the links between nodes.
+bool is_on_links(const std::string& name);
 
 }  // namespace faultline::cli

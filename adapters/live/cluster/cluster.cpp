@@ -166,7 +166,7 @@ Result<void> Cluster::stop_daemon(std::size_t node, Duration grace) {
 Result<Fields> Cluster::start_those_down(const Indices& which) {
   Fields back;
   for (const std::size_t node : which) {
-    if (nodes[node].state() != State::down || nodes[node].standing != Standing::member) continue;
+    if (nodes[node].state() != State::down || !nodes[node].should_run()) continue;
     if (is_under("kill", node) || is_under("wipe", node) || is_under("action", node)) continue;
     if (auto started = start_daemon(node); !started) return started.error();
     back[places[node].name] = nodes[node].pid();
@@ -242,7 +242,7 @@ std::vector<NodeName> Cluster::primaries() const {
 void Cluster::note_exits() {
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     const pid_t pid = nodes[i].pid();
-    if (!nodes[i].daemon->ended_unasked() || nodes[i].noted_exit == pid) continue;
+    if (!nodes[i].daemon->ended_unasked() || nodes[i].noted_exit == pid || nodes[i].is_leaving) continue;
     nodes[i].noted_exit = pid;
     if (nodes[i].is_excused()) continue;
     unexpected_exits.push_back(places[i].name + ": " + nodes[i].daemon->end() + ", log " + places[i].log_file.string());

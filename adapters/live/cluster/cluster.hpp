@@ -24,23 +24,34 @@ using Steady = std::chrono::steady_clock;
 // Of a node in the system's configuration. In doubt: a change of it was begun and not confirmed.
 enum class Standing : std::uint8_t { outside, member, in_doubt };
 
+// The system's reason for not making a change; nothing if it has made it.
+using Refusal = std::optional<std::string>;
+
+// While other faults may be in force. No other fault begins or ends meanwhile.
+inline constexpr Duration membership_step_limit = std::chrono::seconds(6);
+
 struct ClusterNode {
   std::unique_ptr<NodeDaemon> daemon;
   std::unique_ptr<ClockControl> clock;
   std::unique_ptr<DiskFiles> files;
   std::unique_ptr<DiskControl> disk;  // null: not supervised
   Standing standing = Standing::member;
-  bool is_new = true;          // no daemon has run on its data directory
-  bool has_suffered = false;   // its disk fails
-  bool has_rotten = false;     // what was durable has changed
-  bool has_forgotten = false;  // a power loss took something
-  pid_t noted_exit = 0;        // the last process whose end was noted
+  bool is_new = true;                                 // no daemon has run on its data directory
+  bool has_suffered = false;                          // its disk fails
+  bool has_rotten = false;                            // what was durable has changed
+  bool has_forgotten = false;                         // a power loss took something
+  bool is_leaving = false;                            // its removal was asked for, and it still has its data
+  bool has_passing_clock_fault = false;               // since everything was last healed
+  std::vector<ClockChange> lasting_clock_steps = {};  // of faults that have ended
+  pid_t noted_exit = 0;                               // the last process whose end was noted
 
   [[nodiscard]] State state() const { return daemon->state(); }
   [[nodiscard]] pid_t pid() const { return daemon->identity().pid; }
   [[nodiscard]] bool has_bent_clock() const { return state() != State::down && clock->bends(pid()); }
   // A daemon that ends because its disk fails does what it should, and is no finding. After a power loss it must recover.
   [[nodiscard]] bool is_excused() const { return has_suffered; }
+  // A node whose removal is in doubt may be needed for a majority.
+  [[nodiscard]] bool should_run() const { return standing == Standing::member || is_leaving; }
   // REQUIRES: it does not run.
   [[nodiscard]] std::string why_idle() const {
     return state() == State::paused ? "is paused" : "is down (" + daemon->end() + ")";
@@ -72,8 +83,9 @@ struct Cluster {
   [[nodiscard]] Error node_error(std::size_t node, const std::string& what) const;
 
   // --- membership.cpp ---
-  Result<void> take_out(std::size_t node);
-  Result<void> bring_in(std::size_t node);
+  // Each step is repeated for `limit`. After a refusal the node is in doubt; an error is the harness's.
+  Result<Refusal> take_out(std::size_t node, Duration limit, bool keeps_running = false);
+  Result<Refusal> bring_in(std::size_t node, Duration limit);
   // REQUIRES: its daemon is down.
   Result<void> empty_data(std::size_t node);
   // Whether a majority of the members keeps clean disks if this one does not.
@@ -123,6 +135,7 @@ struct Cluster {
   Result<void> wait_for_node(std::size_t node, Steady::time_point until) const;
   Result<void> ask_members(const MembershipControl::Step& step, std::size_t node, Steady::time_point until) const;
   Result<void> restore_founders();
+  Result<void> restore_founder(std::size_t node);
   Result<void> bring_back_forgetful();
   Result<void> wait_for_members();
   void heal_disks(Failures& failures);

@@ -14,7 +14,7 @@ bool Cluster::is_under(std::string_view kind, std::size_t node) const {
 }
 
 std::vector<ClockChange> Cluster::clock_changes(std::size_t node) const {
-  std::vector<ClockChange> changes;
+  std::vector<ClockChange> changes = nodes[node].lasting_clock_steps;
   for (const auto& fault : active) {
     if (fault->burden().clock && fault->holds(node)) changes.push_back(*fault->burden().clock);
   }
@@ -70,14 +70,15 @@ Result<void> Cluster::stop_old_versions() {
   return {};
 }
 
-// REQUIRES: no clock fault is active and no daemon paused. Every clock is right and native when this returns: {"n1":0.02}, the last
+// REQUIRES: no clock fault is active and no daemon paused. Every clock is right and native when this returns, but for lasting steps: {"n1":0.02}, the last
 // error that was read in each daemon that was bent, in milliseconds; null for one that was restarted instead.
 Fields Cluster::settle_clocks(Failures& failures) {
   constexpr auto look_again = std::chrono::milliseconds(5);
   constexpr auto right = std::chrono::milliseconds(1);
   Indices bent;
   for (std::size_t node = 0; node < nodes.size(); ++node) {
-    if (!nodes[node].has_bent_clock()) continue;
+    const bool was_disturbed = std::exchange(nodes[node].has_passing_clock_fault, false);
+    if (!nodes[node].has_bent_clock() || (!was_disturbed && !nodes[node].lasting_clock_steps.empty())) continue;
     bent.push_back(node);
     const bool slews = nodes[node].clock->settles_in() > Duration::zero();
     if (!slews) failures.check(nodes[node].clock->reset(), places[node].name);
@@ -100,6 +101,8 @@ Fields Cluster::settle_clocks(Failures& failures) {
     if (std::chrono::abs(off) >= right) failures.add(name + ": its clock is still off by " + to_text(off));
     settled[name] = milliseconds(off);
     failures.check(clock.restore(), name);
+    for (const ClockChange& step : nodes[node].lasting_clock_steps)
+      failures.check(clock.change(nodes[node].pid(), step), name);
   }
   return settled;
 }
@@ -128,8 +131,8 @@ Result<Value> Cluster::heal_all() {
   for (std::size_t node = 0; node < nodes.size(); ++node) {
     const ClusterNode& at = nodes[node];
     failures.check(at.daemon->resume());
-    if (at.standing != Standing::member || at.state() != State::down) continue;
-    if (at.daemon->ended_unasked() && !at.is_excused()) died[places[node].name] = at.daemon->end();
+    if (!at.should_run() || at.state() != State::down) continue;
+    if (at.daemon->ended_unasked() && !at.is_excused() && !at.is_leaving) died[places[node].name] = at.daemon->end();
     failures.check(start_daemon(node));
   }
   const Fields clocks = settle_clocks(failures);

@@ -87,6 +87,15 @@ std::vector<SystemEvent> LocalCluster::take_events(Instant now) {
   return events;
 }
 
+FileCalls LocalCluster::take_file_calls() {
+  const std::lock_guard lock(cluster_->mutex);
+  FileCalls all;
+  for (const ClusterNode& node : cluster_->nodes) {
+    for (const auto& [kind, count] : node.disk ? node.disk->take_calls() : FileCalls()) all[kind] += count;
+  }
+  return all;
+}
+
 Result<void> LocalCluster::set_up() {
   const std::lock_guard lock(cluster_->mutex);
   return cluster_->set_up();

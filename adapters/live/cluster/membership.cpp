@@ -2,7 +2,8 @@
 //
 // A node leaves for good: once it is out of the configuration its daemon is killed and its data removed, so it can only
 // come back as a new member, empty and without a vote until it has caught up. A step that was not confirmed may have
-// happened; every step may therefore be repeated, and heal_all() repeats them until the founders are back.
+// happened; every step may therefore be repeated, and heal_all() repeats them until the founders are back. A step that the
+// system refuses is an outcome of the fault, and no error.
 #include <algorithm>
 #include <thread>
 
@@ -23,6 +24,7 @@ Result<void> Cluster::empty_data(std::size_t node) {
   if (auto emptied = machines->empty_data(places[node]); !emptied) return emptied;
   if (nodes[node].disk) nodes[node].disk->forget();
   nodes[node].is_new = true;
+  nodes[node].is_leaving = false;
   nodes[node].has_suffered = nodes[node].has_rotten = nodes[node].has_forgotten = false;
   return {};
 }
@@ -43,6 +45,8 @@ Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size
       if (nodes[i].state() == State::running) contacts.push_back(i);
     }
     std::stable_partition(contacts.begin(), contacts.end(), [&](std::size_t i) { return i != node; });
+    // A node that has been removed may not know of later changes.
+    std::erase_if(contacts, [&](std::size_t i) { return i != node && nodes[i].is_leaving && !members().empty(); });
     for (const std::size_t contact : contacts) {
       const Duration limit = std::min<Duration>(options.attempt_limit, until - Steady::now());
       if (limit <= Duration::zero() || stopping) break;
@@ -56,45 +60,71 @@ Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size
   return Error::environment(last);
 }
 
-Result<void> Cluster::take_out(std::size_t node) {
+Result<Refusal> Cluster::take_out(std::size_t node, Duration limit, bool keeps_running) {
   if (supervisor) supervisor->dismiss(node);
-  nodes[node].standing = Standing::in_doubt;
-  nodes[node].noted_exit = nodes[node].pid();  // a daemon that ends because it was removed is no finding
-  const auto removed = ask_members(options.membership->remove, node, Steady::now() + step_limit);
-  if (!removed) return node_error(node, "it could not be removed: " + removed.error().message);
-  if (auto killed = nodes[node].daemon->kill(); !killed) return killed;
-  if (auto emptied = empty_data(node); !emptied) return emptied;
-  nodes[node].standing = Standing::outside;
-  return {};
+  ClusterNode& at = nodes[node];
+  at.is_leaving = at.is_leaving || at.standing == Standing::member;  // a daemon that ends then is no finding
+  at.standing = Standing::in_doubt;
+  at.noted_exit = at.pid();
+  const auto removed = ask_members(options.membership->remove, node, Steady::now() + limit);
+  if (!removed) return Refusal("it could not be removed: " + removed.error().message);
+  if (keeps_running) return Refusal();
+  if (auto killed = at.daemon->kill(); !killed) return killed.error();
+  if (auto emptied = empty_data(node); !emptied) return emptied.error();
+  at.standing = Standing::outside;
+  return Refusal();
 }
 
 // A node in doubt is taken out first: an attempt before this one may have got half way.
-Result<void> Cluster::bring_in(std::size_t node) {
+Result<Refusal> Cluster::bring_in(std::size_t node, Duration limit) {
   if (nodes[node].standing == Standing::in_doubt) {
-    if (auto out = take_out(node); !out) return out;
+    if (auto out = take_out(node, limit); !out || out.value()) return out;
   }
   nodes[node].standing = Standing::in_doubt;
-  const auto until = Steady::now() + step_limit;
-  const auto failed = [&](const char* what, const Error& error) { return node_error(node, what + error.message); };
-  if (auto added = ask_members(options.membership->add, node, until); !added) {
-    return failed("it could not be added: ", added.error());
-  }
+  if (auto added = ask_members(options.membership->add, node, Steady::now() + limit); !added)
+    return Refusal("it could not be added: " + added.error().message);
   places[node].joins = true;
-  if (auto started = start_daemon(node); !started) return started;
-  if (auto promoted = ask_members(options.membership->promote, node, until); !promoted) {
-    return failed("it could not be given a vote: ", promoted.error());
-  }
+  if (auto started = start_daemon(node); !started) return started.error();
+  if (auto promoted = ask_members(options.membership->promote, node, Steady::now() + step_limit); !promoted)
+    return Refusal("it could not be given a vote: " + promoted.error().message);
   nodes[node].standing = Standing::member;
-  return wait_until_ready({node});
+  return wait_until_ready({node}) ? Refusal()
+                                  : Refusal("not ready within " + to_text(options.ready_limit) + " after it was added");
 }
 
-// Founders that are missing first: they may be needed for a majority.
+// A node that the system will not remove, as some do with their leader, stays the member that it was.
+Result<void> Cluster::restore_founder(std::size_t node) {
+  const auto back = bring_in(node, step_limit);
+  if (!back) return back.error();
+  if (!back.value()) return {};
+  ClusterNode& at = nodes[node];
+  const auto accepts = [&](const MembershipControl::Step& step) {
+    return ask_members(step, node, Steady::now() + options.attempt_limit).ok();
+  };
+  if (at.is_leaving && at.state() == State::running && accepts(options.membership->add) &&
+      accepts(options.membership->promote)) {
+    at.is_leaving = false;
+    at.standing = Standing::member;
+    if (supervisor) supervisor->readmit(node);
+    return {};
+  }
+  if (!supervisor || stopping) return node_error(node, *back.value());
+  supervisor->record_restart_failure(node, *back.value(),
+                                     at.standing == Standing::member ? "" : "the system refused to take it in again");
+  return {};
+}
+
+// Founders that are missing first: they may be needed for a majority. A spare that the system will not remove stays.
 Result<void> Cluster::restore_founders() {
   if (!options.membership) return {};
   for (std::size_t node = 0; node < places.size(); ++node) {
     const bool founder = node < options.nodes.size();
     if (nodes[node].standing == (founder ? Standing::member : Standing::outside)) continue;
-    if (auto done = founder ? bring_in(node) : take_out(node); !done) return done;
+    if (founder) {
+      if (auto back = restore_founder(node); !back) return back;
+    } else if (const auto out = take_out(node, step_limit); !out) {
+      return out.error();
+    }
   }
   return {};
 }
@@ -105,7 +135,7 @@ Result<void> Cluster::bring_back_forgetful() {
     if (!nodes[node].has_forgotten || !nodes[node].daemon->ended_unasked()) continue;
     if (!options.membership) continue;
     nodes[node].standing = Standing::in_doubt;
-    if (auto back = bring_in(node); !back) return back;
+    if (auto back = restore_founder(node); !back) return back;
   }
   return {};
 }

@@ -1,7 +1,8 @@
-// The events that a cluster can tell of: frames as its network sees them, calls as its disk supervisors do, roles as its nodes tell.
+// The events that a cluster can tell of: frames as its network sees them, calls as its disk supervisors do, roles and log lines as its nodes tell.
 #include <algorithm>
 
 #include "cluster.hpp"
+#include "supervision/supervisor.hpp"
 
 namespace faultline::live {
 
@@ -21,6 +22,8 @@ bool tells_roles(const Cluster& cluster) {
 }
 
 Result<void> can_see(const Cluster&, const HealTrigger&) { return {}; }
+Result<void> can_see(const Cluster&, const RecoveryTrigger&) { return {}; }
+Result<void> can_see(const Cluster&, const LogTrigger& trigger) { return LogPatterns::check(trigger.pattern); }
 
 Result<void> can_see(const Cluster& cluster, const FrameTrigger& trigger) {
   if (auto seen = cluster.machines->can(Ability::frames, {}); !seen) return seen;
@@ -94,10 +97,13 @@ Result<void> Cluster::watch(const std::shared_ptr<EventBoard>& board) {
       const auto added = nodes[index_of(call->node)].disk->add(
           WatchRule{action::find_disk_call(call->call).value(), call->nth, call->after, call->file, seen, holds});
       if (!added) return added.error();
-    } else {
+    } else if (std::holds_alternative<RoleTrigger>(trigger.what)) {
       roles = true;
+    } else if (!supervisor) {
+      return Error::bad_input("log lines are seen only in a supervised cluster", "call supervise() before set_up()");
     }
   }
+  if (supervisor) supervisor->watch_logs(board);
   if (roles) roles_ = std::make_unique<RoleWatch>(board, role_sources(*this));
   return network->watch(std::move(frames));
 }

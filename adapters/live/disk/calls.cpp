@@ -114,6 +114,7 @@ std::optional<Calls::File> Calls::data_file(int descriptor, bool may_be_folder) 
 }
 
 std::optional<Answer> Calls::before(DiskCall call, const std::string& path) {
+  if (progress_ == Progress::fresh && call != DiskCall::read) state_.count_call(call, path);
   if (state_.rules.empty()) return std::nullopt;
   if (progress_ == Progress::fresh) {
     if (const WatchRule* met = state_.rules.watch(call, path, false)) return Held{met->holds, {}};

@@ -121,6 +121,20 @@ bool State::is_expected(std::uint64_t number) const {
                      [&](const Expected& expected) { return expected.change.number == number; });
 }
 
+void State::count_call(DiskCall call, std::string_view path) {
+  constexpr std::size_t most_kinds = 200;
+  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
+  const auto is_in_word = [&](char c) { return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
+  std::pair<DiskCall, std::string> kind{call, ""};
+  while (!path.empty()) {
+    const auto length = static_cast<std::size_t>(std::ranges::find_if_not(path, is_in_word) - path.begin());
+    const std::string_view word = path.substr(0, std::max<std::size_t>(length, 1));
+    kind.second += std::ranges::any_of(word, is_digit) ? "*" : word;
+    path.remove_prefix(word.size());
+  }
+  if (calls.size() < most_kinds || calls.contains(kind)) ++calls[kind];
+}
+
 void State::mark_blind(const FileId& id, const std::string& path, const std::string& reason) {
   blind.emplace(id, path + " " + reason);
 }

@@ -41,6 +41,7 @@ class State {
   // Not noted yet.
   [[nodiscard]] bool is_expected(std::uint64_t number) const;
 
+  void count_call(DiskCall call, std::string_view path);
   void mark_blind(const FileId& id, const std::string& path, const std::string& reason);
   void forget();
 
@@ -51,6 +52,7 @@ class State {
   std::map<FileId, std::string> blind;  // "etcd/db is mapped shared and writable"
   std::uint64_t next_number = 1;
   DiskSupervisor::Seen seen;
+  FileCalls calls;
   bool is_frozen = false;
 
  private:

@@ -143,6 +143,11 @@ DiskSupervisor::Seen DiskSupervisor::seen() const {
   return impl_->state.seen;
 }
 
+FileCalls DiskSupervisor::take_calls() {
+  const std::lock_guard lock(impl_->state.mutex);
+  return std::exchange(impl_->state.calls, {});
+}
+
 Result<void> DiskSupervisor::can_lose(pid_t running) const {
   const std::lock_guard lock(impl_->state.mutex);
   if (auto sees = impl_->sees_all(); !sees) return sees;

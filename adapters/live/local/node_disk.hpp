@@ -29,6 +29,7 @@ class LocalDisk final : public DiskControl {
   Result<LossReport> lose(DiskLoss loss, Rng& rng) override { return supervisor_->lose(loss, rng); }
   Result<void> probe() override { return supervisor_->probe(); }
   void forget() override { supervisor_->forget(); }
+  FileCalls take_calls() override { return supervisor_->take_calls(); }
 
  private:
   std::unique_ptr<DiskSupervisor> supervisor_;

@@ -43,6 +43,7 @@ void Supervisor::read_assertions(std::size_t node, bool has_ended) {
 
 void Supervisor::record_assertion(std::size_t node, std::string_view line) {
   constexpr std::size_t most_of_coverage = 2000, most = 3000;
+  log_watch_.read_line(cluster_.places[node].name, line);
   auto event = assertion_in(line, cluster_.places[node].name);
   if (!event) return;
   event->time = steady_now();

@@ -45,6 +45,14 @@ bool search_any(const std::vector<boost::regex>& patterns, std::string_view line
 
 }  // namespace
 
+struct LinePattern::Compiled {
+  boost::regex pattern;
+};
+
+LinePattern::LinePattern(const std::string& pattern) : compiled_(std::make_shared<Compiled>(boost::regex(pattern))) {}
+
+bool LinePattern::matches(std::string_view line) const { return search(compiled_->pattern, line); }
+
 struct LogPatterns::Compiled {
   std::vector<std::pair<std::string_view, boost::regex>> defaults;
   std::vector<boost::regex> fatal, harmless;

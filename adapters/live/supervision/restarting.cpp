@@ -56,7 +56,8 @@ Result<Indices> Supervisor::bring_back_members() {
     if (!is_over) std::this_thread::sleep_for(pause);
     patience.slept(pause, steady_now() - before);
   }
-  for (const std::size_t node : given_up) record_restart_failure(node, cluster_.nodes[node].daemon->end());
+  for (const std::size_t node : given_up)
+    record_restart_failure(node, cluster_.nodes[node].daemon->end(), excuse_of(node));
   if (!unready.empty() && patience.is_starved()) {
     record({.kind = SystemEvent::Kind::inconclusive,
             .time = steady_now(),
@@ -67,7 +68,7 @@ Result<Indices> Supervisor::bring_back_members() {
   return given_up;
 }
 
-void Supervisor::record_restart_failure(std::size_t node, std::string how) {
+void Supervisor::record_restart_failure(std::size_t node, std::string how, std::string excuse) {
   observe(node);
   LogExcerpt words = nodes_[node].log->with_scanner([](LogScanner& scanner) { return scanner.last_words(); });
   record({.kind = SystemEvent::Kind::restart_failed,
@@ -76,7 +77,7 @@ void Supervisor::record_restart_failure(std::size_t node, std::string how) {
           .what = std::move(how),
           .line = std::move(words.line),
           .log = std::move(words.lines),
-          .excuse = excuse_of(node)});
+          .excuse = std::move(excuse)});
 }
 
 // A node that has not been ready since its start, beside others that are, has failed to restart. Otherwise it is the
@@ -94,7 +95,8 @@ void Supervisor::record_unready(const Indices& unready, const std::vector<std::s
                     .waited = recovery_limit_};
   for (const std::size_t node : unready) {
     if (!is_everyone && (!nodes_[node].is_ready || !excuse_of(node).empty())) {
-      record_restart_failure(node, "not ready within " + to_text(recovery_limit_) + " (recovers-within)");
+      record_restart_failure(node, "not ready within " + to_text(recovery_limit_) + " (recovers-within)",
+                             excuse_of(node));
       continue;
     }
     if (stall.nodes.empty()) stall.line = answers[node];

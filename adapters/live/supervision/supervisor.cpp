@@ -45,6 +45,11 @@ void Supervisor::begin() {
   thread_ = std::jthread([this](const std::stop_token& stop) { watch(stop); });
 }
 
+void Supervisor::watch_logs(const std::shared_ptr<EventBoard>& board) {
+  for (const Watched& watched : nodes_) watched.log->catch_up(/*has_ended=*/false);
+  log_watch_.begin(board);
+}
+
 void Supervisor::end() {
   thread_ = {};
   nodes_.clear();
@@ -119,7 +124,8 @@ void Supervisor::tell_status_watch(std::size_t node) {
 void Supervisor::started(std::size_t node) {
   Watched& watched = nodes_[node];
   ++watched.starts;
-  watched.is_dismissed = watched.is_ready = watched.has_exited = false;
+  watched.is_ready = watched.has_exited = false;
+  watched.is_dismissed = cluster_.nodes[node].is_leaving;
   watched.has_joined = watched.has_joined && !cluster_.nodes[node].is_new;
   watched.restart_at = no_time;
   if (are_local()) tell_status_watch(node);  // a container's new address is not known yet

@@ -12,6 +12,7 @@
 
 #include "cluster/cluster.hpp"
 #include "log_follower.hpp"
+#include "log_watch.hpp"
 #include "status_watch.hpp"
 
 namespace faultline::live {
@@ -27,6 +28,9 @@ class Supervisor {
   // Before the daemons are stopped for good.
   void end();
 
+  // Reports the log lines and assertions that decisions on the board wait for.
+  void watch_logs(const std::shared_ptr<EventBoard>& board);
+
   // Records what has happened to the node until now, with the excuses that hold now.
   void observe(std::size_t node);
   void before_start(std::size_t node);
@@ -36,6 +40,11 @@ class Supervisor {
   void became_ready(std::size_t node);
   // What the daemon does from now until its next start is no finding: it is being stopped, or leaves the cluster.
   void dismiss(std::size_t node);
+
+  // The node is a member after all: what its daemon does counts again.
+  void readmit(std::size_t node) { nodes_[node].is_dismissed = false; }
+  // With all faults healed, the node did not come back. `excuse`: empty if that is a finding.
+  void record_restart_failure(std::size_t node, std::string how, std::string excuse);
 
   // With all faults healed: starts the members that are down and waits until they are ready. Records those that do not
   // come back, and returns those of them that are down. The error is the harness's.
@@ -73,7 +82,7 @@ class Supervisor {
   void record_fatal_lines(std::size_t node, Instant until);
   void record_exit(std::size_t node);
   void read_assertions(std::size_t node, bool has_ended);
-  void record_assertion(std::size_t node, std::string_view line);  // from any thread
+  void record_assertion(std::size_t node, std::string_view line);  // every line of a log or of assertions; any thread
   void tell_status_watch(std::size_t node);
   void compare_replicas(const std::function<bool()>& is_stopping);
   [[nodiscard]] bool are_local() const { return cluster_.machines->can(Ability::open_logs, {}).ok(); }
@@ -84,12 +93,12 @@ class Supervisor {
   bool is_short_of_memory();
 
   Result<Indices> start_members_that_are_down();
-  void record_restart_failure(std::size_t node, std::string how);
   void record_unready(const Indices& unready, const std::vector<std::string>& answers);
 
   Cluster& cluster_;
   const Duration recovery_limit_;
-  std::unique_ptr<StatusWatch> status_;  // the log followers call it
+  LogWatch log_watch_;  // the log followers call these two
+  std::unique_ptr<StatusWatch> status_;
   std::vector<Watched> nodes_;
   std::optional<std::uint64_t> oom_kills_;
   Instant last_oom_kill_ = no_time;

@@ -5,6 +5,7 @@
 #include <array>
 
 #include <faultline/consistency.hpp>
+#include <faultline/episodes.hpp>
 #include <faultline/text.hpp>
 #include <faultline/workload.hpp>
 
@@ -111,6 +112,18 @@ Result<Mix> draw_mix_of(const Target& target, const SimRun& run, const Draw& dra
 }
 
 Result<Schedule> draw_decisions(const Target& target, const SimRun& run, const Drawing& drawing, const Draw& draw) {
+  if (run.preset && find_preset(*run.preset).value()->has_episodes) {
+    EpisodeOptions options{.seed = draw.stream("schedule").seed(),
+                           .duration = *run.duration,
+                           .nodes = node_names(1, *run.nodes),
+                           .groups = run.mix->packages,
+                           .drawing = drawing,
+                           .weights = {},
+                           .is_live = false};
+    options.drawing.clients = *run.concurrency;
+    options.drawing.scale = std::max<Duration>(drawing.scale, std::chrono::milliseconds(100));
+    return sample_episodes(options);
+  }
   ScheduleOptions options{.seed = draw.stream("schedule").seed(), .duration = *run.duration};
   // Nothing before a first leader had a chance.
   options.begin = std::min(*run.duration, 2 * drawing.scale);

@@ -57,8 +57,15 @@ class Simulation {
     if (run_.trace) world_->record_flights();
     if (run_.trace_frames > 0) world_->record_all(run_.trace_frames);
     if (run_.hash_every > 0) world_->record_hashes(run_.hash_every);
-    if (auto watching = world_->watch(*run_.schedule); !watching) return fail(watching.error());
-    const RunResult ran = run(plan(workload.value()), *world_, options());
+    Plan whole = plan(workload.value());
+    if (follows_history(*run_.schedule)) {
+      auto faults = replay(*run_.schedule, {}, run_.world->nodes);
+      if (!faults) return fail(faults.error());
+      whole.main = any({whole.main, std::move(faults).value()});
+    } else if (auto watching = world_->watch(*run_.schedule); !watching) {
+      return fail(watching.error());
+    }
+    const RunResult ran = run(std::move(whole), *world_, options());
     if (ran.failure && result_.violations.empty() && !ended_early()) note_failure(ran);
     collect(ran.history);
     judge(workload.value().info.model);

@@ -53,6 +53,7 @@ class DescriptionReader {
       top.complain("client", "these requests are enough for no workload; `register` needs read and write");
     Section defaults = top.section("defaults");
     std::ranges::move(read_defaults(defaults, "", file_), std::back_inserter(system_.defaults));
+    read_hunt(top.section("hunt"));
     check_names(top);
     note_placeholders();
     return std::move(system_);
@@ -270,11 +271,19 @@ class DescriptionReader {
 
   void read_membership(Section section) {
     if (!section) return;
-    const Allowed allowed = with(of_cluster_, {"contact", "contact.port"});
+    const Allowed allowed = with(of_cluster_, {"contact", "contact.port", "contact.data"});
     system_.membership = {section.words("add", allowed), section.words("remove", allowed),
                           section.words("promote", allowed), section.words("join", of_cluster_)};
     if (section.find("remove") == nullptr)
       section.complain("remove", R"([membership] needs remove = ["./ctl", "remove", "{name}", "--at={contact}"])");
+  }
+
+  void read_hunt(Section section) {
+    system_.untolerated = section.list("avoid");
+    for (const std::string& group : system_.untolerated) {
+      if (const auto known = find_package(group); !known)
+        section.complain("avoid", known.error().message + "; " + known.error().remedy);
+    }
   }
 
   void read_client(Section section) {
@@ -316,6 +325,7 @@ class DescriptionReader {
                                                     fmt::join(lacking, ", ")));
       if (is_named || (section.keys().empty() && lacking.empty())) system_.workloads.push_back(workload);
     }
+    system_.knows_its_workloads = !section.keys().empty() || !http.empty();
     // An unknown name is a problem of its own.
     if (system_.workloads.empty() && !section.keys().empty()) system_.workloads.push_back(workloads().front());
   }

@@ -41,6 +41,14 @@ Parameter read_parameter(const std::string& name, const toml::node& node, Readin
   } else if (values != nullptr) {
     for (const toml::node& value : *values->as_array()) parameter.values.push_back(parameter_text(value, reading));
   }
+  if (const toml::node* sampled = table.find("sample"); sampled != nullptr && sampled->is_array()) {
+    for (const toml::node& value : *sampled->as_array()) parameter.sampled.push_back(parameter_text(value, reading));
+  }
+  const auto is_allowed = [&](const std::string& value) { return allows(parameter, value); };
+  if (table.find("sample") != nullptr &&
+      (parameter.sampled.empty() || !std::ranges::all_of(parameter.sampled, is_allowed)))
+    table.complain("sample",
+                   "sample is a list of values, which are among its `values` if it has any: sample = [10, 1000]");
   const toml::node* usual = table.find("default");
   if (usual != nullptr) parameter.usual = parameter_text(*usual, reading);
   if (usual == nullptr || !allows(parameter, parameter.usual))

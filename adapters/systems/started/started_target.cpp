@@ -162,7 +162,9 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     std::vector<live::NodeSpec> commands;
     for (const auto& [path, text] : filled(launch_of(node).templates, layout_.values_of(node)))
       commands.push_back({.command = {"sh", "-c", write_file, "sh", path, text}, .user = system_.node.user});
-    for (const Command& command : launch_of(node).first) commands.push_back(on_node(node, command));
+    // The node that founded the cluster joins it like any other.
+    for (const Command& command : node.joins ? system_.node.first : launch_of(node).first)
+      commands.push_back(on_node(node, command));
     // A power loss is to take only what the daemon has written.
     if (options_.disks.images && !commands.empty()) commands.push_back({.command = {"sync", "-f", "."}});
     return commands;
@@ -213,6 +215,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
       if (command.empty()) return {};
       Texts values = layout_.values_of(member, /*from_outside=*/true);
       name_port(values, "contact", contact.addresses.client.host, contact.addresses.client.port);
+      values["contact.data"] = contact.data_directory;
       const auto done = prober_.run(command, values, limit);
       return done ? Result<void>() : done.error();
     };

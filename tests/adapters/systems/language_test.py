@@ -46,7 +46,7 @@ class Parameters(WithStandby):
     def test_what_the_description_does_not_have_is_refused(self):
         self.edit('system.toml', 'plant = ""', 'plant = ""\nttl = "1s"')
         for options, message in [('--set rout=any', "no such parameter.*did you mean 'route'"), ('--set route=all', 'it has: leader, any'),
-                                 ('--set password=x', 'set the variable STANDBY_PASSWORD'), ('--nodes 5', 'is 2 or 1 or 3'),
+                                 ('--set password=x', 'set the variable STANDBY_PASSWORD'), ('--nodes 5', 'cluster sizes: 2, 1, 3'),
                                  ('--set ttl=2s', r'both an option and a parameter.*parameters\.ttl'),
                                  ('--actions promot', 'it has: mark, promote, refuse'), ('--nemesis compact', r'add \[actions\] compact')]:
             self.expect(f'faultline run --system . {options}', 64, message)

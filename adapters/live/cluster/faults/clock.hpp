@@ -3,7 +3,7 @@
 // It tells {"skew_ms":2000,"skewed":{"n1":2000},"clock_reads":812} as read in the daemons, "unread":["n2"] for daemons that did not look,
 // "unreached_processes":1 and "unreached_because" for children that could not be patched,
 // "beyond_model":true if a monotonic clock steps back. Healed: the same up to then, {"healed":["n1"]}, and {"slewing_ms":{"n1":400}}
-// where a monotonic clock was ahead.
+// where a monotonic clock was ahead. A jump that stays is not undone, also not by heal_all().
 #pragma once
 
 #include <thread>
@@ -17,7 +17,10 @@ template <>
 class Handler<action::Clock> final : public FaultHandler {
  public:
   Handler(Cluster& cluster, const Fault& fault, const action::Clock& asked)
-      : FaultHandler(cluster, fault), change_(change_of(asked)), is_beyond_model_(asked.is_beyond_model()) {
+      : FaultHandler(cluster, fault),
+        change_(change_of(asked)),
+        is_beyond_model_(asked.is_beyond_model()),
+        stays_(asked.stays) {
     burden_.clock = change_;
   }
 
@@ -34,6 +37,7 @@ class Handler<action::Clock> final : public FaultHandler {
         skip(at, changed.error().message);
       } else {
         taken_.push_back(at);
+        node(at).has_passing_clock_fault |= !stays_;
         reads_before_[at] = reads(at);
       }
     }
@@ -61,12 +65,14 @@ class Handler<action::Clock> final : public FaultHandler {
     Fields slewing;
     Failures failures;
     for (const std::size_t at : taken_) {
+      if (stays_) node(at).lasting_clock_steps.push_back(change_);
       // A daemon that was restarted is bent anew, and one that is down, or paused, is dealt with when it is back.
       if (!node(at).has_bent_clock() || node(at).state() != State::running) continue;
       ClockControl& clock = *node(at).clock;
       const std::uint64_t now = reads(at), before = reads_before_[at];
       const auto skew = clock.read_back();
       if (skew) seen.add(name(at), skew_of(skew.value(), change_.group), now > before ? now - before : now);
+      if (stays_) continue;
       if (!failures.check(set_right(at), name(at)) || !failures.check(skew, name(at))) continue;
       done.emplace_back(name(at));
       if (node(at).has_bent_clock() && clock.settles_in() > Duration::zero())
@@ -78,6 +84,8 @@ class Handler<action::Clock> final : public FaultHandler {
     if (!slewing.empty()) value["slewing_ms"] = to_value(slewing);
     return to_value(value);
   }
+
+  bool needs_healing() const override { return stays_; }
 
  private:
   // What the daemons see, and whether they look.
@@ -141,7 +149,7 @@ class Handler<action::Clock> final : public FaultHandler {
   }
 
   ClockChange change_;
-  bool is_beyond_model_;
+  bool is_beyond_model_, stays_;
   std::map<std::size_t, std::uint64_t> reads_before_;  // by node, when it was applied
 };
 

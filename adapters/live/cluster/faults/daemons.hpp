@@ -128,13 +128,12 @@ class Handler<action::Pause> final : public FaultHandler {
     return applied(holds_any(), {{"paused", to_value(paused)}});
   }
 
-  // Not those that another pause holds, or that were removed or killed since.
+  // Not those that another pause holds, or that were killed since.
   Result<Value> heal() override {
     Fields resumed;
     Failures failures;
     for (const std::size_t at : taken_) {
-      if (cluster_.is_under("pause", at) || node(at).standing != Standing::member || node(at).state() != State::paused)
-        continue;
+      if (cluster_.is_under("pause", at) || node(at).state() != State::paused) continue;
       if (failures.check(node(at).daemon->resume())) resumed[name(at)] = node(at).pid();
     }
     if (failures.any()) return failures.error();

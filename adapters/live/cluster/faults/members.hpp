@@ -5,12 +5,12 @@
 
 namespace faultline::live {
 
-// {"removed":["n1"]} or {"added":["n4"]}; healed: {"returned":["n1"]} or {"left":["n4"]}.
+// {"removed":["n1"]} or {"added":["n4"]}; healed: {"returned":["n1"]} or {"left":["n4"]}. Either with {"refused":{"n1":why}}.
 template <>
 class Handler<action::Membership> final : public FaultHandler {
  public:
   Handler(Cluster& cluster, const Fault& fault, const action::Membership& asked)
-      : FaultHandler(cluster, fault), grows_(asked.grows) {}
+      : FaultHandler(cluster, fault), grows_(asked.grows), keeps_running_(asked.keeps_running) {}
 
   Result<void> check() const override {
     if (cluster_.options.membership) return machines_can(Ability::joining);
@@ -36,14 +36,19 @@ class Handler<action::Membership> final : public FaultHandler {
  private:
   Result<Value> move_taken(bool in, const char* counter) {
     std::vector<Value> moved;
+    Fields refused;
     for (const std::size_t at : taken_) {
-      if (auto done = in ? cluster_.bring_in(at) : cluster_.take_out(at); !done) return done.error();
-      moved.emplace_back(name(at));
+      const auto done = in ? cluster_.bring_in(at, membership_step_limit)
+                           : cluster_.take_out(at, membership_step_limit, keeps_running_);
+      if (!done) return done.error();
+      done.value() ? void(refused[name(at)] = *done.value()) : void(moved.emplace_back(name(at)));
     }
-    return Value::map({{counter, Value::list(std::move(moved))}});
+    Fields value{{counter, Value::list(std::move(moved))}};
+    if (!refused.empty()) value["refused"] = to_value(refused);
+    return to_value(value);
   }
 
-  bool grows_;
+  bool grows_, keeps_running_;
 };
 
 // The daemon is killed and its data removed. What it had promised is forgotten, so nobody may start it as the member it was: it is in
@@ -81,12 +86,16 @@ class Handler<action::Wipe> final : public FaultHandler {
 
   Result<Value> heal() override {
     std::vector<Value> returned;
+    Fields value;
     for (const std::size_t at : taken_) {
       if (node(at).standing == Standing::member || cluster_.is_under("membership", at)) continue;
-      if (auto done = cluster_.bring_in(at); !done) return done.error();
-      returned.emplace_back(name(at));
+      const auto done = cluster_.bring_in(at, membership_step_limit);
+      if (!done) return done.error();
+      done.value() ? void(value["refused"] = Value::map({{name(at), *done.value()}}))
+                   : void(returned.emplace_back(name(at)));
     }
-    return Value::map({{"returned", Value::list(std::move(returned))}});
+    value["returned"] = Value::list(std::move(returned));
+    return to_value(value);
   }
 
  private:

@@ -51,8 +51,9 @@ class RotHandler : public FaultHandler {
       }
       if (!whole && cluster_.options.membership) {
         node(at).standing = Standing::in_doubt;
-        if (auto back = cluster_.bring_in(at); !back) return back.error();
-        rejoined.emplace_back(name(at));
+        const auto back = cluster_.bring_in(at, membership_step_limit);
+        if (!back) return back.error();
+        if (!back.value()) rejoined.emplace_back(name(at));  // else heal_all() tries again
         continue;
       }
       if (whole) node(at).has_rotten = false;

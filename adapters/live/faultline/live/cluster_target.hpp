@@ -58,6 +58,7 @@ class ClusterTarget : public Target {
     return cluster_->check_final_state(is_stopping);
   }
   std::vector<SystemEvent> take_events(Instant now) override { return cluster_->take_events(now); }
+  FileCalls take_file_calls() override { return cluster_->take_file_calls(); }
   Result<void> tear_down() override { return cluster_->tear_down(); }
   [[nodiscard]] std::optional<Error> damage() const override {
     return options_.machines ? options_.machines->damage() : std::nullopt;

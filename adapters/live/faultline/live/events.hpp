@@ -1,7 +1,7 @@
-// Events of a running system that decisions of a schedule wait for: a frame on a link, a call on a file, a role that a node takes. What a
+// Events of a running system that decisions of a schedule wait for: a frame on a link, a call on a file, a role that a node takes, a log line. What a
 // system can tell of (EventPort), and where it is told (EventBoard).
 //
-// The n-th frame and the n-th call are counted from watch() on, the n-th role from the first start of the daemons, so that the leader a run
+// The n-th frame, call and log line are counted from watch() on, the n-th role from the first start of the daemons, so that the leader a run
 // begins with has taken its role once. Of one event the first time counts.
 //
 // What met the event can wait for the fault: a call of the disk does not go on, and on the link nothing follows the frame, until the decision
@@ -27,7 +27,7 @@ class EventBoard {
  public:
   static constexpr Duration hold_limit = std::chrono::seconds(2);
 
-  // An event of the schedule; the heals of other decisions are none.
+  // An event of the schedule; see needs_watching().
   struct Watched {
     std::uint64_t decision = 0;
     EventTrigger trigger;

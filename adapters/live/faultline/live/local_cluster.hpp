@@ -145,11 +145,12 @@ class LocalCluster final : public FaultPort, public EventPort {
   LocalCluster(const LocalCluster&) = delete;
   LocalCluster& operator=(const LocalCluster&) = delete;
 
-  // See Target for these four.
+  // See Target for these five.
   void supervise(Duration recovery_limit);
   void observe_now();
   Result<void> check_final_state(const std::function<bool()>& is_stopping);
   std::vector<SystemEvent> take_events(Instant now);
+  FileCalls take_file_calls();
 
   // Opens the leftovers journal, builds the network, starts every daemon and waits until each is ready. The error names the node, its
   // log file and the last lines of it. What was built is removed by tear_down().

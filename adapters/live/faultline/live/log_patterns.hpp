@@ -14,6 +14,18 @@
 
 namespace faultline::live {
 
+// One regular expression.
+class LinePattern {
+ public:
+  // REQUIRES: it passes LogPatterns::check().
+  explicit LinePattern(const std::string& pattern);
+  [[nodiscard]] bool matches(std::string_view line) const;
+
+ private:
+  struct Compiled;
+  std::shared_ptr<const Compiled> compiled_;
+};
+
 class LogPatterns {
  public:
   // `fatal` adds to the defaults; a line that matches one of `harmless` is never fatal. REQUIRES: each passes check().

@@ -113,6 +113,8 @@ struct DiskControl {
   virtual Result<LossReport> lose(DiskLoss loss, Rng& rng) = 0;
   virtual Result<void> probe() = 0;
   virtual void forget() = 0;
+  // Empty for a remote daemon.
+  virtual FileCalls take_calls() { return {}; }
 };
 
 // The files of a node's data directory. See file_rot.hpp.

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include <faultline/live/client.hpp>
+#include <faultline/live/disk.hpp>
 #include <faultline/live/events.hpp>
 #include <faultline/live/network.hpp>
 #include <faultline/system_event.hpp>
@@ -52,6 +53,8 @@ struct Target {
   virtual Result<void> check_final_state(const std::function<bool()>& /*is_stopping*/) { return {}; }
   // What was recorded since the last call, on the clock on which it is `now`. Never waits.
   virtual std::vector<SystemEvent> take_events(Instant /*now*/) { return {}; }
+  // The calls of all daemons with supervised disks since this was last asked. Waits for a fault that is being applied.
+  virtual FileCalls take_file_calls() { return {}; }
   // Stops daemons, removes namespaces, rules and scratch folders; logs stay. Idempotent; also after a half-done set_up.
   virtual Result<void> tear_down() = 0;
   // After tear_down(): see Machines::damage().

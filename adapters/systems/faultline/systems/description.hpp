@@ -114,9 +114,10 @@ struct ClientDescription {
 
 struct Parameter {
   std::string name, about;
-  std::string usual, value;         // the default, and what this run has. Both are empty for a secret
-  std::vector<std::string> values;  // empty: any text
-  std::string variable;             // of the environment, from which a secret is taken
+  std::string usual, value;               // the default, and what this run has. Both are empty for a secret
+  std::vector<std::string> values;        // empty: any text
+  std::vector<std::string> sampled = {};  // safe values, of which --preset takes one for each seed
+  std::string variable;                   // of the environment, from which a secret is taken
 };
 
 // Something that has to be installed. The placeholder {name} is the path of the program or file that was found.
@@ -163,7 +164,9 @@ struct Description {
   std::vector<Command> checks;  // of the final state
   std::optional<MembershipDescription> membership;
   ClientDescription client;
-  std::vector<WorkloadInfo> workloads;  // that may be asked for, the default first; never empty
+  std::vector<WorkloadInfo> workloads;   // that may be asked for, the default first; never empty
+  bool knows_its_workloads = false;      // else a client program may know only the default one
+  std::vector<std::string> untolerated;  // fault groups that a preset leaves out
 };
 
 // `chosen`: values of parameters, by name.

@@ -23,6 +23,7 @@
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -95,6 +96,9 @@ struct DiskRuleEffect {
   std::uint64_t pages = 0;  // dropped by a failed sync
 };
 
+// How often each call was made on the files of each glob, in which * stands for a word with a digit. Without reads.
+using FileCalls = std::map<std::pair<DiskCall, std::string>, std::uint64_t>;
+
 struct DiskSupervisorOptions {
   std::filesystem::path data;  // exists; what is in it is durable
   std::filesystem::path
@@ -139,6 +143,8 @@ class DiskSupervisor {
     std::uint64_t data_calls = 0;
   };
   [[nodiscard]] Seen seen() const;
+  // Since this was last asked; of at most 200 kinds.
+  FileCalls take_calls();
   // Whether a power loss can be played: the reason if some file is used in a way that was not seen. Looks at the running process, too.
   [[nodiscard]] Result<void> can_lose(pid_t running = 0) const;
   // In place; nothing is unsynced afterwards. `keep` forgets pages that a failed sync dropped, as a cache that was evicted, and nothing else.

@@ -1,0 +1,27 @@
+// The directory of a hunt is a campaign's (folder.hpp), with hunt.json and findings/ID/. Each line of its results.jsonl
+// also says how the run was planned, so the matrix follows from the results.
+#pragma once
+
+#include "hunt_state.hpp"
+#include "pages.hpp"
+
+namespace faultline::campaign {
+
+// Adds the runs in the directory to the matrix, and returns their records. A directory without results has none.
+Result<std::vector<Record>> add_recorded_runs(Matrix& matrix, const std::filesystem::path& directory);
+
+// Nothing if the directory has none.
+Result<std::optional<HuntState>> read_hunt_state(const std::filesystem::path& directory);
+Result<void> write_hunt_state(const std::filesystem::path& directory, const HuntState& state);
+
+// The newest hunt below `parent` that has this plan and shard, and has not used up its budget.
+std::optional<std::filesystem::path> unfinished_hunt_in(const std::filesystem::path& parent, const Matrix& matrix,
+                                                        const Shard& shard);
+
+Result<CampaignReport> write_hunt_pages(const Matrix& matrix, const HuntState& state, CampaignPages pages,
+                                        Progress& console);
+
+// Writes the results, state and findings of all shards to `out`, and adds their runs to the matrix.
+Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& shards, const std::filesystem::path& out);
+
+}  // namespace faultline::campaign

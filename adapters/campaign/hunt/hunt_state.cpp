@@ -1,0 +1,119 @@
+#include "hunt_state.hpp"
+
+#include <faultline/formats.hpp>
+#include <faultline/swarm.hpp>
+
+#include "adapters/platform/spelling.hpp"
+#include "fields.hpp"
+
+namespace faultline::campaign {
+
+// Of two shards' examples of a finding, one that was shrunk is better.
+void HuntState::merge(const HuntState& shard) {
+  runs_begun += shard.runs_begun;
+  seconds = std::max(seconds, shard.seconds);
+  cpu_seconds += shard.cpu_seconds;
+  shrinking_seconds += shard.shrinking_seconds;
+  recovery_time = std::max(recovery_time, shard.recovery_time);
+  coverage.merge(shard.coverage);
+  for (const auto& [id, theirs] : shard.findings) {
+    const auto [mine, is_new] = findings.emplace(id, theirs);
+    if (is_new) continue;
+    const std::uint64_t runs = mine->second.runs + theirs.runs;
+    if (std::pair(theirs.is_bundled, theirs.was_shrunk) > std::pair(mine->second.is_bundled, mine->second.was_shrunk))
+      mine->second = theirs;
+    mine->second.runs = runs;
+  }
+}
+
+void HuntState::amend(CampaignReport& report, const std::string& directory) const {
+  HuntSummary& hunt = report.hunt.emplace();
+  hunt.cpu_seconds = cpu_seconds;
+  hunt.recovery_seconds = std::chrono::duration<double>(recovery_time).count();
+  hunt.landmarks = coverage.rows();
+  for (const std::string_view group : find_preset("hunt").value()->packages) {
+    // A schedule does not tell a directed partition from another.
+    if (group != "directed" && !coverage.injected_groups().contains(std::string(group)))
+      hunt.groups_never_injected.emplace_back(group);
+  }
+  report.seconds = seconds;
+  for (CampaignFinding& shown : report.findings) {
+    const auto found = findings.find(shown.id);
+    if (found == findings.end()) continue;
+    const HuntFinding& known = found->second;
+    if (!shown.is_of_nodes && !known.shrunk.empty()) shown.shape = known.shrunk;
+    if (shown.is_of_nodes) shown.shrunk = known.shrunk;
+    if (!known.is_bundled) continue;
+    shown.sentence = known.finding.sentence;
+    shown.story = known.steps;
+    shown.page = "findings/" + shown.id + "/report.html";
+    shown.repro = command_on("replay", directory + "/findings/" + shown.id) + " --tries 5";
+  }
+}
+
+std::string to_json(const HuntState& state) {
+  std::vector<Value::Entry> findings;
+  for (const auto& [id, one] : state.findings) {
+    findings.emplace_back(id, Value::map({{"class", one.finding.detector},
+                                          {"signature", one.finding.signature},
+                                          {"sentence", one.finding.sentence},
+                                          {"directory", one.directory},
+                                          {"stage", one.stage},
+                                          {"cpu_seconds", one.cpu_seconds},
+                                          {"runs", count_value(one.runs)},
+                                          {"common_groups", list_of_strings(one.common_groups)},
+                                          {"known", one.is_known},
+                                          {"bundled", one.is_bundled},
+                                          {"was_shrunk", one.was_shrunk},
+                                          {"shrunk", one.shrunk},
+                                          {"steps", one.steps}}));
+  }
+  return faultline::to_json(Value::map({{"schema", 1},
+                                        {"seed", count_value(state.seed)},
+                                        {"runs_begun", count_value(state.runs_begun)},
+                                        {"seconds", state.seconds},
+                                        {"cpu_seconds", state.cpu_seconds},
+                                        {"shrinking_seconds", state.shrinking_seconds},
+                                        {"finished", state.is_finished},
+                                        {"recovery_ms", state.recovery_time / std::chrono::milliseconds(1)},
+                                        {"coverage", state.coverage.to_value()},
+                                        {"findings", Value::map(std::move(findings))}})) +
+         "\n";
+}
+
+Result<HuntState> hunt_state_from(std::string_view json) {
+  const auto parsed = parse_json(json);
+  if (!parsed || parsed.value().get("schema") != Value(1))
+    return Error::bad_input("this is no state of a hunt",
+                            "remove the file: the hunt keeps its runs, and learns the rest anew");
+  const Value& stored = parsed.value();
+  HuntState state{.seed = as_count(stored.get("seed")),
+                  .runs_begun = as_count(stored.get("runs_begun")),
+                  .seconds = as_seconds(stored.get("seconds")),
+                  .cpu_seconds = as_seconds(stored.get("cpu_seconds")),
+                  .shrinking_seconds = as_seconds(stored.get("shrinking_seconds")),
+                  .is_finished = stored.get("finished") == Value(true),
+                  .recovery_time = std::chrono::milliseconds(as_count(stored.get("recovery_ms"))),
+                  .coverage = Coverage::from_value(stored.get("coverage"))};
+  for (const auto& [key, one] : entries_in(stored.get("findings"))) {
+    // An id names a directory.
+    const std::string id = as_string(key);
+    if (id.empty() || id.find_first_not_of("0123456789abcdef") != std::string::npos) continue;
+    state.findings[id] = {.finding = {.detector = as_string(one.get("class")),
+                                      .sentence = as_string(one.get("sentence")),
+                                      .signature = as_string(one.get("signature"))},
+                          .directory = as_string(one.get("directory")),
+                          .stage = as_string(one.get("stage")),
+                          .cpu_seconds = as_seconds(one.get("cpu_seconds")),
+                          .runs = as_count(one.get("runs")),
+                          .common_groups = strings_in<std::set<std::string>>(one.get("common_groups")),
+                          .is_known = one.get("known") == Value(true),
+                          .is_bundled = one.get("bundled") == Value(true),
+                          .was_shrunk = one.get("was_shrunk") == Value(true),
+                          .shrunk = as_string(one.get("shrunk")),
+                          .steps = as_string(one.get("steps"))};
+  }
+  return state;
+}
+
+}  // namespace faultline::campaign

@@ -1,0 +1,183 @@
+#include "planner.hpp"
+
+#include <faultline/formats.hpp>
+#include <faultline/workload.hpp>
+
+#include <fmt/format.h>
+
+#include "fields.hpp"
+#include "history/base/phrases.hpp"
+#include "ledger/triage.hpp"
+
+namespace faultline::campaign {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+
+constexpr const char *sampled_stage = "sampled", *aimed_stage = "aimed", *recovery_stage = "one kill";
+constexpr std::size_t runs_before_aiming = 20;
+
+std::string in_milliseconds(Duration time) { return fmt::format("{}ms", time / milliseconds(1)); }
+
+// The user's options come first. Those of the workload mvcc are for its runs alone.
+Options options_for(const Matrix& matrix, const std::string& workload, Options usual) {
+  Options options = matrix.targets[matrix.hunt->target].options;
+  options["workload"] = workload;
+  options["landmarks"] = "true";
+  usual["check-time-limit"] = "30s";
+  options.merge(usual);
+  if (workload != "mvcc")
+    std::erase_if(options,
+                  [](const auto& option) { return option.first == "avoid" || option.first.starts_with("mvcc"); });
+  return options;
+}
+
+// A run whose faults the hunt decides.
+Options fixed_run(const Matrix& matrix, const std::string& workload, const Options& faults) {
+  Options options = options_for(matrix, workload, {{"time-limit", "8s"}});
+  std::erase_if(options, [](const auto& option) {
+    return option.first == "actions" || option.first == "without" || option.first == "recovery-time";
+  });
+  for (const auto& [name, text] : faults) options[name] = text;
+  return options;
+}
+
+}  // namespace
+
+HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, HuntOffer offer)
+    : matrix_(matrix), state_(state), offer_(std::move(offer)) {
+  const std::string& main = offer_.workloads.front();
+  const Options& given = matrix.targets[matrix.hunt->target].options;
+  const auto names = [&](const char* option, const std::string& group) {
+    return given.contains(option) && std::ranges::count(split(given.at(option), ','), group) > 0;
+  };
+  const auto allows = [&](const std::string& group) {
+    return (!given.contains("nemesis") || names("nemesis", group)) && !names("without", group);
+  };
+  first_runs_.emplace_back("no faults", fixed_run(matrix, main, {{"nemesis", "none"}}));
+  // The workload mvcc samples its own election timeout.
+  const auto measured = std::ranges::find_if(offer_.workloads, [](const std::string& name) { return name != "mvcc"; });
+  if (measured != offer_.workloads.end() && allows("kill") && !given.contains("recovery-time")) {
+    first_runs_.emplace_back(
+        recovery_stage,
+        fixed_run(matrix, *measured, {{"nemesis", "kill"}, {"nemesis.kill.interval", "5s"}, {"time-limit", "11s"}}));
+  }
+  for (const Options& action : offer_.actions) {
+    const std::string& group = action.at("nemesis");
+    Options faults = action;
+    faults.insert({{"nemesis." + group + ".interval", "1s"}, {"nemesis." + group + ".interrupt", "no"}});
+    if (allows(group))
+      first_runs_.emplace_back(action.contains("actions") ? action.at("actions") : group,
+                               fixed_run(matrix, main, faults));
+  }
+  for (const RunSpec& run : matrix.runs) {
+    const std::string& stage = matrix.cells[run.cell].nemesis;
+    std::erase_if(first_runs_, [&](const auto& first) { return first.first == stage; });
+    sampled_done_ += stage == sampled_stage ? 1 : 0;
+  }
+}
+
+Options HuntPlanner::sampled_options(const Matrix& matrix, const std::string& workload) {
+  return options_for(matrix, workload, {{"preset", "hunt"}});
+}
+
+// The main workload has at least half of the runs. The kinds of objects share the rest evenly.
+std::string HuntPlanner::sample_workload(Rng& rng) const {
+  const std::vector<std::string>& all = offer_.workloads;
+  if (all.size() == 1 || rng.chance(all.front() == "mvcc" ? 0.75 : 0.5)) return all.front();
+  std::map<Objects, std::vector<std::string>> by_objects;
+  for (std::size_t i = 1; i < all.size(); ++i) by_objects[find_workload(all[i]).value().objects].push_back(all[i]);
+  return rng.pick(std::next(by_objects.begin(), static_cast<std::ptrdiff_t>(rng.below(by_objects.size())))->second);
+}
+
+// A shallow bug must not hide the others, so some runs keep away from what causes it.
+void HuntPlanner::avoid_frequent_findings(Options& options, Rng& rng) const {
+  const auto add = [&](const char* option, std::string_view word) {
+    std::string& list = options[option];
+    list += fmt::format("{}{}", list.empty() ? "" : ",", word);
+  };
+  for (const auto& entry : state_.findings) {
+    const HuntFinding& seen = entry.second;
+    if (seen.runs < 3) continue;
+    const auto avoidable = std::ranges::find(avoidable_findings(), seen.finding.detector, &AvoidableFinding::name);
+    if (avoidable != avoidable_findings().end()) {
+      // The user's own settings of the workload could contradict it.
+      const bool is_pinned =
+          std::ranges::any_of(options, [](const auto& option) { return option.first.starts_with("mvcc"); });
+      if (options.at("workload") == "mvcc" && !is_pinned && rng.chance(0.5)) add("avoid", avoidable->name);
+    } else if (seen.runs * 4 >= sampled_done_ && !seen.common_groups.empty() && !options.contains("nemesis") &&
+               !options.contains("without") && rng.chance(0.25)) {
+      add("without",
+          *std::next(seen.common_groups.begin(), static_cast<std::ptrdiff_t>(rng.below(seen.common_groups.size()))));
+    }
+  }
+}
+
+Options HuntPlanner::next_sampled(Rng& rng) const {
+  Options options = sampled_options(matrix_, sample_workload(rng));
+  const bool is_measured = state_.recovery_time > Duration() && options.at("workload") != "mvcc";
+  if (is_measured) options.emplace("recovery-time", in_milliseconds(state_.recovery_time));
+  options.emplace("time-limit", in_milliseconds(std::clamp<Duration>(
+                                    is_measured ? 12 * state_.recovery_time : Duration(), seconds(15), seconds(60))));
+  avoid_frequent_findings(options, rng);
+  return options;
+}
+
+PlannedRun HuntPlanner::next() {
+  const std::uint64_t number = ++state_.runs_begun;
+  Rng rng = Rng(state_.seed).fork("run").fork(number);
+  PlannedRun run{.spec = {.target = matrix_.hunt->target, .seed = rng.next() >> 33}, .stage = sampled_stage};
+  if (!first_runs_.empty()) {
+    std::tie(run.stage, run.spec.options) = std::move(first_runs_.front());
+    first_runs_.pop_front();
+  } else if (sampled_done_ >= runs_before_aiming && number % 2 == 0) {
+    run.aimed = state_.coverage.take_next(state_.recovery_time > Duration() ? state_.recovery_time : seconds(1), rng);
+  }
+  if (const auto base = run.aimed ? std::ranges::find(matrix_.runs, run.aimed->base, &RunSpec::id) : matrix_.runs.end();
+      base != matrix_.runs.end()) {
+    run.stage = aimed_stage;
+    run.spec.seed = base->seed;
+    run.spec.options = base->options;
+    run.spec.options["aim"] = faultline::to_json(to_value(run.aimed->aim));
+  } else if (run.stage == sampled_stage) {
+    run.aimed.reset();
+    run.spec.options = next_sampled(rng);
+  }
+  run.spec.id = fmt::format("{:05}-{}-{}", number, run.spec.options.at("workload"), run.spec.seed);
+  return run;
+}
+
+std::vector<std::string> HuntPlanner::learn(const PlannedRun& run, const Record& record, const Value& landmarks) {
+  const bool is_sampled = run.stage == sampled_stage;
+  sampled_done_ += is_sampled ? 1 : 0;
+  state_.coverage.add_run(landmarks, record.run, record.measured.cpu_seconds,
+                          is_sampled && record.outcome != Outcome::broken);
+  if (run.aimed && as_count(landmarks.get("aimed")) > 0) state_.coverage.mark_covered(*run.aimed);
+  // A system that never stops serving, such as a sharded one, has timeouts all the same.
+  if (const Value& measured = landmarks.get("recovery_ms"); run.stage == recovery_stage && measured.is_integer())
+    state_.recovery_time =
+        std::clamp<Duration>(milliseconds(as_count(measured) / 100 * 100), milliseconds(700), seconds(5));
+  if (record.outcome != Outcome::invalid) return {};
+  const auto groups = strings_in<std::set<std::string>>(landmarks.get("groups"));
+  const Cell& cell = matrix_.cells[matrix_.runs[record.index].cell];
+  std::vector<std::string> new_ids;
+  std::set<std::string> counted;
+  for (const Finding& finding : failures_of(record)) {
+    const std::string id = hunt_finding_id(matrix_, finding);
+    if (!counted.insert(id).second) continue;
+    const auto [seen, is_new] = state_.findings.try_emplace(
+        id, HuntFinding{.finding = finding,
+                        .directory = record.measured.directory,
+                        .stage = run.stage,
+                        .cpu_seconds = state_.cpu_seconds,
+                        .common_groups = groups,
+                        .is_known = known_for(matrix_, cell, finding.detector, finding.signature) != nullptr});
+    ++seen->second.runs;
+    std::erase_if(seen->second.common_groups, [&](const std::string& group) { return !groups.contains(group); });
+    if (is_new) new_ids.push_back(id);
+  }
+  return new_ids;
+}
+
+}  // namespace faultline::campaign

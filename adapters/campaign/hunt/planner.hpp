@@ -1,0 +1,49 @@
+// HuntPlanner: chooses each next run of a hunt from what the earlier ones showed. Pure.
+//
+// First a run without faults, one that measures the recovery time, and one with each action. Then runs with the preset
+// `hunt`; after twenty of them, every other run repeats one with a fault aimed at a landmark.
+#pragma once
+
+#include "hunt_state.hpp"
+#include "ledger/record.hpp"
+
+namespace faultline::campaign {
+
+// What the system under test offers.
+struct HuntOffer {
+  std::vector<std::string> workloads;  // the main one first; never empty
+  std::vector<Options> actions = {};   // for each action, the options of a run that performs it
+  std::size_t most_at_once = none;     // runs, as its hosts or containers allow
+};
+
+struct PlannedRun {
+  RunSpec spec;  // not in the matrix yet
+  std::string stage;
+  std::optional<AimedCell> aimed = {};
+};
+
+class HuntPlanner {
+ public:
+  // Both outlive it. The matrix has the runs that are done.
+  HuntPlanner(const Matrix& matrix, HuntState& state, HuntOffer offer);
+
+  PlannedRun next();
+  // Returns the ids of the findings that are new. `landmarks`: the run's landmarks.json, or null.
+  std::vector<std::string> learn(const PlannedRun& run, const Record& record, const Value& landmarks);
+
+  // The options of a run with the preset, before anything is known.
+  static Options sampled_options(const Matrix& matrix, const std::string& workload);
+
+ private:
+  [[nodiscard]] std::string sample_workload(Rng& rng) const;
+  [[nodiscard]] Options next_sampled(Rng& rng) const;
+  void avoid_frequent_findings(Options& options, Rng& rng) const;
+
+  const Matrix& matrix_;
+  HuntState& state_;
+  const HuntOffer offer_;
+  std::deque<std::pair<std::string, Options>> first_runs_;  // by stage; those that are not begun
+  std::size_t sampled_done_ = 0;
+};
+
+}  // namespace faultline::campaign

@@ -1,0 +1,46 @@
+// TimedChild: a child process with a time limit, whose output goes to two files in a directory. One thread.
+#pragma once
+
+#include "adapters/platform/process/process.hpp"
+#include "adapters/platform/system.hpp"
+#include "ledger/record.hpp"
+
+namespace faultline::campaign {
+
+class TimedChild {
+ public:
+  // `command` needs no files: they are printed.json and said.txt in `directory`.
+  static Result<TimedChild> start(ChildCommand command, const std::filesystem::path& directory, Duration limit);
+
+  // Past the limit the child is asked to end, and then killed. Does not wait.
+  std::optional<ChildEnd> poll();
+  // Asks it to end.
+  void stop() const;
+
+  [[nodiscard]] const Child& child() const { return child_; }
+  [[nodiscard]] Duration elapsed() const { return watch_.elapsed(); }
+  [[nodiscard]] bool was_late() const { return warnings_ > 0; }
+  [[nodiscard]] std::string printed() const;
+  // The record of a run that has ended so.
+  [[nodiscard]] Record record(const Matrix& matrix, const RunSpec& run, const ChildEnd& end) const;
+
+ private:
+  TimedChild(Child child, std::filesystem::path directory, Duration limit, bool ends_at_once)
+      : child_(std::move(child)), directory_(std::move(directory)), limit_(limit), ends_at_once_(ends_at_once) {}
+
+  Child child_;
+  std::filesystem::path directory_;
+  Duration limit_;
+  bool ends_at_once_;
+  Stopwatch watch_;
+  std::size_t warnings_ = 0;  // signals sent since the limit
+};
+
+// The words of one run of `at_once`, which writes its directory below `out`.
+std::vector<std::string> child_words(const Matrix& matrix, const RunSpec& run, const std::filesystem::path& out,
+                                     std::size_t at_once);
+
+// Since 1970.
+std::uint64_t now_ms();
+
+}  // namespace faultline::campaign

@@ -1,0 +1,196 @@
+// faultline hunt: turns the command line into a campaign file with [hunt], asks what the system offers, and runs the hunt.
+#include "hunt_command.hpp"
+
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/campaign/hunt/hunt_engine.hpp"
+#include "adapters/deterministic/guest.hpp"
+#include "adapters/platform/toml_text.hpp"
+#include "adapters/runner/refusals.hpp"
+#include "adapters/runner/sampling.hpp"
+#include "check/judge.hpp"
+#include "commands.hpp"
+#include "files.hpp"
+#include "options/units.hpp"
+#include "preparation.hpp"
+#include "print.hpp"
+#include "run/configure.hpp"
+#include "targets/inventory.hpp"
+#include "targets/targets.hpp"
+
+namespace faultline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+// As a campaign's names have to be.
+std::string plain_name(std::string name) {
+  std::ranges::replace_if(
+      name, [](char c) { return !std::isalnum(static_cast<unsigned char>(c)) && c != '-' && c != '_'; }, '-');
+  return name;
+}
+
+toml::table hunted_target(const Settings& settings) {
+  toml::table target, keys, parameters;
+  std::vector<std::string_view> names(options_of_hunted_runs.begin(), options_of_hunted_runs.end());
+  names.insert(names.end(), {"nemesis", "time-limit"});
+  for (const std::string_view name : names) {
+    const bool is_file = name == "system" || name == "compose";
+    if (settings.given(name))
+      target.insert(name,
+                    is_file ? fs::absolute(settings.text(name)).lexically_normal().string() : settings.text(name));
+  }
+  if (!settings.given("system")) target.insert("target", settings.text("target"));
+  for (const auto& [dotted, text] : settings.nemesis_parameters()) keys.insert("nemesis." + dotted, text);
+  parameters.insert(settings.parameters().begin(), settings.parameters().end());
+  if (!keys.empty()) target.insert("set", std::move(keys));
+  if (!parameters.empty()) target.insert("parameters", std::move(parameters));
+  return target;
+}
+
+// The known findings come first, so that their errors have the lines of the user's file.
+Result<std::string> campaign_file_of(const Settings& settings) {
+  if (const auto described = described_by(settings); !described) return described.error();
+  const auto known = settings.given("known") ? read_file(settings.text("known")) : Result<std::string>("");
+  if (!known) return Error::bad_input(known.error().message, "give --known a file with [[known]] tables");
+  const std::string name = plain_name(name_of_target(settings));
+  toml::table hunt{{"target", name}};
+  toml::array workloads;
+  for (const std::string& workload : settings.list("workload")) workloads.push_back(workload);
+  if (!workloads.empty()) hunt.insert("workloads", std::move(workloads));
+  if (settings.given("seed")) hunt.insert("seed", static_cast<std::int64_t>(settings.number("seed") & INT64_MAX));
+  if (settings.duration("budget") <= Duration())
+    return Error::bad_input("--budget must be more than 0s", "try --budget 10m");
+  return known.value() + "\n" +
+         toml_text(toml::table{{"hunt", std::move(hunt)},
+                               {"budget", toml::table{{"total", settings.text("budget")}}},
+                               {"targets", toml::table{{name, hunted_target(settings)}}}});
+}
+
+// Two clients may both hold a lock after a pause, however correct the system is; `fenced-lock` allows for that.
+std::vector<std::string> workloads_of(const runner::RunConfig& config) {
+  std::vector<std::string> names;
+  const auto& description = config.system.description;
+  if (description && !description->knows_its_workloads) return {std::string(config.workload.name)};
+  const auto models = split(config.system.row->facts.models, '|');
+  for (const WorkloadInfo& info : description ? std::span<const WorkloadInfo>(description->workloads) : workloads()) {
+    const bool is_offered = description || models.empty() || std::ranges::count(models, info.model) > 0;
+    if (is_offered && (info.name != "lock" || config.workload.name == "lock")) names.emplace_back(info.name);
+  }
+  const std::string_view main = !description && std::ranges::count(names, "mvcc") > 0 ? "mvcc" : config.workload.name;
+  std::ranges::stable_partition(names, [main](const std::string& name) { return name == main; });
+  return names;
+}
+
+std::vector<campaign::Options> actions_of(const runner::RunConfig& config) {
+  std::vector<campaign::Options> actions;
+  for (const NamedAction& action : runner::possible_actions(config))
+    actions.push_back({{"nemesis", std::string(actions_package)}, {"actions", action.name}});
+  for (const char* group : {"compact", "defragment", "transfer"}) {
+    if (!config.system.description && !config.system.remote && runner::takes_every_fault_of(config, group))
+      actions.push_back({{"nemesis", group}, {"nodes", std::to_string(config.system.nodes)}});
+  }
+  return actions;
+}
+
+// Everything that can be wrong with the options or the machine is reported before anything is made.
+Result<campaign::HuntOffer> offer_of(const campaign::Matrix& matrix, Console& console) {
+  const campaign::Subject& target = matrix.targets[matrix.hunt->target];
+  if (target.simulated) return Error::bad_input("a hunt is for a live target", "use `faultline sim --preset hunt`");
+  campaign::RunSpec run{.target = matrix.hunt->target, .options = target.options};
+  for (const char* name : {"without", "recovery-time", "mvcc", "avoid"}) run.options.erase(name);
+  if (!matrix.hunt->workloads.empty()) run.options["workload"] = matrix.hunt->workloads.front();
+  run.options["nemesis"] = "none";
+  const auto settings = settings_of(matrix, run);
+  const auto config = settings ? configure_run(settings.value(), nullptr, console) : settings.error();
+  if (!config) return config.error();
+  const runner::SystemConfig& system = config.value().system;
+  campaign::HuntOffer offer{matrix.hunt->workloads.empty() ? workloads_of(config.value()) : matrix.hunt->workloads,
+                            actions_of(config.value())};
+  // A level of consistency belongs to one model.
+  if (matrix.hunt->workloads.empty() && target.options.contains("consistency"))
+    offer.workloads = {std::string(config.value().workload.name)};
+  for (const std::string& workload : offer.workloads) {
+    run.options = campaign::HuntPlanner::sampled_options(matrix, workload);
+    if (auto fine = possible(matrix, run, console); !fine) return fine.error();
+  }
+  if (system.remote || (system.containers && system.containers->compose.empty())) offer.most_at_once = 1;
+  if (auto agreed = agree_to_inventory(config.value(), settings.value().flag("yes"), console); !agreed)
+    return agreed.error();
+  if (auto built = config.value().is_deterministic ? deterministic::build_kernel_once(console) : Result<void>(); !built)
+    return built.error();
+  return offer;
+}
+
+fs::path directory_of(const campaign::Matrix& matrix, const campaign::Shard& shard, const Settings& settings) {
+  if (settings.given("out")) return settings.text("out");
+  const fs::path parent = fs::path("hunts") / matrix.name;
+  return unfinished_hunt_in(parent, matrix, shard)
+      .value_or(parent / (utc_compact() + (shard.whole() ? "" : fmt::format("-{}", shard.index + 1))));
+}
+
+Result<campaign::HuntState> state_in(const fs::path& directory, const campaign::Matrix& matrix,
+                                     const campaign::Shard& shard) {
+  auto stored = campaign::read_hunt_state(directory);
+  if (!stored) return stored.error();
+  campaign::HuntState state = stored.value().value_or(
+      campaign::HuntState{.seed = Rng(matrix.hunt->seed.value_or(random_seed())).fork(shard.index).seed()});
+  state.runs_begun = std::max<std::uint64_t>(state.runs_begun, matrix.runs.size());
+  return state;
+}
+
+}  // namespace
+
+int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& settings, Console& console) {
+  if (settings.given("parallel")) matrix.budget.parallel = settings.number("parallel");
+  if (settings.flag("deterministic")) matrix.targets[matrix.hunt->target].options["deterministic"] = "true";
+  const auto shard = shard_in(settings);
+  const auto offer = shard ? offer_of(matrix, console) : shard.error();
+  if (!offer) return fail(offer.error(), console);
+  const std::string plan = fmt::format("{} of {}", to_text(matrix.budget.total), join(offer.value().workloads, ", "));
+  if (settings.given("dry-run")) {
+    console.result(console.json()
+                       ? to_json(Value::map({{"schema", 1}, {"campaign", matrix.name}, {"hunt", plan}})) + "\n"
+                       : "a hunt for " + plan + "\n");
+    return 0;
+  }
+  const fs::path out = directory_of(matrix, shard.value(), settings);
+  if (auto added = campaign::add_recorded_runs(matrix, out); !added) return fail(added.error(), console);
+  auto folder = campaign::CampaignFolder::open(out, matrix, toml, shard.value(), utc_text());
+  auto state = folder ? state_in(out, matrix, shard.value()) : folder.error();
+  if (!state) return fail(state.error(), console);
+  console.note(fmt::format("hunt {}  {}{}", matrix.name, out.string(),
+                           shard.value().whole() ? "" : "  shard " + shard.value().text()));
+  console.note(matrix.runs.empty()
+                   ? plan
+                   : fmt::format("resuming after {} runs in {:.0f} s", matrix.runs.size(), state.value().seconds));
+  campaign::CampaignPages pages{.out = out,
+                                .history = settings.given("history") ? settings.text("history") : matrix.history,
+                                .shard = shard.value(),
+                                .going_on = true};
+  // What cannot be written now is reported when the pages are written for the last time.
+  const auto publish = [&] { (void)write_hunt_pages(matrix, state.value(), pages, console).ok(); };
+  const auto end = campaign::HuntEngine(matrix, state.value(), offer.value(), folder.value(), console, publish).run();
+  if (end.failure) console.error(end.failure->to_string());
+  console.phase("report");
+  pages.going_on = false;
+  pages.interrupted = end.interrupted;
+  pages.stopped = end.stopped;
+  const auto report = write_hunt_pages(matrix, state.value(), pages, console);
+  if (!report) return fail(report.error(), console);
+  print_campaign(report.value(), out, console);
+  if (settings.flag("open")) open_in_browser(out / "index.html", console);
+  const int code = campaign::final_exit_code(report.value());
+  return end.failure && code != invalid_exit ? end.failure->exit_code() : code;
+}
+
+int hunt_command(const Settings& settings, Console& console) {
+  const auto toml = campaign_file_of(settings);
+  auto matrix = toml ? campaign::read_matrix(settings.given("known") ? settings.text("known") : "hunt", toml.value())
+                     : toml.error();
+  return matrix ? hunt(std::move(matrix).value(), toml.value(), settings, console) : fail(matrix.error(), console);
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,64 @@
+#include "preparation.hpp"
+
+#include <faultline/live/programs.hpp>
+
+#include <fmt/format.h>
+
+#include <cstdlib>
+
+#include "adapters/runner/run_plan.hpp"
+#include "adapters/runner/schedule_file.hpp"
+#include "options/password.hpp"
+#include "run/configure.hpp"
+#include "sim/simulated.hpp"
+#include "targets/targets.hpp"
+
+namespace faultline::cli {
+
+using campaign::Matrix;
+using campaign::RunSpec;
+
+Result<Settings> settings_of(const Matrix& matrix, const RunSpec& run) {
+  std::vector<std::string> words = campaign::command_of(matrix, without_idle_keys(run));
+  const VerbSpec& verb = *find_verb(words[0]);
+  words.erase(words.begin());
+  return Settings::parse(verb, words);
+}
+
+Result<void> possible(const Matrix& matrix, const RunSpec& run, Console& console) {
+  auto settings = settings_of(matrix, run);
+  if (!settings) return settings.error();
+  // Each run is a process, and what it is told can be seen by all.
+  if (!kept_password().empty())
+    return Error::bad_input("user: a campaign names no password",
+                            "name the user alone, and give password-file, or ETCDCTL_PASSWORD in the environment");
+  if (matrix.simulated(run)) {
+    auto simulated = sim_run_of(settings.value());
+    if (!simulated) return simulated.error();
+    simulated.value().seed = run.seed;
+    const auto drawn = cli::drawn(simulated.value());
+    return drawn ? Result<void>() : drawn.error();
+  }
+  const bool has_schedule = settings.value().given("schedule");
+  const auto schedule =
+      has_schedule ? runner::read_schedule(schedule_path(settings.value()), known_nodes(settings.value())) : Schedule();
+  if (!schedule) return schedule.error();
+  const auto config = configure_run(settings.value(), has_schedule ? &schedule.value() : nullptr, console);
+  if (!config) return config.error();
+  const runner::SystemConfig& system = config.value().system;
+  const bool is_usual = !system.is_running() && system.binary.empty();
+  const live::TargetFacts& facts = system.row->facts;
+  if (const auto found = live::find_daemon(facts); is_usual && !facts.package.empty() && !found)
+    return Error::environment(fmt::format("there is no {} in PATH", facts.program), found.error().remedy);
+  const auto plan = runner::plan_run(config.value());
+  return plan ? Result<void>() : plan.error();
+}
+
+Result<campaign::Shard> shard_in(const Settings& settings) {
+  return campaign::shard_of(settings.text("shard"), [](std::string_view name) {
+    const char* text = std::getenv(std::string(name).c_str());
+    return text == nullptr ? std::nullopt : std::optional<std::string>(text);
+  });
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,17 @@
+// What campaigns and hunts find out before their first run.
+#pragma once
+
+#include "adapters/campaign/ledger/matrix.hpp"
+#include "adapters/campaign/ledger/shard.hpp"
+#include "console.hpp"
+
+namespace faultline::cli {
+
+// The settings with which the run will be started.
+Result<Settings> settings_of(const campaign::Matrix& matrix, const campaign::RunSpec& run);
+// What `run` or `sim` would say to it.
+Result<void> possible(const campaign::Matrix& matrix, const campaign::RunSpec& run, Console& console);
+// By --shard, or by the environment.
+Result<campaign::Shard> shard_in(const Settings& settings);
+
+}  // namespace faultline::cli

@@ -1,0 +1,143 @@
+#include "preset_options.hpp"
+
+#include <faultline/formats.hpp>
+#include <faultline/swarm.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/runner/refusals.hpp"
+#include "adapters/runner/sampling.hpp"
+#include "adapters/runner/schedule_file.hpp"
+#include "options/units.hpp"
+#include "targets/targets.hpp"
+
+namespace faultline::cli {
+namespace {
+
+template <class Item>
+Item one_of(const Settings& settings, std::string_view name, const std::vector<Item>& items) {
+  return Rng(settings.number("seed")).fork("preset").fork(name).pick(items);
+}
+
+void sample_if_open(Settings& settings, std::string_view name, const std::vector<std::string>& words) {
+  if (!settings.given(name)) settings.set(name, one_of(settings, name, words));
+}
+
+void sample_size(Settings& settings, const std::optional<Described>& described) {
+  if (settings.given("inventory") || target_row(settings).facts.is_one_server) return;
+  if (!described)
+    return sample_if_open(settings, "nodes", {"3", "3", "3", settings.text("workload") == "mvcc" ? "1" : "5"});
+  if (described->containers || described->system.sizes.empty()) return;
+  const std::vector<std::size_t>& sizes = described->system.sizes;
+  std::vector<std::string> words{std::to_string(sizes.front())};
+  for (const std::size_t size : sizes) words.push_back(std::to_string(size));
+  sample_if_open(settings, "nodes", words);
+}
+
+// `usual` has the defaults of the description. The rate is lower than usual because a hunt has many runs at once.
+void sample_load(Settings& settings, const Settings& usual, bool starts_programs) {
+  const WorkloadInfo workload = find_workload(usual.text("workload")).value();
+  if (!starts_programs && !are_held(workload.objects)) sample_if_open(settings, "replace-after", {"300ms", "1s"});
+  if (workload.objects == Objects::revisions) return;  // it samples its own
+  if (!settings.given("concurrency")) {
+    const std::uint64_t clients = usual.number("concurrency");
+    const std::uint64_t sampled =
+        one_of<std::uint64_t>(settings, "concurrency", {clients / 2, clients, starts_programs ? clients : 3 * clients});
+    settings.set("concurrency", std::to_string(std::clamp<std::uint64_t>(sampled, usual.number("nodes"), max_workers)));
+  }
+  const double rate = usual.given("rate") ? usual.rate("rate") : 150;
+  sample_if_open(settings, "rate",
+                 {fmt::format("{}/s", rate / 4), fmt::format("{}/s", rate), fmt::format("{}/s", rate * 2)});
+  if (!usual.given("operation-timeout")) sample_if_open(settings, "operation-timeout", {"2s", "5s"});
+  if (are_held(workload.objects) && !usual.given("ttl")) sample_if_open(settings, "ttl", {"2s", "3s"});
+  if (workload.objects == Objects::leases && !usual.given("keys")) sample_if_open(settings, "keys", {"10", "50"});
+  if (workload.objects == Objects::values && !usual.given("keys")) sample_if_open(settings, "keys", {"3", "10"});
+  if (!are_held(workload.objects)) sample_if_open(settings, "silence", {"0s", "0s", "0s", "500ms"});
+}
+
+bool is_among(std::string_view name, std::initializer_list<std::string_view> names) {
+  return std::ranges::count(names, name) > 0;
+}
+
+bool is_promised(const runner::RunConfig& config, const std::string& group) {
+  const runner::SystemConfig& system = config.system;
+  const bool is_durable = system.fsync == "always" && (!system.description || system.description->is_durable);
+  if (!is_durable && is_among(group, {"power", "slow-sync", "crash", "disk"})) return false;
+  // A lease is a promise about time.
+  if (are_held(config.workload.objects) && is_among(group, {"clock", "pressure"})) return false;
+  if (config.mvcc && group == "compact" && !config.mvcc->compact_at_deletes) return false;
+  return !system.description || std::ranges::count(system.description->untolerated, group) == 0;
+}
+
+bool is_possible(const Settings& settings, const runner::RunConfig& config, const std::string& group) {
+  const runner::SystemConfig& system = config.system;
+  // What else other machines can do is known only once they are reached.
+  if (system.remote && !is_among(group, {"partition", "kill", "pause", "rolling", actions_package})) return false;
+  if (system.nodes < 3 && is_among(group, {"membership", "wipe"})) return false;
+  if (!system.description)
+    return (group != "upgrade" || !system.upgrades.empty()) && runner::takes_every_fault_of(config, group);
+  // An action of a description is sampled once, under the group `actions`.
+  return !is_built_in_action(group) && !lines_for(*system.description, group) &&
+         (!is_on_links(group) || can_cut_links(settings, *system.description)) &&
+         runner::takes_every_fault_of(config, group);
+}
+
+}  // namespace
+
+Result<void> sample_settings(Settings& settings) {
+  if (settings.given("endpoints"))
+    return Error::bad_input("--preset cannot be used with --endpoints: faults are disabled there",
+                            "let faultline start the cluster");
+  auto described = described_by(settings);
+  if (!described) return described.error();
+  for (const systems::Parameter& parameter :
+       described.value() ? described.value()->system.parameters : std::vector<systems::Parameter>()) {
+    if (!parameter.sampled.empty() && !settings.parameters().contains(parameter.name))
+      settings.set_parameter(parameter.name, one_of(settings, "parameter " + parameter.name, parameter.sampled));
+  }
+  described = described_by(settings);
+  if (!described) return described.error();
+  if (!settings.given("nemesis")) settings.set("nemesis", "none");
+  sample_size(settings, described.value());
+  Settings usual = settings;
+  usual.set("nemesis", "none");
+  if (auto settled = settle_target(usual, described.value()); !settled) return settled;
+  sample_load(settings, usual, described.value() && !described.value()->system.client.run.empty());
+  return {};
+}
+
+std::vector<std::string> possible_groups(const Settings& settings, const runner::RunConfig& config) {
+  std::vector<std::string> groups;
+  for (const std::string_view name : find_preset(settings.text("preset")).value()->packages) {
+    const std::string group(name);
+    if (group != sequences_package && is_promised(config, group) && is_possible(settings, config, group))
+      groups.push_back(group);
+  }
+  return groups;
+}
+
+Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const std::vector<std::string>& groups) {
+  runner::PresetOptions preset{
+      .groups = groups, .recovery_time = settings.optional_duration("recovery-time"), .aim = {}};
+  for (const std::string& group : settings.list("without")) std::erase(preset.groups, group);
+  if (settings.given("aim")) {
+    const auto value = parse_json(settings.text("aim"));
+    const auto aim = value ? aim_from_value(value.value()) : value.error();
+    if (!aim) return Error::bad_input("--aim: " + aim.error().message, aim.error().remedy);
+    preset.aim = aim.value();
+  }
+  auto schedule = runner::sample_schedule(config, preset);
+  if (!schedule) return schedule.error();
+  config.faults.packages = runner::packages_of(schedule.value());
+  if (config.faults.packages.empty() && settings.text("preset") != "none")
+    return Error::bad_input(
+        fmt::format("--preset {}: {} can take none of its faults here", settings.text("preset"), config.system.name),
+        "choose another preset, or name the faults with --nemesis");
+  config.faults.schedule = std::move(schedule).value();
+  config.faults.is_sampled = true;
+  settings.set("nemesis", config.faults.packages.empty() ? "none" : join(config.faults.packages, ","));
+  for (const char* name : {"preset", "without", "recovery-time", "aim", "actions"}) settings.unset(name);
+  return {};
+}
+
+}  // namespace faultline::cli

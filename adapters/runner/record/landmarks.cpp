@@ -1,0 +1,121 @@
+#include "landmarks.hpp"
+
+#include <faultline/episodes.hpp>
+#include <faultline/finding.hpp>
+
+#include <fmt/format.h>
+
+#include "history/base/phrases.hpp"
+#include "schedule_file.hpp"
+
+namespace faultline::runner {
+namespace {
+
+constexpr std::size_t most_log_landmarks = 500;
+
+struct Sighting {
+  Value on;
+  std::uint64_t count = 0;
+};
+using Sightings = std::map<std::string, Sighting>;
+
+void add_log_lines(Sightings& all, const RunInfo& run, Duration until) {
+  std::map<std::string, std::uint64_t> templates;
+  for (const NodeLog& log : run.logs) {
+    if (log.file != "daemon.log") continue;
+    for (const LogLine& line : log.lines) {
+      if (line.since < Duration() || line.since > until) continue;
+      std::string masked = log_template(line.text.substr(0, line.text.find('\n')));
+      if (templates.size() < most_log_landmarks || templates.contains(masked)) ++templates[std::move(masked)];
+    }
+  }
+  // Templates that differ only in their masks or their ends are one landmark.
+  for (const auto& [masked, count] : templates) {
+    const std::string pattern = pattern_of_template(masked);
+    if (pattern.empty()) continue;
+    std::string name = "log " + pattern;
+    for (std::size_t at = 0; (at = name.find(".*?", at)) != std::string::npos;) name.replace(at, 3, " … ");
+    all.try_emplace(name, Sighting{Value::map({{"log", pattern}})}).first->second.count += count;
+  }
+}
+
+std::optional<Duration> longest_recovery(const History& history) {
+  std::optional<Duration> longest;
+  Instant since = never;
+  EventIndex killed = 0;
+  for (EventIndex i = 0; i < history.size(); ++i) {
+    const std::string& f = history.functions()[history.function(i)];
+    if (history.type(i) == EventType::invoke) continue;
+    if (f == "start-kill" || (f == "stop-kill" && since != never)) {
+      since = history.time(i);
+      killed = i;
+    } else if (since != never && history.type(i) == EventType::ok && shows_recovery(f) &&
+               history.invoked(history.operation_of(i)) > killed) {
+      longest = std::max(longest.value_or(Duration()), history.time(i) - std::exchange(since, never));
+    }
+  }
+  return longest;
+}
+
+}  // namespace
+
+std::string pattern_of_template(std::string_view masked) {
+  constexpr std::size_t most_phrases = 10, shortest_phrase = 3;
+  const auto is_literal = [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == ' ' || c == '_';
+  };
+  std::vector<std::string> phrases;
+  std::size_t letters = 0;
+  while (!masked.empty() && phrases.size() < most_phrases) {
+    const auto length = static_cast<std::size_t>(std::ranges::find_if_not(masked, is_literal) - masked.begin());
+    std::string_view phrase = masked.substr(0, length);
+    // The letter behind a backslash is part of an escape.
+    masked.remove_prefix(std::min(masked.size(), length + (masked.substr(length).starts_with('\\') ? 2 : 1)));
+    while (phrase.starts_with(' ')) phrase.remove_prefix(1);
+    while (phrase.ends_with(' ')) phrase.remove_suffix(1);
+    if (phrase.size() < shortest_phrase) continue;
+    phrases.emplace_back(phrase);
+    letters += phrase.size();
+  }
+  return letters < 8 ? "" : join(phrases, ".*?");
+}
+
+Value landmarks_of(const RunConfig& config, const History& history, const RunInfo& run, const Observed& observed) {
+  Sightings all;
+  add_log_lines(all, run, config.time_limit);
+  for (const auto& [kind, count] : observed.file_calls) {
+    const auto& [call, glob] = kind;
+    if (!glob.empty())
+      all[fmt::format("{} {}", action::to_string(call), glob)] = {
+          Value::map({{"call", action::to_string(call)}, {"file", glob}}), count};
+  }
+  if (observed.sees_leaders && run.leader_changes > 0)
+    all["election"] = {Value::map({{"role", "leader"}}), run.leader_changes + run.nodes};
+  for (const SystemEvent& assertion : system_events(history, SystemEvent::Kind::reached)) {
+    if (const std::string pattern = pattern_of_template(assertion.what); !pattern.empty())
+      all["assertion " + assertion.what] = {Value::map({{"log", pattern}}), 1};
+  }
+  const Schedule injected = schedule_from_history(history, config.seed);
+  std::int64_t aimed = 0;
+  for (const Decision& decision : injected.decisions) {
+    aimed += decision.id >= first_aimed_decision ? 1 : 0;
+    if (const Value& name = decision.fault.parameters.get("name"); name.is_string())
+      all[fmt::format("action {}", name.as_text())] = {Value::map({{"action", name}}), 1};
+  }
+  std::vector<Value> landmarks, groups;
+  for (const auto& [name, seen] : all) {
+    const auto times = static_cast<std::int64_t>(std::max<std::uint64_t>(1, seen.count / run.nodes));
+    landmarks.push_back(Value::map({{"name", name}, {"on", seen.on}, {"times", times}}));
+  }
+  for (const std::string& group : packages_of(injected)) groups.emplace_back(group);
+  std::vector<Value::Entry> fields{{"schema", 1},
+                                   {"landmarks", Value::list(std::move(landmarks))},
+                                   {"groups", Value::list(std::move(groups))},
+                                   {"nodes", static_cast<std::int64_t>(run.nodes)},
+                                   {"aimed", aimed}};
+  if (const auto recovery = longest_recovery(history))
+    fields.emplace_back("recovery_ms", std::chrono::duration_cast<std::chrono::milliseconds>(*recovery).count());
+  return Value::map(std::move(fields));
+}
+
+}  // namespace faultline::runner

@@ -1,0 +1,27 @@
+// Landmarks: what the nodes visibly did during a run, each with the trigger that waits for it. A hunt aims faults at them.
+//
+//   {"schema":1,"landmarks":[{"name":"rename snap/*.tmp","on":{"call":"rename","file":"snap/*.tmp"},"times":2}, …],
+//    "nodes":3,"groups":["kill"],"aimed":1,"recovery_ms":1400}
+//
+// `times` is the mean for one node. `groups` are those of the injected faults, and `aimed` counts the aimed ones among them.
+// `recovery_ms` is the longest time from a kill, or from the restart if that came first, to a successful write; it is
+// absent without such a write. Pure.
+#pragma once
+
+#include <faultline/report.hpp>
+
+#include "run_config.hpp"
+
+namespace faultline::runner {
+
+struct Observed {
+  live::FileCalls file_calls;
+  bool sees_leaders = false;  // a decision can wait for an election
+};
+
+Value landmarks_of(const RunConfig& config, const History& history, const RunInfo& run, const Observed& observed);
+
+// A regular expression for the lines that have this log_template(); empty if it has too few words to tell them apart.
+std::string pattern_of_template(std::string_view masked);
+
+}  // namespace faultline::runner

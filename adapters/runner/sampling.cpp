@@ -1,0 +1,101 @@
+#include "sampling.hpp"
+
+#include <fmt/format.h>
+
+namespace faultline::runner {
+namespace {
+
+// An action may name a node that a small cluster lacks.
+bool has_its_nodes(const systems::Action& action, const Nodes& nodes) {
+  const auto is_there = [&](const std::string& name) {
+    return !name.starts_with('n') || std::ranges::count(nodes, name) > 0;
+  };
+  return is_there(action.on) && is_there(action.stops) && (action.on != "follower" || nodes.size() > 1);
+}
+
+// A system promises nothing about corrupted files or a false monotonic clock unless it says so, and a preset must not
+// cause false alarms. Raft without leases needs no clock to be right.
+void leave_out_unpromised(const RunConfig& config, std::map<std::string, Weights, std::less<>>& weights) {
+  const Package &disk = *find_package("disk").value(), &clock = *find_package("clock").value();
+  std::vector<std::uint64_t> kinds;
+  for (const Choice& kind : disk.questions.front().choices)
+    kinds.push_back(kind.word == "bit_flip" || kind.word == "truncate" ? 0 : kind.weight);
+  weights["disk"].try_emplace("kind", kinds);
+  weights["clock"].try_emplace(
+      "clock", only_choice(clock, "clock", config.system.row->facts.reads_wall_clock ? "wall" : "both"));
+}
+
+}  // namespace
+
+Nodes node_names(const SystemConfig& system) {
+  Nodes names;
+  if (system.containers) {
+    for (const auto& node : system.containers->nodes) names.push_back(node.name);
+  } else if (system.remote) {
+    for (const auto& node : system.remote->inventory.nodes) names.push_back(node.name);
+  }
+  while (names.size() < system.nodes) names.push_back(fmt::format("n{}", names.size() + 1));
+  names.resize(system.nodes);
+  return names;
+}
+
+Drawing drawing_of(const RunConfig& config) {
+  Drawing drawing;
+  drawing.clients = config.concurrency;
+  drawing.versions = 1 + config.system.upgrades.size();
+  if (const auto& description = config.system.description) {
+    drawing.versions = std::max<std::size_t>(description->node.versions.size(), 1);
+    drawing.files = description->node.files;
+    drawing.only_files = !description->node.files.empty();
+    for (const systems::Action& action : description->actions) {
+      if (config.faults.actions.empty() || std::ranges::count(config.faults.actions, action.name) > 0)
+        drawing.actions.push_back({action.name, action.on, !action.stops.empty() || !action.undo.empty()});
+    }
+  }
+  if (config.mvcc) drawing.scale = config.mvcc->election_timeout;
+  if (config.system.reads == "lease") drawing.drift = config.system.max_clock_drift;
+  return drawing;
+}
+
+std::vector<NamedAction> possible_actions(const RunConfig& config) {
+  std::vector<NamedAction> actions = drawing_of(config).actions;
+  std::erase_if(actions, [&](const NamedAction& named) {
+    const auto& described = config.system.description->actions;
+    return !has_its_nodes(*std::ranges::find(described, named.name, &systems::Action::name), node_names(config.system));
+  });
+  return actions;
+}
+
+std::map<std::string, Weights, std::less<>> pinned_weights(const FaultConfig& faults) {
+  std::map<std::string, Weights, std::less<>> weights;
+  for (const auto& [parameter, word] : faults.pinned) {
+    if (const auto package = find_package(parameter.first))
+      weights[parameter.first][parameter.second] = only_choice(*package.value(), parameter.second, word);
+  }
+  // A file system that is shut down knows one way to lose what was not synced.
+  if (faults.uses_disk_images)
+    weights["power"].try_emplace("disk", only_choice(*find_package("power").value(), "disk", "lose_unsynced"));
+  return weights;
+}
+
+Result<Schedule> sample_schedule(const RunConfig& config, const PresetOptions& preset) {
+  EpisodeOptions options{.seed = config.seed,
+                         .duration = config.time_limit,
+                         .nodes = node_names(config.system),
+                         .groups = preset.groups,
+                         .drawing = drawing_of(config),
+                         .weights = pinned_weights(config.faults)};
+  // An election takes up to twice its timeout.
+  options.drawing.scale =
+      preset.recovery_time.value_or(config.mvcc ? options.drawing.scale * 3 / 2 : options.drawing.scale);
+  leave_out_unpromised(config, options.weights);
+  options.drawing.actions = possible_actions(config);
+  // An aimed fault may come at any time.
+  if (preset.aim) std::erase_if(options.drawing.actions, [](const NamedAction& action) { return action.is_delicate; });
+  if (options.drawing.actions.empty()) std::erase(options.groups, actions_package);
+  auto schedule = sample_episodes(options);
+  if (!schedule || !preset.aim) return schedule;
+  return with_aim(std::move(schedule).value(), *preset.aim, options);
+}
+
+}  // namespace faultline::runner

@@ -1,0 +1,25 @@
+// What the fault generators need to know of a run, and the schedule of a run with a preset.
+#pragma once
+
+#include <faultline/episodes.hpp>
+
+#include "run_config.hpp"
+
+namespace faultline::runner {
+
+// Without spares.
+Nodes node_names(const SystemConfig& system);
+Drawing drawing_of(const RunConfig& config);
+// Those of the description whose nodes the cluster has.
+std::vector<NamedAction> possible_actions(const RunConfig& config);
+// By fault group.
+std::map<std::string, Weights, std::less<>> pinned_weights(const FaultConfig& faults);
+
+struct PresetOptions {
+  std::vector<std::string> groups;
+  std::optional<Duration> recovery_time;  // default: the election timeout of the workload mvcc, or 1 s
+  std::optional<Aim> aim;
+};
+Result<Schedule> sample_schedule(const RunConfig& config, const PresetOptions& preset);
+
+}  // namespace faultline::runner

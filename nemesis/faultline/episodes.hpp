@@ -1,0 +1,48 @@
+// Episodes: dense schedules for live and simulated runs, sampled from a seed.
+//
+// A seed enables two to four patterns (swarm testing): single fault groups, and sequences that name nodes by role. An
+// episode is one pattern, often with further faults inside it or right after it. The next episode begins when the
+// cluster serves again, and sometimes before. Durations are in units of the system's recovery time, Drawing::scale.
+// docs/hunting.md lists the sequences. Pure.
+#pragma once
+
+#include <faultline/nemesis.hpp>
+#include <faultline/schedule.hpp>
+
+namespace faultline {
+
+struct EpisodeOptions {
+  std::uint64_t seed = 0;
+  Duration duration = std::chrono::seconds(30);  // the schedule fills at least this time
+  Nodes nodes = {};
+  std::vector<std::string> groups = {};  // of faults, that the cluster can take
+  Drawing drawing = {};
+  // By group. One with weights for its target or shape keeps them, and takes no part in sequences.
+  std::map<std::string, Weights, std::less<>> weights = {};
+  bool is_live = true;  // the simulator has no lasting clock steps, and stops a removed member at once
+};
+
+// Bad input: an unknown group, or a duration or scale out of range.
+Result<Schedule> sample_episodes(const EpisodeOptions& options);
+
+// A fault at a landmark, which is something that a node visibly does.
+struct Aim {
+  // A trigger without node and count: {"log":PATTERN}, {"call":"rename","file":"snap/*","edge":"after"} or
+  // {"role":"leader"}. Or {"action":NAME}, the moment when that action has been performed.
+  Value on;
+  std::string fault = "kill";   // or power, pause, partition
+  std::string victim = "node";  // that reached the landmark; or leader, another, all
+  Duration delay{};             // at most
+  std::uint64_t times = 1;      // about how often a node reaches the landmark in one run
+};
+
+// {"on":{"log":"sent snapshot"},"fault":"kill","victim":"leader","delay":"100ms","times":2}
+Value to_value(const Aim& aim);
+Result<Aim> aim_from_value(const Value& value);
+
+// Aimed decisions have ids from here on.
+inline constexpr std::uint64_t first_aimed_decision = 100'001;
+// The schedule with decisions for the aim added, for each node. REQUIRES: aim_from_value() accepts the aim.
+Schedule with_aim(Schedule schedule, const Aim& aim, const EpisodeOptions& options);
+
+}  // namespace faultline

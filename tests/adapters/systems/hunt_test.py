@@ -1,0 +1,191 @@
+"""Presets, log triggers, hunts and bundles, on one small server with a bug that only an aimed crash finds."""
+import json
+import platform
+import re
+import shutil
+import signal
+import subprocess
+import unittest
+
+from as_a_user import ROOT, AsAUser
+
+on_x86 = unittest.skipUnless(platform.machine() == 'x86_64', 'needs x86-64')
+WINDOW = """--aim '{"on": {"call": "unlink", "file": "journal", "edge": "after"}}' """
+
+
+class WithStore(AsAUser):
+    def setUp(self):
+        super().setUp()
+        shutil.copytree(ROOT / 'tests/adapters/systems/journal', self.folder, dirs_exist_ok=True)
+        self.folder.chmod(0o755)
+
+    def decisions(self, *decisions):
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': [{'id': n, **one} for n, one in enumerate(decisions, 1)]}))
+        return '--schedule faults.json'
+
+    def notes(self, f):
+        return [event for event in self.history() if event['f'] == f and event['type'] == 'info']
+
+    def results(self, directory):
+        return [json.loads(line) for line in self.read(f'{directory}/results.jsonl').splitlines()[1:]]
+
+
+class Presets(WithStore):
+    def test_a_preset_samples_faults_and_settings_and_its_run_repeats_without_it(self):
+        self.sh('faultline run --system . --preset hunt --nemesis kill,pause --seed 1 --recovery-time 200ms --time-limit 3s', None)
+        self.assertIn(self.code, (0, 2), self.said)
+        recorded, schedule = self.read('runs/latest/run.toml'), self.read('runs/latest/given-schedule.json')
+        self.assertRegex(recorded, 'rewrite-every = "[23]0"')
+        self.assertNotIn('preset', recorded)
+        self.assertIn('"recovery"', schedule)
+        self.sh('faultline run runs/latest/run.toml --time-limit 1s', None)
+        self.assertEqual(self.read('runs/latest/given-schedule.json'), schedule)
+
+    def test_options_and_keys_that_would_do_nothing_are_refused(self):
+        self.decisions({'at': '1s', 'fault': {'kind': 'kill', 'nodes': ['n1']}})
+        for options, message in [
+                ('--set nemesis.kill.dwell=1s', 'unknown key.*kill has: interval, target'),
+                ('--set nemesis.kill.targt=all', "did you mean 'target'"),
+                ('--set nemesis.power.target=all', 'no effect.*add power to --nemesis'),
+                ('--schedule faults.json --set nemesis.kill.target=all', 'no effect with --schedule'),
+                ('--preset hunt --set nemesis.kill.interval=1s', 'no effect with --preset'),
+                ('--preset hunt --schedule faults.json', 'cannot be used with --schedule'),
+                ('--aim {}', 'requires --preset'), ('--preset hunt --aim {}', "--aim: 'on'"),
+                ('--preset partition', 'can take none of its faults')]:
+            self.expect(f'faultline run --system . {options}', 64, message)
+        self.edit('system.toml', 'sample = [20, 30]', 'sample = 20')
+        self.edit('system.toml', '"pressure"', '"presure"')
+        self.expect('faultline hunt --system .', 64, r"system.toml:6:\d+: error: sample is a list.*did you mean 'pressure'")
+        self.assertEqual([path.name for path in self.folder.glob('[rh]un*')], [])
+
+    def test_a_stored_run_with_a_key_that_is_now_refused_still_opens(self):
+        self.sh('faultline run --system . --nemesis kill --set nemesis.kill.interval=200ms --time-limit 1s', None)
+        self.edit('runs/latest/run.toml', 'interval =', 'dwell = "1s"\ninterval =')
+        self.sh('faultline report runs/latest', self.code)
+
+    def test_the_manual_lists_every_key_of_a_fault(self):
+        manual = (ROOT / 'nemesis/README.md').read_text()
+        self.sh('faultline run --nemesis x', 64)
+        for group in re.search('none of (.*), none', self.said)[1].split(', '):
+            self.sh(f'faultline run --set nemesis.{group}.zzzzzzzz=1', 64)
+            keys = set(re.search('has: (.*)', self.said)[1].split(', ')) - {'interval'}
+            rows = [line for line in manual.partition('## Settings of faults')[2].splitlines() if f'`{group}`' in line.partition(' | ')[0]]
+            self.assertEqual({key for row in rows for key in re.findall('`(.*?)`', row.split(' | ')[1])}, keys, group)
+
+
+class Triggers(WithStore):
+    def test_a_decision_waits_for_the_nth_matching_log_line(self):
+        kill = {'for': '100ms', 'fault': {'kind': 'kill', 'nodes': ['n1']}}
+        schedule = self.decisions({'on': {'log': r'rewriting .* \d+ keys', 'nth': 2}, **kill}, {'on': {'log': 'never printed'}, **kill})
+        self.valid(f'--system . --set rewrite-every=20 {schedule}', 3)
+        self.assertEqual([note['decision'] for note in self.notes('start-kill')], [1])
+        self.assertIn('decision 2 was not performed', self.said)
+        self.assertGreaterEqual(self.read('runs/latest/nodes/n1/daemon.log').split('starting')[1].count('rewriting'), 2)
+        self.expect('faultline run --system . ' + self.decisions({'on': {'log': '('}, **kill}), 64, 'no regular expression')
+
+    @on_x86
+    def test_a_clock_step_stays_through_healing(self):
+        self.edit('system.toml', '[actions]', '''[cluster]
+check = ["sh", "-c", """echo '{"id": 1, "f": "clock"}' | python3 store.py client {client}"""]
+[actions]''')
+        for stays, word in ((True, 'ahead'), (False, 'right')):
+            step = {'kind': 'clock', 'nodes': ['n1'], 'parameters': {'clock': 'wall', 'change': 'jump', 'by': '48h', 'stays': stays}}
+            self.sh('faultline run --system . --time-limit 2s ' + self.decisions({'at': '100ms', 'for': '200ms', 'fault': step}), None)
+            self.assertIn(self.code, (0, 2), self.said)
+            self.assertIn(f'wall clock is {word}', self.read('runs/latest/nodes/n1/daemon.log'))
+
+    def test_clients_keep_asking_a_paused_node(self):
+        pause = self.decisions({'at': '200ms', 'for': '10s', 'fault': {'kind': 'pause', 'nodes': ['n1']}})
+        for options, processes in (('--replace-after 100ms', 8), ('--replace-after 0s', 2)):
+            self.sh(f'faultline run --system . --time-limit 1800ms --operation-timeout 20s {pause} {options}', None)
+            history = self.history()
+            healed = next(event['index'] for event in history if event['f'] == 'heal-all')
+            self.assertEqual(len({event['process'] for event in history[:healed] if event['process'] >= 0}), processes)
+
+
+@on_x86
+class Findings(WithStore):
+    def test_an_aimed_crash_finds_the_bug_and_its_bundle_has_no_secret(self):
+        self.environment['STORE_TOKEN'] = 'hunter"2'
+        aimed = f'faultline run --system . --preset none --landmarks --rate 200/s --silence 0s --time-limit 4s --seed 1 {WINDOW}'
+        self.sh(aimed + '--set plant=window', 1)
+        landmarks = json.loads(self.read('runs/latest/landmarks.json'))
+        self.assertGreater(landmarks['aimed'], 0)
+        self.assertLessEqual({'unlink journal', 'log rewriting the journal with … keys'}, {one['name'] for one in landmarks['landmarks']})
+        self.assertIn('hunter"2 and open-sesame', self.read('runs/latest/nodes/n1/daemon.log'))
+        self.expect('faultline bundle runs/latest --finding crashed', 64, 'no such finding')
+        self.sh('faultline bundle runs/latest')
+        self.sh('grep -r -e hunter -e sesame finding', 1)
+        self.assertRegex(self.read('finding/README.md'), r'(?s)## Steps.*\d\. n1 is killed, for .*client \d+ completes read')
+        self.expect('faultline bundle runs/latest', 64, 'exists already')
+        self.sh('mkdir elsewhere; mv finding elsewhere; rm store.py; cd elsewhere/finding; faultline verify history.jsonl certificate.json')
+        self.sh('cd elsewhere/finding; faultline replay . --tries 5', 1)
+
+    def test_slow_a_hunt_finds_it_without_being_told(self):
+        hunt = 'faultline hunt --system . --nemesis kill,power --time-limit 2s --recovery-time 200ms --parallel 3 --seed 1 --out hunt'
+        for budget in ('100s', '300s'):
+            self.sh(f'{hunt} --set plant=window --budget {budget}', None)
+            if self.code == 1:
+                break
+        self.assertEqual(self.code, 1, self.said)
+        state = json.loads(self.read('hunt/hunt.json'))
+        self.assertIn('aimed', {run['planned']['stage'] for run in self.results('hunt') if run['outcome'] == 'invalid'})
+        for name in state['findings']:
+            self.assertIn(f'findings/{name}/report.html', self.read('hunt/index.html'))
+            self.assertIn('n1', self.read(f'hunt/findings/{name}/README.md'))
+        self.assertIn('unlink journal', self.read('hunt/index.html'))
+
+    def test_slow_the_same_hunt_of_the_correct_server_is_clean(self):
+        self.sh('faultline hunt --system . --time-limit 2s --recovery-time 200ms --parallel 3 --budget 60s --out hunt')
+        self.assertGreater(len(self.results('hunt')), 10)
+
+
+class Hunts(WithStore):
+    SHORT = '--system . --nemesis kill --time-limit 1s --recovery-time 100ms --parallel 2'
+
+    def test_an_interrupted_hunt_resumes_by_the_same_command(self):
+        hunt = self.start(f'faultline hunt {self.SHORT} --budget 10m', stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
+        self.eventually(lambda: any(len(self.results(path)) >= 2 for path in self.folder.glob('hunts/store/*') if (path / 'hunt.json').exists()))
+        hunt.send_signal(signal.SIGINT)
+        self.assertEqual(hunt.wait(), 130)
+        directory, = self.folder.glob('hunts/store/*')
+        before = self.results(directory)
+        spent = json.loads(self.read(directory / 'hunt.json'))['seconds']
+        self.sh(f'faultline hunt {self.SHORT} --budget {int(spent) + 3}s', None)
+        self.assertIn(f'resuming after {len(before)} runs', self.said)
+        after = self.results(directory)
+        self.assertEqual(after[:len(before)], before)
+        self.assertGreater(len({run['run'] for run in after}), len(before))
+        self.assertEqual([run['planned']['stage'] for run in after].count('no faults'), 1)
+        self.expect(f'faultline hunt {self.SHORT} --set plant=window --out {directory}', 64, 'another plan')
+
+    def test_shards_of_a_campaign_file_merge_and_known_findings_do_not_fail(self):
+        self.edit('store.py', "    global writes\n", "    global writes\n    print('panic: planted', flush=True)\n")
+        self.write('hunt.toml', """[hunt]
+target = "store"
+seed = 1
+[budget]
+total = "2s"
+[targets.store]
+system = "system.toml"
+nemesis = "kill"
+time-limit = "1s"
+""")
+        for shard in (1, 2):
+            self.expect(f'FAULTLINE_SHARD={shard}/2 faultline campaign hunt.toml --out {shard}', 1, r'✗ \w+ .*\(register, (no faults|one kill)\)')
+        self.sh('faultline merge 1 2 1 --out merged', 1)
+        runs = [run['run'] for run in self.results('merged')]
+        self.assertEqual(runs, [run['run'] for shard in '12' for run in self.results(shard)])
+        self.assertEqual(len(set(runs)), len(runs))
+        finding, = json.loads(self.read('merged/campaign.json'))['findings']
+        self.assertEqual(finding['failed'], len(runs))
+        self.assertIn('panic: planted', self.read(f'merged/findings/{finding["id"]}/README.md'))
+        self.write('known.toml', f'[[known]]\ntarget = "store"\nclass = "{finding["class"]}"\nuntil = 2999-01-01\nwhy = "planted"\n')
+        self.sh(f'faultline hunt {self.SHORT} --budget 1s --known known.toml --json', None)
+        self.assertIn(self.code, (0, 2), self.said)
+        self.assertIn('known ', self.said)
+
+    def test_a_hunt_that_has_injected_no_fault_is_not_clean_and_one_that_cannot_start_stops(self):
+        self.expect('faultline hunt --system . --time-limit 1s --parallel 1 --budget 300ms', 2, 'Too few runs with faults')
+        self.edit('system.toml', '"store.py", "serve"', '"-c", "exit(1)"')
+        self.expect('faultline hunt --system . --budget 10m', 3, 'the system cannot be run')
