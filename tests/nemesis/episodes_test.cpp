@@ -11,11 +11,11 @@
 namespace faultline {
 namespace {
 
-const Nodes cluster{"n1", "n2", "n3"};
+const Nodes all_three{"n1", "n2", "n3"};
 
 Schedule schedule_of(const std::string& decisions) {
   auto read =
-      schedule_from_value(parse_json(R"({"version":1,"seed":1,"decisions":[)" + decisions + "]}").value(), cluster);
+      schedule_from_value(parse_json(R"({"version":1,"seed":1,"decisions":[)" + decisions + "]}").value(), all_three);
   EXPECT_TRUE(read.ok()) << read.error().to_string();
   return read.value();
 }
@@ -31,7 +31,7 @@ struct Performed {
       return reply;
     });
     const Generator clients = on_clients(delay(10ms, repeat(Invocation{f, 1, {}})));
-    history = run({.main = any({clients, replay(schedule, {}, cluster).value()})}, world,
+    history = run({.main = any({clients, replay(schedule, {}, all_three).value()})}, world,
                   {.concurrency = 1, .time_limit = 30s})
                   .history;
     std::erase(port.calls, "primaries");
@@ -77,7 +77,7 @@ TEST(Victims, AReplayFollowsAnotherLeader) {
   port.leading = {"n3"};
   NemesisProcess process{Rng(1)};
   ScriptedWorld world(script_of(process, port));
-  (void)run({.main = replay(recorded, {}, cluster).value()}, world, {.concurrency = 1});
+  (void)run({.main = replay(recorded, {}, all_three).value()}, world, {.concurrency = 1});
   EXPECT_EQ(std::ranges::count(port.calls, "apply kill n1 n2"), 1);
   EXPECT_EQ(std::ranges::count(port.calls, "apply pause n3"), 1);
 }
@@ -86,13 +86,13 @@ TEST(Victims, AFollowerIsNeverTheLeader) {
   std::set<NodeName> hit;
   Rng rng(1);
   const Fault fault{.kind = "kill", .nodes = {}, .grudge = {}, .parameters = Value::map({{"target", "follower"}})};
-  for (int i = 0; i < 50; ++i) hit.insert(resolve(fault, cluster, {"n2"}, rng).value().nodes.at(0));
+  for (int i = 0; i < 50; ++i) hit.insert(resolve(fault, all_three, {"n2"}, rng).value().nodes.at(0));
   EXPECT_EQ(hit, (std::set<NodeName>{"n1", "n3"}));
 }
 
 EpisodeOptions hunting(std::uint64_t seed) {
   const auto groups = find_preset("hunt").value()->packages;
-  EpisodeOptions options{.seed = seed, .duration = 20s, .nodes = cluster, .groups = {groups.begin(), groups.end()}};
+  EpisodeOptions options{.seed = seed, .duration = 20s, .nodes = all_three, .groups = {groups.begin(), groups.end()}};
   options.drawing.actions = {{"snapshot", "any"}, {"promote", "n2", true}};
   return options;
 }
@@ -104,7 +104,7 @@ TEST(Episodes, EverySeedGivesAValidScheduleThatIsPerformedToTheEndOfTheRun) {
   for (std::uint64_t seed = 0; seed < seeds; ++seed) {
     const Schedule schedule = sample_episodes(hunting(seed)).value();
     ASSERT_EQ(schedule, sample_episodes(hunting(seed)).value());
-    const auto again = schedule_from_value(to_value(schedule), cluster);
+    const auto again = schedule_from_value(to_value(schedule), all_three);
     ASSERT_TRUE(again.ok()) << seed << ": " << again.error().to_string();
     ASSERT_EQ(again.value(), schedule);
     const Performed performed(schedule);
@@ -162,7 +162,7 @@ TEST(Aim, EachNodeGetsDecisionsThatWaitForItsOwnLandmark) {
   const Aim aim =
       aim_from_value(parse_json(R"({"on":{"log":"snap"},"fault":"power","victim":"another"})").value()).value();
   const Schedule aimed = with_aim({}, aim, hunting(1));
-  ASSERT_TRUE(schedule_from_value(to_value(aimed), cluster).ok());
+  ASSERT_TRUE(schedule_from_value(to_value(aimed), all_three).ok());
   std::set<NodeName> watched;
   for (const Decision& decision : aimed.decisions) {
     const auto& log = std::get<LogTrigger>(std::get<EventTrigger>(decision.when).what);

@@ -118,8 +118,10 @@ TEST(Nemesis, EveryShapeAndTargetIsAskedFor) {
     asked.insert(event.value.get("parameters").get("shape"));
     asked.insert(event.value.get("parameters").get("target"));
   }
-  for (const std::string_view shape : shape_names()) EXPECT_TRUE(asked.contains(Value(shape))) << shape;
-  for (const std::string_view target : target_names()) EXPECT_TRUE(asked.contains(Value(target))) << target;
+  for (const std::string_view shape : shape_names())
+    EXPECT_EQ(asked.contains(Value(shape)), shape != "follower") << shape;
+  for (const std::string_view target : target_names())
+    EXPECT_EQ(asked.contains(Value(target)), target != "follower") << target;
 }
 
 TEST(Nemesis, PackagesHaveTheirOwnIntervals) {

@@ -98,8 +98,9 @@ TEST(Schedule, WhateverIsUnknownIsRefusedByName) {
     return refused(
         schedule({Value::map({{"id", 1}, {"on", Value::map(std::move(on))}, {"fault", to_value(kill("n1"))}})}));
   };
-  EXPECT_EQ(trigger({{"moon", "full"}}),
-            "decision 1 of 1: unknown trigger: {\"moon\":\"full\"}\n  known: frame, call, role, heal");
+  EXPECT_EQ(
+      trigger({{"moon", "full"}}),
+      "decision 1 of 1: unknown trigger: {\"moon\":\"full\"}\n  known: frame, call, role, log, start, heal, recovery");
   EXPECT_EQ(trigger({{"frame", "Vote"}, {"from", "n1"}}), "decision 1 of 1: trigger needs 'to' as text, found nothing");
   EXPECT_EQ(trigger({{"frame", "Vote"}, {"from", "n1"}, {"to", "n8"}}),
             "decision 1 of 1: unknown node 'n8'\n  known: n1, n2, n3");

@@ -378,7 +378,8 @@ void add_faults(Record& record, std::string_view printed) {
     for (const Json& kind : list_in(object, "kinds")) {
       if (kind.is_string()) kinds.push_back(kind.get<std::string>());
     }
-    text += fmt::format("{} of {} fault{} needed ({})", left, left + removed, left + removed == 1 ? "" : "s",
+    text += fmt::format("{} of {} fault{} {} ({})", left, left + removed, left + removed == 1 ? "" : "s",
+                        object.value("one_minimal", Json()) == false ? "left when the time ran out" : "needed",
                         kinds.empty() ? "none" : join(kinds, ", "));
     const std::string repro = text_in(object, "repro");
     if (!repro.empty()) record.story = clip("With the fewest faults: " + repro + "\n", longest_story);

@@ -22,7 +22,7 @@ using Sightings = std::map<std::string, Sighting>;
 void add_log_lines(Sightings& all, const RunInfo& run, Duration until) {
   std::map<std::string, std::uint64_t> templates;
   for (const NodeLog& log : run.logs) {
-    if (log.file != "daemon.log") continue;
+    if (!log.file.ends_with("/daemon.log")) continue;
     for (const LogLine& line : log.lines) {
       if (line.since < Duration() || line.since > until) continue;
       std::string masked = log_template(line.text.substr(0, line.text.find('\n')));

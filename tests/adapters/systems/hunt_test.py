@@ -64,12 +64,12 @@ class Presets(WithStore):
         self.sh('faultline report runs/latest', self.code)
 
     def test_the_manual_lists_every_key_of_a_fault(self):
-        manual = (ROOT / 'nemesis/README.md').read_text()
+        section = (ROOT / 'nemesis/README.md').read_text().partition('## Settings of faults')[2].partition('##')[0]
         self.sh('faultline run --nemesis x', 64)
         for group in re.search('none of (.*), none', self.said)[1].split(', '):
             self.sh(f'faultline run --set nemesis.{group}.zzzzzzzz=1', 64)
             keys = set(re.search('has: (.*)', self.said)[1].split(', ')) - {'interval'}
-            rows = [line for line in manual.partition('## Settings of faults')[2].splitlines() if f'`{group}`' in line.partition(' | ')[0]]
+            rows = [line for line in section.splitlines() if line.startswith('|') and f'`{group}`' in line.partition(' | ')[0]]
             self.assertEqual({key for row in rows for key in re.findall('`(.*?)`', row.split(' | ')[1])}, keys, group)
 
 
@@ -93,6 +93,23 @@ check = ["sh", "-c", """echo '{"id": 1, "f": "clock"}' | python3 store.py client
             self.sh('faultline run --system . --time-limit 2s ' + self.decisions({'at': '100ms', 'for': '200ms', 'fault': step}), None)
             self.assertIn(self.code, (0, 2), self.said)
             self.assertIn(f'wall clock is {word}', self.read('runs/latest/nodes/n1/daemon.log'))
+
+    def test_slow_a_membership_change_that_is_refused_is_an_outcome(self):
+        self.edit('system.toml', 'nodes = 1', 'nodes = 3')
+        self.edit('system.toml', '[actions]', '[membership]\nremove = ["test", "-e", "allowed"]\n[actions]')
+        # Only n1 has a client, so the servers need not replicate.
+        for keeps_running in (False, True):
+            removal = {'kind': 'membership', 'nodes': ['n2'], 'parameters': {'change': 'shrink', 'keeps_running': keeps_running}}
+            schedule = self.decisions({'at': '0s', 'for': '1s', 'fault': {'kind': 'pause', 'nodes': ['n3']}},
+                                      {'at': '100ms', 'for': '1s', 'fault': removal},
+                                      {'on': {'start': 2, 'victims': 'same'}, 'for': '100ms', 'fault': {'kind': 'pause'}})
+            self.sh(f'faultline run --system . --concurrency 1 --time-limit 9s {schedule}')
+            done = self.notes('start-membership')[0]['value']['done']
+            self.assertEqual((done['removed'], list(done.get('refused', {}))), (['n2'], []) if keeps_running else ([], ['n2']))
+            self.assertIn('n2', self.notes('start-pause')[1]['value']['done']['paused'])
+            self.assertEqual(self.notes('heal-all')[0]['value']['done']['running'], ['n1', 'n2', 'n3'])
+            self.assertEqual(self.read('runs/latest/nodes/n2/daemon.log').count('starting'), 2 if keeps_running else 1)
+            self.write('allowed', '')
 
     def test_clients_keep_asking_a_paused_node(self):
         pause = self.decisions({'at': '200ms', 'for': '10s', 'fault': {'kind': 'pause', 'nodes': ['n1']}})
