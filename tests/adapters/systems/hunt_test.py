@@ -101,7 +101,7 @@ check = ["sh", "-c", """echo '{"id": 1, "f": "clock"}' | python3 store.py client
         for keeps_running in (False, True):
             removal = {'kind': 'membership', 'nodes': ['n2'], 'parameters': {'change': 'shrink', 'keeps_running': keeps_running}}
             schedule = self.decisions({'at': '0s', 'for': '1s', 'fault': {'kind': 'pause', 'nodes': ['n3']}},
-                                      {'at': '100ms', 'for': '1s', 'fault': removal},
+                                      {'at': '100ms', 'fault': removal},
                                       {'on': {'start': 2, 'victims': 'same'}, 'for': '100ms', 'fault': {'kind': 'pause'}})
             self.sh(f'faultline run --system . --concurrency 1 --time-limit 9s {schedule}')
             done = self.notes('start-membership')[0]['value']['done']
