@@ -10,6 +10,8 @@
 #include <string>
 #include <vector>
 
+#include "control_groups.hpp"
+
 namespace faultline::inline platform {
 
 namespace {
@@ -54,55 +56,6 @@ std::uint64_t group_leaves(const std::filesystem::path& group, const Names& name
   return beyond(limit, beyond(used, field(group / "memory.stat", names.files).value_or(0)));
 }
 
-// Where a hierarchy that counts memory is mounted, and which of its groups is seen there.
-struct Mount {
-  bool second = false;  // version
-  std::string group;
-  std::string folder;
-};
-
-// A line is "36 35 98:0 /group /folder options… - type source options".
-std::vector<Mount> mounts(const std::filesystem::path& mountinfo) {
-  std::vector<Mount> found;
-  std::ifstream file(mountinfo);
-  for (std::string line; std::getline(file, line);) {
-    const std::size_t dash = line.find(" - ");
-    if (dash == std::string::npos) continue;
-    std::string skipped;
-    std::string type;
-    std::string options;
-    Mount mount;
-    std::istringstream(line) >> skipped >> skipped >> skipped >> mount.group >> mount.folder;
-    std::istringstream(line.substr(dash + 3)) >> type >> skipped >> options;
-    mount.second = type == "cgroup2";
-    if (mount.second || (type == "cgroup" && ("," + options + ",").find(",memory,") != std::string::npos))
-      found.push_back(mount);
-  }
-  return found;
-}
-
-// The process's group in a hierarchy. A line is "4:memory,cpu:/group", of version 2 "0::/group".
-std::string group_of_process(const std::filesystem::path& cgroup, bool second) {
-  std::ifstream file(cgroup);
-  for (std::string line; std::getline(file, line);) {
-    const std::size_t first = line.find(':');
-    const std::size_t last = first == std::string::npos ? first : line.find(':', first + 1);
-    if (last == std::string::npos) continue;
-    const std::string controllers = "," + line.substr(first + 1, last - first - 1) + ",";
-    if (second ? controllers == ",," : controllers.find(",memory,") != std::string::npos) return line.substr(last + 1);
-  }
-  return "/";
-}
-
-// The part of `group` below `seen`; empty where the process is not below it, as in a container that sees its own group
-// only.
-std::filesystem::path below(const std::string& group, const std::string& seen) {
-  const std::filesystem::path part = std::filesystem::path(group).lexically_relative(seen);
-  return part.empty() || part == "." || *part.begin() == ".." || group.find("..") != std::string::npos
-             ? std::filesystem::path()
-             : part;
-}
-
 // The address space counts what was mapped, not what is in use.
 std::uint64_t process_leaves() {
   std::ifstream file("/proc/self/statm");
@@ -124,13 +77,8 @@ std::uint64_t process_leaves() {
 
 std::uint64_t control_groups_leave(const std::filesystem::path& root) {
   std::uint64_t left = unlimited;
-  for (const Mount& mount : mounts(root / "proc/self/mountinfo")) {
-    const Names& names = mount.second ? version_2 : version_1;
-    const std::filesystem::path top = root / mount.folder.substr(1);
-    std::filesystem::path part = below(group_of_process(root / "proc/self/cgroup", mount.second), mount.group);
-    for (; !part.empty(); part = part.parent_path()) left = std::min(left, group_leaves(top / part, names));
-    left = std::min(left, group_leaves(top, names));
-  }
+  for (const ControlGroup& group : control_groups_of("memory", root))
+    left = std::min(left, group_leaves(group.directory, group.is_version_2 ? version_2 : version_1));
   return left;
 }
 

@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -19,6 +20,7 @@
 #include <random>
 #include <thread>
 
+#include "control_groups.hpp"
 #include "memory_left.hpp"
 #include "version.hpp"
 
@@ -82,7 +84,17 @@ std::uint64_t default_memory_limit() {
   return (left == UINT64_MAX ? usual : left) / 2;
 }
 
-unsigned core_count() { return std::max(1U, std::thread::hardware_concurrency()); }
+unsigned core_count() {
+  static const unsigned count = [] {
+    unsigned cores = std::thread::hardware_concurrency();
+#ifdef __linux__
+    if (cpu_set_t allowed; ::sched_getaffinity(0, sizeof allowed, &allowed) == 0)
+      cores = static_cast<unsigned>(CPU_COUNT(&allowed));
+#endif
+    return std::max(1U, std::min(cores, cores_by_quota()));
+  }();
+  return count;
+}
 
 std::uint64_t random_seed() {
   std::random_device device;

@@ -32,6 +32,7 @@ std::uint64_t peak_rss_bytes();
 std::uint64_t rss_now();
 // Half of what the machine, the control groups and the limits of the process leave.
 std::uint64_t default_memory_limit();
+// The cores that the process may use, by its affinity and its CPU quota. A container often sees all of its host's.
 unsigned core_count();
 std::uint64_t random_seed();
 

@@ -2,8 +2,10 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <climits>
 #include <fstream>
 
+#include "adapters/platform/control_groups.hpp"
 #include "adapters/platform/memory_left.hpp"
 
 namespace faultline {
@@ -42,6 +44,21 @@ TEST_F(ControlGroups, EveryLevelUpToTheRootCounts) {
   EXPECT_EQ(control_groups_leave(root_), 2900U);
   group("sys/fs/cgroup", "1000", "max", 2000, 0);
   EXPECT_EQ(control_groups_leave(root_), 0U);
+}
+
+TEST_F(ControlGroups, TheSmallestCpuQuotaLimitsTheCores) {
+  write("proc/self/cgroup", "6:cpuset:/other\n5:cpu,cpuacct:/pod\n0::/jobs/one\n");
+  write("proc/self/mountinfo",
+        "31 22 0:28 / /unified rw - cgroup2 cgroup2 rw\n"
+        "32 31 0:29 / /cpu rw - cgroup cgroup rw,cpu,cpuacct\n");
+  write("unified/jobs/one/cpu.max", "max 100000\n");
+  write("cpu/pod/cpu.cfs_quota_us", "-1\n");
+  write("cpu/pod/cpu.cfs_period_us", "100000\n");
+  EXPECT_EQ(cores_by_quota(root_), UINT_MAX);
+  write("unified/jobs/cpu.max", "250000 100000\n");
+  EXPECT_EQ(cores_by_quota(root_), 3U);
+  write("cpu/pod/cpu.cfs_quota_us", "200000\n");
+  EXPECT_EQ(cores_by_quota(root_), 2U);
 }
 
 TEST_F(ControlGroups, TheFirstVersionIsRead) {
