@@ -67,7 +67,7 @@ class Member:
             self.update({'_id': key}, '$push' if f == 'add' else '$set', value, writeConcern=WRITE_CONCERN)
         elif f == 'cas':
             if not self.update({'_id': key, 'value': value[0]}, '$set', value[1], writeConcern=WRITE_CONCERN):
-                raise Refused('precondition-failed')
+                raise Refused('conflict')  # a deposed primary may find none in old data, so this is not precondition-failed
         elif f == 'teardown':
             self.database.command('dropDatabase')
         elif f == 'step-down':

@@ -80,7 +80,8 @@ def perform(connection: Connection, request: dict[str, Any]) -> dict[str, Any]:
     results = connection.transact('Faultline', *first, *operations)
     for position, result in enumerate(results):
         if result and result.get('error') == 'timed out' and position >= len(first):
-            return {'type': 'fail', 'error': 'precondition-failed'}
+            # Any server refuses by its own copy, which may be stale, so this is not precondition-failed.
+            return {'type': 'fail', 'error': 'conflict'}
         if result and 'error' in result:
             return {'type': 'info', 'error': json.dumps(result)}
     values = [row['value'] for row in results[0].get('rows', [])]
