@@ -15,6 +15,8 @@ constexpr std::pair<std::string_view, const char*> default_fatal_forms[] = {
     {"Assertion", R"(: Assertion [`'"].*['"] failed|(?:^|: )Assertion failed[:.])"},  // glibc; musl and the BSDs
     {"Check failed", R"((?:^F\d{4} .*\]|\]) Check failed: )"},                        // glog, Abseil
     {"=== ", R"(=== (?:ASSERTION FAILED|\w+ BUG REPORT START))"},                     // Redis, Valkey
+    {"' is not true", R"(# ==> \S+:\d+ '.*' is not true)"},  // the line of their report that says what failed
+    {"Guru Meditation", "# Guru Meditation: "},
     {"terminate called", FL_LINE_START "terminate called "},
     {"stack smashing", R"(\*\*\* stack smashing detected \*\*\*)"},
     {"panic: ", FL_LINE_START "panic: "},  // Go
@@ -56,7 +58,7 @@ bool LinePattern::matches(std::string_view line) const { return search(compiled_
 struct LogPatterns::Compiled {
   std::vector<std::pair<std::string_view, boost::regex>> defaults;
   std::vector<boost::regex> fatal, harmless;
-  boost::regex error{R"(error|fatal|panic|exception|fail|cannot|corrupt)", boost::regex::icase};
+  boost::regex error{R"(error|fatal|panic|exception|fail|cannot|unable to|corrupt)", boost::regex::icase};
 };
 
 LogPatterns::LogPatterns(const std::vector<std::string>& fatal, const std::vector<std::string>& harmless) {
@@ -73,7 +75,7 @@ Result<void> LogPatterns::check(const std::string& pattern) {
     return {};
   } catch (const boost::regex_error& error) {
     const std::string_view why = error.what();
-    return Error::bad_input("this is no regular expression: " + std::string(why.substr(0, why.find("  "))));
+    return Error::bad_input("this is not a regular expression: " + std::string(why.substr(0, why.find("  "))));
   }
 }
 

@@ -70,8 +70,13 @@ std::vector<LogExcerpt> LogScanner::take_fatal(Instant until) {
 LogExcerpt LogScanner::last_words() const {
   if (last_fatal_) return *last_fatal_;
   if (recent_.empty()) return {};
-  const auto error = std::find_if(recent_.rbegin(), recent_.rend(),
-                                  [this](const std::string& line) { return patterns_.reads_like_an_error(line); });
+  // A JVM's last error line is the same for every failure, but the innermost cause in its stack trace is not.
+  auto error = std::find_if(recent_.rbegin(), recent_.rend(),
+                            [](const std::string& line) { return line.starts_with("Caused by: "); });
+  if (error == recent_.rend()) {
+    error = std::find_if(recent_.rbegin(), recent_.rend(),
+                         [this](const std::string& line) { return patterns_.reads_like_an_error(line); });
+  }
   return {.line = error == recent_.rend() ? recent_.back() : *error, .lines = {recent_.begin(), recent_.end()}};
 }
 

@@ -38,7 +38,8 @@ class LogScanner {
   std::vector<LogExcerpt> take_fatal(Instant until);
   // Since the last start.
   [[nodiscard]] const std::optional<LogExcerpt>& last_fatal() const { return last_fatal_; }
-  // The last fatal line; else the last that reads like an error, or the very last, within the end of the log.
+  // The last fatal line; else, within the end of the log, the last cause of a Java exception, the last line that reads
+  // like an error, or the very last.
   [[nodiscard]] LogExcerpt last_words() const;
 
  private:

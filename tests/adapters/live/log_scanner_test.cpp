@@ -13,6 +13,8 @@ TEST(LogPatterns, MatchWhatRuntimesPrint) {
            "Assertion failed: (n > 0), function f, file a.c, line 3.",
            "F1120 02:14:06.1 77 log.cc:9] Check failed: term >= 0",
            "7:M 20 Nov 2026 02:14:06.123 # === ASSERTION FAILED ===",
+           "7:S 20 Nov 2026 02:14:06.123 # ==> cluster.c:4546 'n != myself' is not true",
+           "7:M 20 Nov 2026 02:14:06.123 # Guru Meditation: Unknown flag in redis cluster config file #cluster.c:286",
            "terminate called after throwing an instance of 'std::out_of_range'",
            "panic: runtime error: index out of range [3] with length 3",
            "2026-11-20T02:14:06Z panic: tocommit(9) is out of range",
@@ -71,6 +73,8 @@ TEST(LogScanner, TheLastWordsAreThePanicAndNotTheEndOfItsLongTrace) {
   scanner.add("cannot open the log\nbye\n", Instant(std::chrono::seconds(3)));
   EXPECT_EQ(scanner.last_words().line, "cannot open the log");
   EXPECT_FALSE(scanner.last_fatal());
+  scanner.add("Caused by: java.io.EOFException\n\tat Log.read\nERROR Exiting\n", Instant(std::chrono::seconds(4)));
+  EXPECT_EQ(scanner.last_words().line, "Caused by: java.io.EOFException");
 }
 
 TEST(LogChunks, AreWholeLinesAndAddUpToTheFile) {
