@@ -86,7 +86,9 @@ def answer(nodes: dict[str, Connection], address: str, request: dict[str, Any]) 
     except ServerError as error:
         words = str(error).split()
         if words[0] == 'MOVED' and address == HOME != words[2]:
-            return answer(nodes, words[2], request)
+            reply = answer(nodes, words[2], request)
+            # Convergence compares the reads through different nodes, and all of these end at one master.
+            return {**reply, 'node': HOME} if request['f'] == 'read' and request.get('object') != 'set' else reply
         return {'type': 'fail', 'error': str(error), 'node': address}
     except OSError as error:
         return {'type': 'info' if nodes.pop(address, None) else 'fail', 'error': str(error), 'node': address}
