@@ -1,4 +1,4 @@
-# How sources are compiled: warnings, sanitizers, and what keeps a cold build short (figures: tests/bench/README.md).
+# How sources are compiled: warnings, sanitizers, and what keeps a cold build short (figures: docs/benchmarks.md).
 #
 # Most of what it takes to compile one of our files goes into headers that the next one includes too, and into the same instances of the
 # same templates. So the sources of one folder are compiled as one batch, behind precompiled headers. Names that are private to a file

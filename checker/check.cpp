@@ -33,7 +33,7 @@ namespace {
 constexpr std::size_t most_explained = 5;  // anomalies; a sixth would not be read
 constexpr std::string_view interrupted = "interrupted";
 constexpr std::string_view not_judged = "another key is invalid already";
-constexpr std::string_view out_of_memory = "the process was given no more memory";  // though no limit was reached
+constexpr std::string_view out_of_memory = "the process ran out of memory";  // though no limit was reached
 
 // A model of one's own as the brute force of explanations sees it.
 struct SpaceModel {
@@ -373,8 +373,8 @@ class Check {
       return;
     }
     if (history_.operation_count() == 0) {
-      verdict_.reason = history_.empty() ? "Nothing to judge: the history is empty."
-                                         : "Nothing to judge: the history holds no client operations.";
+      verdict_.reason = history_.empty() ? "Nothing to check: the history is empty."
+                                         : "Nothing to check: the history holds no client operations.";
       return;
     }
     verdict_.kind = VerdictKind::valid;

@@ -134,7 +134,7 @@ SearchResult decide(const M& model, std::string_view name, const Items& items, c
     // opinion.
     if (const auto which = register_engine(name)) return search_register(items, model.initial, budget, *which);
   }
-  if (name == "zones") return {.engine = "zones", .reason = "zones judge registers only"};
+  if (name == "zones") return {.engine = "zones", .reason = "zones check registers only"};
   if (name == "versioned") return {.engine = "versioned", .reason = "versions order registers only"};
   if (name == "auto" || name == "monitor") {
     if constexpr (!std::is_same_v<M, PlainModel>) {

@@ -75,7 +75,7 @@ bool adds_a_write(const Value& asked, const Value& answered) {
 std::string_view what_to_record(const FunctionSpec& spec) {
   if (spec.f == "cas" || spec.f == "cad")
     return "if it was refused, record it as fail, with error precondition-failed if the value was another one";
-  if (spec.f == "acquire") return "record it as fail, or as try_acquire, whose false is judged";
+  if (spec.f == "acquire") return "record it as fail, or as try_acquire, whose false is checked";
   if (spec.answer == Answer::room)
     return "record it as fail, or pass --capacity N if that says that there was no room for it";
   if (spec.answer == Answer::replaced)
@@ -388,10 +388,10 @@ Result<void> Preparation::look_for_lifetimes() {
       return wrong(fmt::format("ttl wants seconds, or a text like \"500ms\", found {}", clip(ttl(o).to_string(), 60)));
     }
     if (history_->time(invoked) == no_time || (completed != none && history_->time(completed) == no_time)) {
-      return wrong("keys with a ttl are judged by the times of events, but this one has none");
+      return wrong("keys with a ttl are checked by the times of events, but this one has none");
     }
     if (history_->functions()[history_->operation_function(o)] == "append") {
-      return wrong("append is not judged where keys have a ttl: record what was put");
+      return wrong("append is not checked where keys have a ttl: record what was put");
     }
   }
   return {};

@@ -20,9 +20,8 @@ namespace faultline {
 namespace {
 
 constexpr std::string_view remedy =
-    "known are jsonl, jepsen-edn, jepsen-log, jepsen-tsv, kv-log and records (JSON or CSV with a header); name one "
-    "with "
-    "--format, or convert the file to jsonl";
+    "the formats are jsonl, jepsen-edn, jepsen-log, jepsen-tsv, kv-log and records (JSON or CSV with a header); name "
+    "one with --format, or convert the file to jsonl";
 
 std::string_view first_line(std::string_view text) { return text.substr(0, text.find('\n')); }
 
@@ -87,12 +86,12 @@ struct Magic {
 };
 constexpr std::array<Magic, 5> other_files{
     {{"PK\x03\x04", "a spreadsheet or a zip archive", "save the sheet as CSV, or unpack the archive"},
-     {"BZh", "a file packed with bzip2", "unpack it first; gzip and zstd are read as they are"},
+     {"BZh", "a file compressed with bzip2", "decompress it first; gzip and zstd are read directly"},
      {"\xfd"
       "7zXZ",
-      "a file packed with xz", "unpack it first; gzip and zstd are read as they are"},
-     {"\x04\x22\x4d\x18", "a file packed with lz4", "unpack it first; gzip and zstd are read as they are"},
-     {"\x1f\x8b", "a packed file within a packed file", "unpack it first"}}};
+      "a file compressed with xz", "decompress it first; gzip and zstd are read directly"},
+     {"\x04\x22\x4d\x18", "a file compressed with lz4", "decompress it first; gzip and zstd are read directly"},
+     {"\x1f\x8b", "a compressed file within a compressed file", "decompress it first"}}};
 
 // Does the first object describe a whole operation, not an event?
 bool begins_with_record(std::string_view head, std::span<const FieldName> given) {

@@ -79,7 +79,7 @@ class Writer {
     }
     if (!is_utf8(event.f)) warn("an f that is not UTF-8 is written with its bad bytes escaped");
     if (!event.extra.is_map()) {
-      if (!event.extra.is_null()) warn("extras that are no map are not written");
+      if (!event.extra.is_null()) warn("extras that are not a map are not written");
       return;
     }
     for (const auto& [name, field] : event.extra.as_map()) {
@@ -132,8 +132,8 @@ class Writer {
     Value process = process_of(event);
     if (!process.is_integer() && (!process.is_keyword() || !is_edn_name(process.as_text()))) {
       const bool client = event.process >= 0;
-      warn(client ? "names of clients that are no keywords are written as numbers"
-                  : "names of processes that are no keywords are written as :nemesis");
+      warn(client ? "client names that are not keywords are written as numbers"
+                  : "process names that are not keywords are written as :nemesis");
       process = client ? Value(event.process) : Value::keyword("nemesis");
     }
     if (event.process < 0 && !event.key.is_null()) warn("keys of notes are not written");

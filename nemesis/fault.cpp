@@ -16,11 +16,11 @@ Value names(const auto& nodes) {
 }
 
 Result<Grudge> grudge_of(const Value& value) {
-  if (!value.is_map()) return Error::bad_input("'grudge' is no object: " + found(value));
+  if (!value.is_map()) return Error::bad_input("'grudge' is not an object: " + found(value));
   Grudge grudge;
   for (const auto& [node, dropped] : value.as_map()) {
     if (!node.is_string() || node.as_text().empty()) {
-      return Error::bad_input("'grudge' has a key that is no node name: " + found(node));
+      return Error::bad_input("'grudge' has a key that is not a node name: " + found(node));
     }
     const auto list = node_list(dropped, fmt::format("grudge of {}", in_quotes(node.as_text())));
     if (!list) return list.error();
@@ -66,7 +66,7 @@ Result<Fault> fault_from_value(const Value& value) {
     fault.grudge = std::move(grudge).value();
   }
   if (!fault.parameters.is_null() && !fault.parameters.is_map()) {
-    return Error::bad_input("'parameters' is no object: " + found(fault.parameters));
+    return Error::bad_input("'parameters' is not an object: " + found(fault.parameters));
   }
   return fault;
 }

@@ -28,7 +28,7 @@ constexpr std::array<Evidence, 2> membership{{{"removed", "members removed"}, {"
 constexpr std::array<Evidence, 1> clog{{{"held_packets", "packets held back"}}};
 constexpr std::array<Evidence, 6> packet{{{"delayed_packets", "packets delayed"},
                                           {"lost_packets", "packets lost"},
-                                          {"duplicated_packets", "packets doubled"},
+                                          {"duplicated_packets", "packets duplicated"},
                                           {"reordered_packets", "packets reordered"},
                                           {"corrupted_packets", "packets corrupted"},
                                           {"throttled_packets", "packets throttled"}}};
@@ -153,7 +153,7 @@ action::Any read_membership(Parameters& p) {
   const action::Membership membership{.grows = needed_word(p, "change", TwoWords{"shrink", "grow"}) == 1,
                                       .keeps_running = p.flag("keeps_running")};
   if (membership.grows && membership.keeps_running)
-    p.refuse(Error::bad_input("'keeps_running' is for a member that is removed", "leave it out"));
+    p.refuse(Error::bad_input("'keeps_running' is for a member that is removed", "remove it"));
   return membership;
 }
 
@@ -171,7 +171,7 @@ action::Any read_clock(Parameters& p) {
       .period = p.duration("period").value_or(Duration()),
       .stays = p.flag("stays")};
   if (clock.stays && (clock.mono || clock.change != Change::jump))
-    p.refuse(Error::bad_input("only a jump of the wall clock can stay", "leave 'stays' out"));
+    p.refuse(Error::bad_input("only a jump of the wall clock can stay", "remove 'stays'"));
   if (clock.change == Change::jump) p.need("by", "a clock that jumps");
   if (clock.change == Change::rate) p.need("rate", "a clock of another rate");
   if (clock.change == Change::strobe) {
@@ -230,7 +230,7 @@ struct KindRow {
 };
 
 constexpr KindRow kind_rows[] = {
-    {{"partition", "orange", "cuts the network between nodes, in all shapes", shows::partition, "partition"},
+    {{"partition", "orange", "partitions the network between nodes, in all shapes", shows::partition, "partition"},
      read_partition,
      false},
     {{"kill", "vermillion", "kills daemons (SIGKILL, or a power loss) and starts them again", shows::kill, "kill"},
@@ -238,34 +238,34 @@ constexpr KindRow kind_rows[] = {
     {{"restart", "vermillion", "stops daemons and starts them again, each once the one before is ready", shows::restart,
       "rolling"},
      read_restart},
-    {{"upgrade", "bluish-green", "goes on with another version of the daemon, node by node", shows::upgrade, "upgrade"},
+    {{"upgrade", "bluish-green", "switches to another version of the daemon, node by node", shows::upgrade, "upgrade"},
      read_upgrade},
-    {{"pause", "sky-blue", "stops daemons (SIGSTOP) and lets them go on", shows::pause, "pause"},
+    {{"pause", "sky-blue", "pauses daemons (SIGSTOP) and resumes them", shows::pause, "pause"},
      without_parameters<action::Pause>},
     {{"membership", "bluish-green", "removes a member or adds a new one, then brings the old ones back",
       shows::membership, "membership"},
      read_membership},
-    {{"clog", "orange", "holds what a link carries and delivers it late", shows::clog, "clog"}, read_clog},
+    {{"clog", "orange", "holds the traffic of a link and delivers it late", shows::clog, "clog"}, read_clog},
     {{"swizzle_clog", "orange", "clogs nodes one after the other, and unclogs them in another order", shows::clog,
       "clog"},
      read_swizzle_clog,
      false},
-    {{"packet", "yellow", "delays, loses, doubles, reorders, corrupts packets, or limits their rate", shows::packet,
+    {{"packet", "yellow", "delays, loses, duplicates, reorders, corrupts packets, or limits their rate", shows::packet,
       "packet"},
      read_packet},
-    {{"crash_point", "vermillion", "kills a daemon before or after its n-th call of the disk", shows::crash_point,
+    {{"crash_point", "vermillion", "kills a daemon just before or after its n-th file system call", shows::crash_point,
       "crash"},
      read_crash_point},
-    {{"clock", "reddish-purple", "sets, bends or stops the clocks of nodes", shows::clock_reads, "clock"}, read_clock},
-    {{"io_error", "blue", "lets calls of the disk fail", shows::io_error, "disk"}, read_io_error},
-    {{"fsync_error", "blue", "lets a sync fail, its pages dropped or kept", shows::fsync_error, "disk"},
+    {{"clock", "reddish-purple", "jumps, skews or freezes node clocks", shows::clock_reads, "clock"}, read_clock},
+    {{"io_error", "blue", "makes file system calls fail", shows::io_error, "disk"}, read_io_error},
+    {{"fsync_error", "blue", "makes a sync fail, and drops or keeps its pages", shows::fsync_error, "disk"},
      read_fsync_error},
     {{"enospc", "blue", "fills the disk", shows::enospc, "disk"}, read_enospc},
     {{"slow_disk", "blue", "slows the disk down", shows::slow_disk, "disk"}, read_slow_disk},
     {{"bit_flip", "black", "flips bits on the disk", shows::bit_flip, "disk"}, read_bit_flip},
-    {{"truncate", "black", "cuts off the ends of files", shows::truncated, "disk"}, read_truncate},
+    {{"truncate", "black", "truncates files", shows::truncated, "disk"}, read_truncate},
     {{"wipe", "black", "removes the data directory of a node", shows::wipe, "wipe"}, without_parameters<action::Wipe>},
-    {{"pressure", "yellow", "lets nodes run slowly", shows::pressure, "pressure"}, read_pressure},
+    {{"pressure", "yellow", "limits the CPU time of nodes", shows::pressure, "pressure"}, read_pressure},
     {{"action", "bluish-green", "sends an administrator's request, and may kill the node during it", shows::administer},
      read_action},
 };

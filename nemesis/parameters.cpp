@@ -35,7 +35,7 @@ Result<std::vector<action::Link>> links_in(const Value& value, const std::vector
   std::vector<action::Link> links;
   if (value.is_null()) return links;
   const auto misshapen = [&] {
-    return Error::bad_input("'links' is no list of pairs of nodes: " + found(value),
+    return Error::bad_input("'links' is not a list of pairs of nodes: " + found(value),
                             R"(e.g. [["n1","n2"],["c0","n1"]]: from n1 to n2, from client c0 to n1)");
   };
   if (!value.is_list() || value.as_list().empty()) return misshapen();
@@ -56,7 +56,7 @@ Result<std::vector<action::SwizzleClog::Turn>> clogs_in(const Value& value, cons
   static constexpr std::array<std::string_view, 4> fields{"node", "from", "to", "links"};
   std::vector<action::SwizzleClog::Turn> turns;
   if (value.is_null()) return turns;
-  if (!value.is_list()) return Error::bad_input("'clogs' is no list: " + found(value));
+  if (!value.is_list()) return Error::bad_input("'clogs' is not a list: " + found(value));
   for (const Value& clog : value.as_list()) {
     if (auto known = only_fields(clog, "a clog", fields); !known) return known.error();
     const Value& node = clog.get("node");
@@ -83,7 +83,7 @@ Result<std::vector<std::pair<NodeName, std::size_t>>> clients_in(const Value& va
                             R"(e.g. {"n1":["c0"]}: c0 is cut off from n1)");
   }
   for (const auto& [node, list] : value.as_map()) {
-    if (!node.is_string()) return Error::bad_input("'clients' has a key that is no node: " + found(node));
+    if (!node.is_string()) return Error::bad_input("'clients' has a key that is not a node: " + found(node));
     if (auto known = known_node(node.as_text(), nodes); !known) return known.error();
     const auto names = node_list(list, "clients of " + in_quotes(node.as_text()));
     if (!names) return names.error();
@@ -116,7 +116,7 @@ std::optional<T> Parameters::expect(std::string_view name, std::optional<T> read
                                     std::string_view example) {
   if (!read && has(name)) {
     refuse(Error::bad_input(
-        fmt::format("{} of {} is no {}: {}", name, fault_.kind, needed, found(fault_.parameters.get(name))),
+        fmt::format("{} of {} is not a {}: {}", name, fault_.kind, needed, found(fault_.parameters.get(name))),
         fmt::format("e.g. {}", example)));
   }
   return read;
@@ -196,7 +196,7 @@ std::string Parameters::identifier(std::string_view name) {
   const std::string_view text = string_in(ask(name));
   if (!text.empty() && text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_-") == std::string_view::npos)
     return std::string(text);
-  expect<bool>(name, std::nullopt, "word of small letters", "\"compact\"");
+  expect<bool>(name, std::nullopt, "lowercase word", "\"compact\"");
   return {};
 }
 

@@ -185,9 +185,8 @@ Result<Generator> replay(const Schedule& schedule, HasHappened happened, const N
     }
   }
   if (!script->happened && !unseen.empty()) {
-    return Error::bad_input(
-        fmt::format("nobody watches here for the events that decisions of this schedule wait for: {}", unseen),
-        "give these decisions an \"at\" instead of their \"on\"");
+    return Error::bad_input(fmt::format("this target cannot observe these trigger events: {}", unseen),
+                            "give these decisions an \"at\" instead of their \"on\"");
   }
   std::stable_sort(start.due.begin(), start.due.end(), is_before);
   std::ranges::reverse(start.paced);

@@ -90,7 +90,7 @@ Result<void> validate_partition(const Fault& fault) {
     return {};
   }
   if (auto checked = validate_word(inner, "shape of one_way", shapes); !checked) return checked;
-  if (inner.as_text() == "one_way") return Error::bad_input("one_way of one_way says nothing");
+  if (inner.as_text() == "one_way") return Error::bad_input("one_way cannot be the shape of one_way");
   return {};
 }
 
@@ -100,7 +100,8 @@ Result<void> validate_target(const Fault& fault, const Nodes& nodes) {
   if (fault.kind == "swizzle_clog") {
     if (fault.nodes.empty() && fault.parameters.get("clogs").is_null() != fault.parameters.get("window").is_null())
       return {};
-    return Error::bad_input("a swizzle_clog has its clogs, or a window to draw them in", R"(e.g. {"window":"4s"})");
+    return Error::bad_input("a swizzle_clog needs its clogs, or a window in which to sample them",
+                            R"(e.g. {"window":"4s"})");
   }
   if (is_explicit(fault)) return {};
   if (has_links(fault.kind) && !fault.parameters.get("pairs").is_null()) {
@@ -111,7 +112,7 @@ Result<void> validate_target(const Fault& fault, const Nodes& nodes) {
   if (!target.is_list()) return validate_word(target, "target", targets);
   const auto listed = node_list(target, "'target'");
   if (!listed) return listed.error();
-  if (listed.value().empty()) return Error::bad_input("'target' is an empty list: the fault would hit nobody");
+  if (listed.value().empty()) return Error::bad_input("'target' is an empty list: the fault would hit no node");
   for (const NodeName& node : listed.value()) {
     if (auto known = known_node(node, nodes); !known) return known;
   }

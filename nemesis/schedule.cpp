@@ -74,12 +74,12 @@ Result<std::uint64_t> read_number(const Value& value, std::string_view what, std
     }
   }
   if (fine && n >= smallest) return n;
-  return Error::bad_input(fmt::format("{} is no whole number of at least {}: {}", what, smallest, found(value)));
+  return Error::bad_input(fmt::format("{} is not a whole number of at least {}: {}", what, smallest, found(value)));
 }
 
 Result<Duration> read_duration(const Value& value, std::string_view what) {
   if (!value.is_string()) {
-    return Error::bad_input(fmt::format("{} is no duration: {}", what, found(value)),
+    return Error::bad_input(fmt::format("{} is not a duration: {}", what, found(value)),
                             "a duration needs a unit: \"2.5s\"");
   }
   return parse_duration(value.as_text());
@@ -233,8 +233,9 @@ Result<void> check_references(const std::vector<Decision>& decisions) {
     const auto* healed = trigger == nullptr ? nullptr : std::get_if<HealTrigger>(&trigger->what);
     if (healed == nullptr) continue;
     if (!ids.contains(healed->decision) || healed->decision == decision.id) {
-      return Error::bad_input(fmt::format("decision {} waits for the {} of decision {}, which is none other",
-                                          decision.id, healed->at_start ? "start" : "heal", healed->decision));
+      return Error::bad_input(
+          fmt::format("decision {} waits for the {} of decision {}, which is not another decision of the schedule",
+                      decision.id, healed->at_start ? "start" : "heal", healed->decision));
     }
   }
   return {};
@@ -279,7 +280,7 @@ Result<Schedule> schedule_from_value(const Value& value, const Nodes& nodes) {
   const auto seed = read_number(value.get("seed"), "'seed'", 0);
   if (!seed) return seed.error();
   const Value& decisions = value.get("decisions");
-  if (!decisions.is_list()) return Error::bad_input("'decisions' is no list: " + found(decisions));
+  if (!decisions.is_list()) return Error::bad_input("'decisions' is not a list: " + found(decisions));
   Schedule schedule{.seed = seed.value(), .decisions = {}};
   for (std::size_t i = 0; i < decisions.as_list().size(); ++i) {
     auto decision = read_decision(decisions.as_list()[i], nodes);

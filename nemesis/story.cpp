@@ -324,7 +324,7 @@ std::string sentence(const Fault& fault) {
         "{} {} restarted{}", whom(fault), is_or_are(fault),
         are_many(fault) || fault.parameters.get("target") == Value("all") ? ", one after the other" : "");
   if (kind == "upgrade")
-    return fmt::format("{} go{} on with version {} of the daemon", whom(fault), are_many(fault) ? "" : "es",
+    return fmt::format("{} go{} over to version {} of the daemon", whom(fault), are_many(fault) ? "" : "es",
                        text_of(fault.parameters.get("to")));
   if (kind == "wipe") return fmt::format("the data of {} {} wiped", whom(fault), is_or_are(fault));
   if (kind == "pressure")

@@ -35,10 +35,10 @@ inline Error unknown_word(std::string_view what, std::string_view word, std::spa
 
 // A map with string keys, all among these.
 inline Result<void> only_fields(const Value& map, std::string_view what, std::span<const std::string_view> known) {
-  if (!map.is_map()) return Error::bad_input(fmt::format("{} is no object: {}", what, found(map)));
+  if (!map.is_map()) return Error::bad_input(fmt::format("{} is not an object: {}", what, found(map)));
   for (const auto& [key, field] : map.as_map()) {
     if (!key.is_string())
-      return Error::bad_input(fmt::format("{} has a field that is no string: {}", what, key.to_string()));
+      return Error::bad_input(fmt::format("{} has a field that is not a string: {}", what, key.to_string()));
     if (std::find(known.begin(), known.end(), key.as_text()) == known.end()) {
       return unknown_word(fmt::format("field of {}:", what), key.as_text(), known);
     }
@@ -53,11 +53,11 @@ inline Result<void> known_node(std::string_view node, const std::vector<NodeName
 }
 
 inline Result<std::vector<NodeName>> node_list(const Value& value, std::string_view what) {
-  if (!value.is_list()) return Error::bad_input(fmt::format("{} is no list of nodes: {}", what, found(value)));
+  if (!value.is_list()) return Error::bad_input(fmt::format("{} is not a list of nodes: {}", what, found(value)));
   std::vector<NodeName> nodes;
   for (const Value& item : value.as_list()) {
     if (!item.is_string() || item.as_text().empty()) {
-      return Error::bad_input(fmt::format("{} holds {}, which is no node name", what, found(item)));
+      return Error::bad_input(fmt::format("{} holds {}, which is not a node name", what, found(item)));
     }
     if (std::find(nodes.begin(), nodes.end(), item.as_text()) != nodes.end()) {
       return Error::bad_input(fmt::format("{} names {} twice", what, in_quotes(item.as_text())));

@@ -115,11 +115,11 @@ std::string invalid_sentence(const ReportInput& input) {
 // " Never came: pause and clock." Of the faults that were asked for.
 std::string missing_faults(const ReportInput& input) {
   const std::string names = fault_names(input, [](const FaultEffect& fault) { return !fault.came; });
-  return names.empty() ? "" : " Asked for, but never came: " + names + ".";
+  return names.empty() ? "" : " Requested, but never injected: " + names + ".";
 }
 
 std::string worthless_sentence(const ReportInput& input) {
-  if (is_empty(input)) return "Nothing to judge: the history holds no client operations.";
+  if (is_empty(input)) return "Nothing to check: the history holds no client operations.";
   if (untested(*input.verdict)) return spoken(input.verdict->reason);
   if (std::string why = inconclusive_sentence(input); !why.empty() && key_counts(input).unknown == 0) return why;
   if (!input.hardly_answered.empty() && key_counts(input).unknown == 0)
@@ -150,7 +150,7 @@ std::string interrupted_sentence(const ReportInput& input) {
   if (is_invalid(input) && property(input) == "linearizability")
     return text + "not linearizable. " + invalid_sentence(input);
   if (is_wrong(input)) return text + "a violation. " + invalid_sentence(input);
-  if (is_empty(input)) return text + "nothing to judge.";
+  if (is_empty(input)) return text + "nothing to check.";
   if (untested(*input.verdict)) return text + "undecided. " + spoken(input.verdict->reason);
   return text + (input.verdict->kind == VerdictKind::valid ? "no violation so far." : "undecided.");
 }
@@ -454,10 +454,10 @@ std::vector<Command> commands(const ReportInput& input) {
     const std::string repeat =
         input.run->repeat.empty() ? on("replay", input.run->directory) : spoken(input.run->repeat);
     list.push_back({repeat, input.run->exact_repeat ? "exact: every step the same"
-                                                    : "same schedule only: a live system may answer otherwise"});
+                                                    : "same schedule only: a live system may behave differently"});
   }
   const bool unjudged = unchecked(input);
-  if (input.run && unjudged) list.push_back({on("report", input.run->directory), "judges what is recorded"});
+  if (input.run && unjudged) list.push_back({on("report", input.run->directory), "checks the recorded history"});
   const std::string model =
       input.verdict && !input.verdict->model.empty() ? " --model " + shell_quoted(input.verdict->model) : std::string();
   const std::string options = input.model_options.empty() ? std::string() : " " + spoken(input.model_options);
@@ -508,13 +508,13 @@ std::string headline(const ReportInput& input) {
 std::string contradiction(const ReportInput& input) {
   const std::string recorded = counted(input.history->operation_count(), "operation");
   if (broke(input)) {
-    return fmt::format("The run broke before it could be judged: {}. {} {} recorded.",
+    return fmt::format("The run broke before it could be checked: {}. {} {} recorded.",
                        without_full_stop(spoken(input.failure)), recorded,
                        input.history->operation_count() == 1 ? "was" : "were");
   }
   if (input.ending == Ending::interrupted) return interrupted_sentence(input);
   if (unchecked(input))
-    return "The verdict is still open: " + recorded + " recorded so far, and the checker has not judged them yet.";
+    return "The verdict is still open: " + recorded + " recorded so far, and they have not been checked yet.";
   return judged_sentence(input);
 }
 

@@ -272,7 +272,7 @@ std::string class_text(std::string_view name) {
                                                                     {"I:LM", "logs do not match"},
                                                                     {"I:LC", "a leader lacks a committed entry"},
                                                                     {"I:SMS", "nodes committed different entries"},
-                                                                    {"I:MON", "a node went back on its word"},
+                                                                    {"I:MON", "a term, vote or commit index went back"},
                                                                     {"I:D", "replicas are in different states"},
                                                                     {"I:RD", "a node answered from old data"},
                                                                     {"I:AP", "an answer contradicts the log"},

@@ -110,7 +110,7 @@ CampaignEngine::End CampaignEngine::run() {
   while (true) {
     if (interrupts() > told_interrupts_) {
       end_.interrupted = true;
-      end_.stopped = "It was interrupted; the same command goes on.";
+      end_.stopped = "It was interrupted; the same command resumes.";
       end_.proved = proved();
       stop_children();
     }
@@ -147,7 +147,7 @@ void CampaignEngine::begin_runs() {
                       !(is_remote(live_.front()) && std::ranges::any_of(jobs_, is_remote, &Job::spec));
     if (!live && simulated_.empty()) return;
     if (watch_.elapsed() > matrix_.budget.total) {
-      end_.stopped = fmt::format("The budget of {} for all runs ended: {} runs were not begun.",
+      end_.stopped = fmt::format("The total budget of {} ran out: {} runs were not started.",
                                  to_text(matrix_.budget.total), live_.size() + simulated_.size());
       return;
     }
@@ -165,7 +165,7 @@ bool CampaignEngine::is_full(const RunSpec& spec) {
   if (free >= needed) return false;
   fail_with(Error::environment(fmt::format("{}: No space left on device: {} are free, and a run needs {}",
                                            folder_.path().string(), bytes_text(free), bytes_text(needed)),
-                               "make room; the same command goes on"));
+                               "free disk space; the same command resumes"));
   return true;
 }
 
@@ -201,7 +201,7 @@ bool CampaignEngine::start_run(Job& job) {
   fs::create_directories(job.folder, error);
   if (error) {
     fail_with(Error::environment(fmt::format("{}: cannot create it: {}", job.folder.string(), error.message()),
-                                 "check that the folder is writable and has room"));
+                                 "check that the directory is writable and has free space"));
     return false;
   }
   job.step = Step::run;
@@ -359,7 +359,7 @@ void CampaignEngine::tell() {
     left += std::max(0.0, estimate_of(matrix_, *job.spec, pace_).seconds - seconds_of(watch_.elapsed() - job.began));
   const auto seconds = static_cast<std::uint64_t>(left / static_cast<double>(std::max<std::size_t>(1, parallel_.all)));
   const std::string now = jobs_.empty() ? "" : "  " + jobs_.front().spec->id;
-  console_.progress(fmt::format("{}/{} runs  {} failed  {} under way  eta {}:{:02}{}", done, of_all_, failed_,
+  console_.progress(fmt::format("{}/{} runs  {} failed  {} running  eta {}:{:02}{}", done, of_all_, failed_,
                                 jobs_.size(), seconds / 60, seconds % 60, now));
 }
 

@@ -23,14 +23,14 @@ namespace fs = std::filesystem;
 
 Error cannot(const fs::path& path, const char* what) {
   return Error::environment(fmt::format("{}: cannot {}: {}", path.string(), what, std::strerror(errno)),
-                            "check that the folder exists, is writable and has room");
+                            "check that the directory exists, is writable and has free space");
 }
 
 Result<ResultsHeader> read_header(const fs::path& path, const std::string& line) {
   const auto object = nlohmann::json::parse(line, nullptr, false);
   if (!object.is_object() || object.value("schema", 0) != 1 || !object.contains("plan"))
-    return Error::bad_input(fmt::format("{}:1: these are no results of a campaign", path.string()),
-                            "name another folder");
+    return Error::bad_input(fmt::format("{}:1: this is not the results file of a campaign", path.string()),
+                            "name another directory");
   return ResultsHeader{object.value("plan", ""), object.value("shard", ""), object.value("began", "")};
 }
 
@@ -68,17 +68,18 @@ Result<ResultsIndex> index_results(const fs::path& path, const Matrix& matrix) {
       if (index.header.matrix != matrix.hash) {
         return Error::bad_input(fmt::format("{}: these are results of another plan ({}, not {})", path.string(),
                                             index.header.matrix, matrix.hash),
-                                "name another folder with --out, or give back the campaign file it began with");
+                                "name another directory with --out, or restore the campaign file that it began with");
       }
     } else {
       auto record = record_from(line);
       if (!record || record.value().index >= matrix.runs.size() ||
           matrix.runs[record.value().index].id != record.value().run)
-        return Error::environment(fmt::format("{}:{}: this is no result of this plan", path.string(), number),
-                                  "take the line away; its run is done again");
+        return Error::environment(fmt::format("{}:{}: this result does not belong to this plan", path.string(), number),
+                                  "delete the line; its run is then repeated");
       if (seen[record.value().index])
-        return Error::environment(fmt::format("{}:{}: run {} is here twice", path.string(), number, record.value().run),
-                                  "take one of the lines away");
+        return Error::environment(
+            fmt::format("{}:{}: run {} is listed twice", path.string(), number, record.value().run),
+            "delete one of the lines");
       seen[record.value().index] = true;
       index.entries.push_back({record.value().index, index.whole, size});
     }
@@ -100,7 +101,7 @@ Result<CampaignFolder> CampaignFolder::open(const fs::path& path, const Matrix& 
   std::error_code error;
   fs::create_directories(path / "runs", error);
   if (error) {
-    return Error::environment(fmt::format("{}: cannot create the folder: {}", path.string(), error.message()),
+    return Error::environment(fmt::format("{}: cannot create the directory: {}", path.string(), error.message()),
                               "choose a writable one with --out");
   }
   CampaignFolder folder;
@@ -110,12 +111,13 @@ Result<CampaignFolder> CampaignFolder::open(const fs::path& path, const Matrix& 
   folder.file_ = ::open(results.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   if (folder.file_ < 0) return cannot(results, "open it");
   if (::flock(folder.file_, LOCK_EX | LOCK_NB) != 0)
-    return Error::environment(fmt::format("{}: another campaign works in this folder", path.string()),
-                              "wait for it, or name another folder with --out");
+    return Error::environment(fmt::format("{}: another campaign is using this directory", path.string()),
+                              "wait for it, or name another directory with --out");
   auto index = index_results(results, matrix);
   if (!index) return index.error();
   folder.size_ = index.value().whole;
-  if (::ftruncate(folder.file_, static_cast<off_t>(folder.size_)) != 0) return cannot(results, "cut its torn end");
+  if (::ftruncate(folder.file_, static_cast<off_t>(folder.size_)) != 0)
+    return cannot(results, "truncate its incomplete last line");
   if (folder.size_ == 0) {
     folder.header_ = {matrix.hash, shard.text(), utc};
     if (auto copied = write_file(path / "campaign.toml", toml); !copied) return copied.error();
@@ -131,9 +133,9 @@ Result<CampaignFolder> CampaignFolder::open(const fs::path& path, const Matrix& 
       const auto named = [](const std::string& text) {
         return text.empty() ? std::string("the whole campaign") : "shard " + text;
       };
-      return Error::bad_input(fmt::format("{}: this folder is of {}, not of {}", path.string(),
+      return Error::bad_input(fmt::format("{}: this directory belongs to {}, not to {}", path.string(),
                                           named(folder.header_.shard), named(shard.text())),
-                              "name another folder with --out for each shard");
+                              "name another directory with --out for each shard");
     }
   }
   for (const auto& entry : index.value().entries) folder.done_[entry.run] = true;

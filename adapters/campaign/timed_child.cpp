@@ -46,7 +46,7 @@ Record TimedChild::record(const Matrix& matrix, const RunSpec& run, const ChildE
     record.sentence = fmt::format("it took longer than {} (budget.run)", to_text(limit_));
   } else if (end.signal != 0) {
     record.outcome = Outcome::broken;
-    record.sentence = fmt::format("signal {} ended it", end.signal);
+    record.sentence = fmt::format("it was killed by signal {}", end.signal);
   } else if (record.printed_nothing) {
     if (const auto said = read_file(directory_ / "said.txt"); said && !said.value().empty())
       record.sentence += ": " + clip(said.value(), 400);

@@ -50,6 +50,7 @@ int uninstall_command(const Settings& settings, Console& console);
 int doctor_system(const Settings& settings, Console& console);
 int targets_command(const Settings& settings, Console& console);
 int init_command(const Settings& settings, Console& console);
+int reference_command(const Settings& settings, Console& console);
 
 // Prints an error as text on stderr, or under --json as {"schema":1,"error":…} on stdout; returns its exit code.
 int fail(const Error& error, Console& console);

@@ -30,7 +30,7 @@ int unknown_verb(const std::string& word) {
   std::vector<std::string_view> names;
   for (const VerbSpec& verb : verbs()) names.push_back(verb.name);
   const std::string_view near = nearest(word, names);
-  return usage(fmt::format("faultline: error: unknown verb '{}'{}\n  verbs: {}", escape_controls(word),
+  return usage(fmt::format("faultline: error: unknown subcommand '{}'{}\n  subcommands: {}", escape_controls(word),
                            near.empty() ? "" : fmt::format("; did you mean '{}'?", near), fmt::join(names, ", ")));
 }
 
@@ -47,9 +47,9 @@ int call(const VerbSpec& verb, const std::vector<std::string>& words, const Comm
   Console console(settings.value());
   const auto command = commands.find(verb.name);
   if (command != commands.end()) return command->second(settings.value(), console);
-  return fail(
-      Error::environment(fmt::format("this program is built without the verb '{}'", verb.name), "use `faultline`"),
-      console);
+  return fail(Error::environment(fmt::format("this program is built without the subcommand '{}'", verb.name),
+                                 "use `faultline`"),
+              console);
 }
 
 int dispatch(const std::vector<std::string>& words, const Commands& commands) {

@@ -110,9 +110,9 @@ Result<void> boot_and_watch(const fs::path& folder, std::uint64_t seed, Progress
       return Error::environment(
           fmt::format("{} spins: it has made no system call for {} since address {:#x}, and virtual time stands at {}",
                       escape_controls(now.program.data()), to_text(patience), now.address, to_text(now.time)),
-          "let that loop sleep or yield, or leave --deterministic out");
+          "let that loop sleep or yield, or remove --deterministic");
   }
-  return Error::environment("it was interrupted", "the same seed does the same again");
+  return Error::environment("it was interrupted", "the same seed repeats the run");
 }
 
 // What the hash is known to depend on. Its PATH is the guest's.
@@ -167,7 +167,7 @@ Result<std::map<std::string, std::string>> run_in_guest(const GuestRun& run, con
   console.phase("guest");
   if (auto ran = boot_and_watch(folder, run.seed, console); !ran) return ran.error();
   if (!fs::exists(io / "run/verdict.json"))
-    return Error::environment("the run did not come to an end in the guest" +
+    return Error::environment("the run did not finish in the guest" +
                               live::last_lines(live::read_proc(io / "console")));
   std::ofstream(io / "run/history.jsonl", std::ios::app).close();  // if no node started
   facts["hash"] = bring_out(io, directory);

@@ -67,14 +67,13 @@ Result<void> build_kernel_once(Progress& console) {
   if (fs::exists(kernel, error)) return {};
   if (std::getenv("FAULTLINE_KERNEL") != nullptr)
     return Error::environment("FAULTLINE_KERNEL: there is no " + kernel.string(), "unset it, and one is built");
-  console.note(
-      fmt::format("building the guest's kernel, once: 140 MB to download, 2 GB of disk, about 10 processor minutes; {}",
-                  log.string()));
+  console.note(fmt::format(
+      "building the guest's kernel, once: 140 MB to download, 2 GB of disk, about 10 CPU minutes; {}", log.string()));
   console.phase("kernel");
   fs::create_directories(folder, error);
   const Descriptor turn(::open(folder.c_str(), O_RDONLY | O_CLOEXEC));
   const Error interrupted =
-      Error::environment("it was interrupted while the kernel was built", "the same command goes on");
+      Error::environment("it was interrupted while the kernel was built", "the same command resumes");
   for (; turn && ::flock(turn.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
        std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
     if (interrupts() > 0) return interrupted;

@@ -36,7 +36,7 @@ std::optional<Error> other_scheme(const Node& node) {
   const Exchange tried = http::exchange_once(other, get("/version", other), probe_limit);
   const bool has_reply = tried.end == Exchange::End::replied;
   if (node.url.is_secure && has_reply && tried.reply.status == 200)
-    return Error::environment("no TLS is spoken there", "write http:// in --endpoints");
+    return Error::environment("the server does not use TLS", "write http:// in --endpoints");
   // Whoever shows a certificate, or wants to see one, speaks it.
   if (!node.url.is_secure && (has_reply || tried.is_about_certificates))
     return Error::environment("it speaks TLS", "write https:// in --endpoints, with --cacert, --cert and --key");

@@ -46,16 +46,17 @@ std::optional<Error> refusal(const Reply& reply) {
   if (reply.status == 200) return std::nullopt;
   // Its own certificate would speak for the client else (etcd 3.4 and later).
   if (reply.body.starts_with("CommonName of client"))
-    return Error::environment("where users are on, etcd's gateway takes no client's certificate that has a CommonName",
-                              "use one without (openssl req -subj /O=faultline …), signed by the same authority");
+    return Error::environment(
+        "with authentication enabled, etcd's gateway rejects client certificates that have a CommonName",
+        "use one without it (openssl req -subj /O=faultline …), signed by the same CA");
   if (wants_token(reply))
-    return Error::environment("authentication is on",
+    return Error::environment("authentication is enabled",
                               "give --user NAME:PASSWORD, or --user NAME with --password-file or ETCDCTL_PASSWORD");
   const auto object = parse_object(reply.body);
   const auto error = object ? parse_error(object->root()) : std::nullopt;
   if (!error) return std::nullopt;
   if (error->message.starts_with("etcdserver: authentication failed"))
-    return Error::environment("the user's name or password is wrong", "check --user and where its password is from");
+    return Error::environment("the user name or password is wrong", "check --user and the source of its password");
   if (denies_permission(reply))
     return Error::environment("this user may not read and write keys under faultline/",
                               "etcdctl role grant-permission ROLE --prefix=true readwrite faultline/");

@@ -181,7 +181,7 @@ class Http2Channel final : public GrpcChannel {
     while (rest.size() >= frame_header_bytes) {
       std::size_t size = 0;
       for (const char byte : rest.substr(1, 4)) size = size << 8U | static_cast<unsigned char>(byte);
-      if (rest[0] != '\0') return Exchange{.error = "the reply is no uncompressed gRPC message"};
+      if (rest[0] != '\0') return Exchange{.error = "the reply is not an uncompressed gRPC message"};
       if (size > message_bytes_max_)
         return Exchange{.error = fmt::format("reply larger than {} bytes", message_bytes_max_)};
       if (rest.size() - frame_header_bytes < size) break;

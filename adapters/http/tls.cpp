@@ -34,7 +34,7 @@ Result<void> holds(std::string_view option, const std::string& file, std::string
   const std::string text{std::istreambuf_iterator<char>(in), {}};
   if (!in.is_open() || text.empty())
     return unusable(option, file, std::generic_category().message(in.is_open() ? EINVAL : errno),
-                    "name a file that you may read; those of a cluster often belong to root");
+                    "name a readable file; a cluster's certificates often belong to root");
   if (text.find(fmt::format("{}-----", kind)) != std::string::npos) return {};
   return unusable(option, file, fmt::format("there is no {} in it", kind == "CERTIFICATE" ? "certificate" : "key"),
                   "it must be a PEM file, which begins with -----BEGIN");
@@ -91,7 +91,7 @@ Error distrust(int why, X509* certificate, const std::string& host) {
     default:
       return Error::environment(
           fmt::format("its certificate is not trusted ({})", X509_verify_cert_error_string(why)),
-          "name the authority that signed it with --cacert; kubeadm keeps it in /etc/kubernetes/pki/etcd/ca.crt");
+          "pass its CA certificate with --cacert; kubeadm keeps it in /etc/kubernetes/pki/etcd/ca.crt");
   }
 }
 
@@ -101,7 +101,8 @@ bool means_plain_text(int reason) {
 
 // Of what a server says before it hangs up.
 Error refusal(int reason, bool shows_certificate) {
-  if (means_plain_text(reason)) return Error::environment("no TLS is spoken there", "write http:// in --endpoints");
+  if (means_plain_text(reason))
+    return Error::environment("the server does not use TLS", "write http:// in --endpoints");
   switch (reason) {
     case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
@@ -110,9 +111,9 @@ Error refusal(int reason, bool shows_certificate) {
     case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
       if (!shows_certificate)
-        return Error::environment("it wants to see a client's certificate", "give one with --cert and --key");
+        return Error::environment("it requires a client certificate", "give one with --cert and --key");
       return Error::environment("it does not accept the certificate of --cert",
-                                "use one for clients that the cluster's own authority has signed");
+                                "use a client certificate that the cluster's CA has signed");
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
       return Error::environment("it says that the certificate of --cert has expired",
                                 "renew it (kubeadm certs renew all), or set the clock of this machine");

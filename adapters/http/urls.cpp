@@ -38,7 +38,7 @@ Result<Url> parse_url(std::string_view url, bool secure) {
   std::uint16_t port = 0;
   const auto [end, error] = std::from_chars(port_text.data(), port_text.data() + port_text.size(), port);
   if (error != std::errc() || end != port_text.data() + port_text.size() || port == 0) {
-    return bad_url(url, fmt::format("'{}' is no port", escape_controls(port_text)));
+    return bad_url(url, fmt::format("'{}' is not a port", escape_controls(port_text)));
   }
   const bool is_bracketed = host.size() > 2 && host.front() == '[' && host.back() == ']';
   if (is_bracketed) host = host.substr(1, host.size() - 2);
@@ -46,7 +46,7 @@ Result<Url> parse_url(std::string_view url, bool secure) {
     return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '.' || c == '-' || c == '_' ||
            (is_bracketed && c == ':');
   });
-  if (host.empty() || !is_plain) return bad_url(url, fmt::format("'{}' is no host", escape_controls(host)));
+  if (host.empty() || !is_plain) return bad_url(url, fmt::format("'{}' is not a host", escape_controls(host)));
   return Url{.text = std::string(rest), .given = {std::string(host), port}, .is_secure = secure};
 }
 

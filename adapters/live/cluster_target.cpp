@@ -65,7 +65,7 @@ class BuiltInTarget final : public ClusterTarget {
 
   std::map<std::string, std::string> unavailable_faults() const override {
     auto unavailable = ClusterTarget::unavailable_faults();
-    if (facts_.is_one_server) unavailable["partition"] = "there is one node, and nobody to cut it off from";
+    if (facts_.is_one_server) unavailable["partition"] = "a single node cannot be partitioned";
     return unavailable;
   }
 

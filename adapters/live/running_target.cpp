@@ -28,7 +28,7 @@ RunningTarget::RunningTarget(EndpointsOptions options)
 Result<void> RunningTarget::supports(const Fault& fault) const {
   return Error::environment(
       fault.kind + ": the daemons behind --endpoints were not started here, so they and their network are out of reach",
-      "leave --endpoints out for a cluster with faults");
+      "omit --endpoints for a cluster with faults");
 }
 
 std::map<std::string, std::string> RunningTarget::unavailable_faults() const {

@@ -19,7 +19,7 @@ std::uint64_t machine_leaves(const std::filesystem::path& root = "/");
 // files that can be read again counts as free.
 std::uint64_t control_groups_leave(const std::filesystem::path& root = "/");
 
-inline constexpr std::string_view out_of_memory = "the process was given no more memory";
+inline constexpr std::string_view out_of_memory = "the process ran out of memory";
 
 // What `work` returns; or, if it is given no more memory and has let go of what it held, what `otherwise` does.
 template <class Work, class Otherwise>

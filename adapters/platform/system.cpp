@@ -114,7 +114,7 @@ Result<void> write_file(const std::filesystem::path& path, const std::function<v
   const std::string temporary = in_place ? path.string() : fmt::format("{}.{}.part", path.string(), ::getpid());
   const auto failed = [&](const char* what) {
     const Error error = Error::environment(fmt::format("{}: cannot {}: {}", path.string(), what, std::strerror(errno)),
-                                           "check that the folder exists, is writable and has room");
+                                           "check that the directory exists, is writable and has free space");
     if (!in_place) ::unlink(temporary.c_str());
     return error;
   };

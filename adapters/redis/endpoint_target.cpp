@@ -129,11 +129,11 @@ class EndpointTarget final : public live::RunningTarget {
                                                                         : "";
     if (text.empty()) return reply;
     if (text.find("NOAUTH") != std::string::npos)
-      return Error::environment(given_.to_string() + ": authentication is on",
+      return Error::environment(given_.to_string() + ": authentication is enabled",
                                 "give --user NAME:PASSWORD, or the password alone in REDISCLI_AUTH");
     if (text.find("WRONGPASS") != std::string::npos)
-      return Error::environment(given_.to_string() + ": the user's name or password is wrong",
-                                "check --user and where its password is from");
+      return Error::environment(given_.to_string() + ": the user name or password is wrong",
+                                "check --user and the source of its password");
     return Error::environment(fmt::format("{}: {}", given_.to_string(), escape_controls(clip(text, 300))));
   }
 
@@ -145,7 +145,7 @@ class EndpointTarget final : public live::RunningTarget {
 }  // namespace
 
 Result<std::unique_ptr<live::RunningTarget>> make_endpoint_target(live::EndpointsOptions options) {
-  if (options.urls.size() != 1) return bad_url("it is one server that is tested");
+  if (options.urls.size() != 1) return bad_url("only one server can be tested");
   std::string_view rest = options.urls.front();
   if (rest.starts_with("rediss://") || options.certificates.are_named())
     return bad_url("Redis behind TLS is not supported");
@@ -158,10 +158,10 @@ Result<std::unique_ptr<live::RunningTarget>> make_endpoint_target(live::Endpoint
     const std::string_view port = rest.substr(colon + 1);
     const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), given.port);
     if (error != std::errc() || end != port.data() + port.size() || given.port == 0)
-      return bad_url(fmt::format("'{}' is no port", escape_controls(port)));
+      return bad_url(fmt::format("'{}' is not a port", escape_controls(port)));
   }
   if (given.host.empty() || given.host.find_first_of("/, ") != std::string::npos)
-    return bad_url(fmt::format("'{}' is no host", escape_controls(clip(given.host, 100))));
+    return bad_url(fmt::format("'{}' is not a host", escape_controls(clip(given.host, 100))));
   return std::unique_ptr<live::RunningTarget>(std::make_unique<EndpointTarget>(std::move(options), std::move(given)));
 }
 

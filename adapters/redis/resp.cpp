@@ -75,7 +75,7 @@ class Parser {
     if (!number(text, length)) return false;
     if (length == -1) return true;
     if (length < 0 || length > most_bytes) return refuse(fmt::format("a list of {} items", length));
-    if (depth == most_nested) return refuse("lists within lists within lists");
+    if (depth == most_nested) return refuse("lists nested more than two deep");
     reply.kind = Reply::Kind::list;
     for (std::int64_t i = 0; i < length; ++i) {
       if (!parse(reply.items.emplace_back(), depth + 1)) return false;

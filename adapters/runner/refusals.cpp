@@ -41,8 +41,8 @@ bool is_between_nodes(const Fault& fault) {
 }
 
 Error one_node(std::string_view what) {
-  return Error::bad_input(fmt::format("{}: there is one node, and nobody to cut it off from", what),
-                          "ask for more --nodes, or leave it out");
+  return Error::bad_input(fmt::format("{}: a single node cannot be partitioned", what),
+                          "ask for more --nodes, or remove it");
 }
 
 Result<void> refuse_package(const SystemConfig& system, live::Target& target, const std::string& name) {
@@ -80,12 +80,13 @@ Result<void> refuse_decisions(const SystemConfig& system, live::Target& target, 
 Result<void> refuse_unseen(live::Target& target, const live::EventBoard& events) {
   live::EventPort* const port = target.events();
   for (const auto& [decision, trigger] : events.watched()) {
-    const Result<void> can =
-        port != nullptr ? port->can_watch(trigger)
-                        : Error::bad_input("this target tells of no events", "let the decision wait for a time");
+    const Result<void> can = port != nullptr ? port->can_watch(trigger)
+                                             : Error::bad_input("this target cannot observe trigger events",
+                                                                "let the decision wait for a time");
     if (can) continue;
-    return Error::bad_input(fmt::format("decision {} waits in vain: {}", decision, can.error().message),
-                            can.error().remedy);
+    return Error::bad_input(
+        fmt::format("the trigger of decision {} cannot be observed: {}", decision, can.error().message),
+        can.error().remedy);
   }
   return {};
 }
@@ -125,7 +126,7 @@ Result<void> refuse_unavailable(live::Target& target, const std::vector<std::str
     const std::string kind(package ? package.value()->kind : std::string_view(name));
     if (const auto found = unavailable.find(kind); found != unavailable.end()) {
       return Error::environment(fmt::format("the fault '{}' cannot be used here: {}", name, found->second),
-                                "choose others with --nemesis; `faultline doctor` says what works");
+                                "choose others with --nemesis; `faultline doctor` lists those that work");
     }
     if (!package) continue;
     const Answer answer = ask(target, *package.value());

@@ -43,12 +43,12 @@ std::shared_ptr<live::EventBoard> board_of(const Schedule& schedule) {
 Result<void> check_level(const RunConfig& config) {
   if (config.mvcc && config.check.is_online)
     return Error::bad_input("--online cannot be used with the workload mvcc",
-                            "leave it out: the check after the run needs no search");
+                            "remove it: the check after the run needs no search");
   const std::string& level = config.check.consistency;
   if (level.empty()) return {};
   if (auto known = refuse_level(config.workload.model, level); !known) return known;
   if (config.check.is_online && level != consistency_levels[0] && find_level(level) != &levels().front())
-    return Error::bad_input("--online judges the strictest level alone", "leave it out, or --consistency");
+    return Error::bad_input("--online checks only the strictest level", "remove --online or --consistency");
   return {};
 }
 

@@ -21,16 +21,16 @@ namespace {
 // What reaches out of the guest, or what its kernel lacks.
 Result<void> refuse_outside_guest(const RunConfig& config) {
   const auto refuse = [](const std::string& what) {
-    return Error::bad_input("--deterministic cannot be used with " + what, "leave one of them out");
+    return Error::bad_input("--deterministic cannot be used with " + what, "remove one of them");
   };
   const std::pair<const char*, bool> outside[] = {{"endpoints", config.system.is_running()},
                                                   {"inventory", config.system.remote.has_value()},
                                                   {"mark", !config.faults.marks.empty()}};
   for (const auto& [option, is_given] : outside) {
-    if (is_given) return refuse(fmt::format("--{}: nothing outside takes part in virtual time", option));
+    if (is_given) return refuse(fmt::format("--{}: virtual time does not extend outside the guest", option));
   }
   if (config.system.containers) return refuse("containers: the guest has no runtime for them");
-  if (config.faults.uses_disk_images) return refuse("images of disks: the guest has no block devices");
+  if (config.faults.uses_disk_images) return refuse("disk images: the guest has no block devices");
   if (config.faults.packets == live::PacketMechanism::netem) return refuse("netem, which the guest lacks");
   return {};
 }
@@ -88,7 +88,7 @@ Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, c
   if (!made) return made.error();
   live::Target& target = *made.value();
   set_leftovers_notice(
-      "faultline: left at once; daemons and namespaces of this run may remain: `faultline doctor --heal` removes "
+      "faultline: exiting at once; daemons and namespaces of this run may remain: `faultline doctor --heal` removes "
       "them\n");
   ProgressFile progress(directory.path(), config);
   auto [ran, online] = run_live(config, plan, target, directory, console, progress);

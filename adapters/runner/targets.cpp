@@ -27,12 +27,12 @@ std::vector<Trigger> triggers_of(const FaultConfig& faults) {
 Result<void> check_power_mechanism(const SystemConfig& system, const FaultConfig& faults) {
   if (!faults.uses_disk_images) return {};
   if (system.is_running() || system.remote)
-    return Error::bad_input("nemesis.power.mechanism=image is for nodes on this machine", "leave it out");
+    return Error::bad_input("nemesis.power.mechanism=image is for nodes on this machine", "remove it");
   if (!faults.has("disk") && !faults.has("crash") && triggers_of<CallTrigger>(faults).empty()) return {};
   return Error::bad_input(
-      "nemesis.power.mechanism=image goes without the packages disk and crash, and without decisions that "
-      "wait for calls: those need supervised disks",
-      "leave one of them out");
+      "nemesis.power.mechanism=image cannot be used with the faults disk and crash, or with decisions that wait for "
+      "calls: those need supervised disks",
+      "remove one of them");
 }
 
 // Packets are netem's or a queue's in the namespaces of this machine only.
@@ -41,13 +41,13 @@ Result<void> check_packet_mechanism(const SystemConfig& system, const FaultConfi
   const std::string asked =
       std::string("nemesis.packet.mechanism=") + (faults.packets == live::PacketMechanism::netem ? "netem" : "nfqueue");
   if (system.is_running() || system.remote)
-    return Error::bad_input(asked + " is for nodes on this machine", "leave it out");
+    return Error::bad_input(asked + " is for nodes on this machine", "remove it");
   if (system.network == live::NetworkKind::proxy)
     return Error::bad_input(asked + " is for packets in namespaces, and --network proxy has frames",
-                            "leave one of them out");
+                            "remove one of them");
   if (triggers_of<FrameTrigger>(faults).empty()) return {};
-  return Error::bad_input(asked + " goes without decisions that wait for frames: those need the proxy",
-                          "leave one of them out");
+  return Error::bad_input(asked + " cannot be used with decisions that wait for frames: those need the proxy",
+                          "remove one of them");
 }
 
 // Calls of a daemon are seen only if it was started for that.

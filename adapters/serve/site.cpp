@@ -91,7 +91,7 @@ Answer Site::archive(std::vector<std::string> parts) const {
   last.resize(last.size() - 4);
   if (!open_folder_below(directory_, parts)) return refused(404, "no such run");
   auto bytes = zip_below(directory_, parts, last, zip_limit);
-  if (!bytes) return refused(413, "larger than 256 MiB: copy the folder itself");
+  if (!bytes) return refused(413, "larger than 256 MiB: copy the directory itself");
   Answer answer;
   answer.content_type = "application/zip";
   answer.download = last + ".zip";
@@ -101,12 +101,12 @@ Answer Site::archive(std::vector<std::string> parts) const {
 
 Answer Site::answer(const Question& question) {
   if (!is_welcome(question.host))
-    return refused(421, "this site answers to localhost and to addresses only, whatever leads here");
+    return refused(421, "this site accepts only localhost or an IP address as its host name");
   if (question.method != "GET" && question.method != "HEAD")
     return refused(405, "this site is read-only: GET and HEAD");
-  if (question.target.size() > longest_target) return refused(414, "a path this long leads nowhere here");
+  if (question.target.size() > longest_target) return refused(414, "the path is too long");
   const auto path = decoded_path(question.target);
-  if (!path || !path->starts_with('/')) return refused(400, "a path is expected, its escapes whole");
+  if (!path || !path->starts_with('/')) return refused(400, "expected a path with valid escapes");
   if (*path == "/") {
     const RunsPage page = render_runs_page();
     Answer answer;
@@ -116,7 +116,7 @@ Answer Site::answer(const Question& question) {
     return answer;
   }
   const auto parts = parts_of(std::string_view(*path).substr(1));
-  if (!parts) return refused(403, "this path leads where nothing is served");
+  if (!parts) return refused(403, "this path is not served");
   Answer answer;
   answer.content_type = "application/json";
   if (*path == "/api/runs") {

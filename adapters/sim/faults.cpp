@@ -19,7 +19,7 @@ struct Application {
   void skip(NodeIndex node, std::string_view why) { skipped.emplace_back(name(node), why); }
   bool is_member(NodeIndex node) {
     const bool member = engine.nodes[node].standing != Node::Standing::outside;
-    if (!member) skip(node, "is no member");
+    if (!member) skip(node, "is not a member");
     return member;
   }
   bool is_up(NodeIndex node) {

@@ -91,7 +91,7 @@ Result<void> check_known(const SimOptions& options, const Value& value) {
   SimOptions copy = options;
   each_field(copy, [&](const char* section, const char* name, const auto&) { known.emplace(section, name); });
   const auto check = [&](const Value& fields, const std::string& section) -> Result<void> {
-    if (!fields.is_map()) return Error::bad_input("the options of the simulator are no object");
+    if (!fields.is_map()) return Error::bad_input("the options of the simulator are not an object");
     for (const auto& [key, field] : fields.as_map()) {
       const std::string name = key.is_string() ? std::string(key.as_text()) : key.to_string();
       const bool is_section = section.empty() && std::find(sections.begin(), sections.end(), name) != sections.end();

@@ -32,28 +32,28 @@ struct Refusal {
   Result<void> operator()(const action::Upgrade&) const {
     return Error::bad_input(
         "fault 'upgrade' is not available in the simulator: one version of the daemon is linked into it",
-        "play it live, with --binary and --upgrade-to, or take 'restart'");
+        "run it live with --binary and --upgrade-to, or use 'restart'");
   }
   Result<void> operator()(const action::Kill& kill) const {
     if (kill.hold == Duration()) return hits_somebody();
     return Error::bad_input("fault 'kill' with 'hold' is not available in the simulator, whose syncs always take time",
-                            "leave 'hold' out");
+                            "remove 'hold'");
   }
   Result<void> operator()(const action::Administer&) const {
     return Error::bad_input("fault 'action' is not available in the simulator", "run it live");
   }
   Result<void> operator()(const action::Membership& membership) const {
     if (membership.keeps_running)
-      return Error::bad_input("a removed member cannot keep running in the simulator", "leave 'keeps_running' out");
+      return Error::bad_input("a removed member cannot keep running in the simulator", "remove 'keeps_running'");
     if (engine.system.changes_members()) return membership.grows ? Result<void>() : hits_somebody();
     return Error::bad_input(
-        "fault 'membership' is not available: this system's members cannot be changed while it runs", "leave it out");
+        "fault 'membership' is not available: this system's members cannot be changed while it runs", "remove it");
   }
   Result<void> operator()(const action::Clock& clock) const {
-    if (clock.stays) return Error::bad_input("a clock step cannot stay in the simulator", "leave 'stays' out");
+    if (clock.stays) return Error::bad_input("a clock step cannot stay in the simulator", "remove 'stays'");
     const bool strobes = clock.change == action::Clock::Change::strobe;
     if ((strobes || clock.change == action::Clock::Change::jump) && clock.by == Duration::zero())
-      return Error::bad_input("fault 'clock': a clock that jumps by nothing is right", R"(e.g. {"by":"2s"})");
+      return Error::bad_input("fault 'clock': a jump of 0 has no effect", R"(e.g. {"by":"2s"})");
     if (strobes && clock.period == Duration::zero())
       return Error::bad_input("fault 'clock': a strobe needs a period above 0", R"(e.g. {"period":"10ms"})");
     if (!clock.is_beyond_model() || engine.options.beyond_model) return hits_somebody();

@@ -85,7 +85,7 @@ class ClientExam {
       }
     }
     if (tried.empty())
-      findings.push_back({degraded, "client", "retries, caches and timeouts were not looked for",
+      findings.push_back({degraded, "client", "retries, caches and timeouts were not checked",
                           "that needs a register, a set or transactions"});
     findings.push_back(through_relay(&ClientExam::reconnection));
     return findings;
@@ -128,11 +128,11 @@ class ClientExam {
       const std::string told = fmt::format("{}{} was answered {}", question.f,
                                            parts[1].is_null() ? "" : " " + to_json(parts[1]), shown(answer));
       if (answer.is_unsupported())
-        return {degraded, name, "the client does not know " + question.f, "teach it, if the system has that"};
+        return {degraded, name, "the client does not support " + question.f, "implement it, if the system supports it"};
       if (parts.back() == Value("refused")) {
         if (answer.type == EventType::fail) continue;
         return {answer.is_ok() || !answer.mistake.empty() ? wrong : degraded, name,
-                told + " although it had to be refused", "what was refused is `fail` (for HTTP: `refused` or `done`)"};
+                told + " although it had to be refused", "report a refusal as `fail` (for HTTP: `refused` or `done`)"};
       }
       if (!answer.is_ok())
         return {answer.mistake.empty() ? degraded : wrong, name, told,
@@ -181,7 +181,7 @@ class ClientExam {
   }
 
   static Finding unseen(std::string name) {
-    return {degraded, std::move(name), "not looked for: no operation succeeded through {client}",
+    return {degraded, std::move(name), "not checked: no operation succeeded through {client}",
             "let the client talk to {client}"};
   }
 
@@ -196,7 +196,7 @@ class ClientExam {
       return {wrong, "reads", "the client caches reads: it answered with an old value, and did not ask the node",
               "ask the node every time"};
     return {wrong, "reads", "a read returned an old value without any fault",
-            "look for a cache in the client; else it is the system's"};
+            "look for a cache in the client; otherwise the system has one"};
   }
 
   // Lets answers pass until the write is done, and holds the next. Whether that came to be.
@@ -221,7 +221,8 @@ class ClientExam {
               "send once, and answer `info`; turn off the retries of its library"};
     if (answer.type == EventType::fail)
       return {wrong, "retries",
-              "the client tells a broken connection as a failure: the write was done, and answered " + shown(answer),
+              "the client reports a broken connection as a failure: the write took effect, and the client answered " +
+                  shown(answer),
               "once it was sent, answer `info`"};
     return {ok, "retries", "a write whose connection breaks is done once", {}};
   }
@@ -232,9 +233,10 @@ class ClientExam {
     const Answer answer = desk_.finish(writing);
     if (!is_prepared) return unseen("timeouts");
     if (answer.type == EventType::fail)
-      return {wrong, "timeouts",
-              "the client tells timeouts as failures: the write was done, and answered " + shown(answer),
-              "once it was sent, answer `info`"};
+      return {
+          wrong, "timeouts",
+          "the client reports a timeout as a failure: the write took effect, and the client answered " + shown(answer),
+          "once it was sent, answer `info`"};
     if (answer.is_ok())
       return {wrong, "timeouts", "the client answered `ok` without the node's answer",
               "wait for it; without it, answer `info`"};

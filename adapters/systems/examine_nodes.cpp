@@ -21,7 +21,7 @@ Finding leader_of(FaultPort& cluster, const Description& system) {
   const auto leaders = cluster.primaries();
   if (leaders.size() == 1) return {ok, "leader", leaders.front() + " leads", {}};
   return {degraded, "leader", fmt::format("{} nodes say that they lead", leaders.size()),
-          system.node.leader ? "let [node] leader.says be what a leader alone answers"
+          system.node.leader ? "set [node] leader.says to a text that only a leader answers"
                              : "check the fields of [node] status; status.leader is the role of a leader"};
 }
 

@@ -37,7 +37,7 @@ Finding reconnection_of(const Clients& clients, Desk& desk, const std::shared_pt
   }
   return {Finding::State::degraded,
           "reconnects",
-          fmt::format("not looked for: {} serves no client after {}", node, event),
+          fmt::format("not checked: {} serves no client after {}", node, event),
           {}};
 }
 

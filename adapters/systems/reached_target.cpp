@@ -95,7 +95,7 @@ Result<std::unique_ptr<live::Target>> reach_target(Description system, const Vis
     const bool is_of_client = name == "build" || name == "worker" || name == "workload" || name == "timeout";
     if (!is_of_client && !sites.at("n1").values.contains(name))
       return Error::bad_input(
-          fmt::format("{}: [client] run has {{{}}}, which --endpoints does not tell", system.file.string(), name),
+          fmt::format("{}: [client] run has {{{}}}, which --endpoints does not provide", system.file.string(), name),
           "use {client}, {host} or {nodes}");
   }
   ClientsOptions options{.nodes = names,

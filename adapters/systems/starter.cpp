@@ -54,7 +54,7 @@ Texts starter_files(const StarterOptions& options) {
     files.emplace(language->file, starter_text(language->file));
     client = fmt::format("[client]\nrun = [{}, \"{{host}}\", \"{{client.port}}\"]\n", language->run);
     if (!language->build.empty()) client += fmt::format("build = [{}]\n", language->build);
-    client += "reconnects = true   # it connects anew for each operation, so it need not be restarted after `info`\n";
+    client += "reconnects = true   # it connects again for each operation, so it need not be restarted after `info`\n";
   }
   files["system.toml"] = fmt::format("name = {}\n\n{}\n{}\n[workloads]\nregister = {{}}\ncas-register = {{}}\n",
                                      to_json(options.name), node_table(options), client);

@@ -66,7 +66,7 @@ class Shrinker {
     polls_ += polls;
     if (found.kind == VerdictKind::unknown) {
       const bool stopped = budget_.stop && budget_.stop();
-      return in_doubt(stopped                             ? "the time for shrinking was up"
+      return in_doubt(stopped                             ? "the time for shrinking ran out"
                       : found.reason == stopped_by_memory ? "the search for a smaller one ran out of memory"
                                                           : "the search for a smaller one took too many steps");
     }
@@ -76,9 +76,9 @@ class Shrinker {
   // Says why, for the core that is left.
   bool spent() {
     if (budget_.stopped()) {
-      doubt_ = "the time for shrinking was up";
+      doubt_ = "the time for shrinking ran out";
     } else if (polls_ > max_polls || looked_at_ > max_items + max_passes * items_.size()) {
-      doubt_ = "the searches for smaller ones took all the steps they may take together";
+      doubt_ = "the searches for smaller ones used up their budget";
     } else {
       return false;
     }
@@ -204,8 +204,7 @@ class Shrinker {
       const bool removed = answer == Answer::accepted && i != choice_.since && accept(std::move(without));
       if (removed || !all_tried) continue;
       all_tried = false;
-      if (answer == Answer::accepted)
-        doubt_ = "one operation less is still a proof, but not one that could be written down";
+      if (answer == Answer::accepted) doubt_ = "a core with one operation less exists, but it has no certificate";
       first_doubt_ = doubt_;
     }
     return all_tried;

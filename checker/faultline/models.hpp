@@ -97,7 +97,7 @@ enum class Answer : std::uint8_t {
 };
 
 // How a remark about answers that were not judged ends (Verdict::ignored).
-inline constexpr std::string_view answers_not_judged = "answers are not judged";
+inline constexpr std::string_view answers_not_judged = "answers are not checked";
 
 // Other words for what a model does anyway. Its step sees the plain call: `cas` stands for both, reading and writing.
 enum class Sense : std::uint8_t {

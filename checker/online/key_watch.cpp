@@ -37,7 +37,7 @@ KeyWatch::OperationId KeyWatch::invoke(const Event& invocation, EventIndex at) {
   tracked_.emplace(id, Tracked{.invocation = invocation, .call = {}});
   steps_.push_back({.operation = id, .completion = false, .event = at, .time = time_of(invocation)});
   if (steps_.size() > options_->most_waiting) {
-    give_up(fmt::format("more than {} events waited for the fate of one operation", options_->most_waiting));
+    give_up(fmt::format("more than {} events waited for the outcome of one operation", options_->most_waiting));
   }
   return id;
 }

@@ -486,7 +486,7 @@ MvccProof mvcc_from(Fields& certificate) {
 
 Certificate certificate_from(const Json& json) {
   Fields fields(json, "certificate");
-  if (fields.take_text("format") != format_name) throw Malformed{"certificate: this is no certificate of Faultline"};
+  if (fields.take_text("format") != format_name) throw Malformed{"certificate: this is not a Faultline certificate"};
   if (const std::uint64_t version = fields.take_number("version"); version != format_version) {
     throw Malformed{fmt::format("certificate: expected version {}, found {}", format_version, version)};
   }

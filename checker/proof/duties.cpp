@@ -68,7 +68,7 @@ std::optional<std::string> Duties::untimed() const {
     const bool known = history_.time(history_.invoked(o)) != no_time &&
                        (completed == none || history_.time(completed) != no_time) &&
                        (ttl.is_null() || lifetime(ttl).has_value());
-    if (!known || spec(o)->f == "append") return fmt::format("the {} cannot be judged where keys end", name(o));
+    if (!known || spec(o)->f == "append") return fmt::format("the {} cannot be checked where keys end", name(o));
   }
   return std::nullopt;
 }

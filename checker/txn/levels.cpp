@@ -8,9 +8,9 @@ std::span<const Level> levels() {
   using enum Level::Rule;
   using enum Level::Timing;
   static constexpr Level all[] = {
-      {"strict-serializable", serial, strict, "as if one after the other, in an order that respects real time"},
-      {"session-serializable", serial, session, "as if one after the other, each client's in their order"},
-      {"serializable", serial, any, "as if one after the other; reads are of single keys, not of predicates"},
+      {"strict-serializable", serial, strict, "equivalent to a serial order that respects real time"},
+      {"session-serializable", serial, session, "equivalent to a serial order that respects each client's order"},
+      {"serializable", serial, any, "equivalent to a serial order; reads are of single keys, not of predicates"},
       {"repeatable-read", serial, any, "Adya's PL-2.99, which without predicates is serializable"},
       {"strict-snapshot-isolation", snapshot, strict,
        "snapshot isolation, and a snapshot has all that was completed before"},
@@ -19,7 +19,7 @@ std::span<const Level> levels() {
       {"snapshot-isolation", snapshot, any, "each reads one snapshot, and no two write the same key at the same time"},
       {"causal", causal, session, "each sees all that leads to it through reads and clients' orders"},
       {"session-read-atomic", atomic, session, "read atomic, and each sees what its client wrote before"},
-      {"read-atomic", atomic, any, "who sees one write of a transaction sees all of them"},
+      {"read-atomic", atomic, any, "a transaction that sees one write of another sees all of them"},
       {"read-your-writes", read_your_writes, any, "a client reads nothing older than its last write to that key"},
       {"monotonic-reads", monotonic_reads, any, "a client reads nothing older than its last read of that key"},
       {"strict-read-committed", committed, strict, "read committed, in an order that respects real time"},

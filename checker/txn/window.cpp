@@ -44,7 +44,7 @@ std::optional<OnlineViolation> Window::feed(const Event& event) {
                     (!has_steps || is_list_of_steps);
   if (!fits || recent_.size() > options_.most_waiting) {
     status_.given_up = 1;
-    status_.reason = fits ? "too many transactions overlap" : "an event is no transaction";
+    status_.reason = fits ? "too many transactions overlap" : "an event is not a transaction";
     is_over_ = true;
     return std::nullopt;
   }

@@ -33,7 +33,7 @@ class AccessReader {
       if (operation.outcome == Outcome::fail || add(o, operation)) continue;
       return input_error(
           history_, operation.invoked,
-          fmt::format("levels below linearizability cannot judge {} {}", escape_controls(clip(operation.f, 40)),
+          fmt::format("levels below linearizability cannot check {} {}", escape_controls(clip(operation.f, 40)),
                       clip(operation.input.to_string(), 60)),
           "they know read, get, write, put, delete, append TEXT and cas [from to]; record a refusal as fail");
     }
@@ -151,7 +151,7 @@ class AccessReader {
 
 Result<Accesses> Accesses::of(const History& history, std::string_view model, const CheckOptions& options) {
   if (options.returns != Returns::ignored || options.failed_cas != FailedCas::drop)
-    return Error::bad_input("--returns and --failed-cas are for linearizability", "leave them out, or --consistency");
+    return Error::bad_input("--returns and --failed-cas are for linearizability", "remove them or --consistency");
   return AccessReader(history, model, options).run();
 }
 

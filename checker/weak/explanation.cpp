@@ -24,15 +24,15 @@ std::string_view past_tense(std::string_view f) {
 }
 
 std::string_view opening(std::string_view level, const Refutation& wrong) {
-  if (wrong.anomaly == "unwritten-read") return "Nobody wrote what was read";
+  if (wrong.anomaly == "unwritten-read") return "A read returned a value that was never written";
   if (level == "regular")
-    return wrong.anomaly == "stale-read" ? "A read returned what had been replaced before it began"
-                                         : "A read returned what was only written later";
+    return wrong.anomaly == "stale-read" ? "A read returned a value that had been replaced before it began"
+                                         : "A read returned a value that was only written later";
   if (level == "eventual")
     return wrong.anomaly == "divergence"   ? "Replicas still differ in the end"
            : wrong.transactions.size() > 1 ? "In the end a replica lacks an acknowledged write"
                                            : "In the end a replica has none of the acknowledged writes";
-  return level == "sequential" ? "No single order keeps that of each client"
+  return level == "sequential" ? "No single order respects the order of every client"
                                : "A client missed a write that it knew of";
 }
 

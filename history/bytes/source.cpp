@@ -30,7 +30,7 @@ Result<ByteSource> ByteSource::open(const std::string& path) {
   struct stat facts{};
   if (::fstat(source.fd_, &facts) == 0) {
     if (S_ISDIR(facts.st_mode)) {
-      return Error::bad_input(fmt::format("{}: error: expected a history file, found a folder", path),
+      return Error::bad_input(fmt::format("{}: error: expected a history file, found a directory", path),
                               "name the file in it, for a run history.jsonl");
     }
     if (S_ISREG(facts.st_mode)) source.size_hint_ = static_cast<std::uint64_t>(facts.st_size);
@@ -69,7 +69,7 @@ Result<std::size_t> ByteSource::read(char* into, std::size_t size) {
     if (n >= 0) return static_cast<std::size_t>(n);
     if (errno == EINTR) continue;
     return Error::environment(fmt::format("{}: error: cannot read: {}", name_, std::strerror(errno)),
-                              "the file was read only in part, so nothing was judged; check the disk and try again");
+                              "the file was read only in part, so nothing was checked; check the disk and try again");
   }
 }
 

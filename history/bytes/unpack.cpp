@@ -51,7 +51,7 @@ struct Unpacker::Gzip {
     Step step{available - zlib.avail_in, room - zlib.avail_out, state == Z_STREAM_END, {}};
     if (step.ended) ::inflateReset(&zlib);
     if (state != Z_OK && state != Z_STREAM_END && state != Z_BUF_ERROR) {
-      step.why = zlib.msg != nullptr ? zlib.msg : "the data make no sense";
+      step.why = zlib.msg != nullptr ? zlib.msg : "the data is corrupt";
     }
     return step;
   }
@@ -100,13 +100,13 @@ Unpacker::~Unpacker() = default;
 Error Unpacker::cut(const ByteSource& source) const {
   return Error::bad_input(fmt::format("{}: error: expected the rest of a {} file, found its end: it is cut short",
                                       escape_controls(source.name()), to_string(packing_)),
-                          "copy the file again, or record it anew; a part of a history is not judged");
+                          "copy the file again, or record it again; a part of a history is not checked");
 }
 
 Error Unpacker::damaged(const ByteSource& source, std::string_view why) const {
-  return Error::bad_input(fmt::format("{}: error: expected a {} file without faults, found a damaged one: {}",
+  return Error::bad_input(fmt::format("{}: error: expected an intact {} file, found a damaged one: {}",
                                       escape_controls(source.name()), to_string(packing_), why),
-                          "copy the file again, or record it anew");
+                          "copy the file again, or record it again");
 }
 
 Result<std::size_t> Unpacker::read(ByteSource& source, char* into, std::size_t size) {

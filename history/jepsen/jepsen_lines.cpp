@@ -304,7 +304,7 @@ Result<void> read_jepsen_log(ChunkReader& input, Recorder& recorder) {
     recorder.remark_total("other-loggers", fmt::format("{} lines of other loggers are ignored", others), others);
   if (remarks > 0)
     recorder.remark_total("other-messages",
-                          fmt::format("{} lines of Jepsen's logger that are no events are ignored", remarks), remarks);
+                          fmt::format("{} lines of Jepsen's logger that are not events are ignored", remarks), remarks);
   return {};
 }
 

@@ -126,7 +126,7 @@ Result<JsonItems::Item> JsonItems::next() {
       return error(
           {0,
            fmt::format("expected ']' to close the list that begins at line {}, found the end of the file", list_line_),
-           "the file is cut short: record it anew, or close the list after its last whole object"});
+           "the file is cut short: record it again, or close the list after its last whole object"});
     }
     const char c = input_.window().front();
     if (!std::exchange(begun_, true)) {
@@ -173,7 +173,7 @@ Result<JsonItems::Item> JsonItems::object() {
                     "is a bracket or a quote never closed?"});
     }
     return error({0, "expected '}' to close this object, found the end of the file",
-                  "the file is cut short: record it anew, or remove what stands after its last whole object"});
+                  "the file is cut short: record it again, or remove the text after its last complete object"});
   }
 }
 
@@ -195,7 +195,7 @@ Result<void> JsonItems::leave_wrapper() {
     if (!more) return more.error();
     if (more.value() || !input_.at_end()) continue;
     return error({0, "expected '}' to close the object around the list, found the end of the file",
-                  "the file is cut short: record it anew"});
+                  "the file is cut short: record it again"});
   }
 }
 

@@ -55,7 +55,7 @@ Result<void> read_json_events(ChunkReader& input, Recorder& recorder) {
     if (const Complaint* complaint = std::get_if<Complaint>(&parsed)) return items.error(*complaint);
     if (const auto complaint = recorder.add(std::move(std::get<RawEvent>(parsed)))) return items.error(*complaint);
   }
-  if (items.ignored()) recorder.remark("beside-the-list", "what stands beside the list of events is ignored");
+  if (items.ignored()) recorder.remark("beside-the-list", "fields beside the list of events are ignored");
   return {};
 }
 
@@ -90,11 +90,11 @@ Result<void> read_jsonl(ChunkReader& input, Recorder& recorder) {
     }
     if (Complaint* complaint = std::get_if<Complaint>(&parsed)) {
       if (line.complete || !scan_json(line.text)) return lines.error(*complaint);
-      recorder.remark_total(
-          "torn-line",
-          fmt::format("the last line is cut short: its {} bytes are ignored, what they would have completed stays open",
-                      line.text.size()),
-          line.text.size());
+      recorder.remark_total("torn-line",
+                            fmt::format("the last line is cut short: its {} bytes are ignored, and the operation that "
+                                        "they would complete stays open",
+                                        line.text.size()),
+                            line.text.size());
       continue;
     }
     if (const auto complaint = recorder.add(std::move(std::get<RawEvent>(parsed)))) return lines.error(*complaint);

@@ -113,7 +113,7 @@ Result<void> Recorder::sort_by_time(std::string_view file) {
     const auto [previous, first] = latest.try_emplace(process, i);
     if (!first && history_.time(previous->second) > history_.time(i)) {
       return in_line(file, history_.line(i),
-                     fmt::format("expected process {} to go on in time, found it before its event in line {}",
+                     fmt::format("expected the times of process {} to increase, found one before its event in line {}",
                                  client_text(history_, i), history_.line(previous->second)),
                      "if the order of lines is right, read the file with --order lines; if that of times is, with "
                      "--order time; if these are logs of several clients with the same number, give each a file of its "
@@ -176,7 +176,7 @@ Result<void> Recorder::settle_values(std::string_view file) {
 
 void Recorder::settle_remarks() {
   if (renumbered_)
-    remark("renumbered", "the indices do not count from 0 by one; events are numbered anew, in the order of lines");
+    remark("renumbered", "the indices do not count from 0 by one; events are numbered again, in the order of lines");
   if (only_pairs_ && pair_seen_ && !options_.independent && !options_.versioned && !names_.tells("key") &&
       std::holds_alternative<Rewritten>(split_into_keys(history_))) {
     remark("pairs", "every client value is a pair; if they are [key value], read the file with --independent");

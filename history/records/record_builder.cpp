@@ -51,7 +51,7 @@ bool RecordBuilder::take(Column column, std::string_view name, const Value& valu
 bool RecordBuilder::take_function(const Value& value) {
   if (value.is_null()) return true;
   if (!value.is_string() && !value.is_keyword()) {
-    return refuse({0, fmt::format("expected what was done as text, found {}", shown(value)),
+    return refuse({0, fmt::format("expected the name of the operation as text, found {}", shown(value)),
                    "name it, as read, write or cas, instead of numbering it"});
   }
   record_.f = records_.function(value.as_text());
@@ -75,7 +75,7 @@ std::optional<Record> RecordBuilder::finish() {
   if (record_.f.empty()) {
     constexpr std::array needed{Column::f};
     refuse(columns_.has(Column::f)
-               ? Complaint{0, "expected what was done, found none", "name it, as read, write or cas"}
+               ? Complaint{0, "expected the name of the operation, found none", "name it, as read, write or cas"}
                : columns_.missing(needed));
     return std::nullopt;
   }

@@ -20,7 +20,7 @@ struct Names {
 };
 
 constexpr std::array<Names, column_kinds> names_of{{
-    {Column::f, "f", "what was done",
+    {Column::f, "f", "the operation's name",
      " f fn func function op operation method action command cmd verb optype operationtype opname ",
      " type name kind request "},
     {Column::call, "call", "the time of the call",
@@ -32,17 +32,17 @@ constexpr std::array<Names, column_kinds> names_of{{
      "finishtime finished finishedat complete completetime completed completedat completion completiontime ",
      " response responsetime responseat responded respondedat received receivedat stop stoptime stopped stoppedat "
      "returned "},
-    {Column::status, "type", "how it ended", " status outcome ok success succeeded successful ", " type state "},
+    {Column::status, "type", "the outcome", " status outcome ok success succeeded successful ", " type state "},
     {Column::process, "process", "the client",
      " client clientid clientname process processid pid proc thread threadid tid worker workerid session sessionid "
      "connection connectionid goroutine ",
      " user actor "},
     {Column::key, "key", "the key", " key k keyname register object ", " item variable account resource "},
-    {Column::value, "value", "what was asked",
+    {Column::value, "value", "the argument",
      " value val v arg args argument arguments input in param params parameter parameters newvalue written ",
      " new request data payload element "},
-    {Column::expected, "", "what a cas expects", " expected expectedvalue expect oldvalue old compare ", " "},
-    {Column::result, "result", "what was answered",
+    {Column::expected, "", "the expected value of a cas", " expected expectedvalue expect oldvalue old compare ", " "},
+    {Column::result, "result", "the result",
      " result res results output out ret retval returnvalue resultvalue outputvalue readvalue answer observed ",
      " response reply returned "},
     {Column::error, "error", "the error", " error err errormessage exception ", " message reason "},

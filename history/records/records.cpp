@@ -105,7 +105,7 @@ std::optional<Records::Refused> Records::read_times(std::optional<std::int64_t> 
   if (refused) return refused;
   if (without_zone_) {
     recorder.remark("times-without-zone",
-                    "the times name no zone; they are read as if the clock was not changed for summer meanwhile");
+                    "the times have no time zone; they are read as if there was no daylight saving change");
   }
   const auto first =
       std::min_element(spans_.begin(), spans_.end(), [](const Span& a, const Span& b) { return a.call < b.call; });

@@ -75,7 +75,7 @@ Result<void> read_json_records(ChunkReader& input, Recorder& recorder, std::span
     records.add(std::move(*record));
   }
   if (columns == nullptr) return write_records_to(recorder, records, std::nullopt, input.name());
-  if (items.ignored()) recorder.remark("beside-the-list", "what stands beside the list of operations is ignored");
+  if (items.ignored()) recorder.remark("beside-the-list", "fields beside the list of operations are ignored");
   return write_records_to(recorder, records, columns->unit(), input.name());
 }
 

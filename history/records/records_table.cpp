@@ -61,7 +61,7 @@ class Rows {
                      {0,
                       fmt::format("expected {} cells as in the header, found {} and the end of the file", columns_,
                                   row.cells.size()),
-                      "the file is cut short: export it anew, or remove its last row"});
+                      "the file is cut short: export it again, or remove its last row"});
       }
       unfinished_ = !row.complete;
       cells_.begin(row);

@@ -45,7 +45,7 @@ class RecordWriter {
     std::set<Process> retired;
     for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
       const Process process = history_.process(history_.invoked(o));
-      if (retired.contains(process)) warn("clients that went on after an info are written as if they had not");
+      if (retired.contains(process)) warn("clients that continued after an info are written as if they had not");
       if (history_.outcome(o) == Outcome::info) retired.insert(process);
       if (auto written = operation(o); !written) return written.error();
     }
@@ -81,7 +81,7 @@ class RecordWriter {
           "write the history as jsonl");
     }
     const Value& name = event.extra.get("process");
-    if (!name.is_null()) warn("clients with names may be numbered anew");
+    if (!name.is_null()) warn("clients with names may be numbered again");
     out() += "{\"client\":";
     append_json(out(), name.is_null() ? Value(event.process) : name);
     field(times_ ? "call_ns" : "call", time(invoked));

@@ -140,7 +140,7 @@ class Spreader {
     if (keyed_by_answer_ > 0)
       text += fmt::format("{}{} reads name their key only in their answer", text.empty() ? "" : "; ", keyed_by_answer_);
     if (left_out_ > 0) {
-      text += fmt::format("{}{} operations without a key ({}) say nothing about any one key: they are not judged",
+      text += fmt::format("{}{} operations without a key ({}) say nothing about any one key: they are not checked",
                           text.empty() ? "" : "; ", left_out_,
                           escape_controls(clip(fmt::format("{}", fmt::join(names_, ", ")), 80)));
     }

@@ -121,7 +121,7 @@ std::string StepReader::add_step(const Value& written, const Value& object) {
   if (step.kind == Step::read && word != "r" && word != "read")
     return "expected a step of the kind r, w or append, found " + found();
   if (step.kind != Step::read && (value.is_null() || (step.kind == Step::write && value.is_list())))
-    return "expected a value that tells this write from others, and is no list; found " + found();
+    return "expected a value that identifies this write and is not a list, found " + found();
   std::string elements;
   if (step.kind == Step::read && value.is_list()) {
     for (const Value& element : value.as_list()) put_number(elements, token_of(element));

@@ -12,7 +12,7 @@ constexpr std::array<std::string_view, 4> aimed_faults{"kill", "power", "pause",
 constexpr std::array<std::string_view, 4> aimed_victims{"node", "leader", "another", "all"};
 
 Result<EventTrigger> trigger_at(const Aim& aim, const NodeName& node, std::uint64_t nth) {
-  if (!aim.on.is_map()) return Error::bad_input("'on' of an aim is no object: " + found(aim.on));
+  if (!aim.on.is_map()) return Error::bad_input("'on' of an aim is not an object: " + found(aim.on));
   std::vector<Value::Entry> fields(aim.on.as_map().begin(), aim.on.as_map().end());
   fields.insert(fields.end(), {{"node", node}, {"nth", static_cast<std::int64_t>(nth)}});
   return trigger_from_value(Value::map(std::move(fields)), {});
@@ -59,7 +59,7 @@ Result<Aim> aim_from_value(const Value& value) {
   }
   if (const Value& times = value.get("times"); !times.is_null()) {
     if (!times.is_integer() || times.as_integer() < 1)
-      return Error::bad_input("'times' of an aim is no whole number of at least 1: " + found(times));
+      return Error::bad_input("'times' of an aim is not a whole number of at least 1: " + found(times));
     aim.times = static_cast<std::uint64_t>(times.as_integer());
   }
   if (aim.on.get("action").is_string()) return aim;

@@ -176,7 +176,7 @@ Result<std::vector<Turn>> turns_of(std::span<const std::string> names, const Nem
     if (!package) return package.error();
     const Package* chosen = package.value();
     if (std::any_of(turns.begin(), turns.end(), [&](const Turn& turn) { return turn.package == chosen; })) {
-      return Error::bad_input(fmt::format("nemesis package {} is named twice", in_quotes(name)));
+      return Error::bad_input(fmt::format("the fault group {} is named twice", in_quotes(name)));
     }
     const auto run_weights = options.tastes.find(name);
     const auto own = options.intervals.find(name);
@@ -186,13 +186,13 @@ Result<std::vector<Turn>> turns_of(std::span<const std::string> names, const Nem
   for (const auto& [name, interval] : options.intervals) {
     if (std::find(names.begin(), names.end(), name) == names.end()) {
       return Error::bad_input(
-          fmt::format("an interval is given for {}, which is no package of this run", in_quotes(name)));
+          fmt::format("an interval is given for {}, which is not a fault group of this run", in_quotes(name)));
     }
     if (auto checked = check_interval("interval of " + name, interval); !checked) return checked.error();
   }
   if (auto checked = check_interval("interval", options.interval); !checked) return checked.error();
   if (!(options.overlap >= 0 && options.overlap <= 1)) {
-    return Error::bad_input(fmt::format("overlap = {} is no probability", options.overlap), "choose 0 to 1");
+    return Error::bad_input(fmt::format("overlap = {} is not a probability", options.overlap), "choose 0 to 1");
   }
   return turns;
 }

@@ -34,17 +34,17 @@ constexpr std::array<std::pair<Word, Word>, 1> often{{{"snapshot_entries", "16"}
 constexpr std::array<Preset, 14> all_presets{{
     {"none", "no fault at all", {}, false, {}},
     {"kill", "daemons killed", kill, false, {}},
-    {"partition", "networks cut, all shapes", partition, false, {}},
+    {"partition", "partitions of all shapes", partition, false, {}},
     {"directed", "one-way cuts, bridges, rings, clients cut off", directed, false, {}},
-    {"frames", "frames reordered, delayed, doubled, lost; daemons killed", frames, false, {}},
-    {"power", "power losses, and crashes at calls of the disk", power, false, {}},
-    {"io", "failing disks and rot, with kills and power losses", io, false, {}},
+    {"frames", "frames reordered, delayed, duplicated, lost; daemons killed", frames, false, {}},
+    {"power", "power losses, and crashes at file system calls", power, false, {}},
+    {"io", "failing disks and corruption, with kills and power losses", io, false, {}},
     {"pause", "daemons paused", pause, false, {}},
-    {"clock", "clocks set, bent and stopped, networks cut, reads by lease", clock, false, lease},
-    {"membership", "members leaving and joining, networks cut", membership, false, {}},
+    {"clock", "clock jumps, skew and freezes, partitions, lease reads", clock, false, lease},
+    {"membership", "members leaving and joining, partitions", membership, false, {}},
     {"snapshot", "snapshots every few entries under cuts, kills, pauses and bad packets", snapshot, false, often},
-    {"swarm", "a draw of everything there is, anew for each run", everything, true, {}},
-    {"default", "as swarm, and of faults that belong together", and_sequences, true, {}},
+    {"swarm", "a random sample of all faults for each run", everything, true, {}},
+    {"default", "as swarm, and sequences of related faults", and_sequences, true, {}},
     {"hunt", "dense, nested faults and sequences by role, paced by recovery", hunting, true, {}, true},
 }};
 
@@ -92,12 +92,13 @@ Result<Weights> weights_from_value(const Package& package, const Value& value) {
       const Value& weight = answers.get(word);
       constexpr std::int64_t most = 1'000'000;
       if (!weight.is_null() && !(weight.is_integer() && weight.as_integer() >= 0 && weight.as_integer() <= most)) {
-        return Error::bad_input(fmt::format("{}: the weight of {} is no whole number from 0 to {}", what, word, most));
+        return Error::bad_input(
+            fmt::format("{}: the weight of {} is not a whole number from 0 to {}", what, word, most));
       }
       weights.push_back(weight.is_null() ? 0 : static_cast<std::uint64_t>(weight.as_integer()));
       total += weights.back();
     }
-    if (total == 0) return Error::bad_input(what + " leaves no word any weight");
+    if (total == 0) return Error::bad_input(what + " gives every choice the weight 0");
     run_weights.emplace(question.name, std::move(weights));
   }
   return run_weights;
@@ -164,10 +165,10 @@ Value to_value(const Mix& mix) {
 }
 
 Result<Mix> mix_from_value(const Value& value) {
-  if (!value.is_map()) return Error::bad_input("a mix of faults is no object: " + found(value));
+  if (!value.is_map()) return Error::bad_input("a mix of faults is not an object: " + found(value));
   std::vector<std::string> names;
   for (const auto& [name, run_weights] : value.as_map()) {
-    if (!name.is_string()) return Error::bad_input("a mix has a package that is no string: " + name.to_string());
+    if (!name.is_string()) return Error::bad_input("a mix has a fault group that is not a string: " + name.to_string());
     if (const auto known = find_package(name.as_text()); !known) return known.error();
     names.emplace_back(name.as_text());
   }

@@ -293,7 +293,7 @@ void write_trend_picture(HtmlWriter& html, const std::vector<CampaignNight>& cam
         .close("text");
   }
   html.element("text", {{"y", "10"}},
-               "One column a campaign, as high as its runs are many (at most " + grouped(most) + ")");
+               "Each column is a campaign, and its height is the number of runs (at most " + grouped(most) + ")");
   for (std::size_t place = 0; place < places; ++place) {
     const std::string x = coordinate(static_cast<double>(place) * step + 1);
     if (first + place >= campaigns.size()) {
@@ -476,7 +476,7 @@ std::string render_campaign_html(const CampaignReport& report) {
   write_notes(html, "Runs that were tried again", report.retried, "why", "took");
   html.close("main");
   html.element("footer", {},
-               "Faultline: fault tests for distributed systems, with verdicts that can be checked. This page loads "
+               "Faultline: fault injection and linearizability checking for distributed systems. This page loads "
                "nothing and sends nothing.");
   html.close("div").script(campaign_script()).close("body").close("html").line_break();
   return html.take();

@@ -116,7 +116,7 @@ std::string render_campaign_markdown(const CampaignReport& report) {
     left_out = left_out || !fits;
     if (fits) text += part;
   }
-  return text + (left_out ? "\nMore than fits here is in index.html.\n" : "");
+  return text + (left_out ? "\nThe rest is in index.html.\n" : "");
 }
 
 std::string render_campaign_junit(const CampaignReport& report) {

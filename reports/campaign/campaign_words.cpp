@@ -188,7 +188,7 @@ std::string campaign_sentence(const CampaignReport& report) {
   if (!report.canaries.empty()) {
     text += report.shard.empty() ? fmt::format("; {} of {} planted {} found", found, report.canaries.size(),
                                                report.canaries.size() == 1 ? "bug was" : "bugs were")
-                                 : "; whether the planted bugs were found, the merged result says";
+                                 : "; the merged result shows whether the planted bugs were found";
   }
   if (report.hunt) {
     const auto& landmarks = report.hunt->landmarks;

@@ -117,7 +117,7 @@ void write_candidates(HtmlWriter& html, const History& history, const Anomaly& a
       std::any_of(anomaly.candidates.begin(), anomaly.candidates.end(), [](const Candidate& c) { return c.legal; });
   html.open("div", {{"class", "table"}}).open("table", {{"class", "candidates"}});
   html.element("caption", {},
-               any_legal ? "Next candidates: none lets the rest go on" : "Next candidates: none is legal");
+               any_legal ? "Next candidates: none leads to a legal order" : "Next candidates: none is legal");
   html.open("thead").open("tr").element("th", {{"scope", "col"}}, "operation, and why not");
   html.element("th", {{"scope", "col"}}, "needs")
       .element("th", {{"scope", "col"}}, "has")
@@ -159,7 +159,7 @@ void write_legend(HtmlWriter& html, const History& history, const Anomaly& anoma
   if (failed) entry("–", "failed: no effect");
   entry("✗", "fits nowhere");
   if (!anomaly.context.empty())
-    entry("dimmed", "context, not counted: judged as if it might have happened at any time after it began");
+    entry("dimmed", "context, not counted: checked as if it might have happened at any time after it began");
   html.close("ul");
 }
 
@@ -251,7 +251,7 @@ void write_legal_order(HtmlWriter& html, const ReportInput& input) {
   }
   std::sort(shown.core.begin(), shown.core.end());
   html.open("details")
-      .element("summary", {}, "A legal order, as the certificate has it")
+      .element("summary", {}, "A legal order, from the certificate")
       .open("div", {{"class", "evidence"}});
   html.open("section", {{"aria-labelledby", "order-picture"}})
       .open("h2", {{"id", "order-picture"}})

@@ -54,7 +54,7 @@ void write_experience(HtmlWriter& html, const ReportInput& input) {
     errors.push_back({one.text, grouped(one.failed), grouped(one.unknown)});
   html.open("div", {{"class", "experience"}});
   write_table(html, "Longest outages", {"what", "from"}, silent);
-  write_table(html, "Faults as they came", {"what", "when"}, faults);
+  write_table(html, "Faults in order of time", {"what", "when"}, faults);
   write_table(html, "Latency of successful operations", {"under", "operations", "p50", "p99", "worst"}, slow);
   write_table(html, "Errors", {"error", "failed", "outcome unknown"}, errors);
   html.close("div");

@@ -72,7 +72,7 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   write_remarks(html, input);
   html.close("main");
   html.element("footer", {},
-               "Faultline: fault tests for distributed systems, with verdicts that can be checked. This page loads "
+               "Faultline: fault injection and linearizability checking for distributed systems. This page loads "
                "nothing and sends nothing.");
   html.close("div").line_break();
 }

@@ -198,8 +198,8 @@ void write_primer(HtmlWriter& html) {
                "may happen at any later "
                "time, or never.");
   html.element("p", {},
-               "The numbers are the longest such choice. Below the table stand all operations that could come next, "
-               "and why each of them cannot.");
+               "The numbers give the longest such choice. Below the table are all operations that could come next, "
+               "each with the reason why it cannot.");
   html.close("div").close("details");
 }
 

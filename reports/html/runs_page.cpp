@@ -29,9 +29,7 @@ RunsPage render_runs_page() {
   html.open("body").open("div", {{"class", "page"}}).open("header", {{"class", "site"}});
   html.element("h1", {}, "Runs").open("p").open("bdi", {{"id", "dir"}}).close("bdi").close("p").close("header");
   html.open("main", {{"id", "root"}});
-  html.element(
-      "p", {},
-      "This list needs a script. Without one, open report.html in the folder of a run: nothing works only here.");
+  html.element("p", {}, "This list needs JavaScript. Without it, open report.html in the directory of a run.");
   html.close("main").close("div").line_break().script(runs_script()).line_break();
   page.html = html.close("body").close("html").line_break().take();
   return page;

@@ -21,12 +21,12 @@ class SpaceTimeDrawing {
   }
 
   void draw(const Drawing& drawing) {
-    html_.open("svg", {{"class", "timeline " + std::string(drawing.class_name)},
-                       {"viewBox", fmt::format("0 0 {} {}", width_, bottom_)},
-                       {"width", coordinate(width_)},
-                       {"role", "img"},
-                       {"aria-label",
-                        "Nodes, their messages, and the last steps of the story, which the list beside it tells"}});
+    html_.open("svg",
+               {{"class", "timeline " + std::string(drawing.class_name)},
+                {"viewBox", fmt::format("0 0 {} {}", width_, bottom_)},
+                {"width", coordinate(width_)},
+                {"role", "img"},
+                {"aria-label", "Nodes, their messages, and the last steps of the failure trace beside the picture"}});
     draw_cuts();
     for (const std::string& node : picture_.nodes) {
       words("lane", x_of(node), 12, fitted(node, 8));

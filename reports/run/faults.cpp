@@ -411,7 +411,7 @@ std::string FaultBand::in_words() const {
   constexpr std::pair<std::string_view, const char*> about[] = {{"packet", "packets of {} were disturbed"},
                                                                 {"clog", "packets of {} were held back"},
                                                                 {"swizzle_clog", "links were held back, node by node"},
-                                                                {"io_error", "calls to the disk of {} began to fail"},
+                                                                {"io_error", "file system calls on {} began to fail"},
                                                                 {"fsync_error", "a sync of {} was made to fail"},
                                                                 {"enospc", "the disk of {} filled up"},
                                                                 {"slow_disk", "the disk of {} was slowed down"},

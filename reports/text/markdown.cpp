@@ -45,7 +45,7 @@ std::string prefix_table(const History& history, const Anomaly& anomaly) {
   }
   if (anomaly.candidates.empty()) return text;
   text +=
-      "\nNext candidates, none of which lets the rest go on:\n\n| | operation | needs | has | why "
+      "\nNext candidates, none of which leads to a legal order:\n\n| | operation | needs | has | why "
       "|\n|---|---|---|---|---|\n";
   for (const Candidate& candidate : anomaly.candidates) {
     text += fmt::format("| {} | {} | {} | {} | {} |\n", candidate.legal ? "?" : "✗",
@@ -137,7 +137,7 @@ std::string render_markdown(const ReportInput& input) {
     if (fits) middle += part;
     left_out = left_out || !fits;
   }
-  return text + middle + reproduce + (left_out ? "\nMore than fits here is in report.html.\n" : "");
+  return text + middle + reproduce + (left_out ? "\nThe rest is in report.html.\n" : "");
 }
 
 }  // namespace faultline

@@ -41,7 +41,7 @@ TEST(Semantics, TheTenLineProgramFindsTheStaleRead) {
 TEST(Semantics, AnEmptyHistoryIsUnknown) {
   const Verdict verdict = judged(History(), "register");
   EXPECT_EQ(verdict.kind, VerdictKind::unknown);
-  EXPECT_NE(verdict.reason.find("Nothing to judge"), std::string::npos);
+  EXPECT_NE(verdict.reason.find("Nothing to check"), std::string::npos);
 }
 
 TEST(Semantics, OperationsThatTouchOverlap) {
@@ -158,7 +158,7 @@ TEST(Semantics, AnswersThatAreNotJudgedAreCountedAndNamedOnce) {
   h.ok(h.invoke(0, "read"), 3);
   const Verdict verdict = judged(h, "register");
   EXPECT_EQ(verdict.kind, VerdictKind::valid);
-  EXPECT_EQ(verdict.ignored, std::vector<std::string>{"3 writes were answered \"OK\": answers are not judged"});
+  EXPECT_EQ(verdict.ignored, std::vector<std::string>{"3 writes were answered \"OK\": answers are not checked"});
 }
 
 TEST(Semantics, WhatAnsweredFalseWasNotDoneAndIsToBeRecordedAsFail) {

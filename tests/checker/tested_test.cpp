@@ -145,7 +145,7 @@ TEST(Tested, AHistoryOfNotesAloneIsNothingToJudge) {
   ASSERT_TRUE(h.append({.type = EventType::info, .process = -1, .f = "start-kill", .extra = {}}).ok());
   const Verdict verdict = judged(h, "register");
   EXPECT_EQ(verdict.kind, VerdictKind::unknown);
-  EXPECT_EQ(verdict.reason, "Nothing to judge: the history holds no client operations.");
+  EXPECT_EQ(verdict.reason, "Nothing to check: the history holds no client operations.");
 }
 
 TEST(Tested, AViolationOutranksEverything) {

@@ -54,7 +54,7 @@ TEST(Order, IsThatOfLinesWhereTheyAreInOrderOrSaidToBe) {
 
 TEST(Order, IsRefusedWhereTimesDoNotTellIt) {
   const std::string jumps = event(10, "invoke", 0, "write", "1") + event(5, "ok", 0, "write", "1");
-  EXPECT_TRUE(holds(read_error(jumps), "h:2: error: expected process 0 to go on in time"));
+  EXPECT_TRUE(holds(read_error(jumps), "h:2: error: expected the times of process 0 to increase"));
   EXPECT_TRUE(holds(read_error(jumps), "--order lines"));
   EXPECT_TRUE(holds(read_error(writer + event(-1, "invoke", 2, "read", "null") + reader),
                     "h:5: error: expected a time, found none"));

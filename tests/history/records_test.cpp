@@ -140,7 +140,8 @@ TEST(Records, WhatMakesNoSenseIsRefusedAtItsLine) {
   EXPECT_TRUE(holds(read_error("call;return;op\n987;990;w\n1.234;1.250;w\n"), "separate thousands"));
   EXPECT_TRUE(
       holds(read_error("call,return,op\n1,2,w\n2026-01-01T10:00Z,2026-01-01T10:00Z,w\n"), "like the first one"));
-  EXPECT_TRUE(holds(read_error("{\"call\":1,\"return\":2,\"op\":3}\n"), "expected what was done as text, found 3"));
+  EXPECT_TRUE(
+      holds(read_error("{\"call\":1,\"return\":2,\"op\":3}\n"), "expected the name of the operation as text, found 3"));
 }
 
 TEST(Records, TextMustBeUtf8AndIsKeptAsItStands) {

@@ -22,13 +22,13 @@ class Elsewhere(AsAUser):
 
     def test_the_portable_program_simulates_without_anything_live(self):
         self.sh(f'faultline-portable sim --seeds 1..2; faultline-portable replay {ROOT}/tests/scenarios/m01.json')
-        self.expect('faultline-portable run', 3, "built without the verb 'run'")
+        self.expect('faultline-portable run', 3, "built without the subcommand 'run'")
         self.assertNotRegex(self.sh('ldd $(type -P faultline-portable)'), 'ssh|ssl|yaml')
 
     def test_the_program_that_the_launcher_builds_for_a_run_does_what_the_whole_one_does(self):
         self.assertEqual(self.sh('exec -a faultline faultline-run run --help'), self.sh('faultline run --help'))
         self.sh('faultline-run run --nemesis none --time-limit 1s --rate 50/s --operation-timeout 20s; test -s runs/latest/report.html')
-        self.expect('faultline-run sim', 3, "built without the verb 'sim'")
+        self.expect('faultline-run sim', 3, "built without the subcommand 'sim'")
 
     def test_another_project_builds_only_the_libraries_that_it_links(self):
         without = ' '.join(f'-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON' for name in ('Boost', 'OpenSSL', 'libssh', 'GTest', 'CLI11'))

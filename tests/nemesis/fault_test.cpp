@@ -31,14 +31,14 @@ TEST(Fault, RefusesWhatItDoesNotKnow) {
   };
   EXPECT_EQ(refused(Value::map({{"kind", "kill"}, {"node", "n1"}})), "unknown field of a fault: 'node'");
   EXPECT_EQ(refused(Value::map({{"nodes", Value::list({"n1"})}})), "a fault needs its kind: {\"nodes\":[\"n1\"]}");
-  EXPECT_EQ(refused(Value::map({{"kind", "kill"}, {"nodes", "n1"}})), "'nodes' is no list of nodes: \"n1\"");
+  EXPECT_EQ(refused(Value::map({{"kind", "kill"}, {"nodes", "n1"}})), "'nodes' is not a list of nodes: \"n1\"");
   EXPECT_EQ(refused(Value::map({{"kind", "kill"}, {"nodes", Value::list({1})}})),
-            "'nodes' holds 1, which is no node name");
+            "'nodes' holds 1, which is not a node name");
   EXPECT_EQ(refused(Value::map({{"kind", "kill"}, {"nodes", Value::list({"n1", "n1"})}})), "'nodes' names 'n1' twice");
   EXPECT_EQ(refused(Value::map({{"kind", "partition"}, {"grudge", Value::map({{"n1", Value::list({"n1"})}})}})),
             "grudge of 'n1' drops its own packets");
-  EXPECT_EQ(refused(Value::map({{"kind", "partition"}, {"grudge", 3}})), "'grudge' is no object: 3");
-  EXPECT_EQ(refused(Value::map({{"kind", "kill"}, {"parameters", 3}})), "'parameters' is no object: 3");
+  EXPECT_EQ(refused(Value::map({{"kind", "partition"}, {"grudge", 3}})), "'grudge' is not an object: 3");
+  EXPECT_EQ(refused(Value::map({{"kind", "kill"}, {"parameters", 3}})), "'parameters' is not an object: 3");
   refused(Value());
   refused("kill");
   refused(Value::map({{"kind", 7}}));

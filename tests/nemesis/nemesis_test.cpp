@@ -165,9 +165,9 @@ TEST(Nemesis, UnknownAndRepeatedNamesAndBadOptionsAreRefused) {
       "directed, clog, "
       "packet, frames, power, crash, clock, disk, wipe, pressure, plays, slow-sync, compact, defragment, transfer, "
       "actions");
-  EXPECT_EQ(refused({"kill", "kill"}), "nemesis package 'kill' is named twice");
+  EXPECT_EQ(refused({"kill", "kill"}), "the fault group 'kill' is named twice");
   EXPECT_EQ(refused({"kill"}, {.intervals = {{"pause", 1s}}}),
-            "an interval is given for 'pause', which is no package of this run");
+            "an interval is given for 'pause', which is not a fault group of this run");
   EXPECT_FALSE(refused({"kill"}, {.interval = 0s}).empty());
   EXPECT_FALSE(refused({"kill"}, {.intervals = {{"kill", -1s}}}).empty());
   EXPECT_FALSE(refused({"kill"}, {.overlap = 2}).empty());
@@ -269,8 +269,8 @@ TEST(NemesisProcess, WhateverFailsIsInTheError) {
   EXPECT_EQ(error("stop-kill", target("kill", "one")), "cannot heal kill");  // it may have been applied in part
   EXPECT_EQ(error("start-kill", target("kill", "onne")), "unknown target 'onne'\n  did you mean 'one'?");
   EXPECT_EQ(error("start-pause", target("kill", "one")), "start-pause with a fault of kind 'kill'");
-  EXPECT_EQ(error("start-kill", 7), "a fault is no object: 7");
-  EXPECT_EQ(error("stop-kill", 7), "a fault is no object: 7");
+  EXPECT_EQ(error("start-kill", 7), "a fault is not an object: 7");
+  EXPECT_EQ(error("stop-kill", 7), "a fault is not an object: 7");
   EXPECT_EQ(error("dance", 7), "the nemesis cannot 'dance'\n  start-KIND, stop-KIND or heal-all");
   EXPECT_EQ(error("heal-all", {}), "n3 does not answer\n  see its log");
 }

@@ -82,10 +82,10 @@ TEST(Schedule, WhateverIsUnknownIsRefusedByName) {
     return refused(schedule({decision({{name, std::move(field)}})}));
   };
   EXPECT_EQ(with("att", "1s"), "decision 1 of 1: unknown field of a decision: 'att'\n  did you mean 'at'?");
-  EXPECT_EQ(with("at", 3), "decision 1 of 1: 'at' is no duration: 3\n  a duration needs a unit: \"2.5s\"");
+  EXPECT_EQ(with("at", 3), "decision 1 of 1: 'at' is not a duration: 3\n  a duration needs a unit: \"2.5s\"");
   EXPECT_EQ(with("at", Value()), "decision 1 of 1: a decision needs either 'at' or 'on'");
   EXPECT_EQ(with("on", Value::map({{"heal", 2}})), "decision 1 of 1: a decision needs either 'at' or 'on'");
-  EXPECT_EQ(with("id", 0), "decision 1 of 1: 'id' is no whole number of at least 1: 0");
+  EXPECT_EQ(with("id", 0), "decision 1 of 1: 'id' is not a whole number of at least 1: 0");
   EXPECT_EQ(with("fault", to_value(kill("n4"))), "decision 1 of 1: unknown node 'n4'\n  known: n1, n2, n3");
   EXPECT_EQ(with("fault", Value::map({{"kind", "kil"}, {"nodes", Value::list({"n1"})}})),
             "decision 1 of 1: unknown kind of fault 'kil'\n  did you mean 'kill'?");
@@ -109,8 +109,9 @@ TEST(Schedule, WhateverIsUnknownIsRefusedByName) {
   EXPECT_EQ(trigger({{"call", "fsync"}, {"node", "n1"}, {"fil", "x"}}),
             "decision 1 of 1: unknown field of trigger: 'fil'\n  did you mean 'file'?");
   EXPECT_EQ(trigger({{"role", "king"}}), "decision 1 of 1: unknown role 'king'\n  known: leader, candidate, follower");
-  EXPECT_EQ(trigger({{"role", "leader"}, {"nth", 0}}), "decision 1 of 1: 'nth' is no whole number of at least 1: 0");
-  EXPECT_EQ(trigger({{"heal", 1}}), "decision 1 waits for the heal of decision 1, which is none other");
+  EXPECT_EQ(trigger({{"role", "leader"}, {"nth", 0}}), "decision 1 of 1: 'nth' is not a whole number of at least 1: 0");
+  EXPECT_EQ(trigger({{"heal", 1}}),
+            "decision 1 waits for the heal of decision 1, which is not another decision of the schedule");
   EXPECT_FALSE(trigger({{"heal", 1}, {"after", 5}}).empty());
 
   EXPECT_EQ(refused(schedule({decision({}), decision({})})), "two decisions have the id 1");
@@ -158,7 +159,7 @@ TEST(Schedule, ReplayRefusesEventsThatNobodyWatchesForNamingThem) {
           {.id = 6, .when = EventTrigger{RoleTrigger{"leader", "", 1}, {}}, .lasts = {}, .fault = kill("n1")}}};
   const auto refused = replay(plan);
   ASSERT_FALSE(refused.ok());
-  EXPECT_EQ(refused.error().message, "nobody watches here for the events that decisions of this schedule wait for: 6");
+  EXPECT_EQ(refused.error().message, "this target cannot observe these trigger events: 6");
 }
 
 // The times at which notes were asked for, with what they are.

@@ -95,10 +95,10 @@ TEST(Swarm, AMixWithUnknownWordsIsRefusedByName) {
             "unknown field of weights of kill: 'shape'\n  known: target, start");
   EXPECT_EQ(refused(R"({"partition":{"shape":{"brige":1}}})"),
             "unknown field of shape of partition: 'brige'\n  did you mean 'bridge'?");
-  EXPECT_EQ(refused(R"({"partition":{"shape":{"bridge":0}}})"), "shape of partition leaves no word any weight");
+  EXPECT_EQ(refused(R"({"partition":{"shape":{"bridge":0}}})"), "shape of partition gives every choice the weight 0");
   EXPECT_EQ(refused(R"({"partition":{"shape":{"bridge":-1}}})"),
-            "shape of partition: the weight of bridge is no whole number from 0 to 1000000");
-  EXPECT_EQ(refused("7"), "a mix of faults is no object: 7");
+            "shape of partition: the weight of bridge is not a whole number from 0 to 1000000");
+  EXPECT_EQ(refused("7"), "a mix of faults is not an object: 7");
 }
 
 TEST(Swarm, SchedulesAreValidWithinTheirTimeAndReadBack) {

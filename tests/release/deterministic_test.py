@@ -37,7 +37,7 @@ class Deterministic(AsAUser):
         self.expect('faultline replay runs/latest', 1, SAME)
         self.expect('faultline shrink runs/latest --faults --candidates 1', 1, 'counts as passing after 1')
         self.edit('runs/latest/run.toml', 'seed = 1', 'seed = 2')
-        self.expect('echo >>raftd; faultline replay runs/latest', 3, 'not the recorded run: what differs is file .*raftd')
+        self.expect('echo >>raftd; faultline replay runs/latest', 3, 'not the recorded run: the difference is file .*raftd')
 
     def test_a_crash_is_found_and_repeats(self):
         self.sh('faultline init mykv --client http')

@@ -451,7 +451,7 @@ TEST(Story, FaultsThatNeverCameAreNamed) {
   samples::Sample sample = samples::named("valid");
   sample.input.run->faults.push_back({.kind = "clock", .effect = "never came", .bit = false, .came = false});
   EXPECT_EQ(exit_code(sample.input), 0);
-  EXPECT_TRUE(contradiction(sample.input).ends_with(" Asked for, but never came: clock."));
+  EXPECT_TRUE(contradiction(sample.input).ends_with(" Requested, but never injected: clock."));
 }
 
 TEST(Story, AFileThatWasNotWrittenCostsOnlyAValidVerdictItsExitCode) {

@@ -34,7 +34,7 @@ ROOMS = {
     'adapters/http': (('history', 'adapters/live'), False),
     # Of etcd it uses the fence of locks, and base64.
     'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/etcd',
-                          'adapters/platform/toml_text.hpp'), False),
+                          'adapters/platform/toml_text.hpp', 'adapters/platform/reference_row.hpp'), False),
     'adapters/raft/core': (('history/base',), True),
     'adapters/raft/kv': (('history/base', 'adapters/raft/core'), True),
     'adapters/raft/storage': (('history/base', 'adapters/raft/core'), True),
@@ -61,7 +61,7 @@ ROOMS = {
     # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
     'adapters/campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
                                   'adapters/cli/options/catalogue.hpp', 'adapters/cli/options/shipped.hpp',
-                                  'adapters/platform/spelling.hpp'), True),
+                                  'adapters/platform/spelling.hpp', 'adapters/platform/reference_row.hpp'), True),
     'adapters/cli': (None, False),
     'tests': (None, False),
 }

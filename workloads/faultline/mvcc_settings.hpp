@@ -1,5 +1,5 @@
 // The traffic and server settings of one run of the workload `mvcc`. Each seed samples its own settings, because a
-// feature that is always on hides the bugs that need it off. docs/mvcc.md lists them. Plain data.
+// feature that is always on hides the bugs that need it off. mvcc/settings.cpp lists them. Plain data.
 #pragma once
 
 #include <faultline/generator.hpp>
@@ -51,6 +51,12 @@ struct MvccChoices {
 Result<MvccSettings> sample_mvcc_settings(const MvccChoices& choices);
 // Every setting, as it is pinned.
 std::vector<std::string> pins_of(const MvccSettings& settings);
+
+struct MvccSettingInfo {
+  std::string_view name, meaning;
+  std::string_view sampled;  // values, separated by spaces; a repeated one is more likely
+};
+std::vector<MvccSettingInfo> mvcc_setting_infos();
 
 // A class of violation that known bugs of etcd cause, and the settings that keep a run away from them.
 struct AvoidableFinding {

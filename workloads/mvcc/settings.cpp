@@ -15,7 +15,7 @@ namespace {
 using S = MvccSettings;
 
 struct Setting {
-  std::string_view name;
+  std::string_view name, meaning;
   std::variant<bool S::*, std::uint64_t S::*, Duration S::*> member;
   std::string_view sampled;           // one of these words, each as likely as the others
   std::uint64_t least = 0, most = 0;  // of a number; of a duration in milliseconds, where 0 allows "off"
@@ -24,37 +24,49 @@ struct Setting {
 constexpr std::string_view rarely_on = "on off off off off off", half_on = "on off", mostly_on = "on on on off";
 
 constexpr Setting all_settings[] = {
-    {"kubernetes", &S::kubernetes, rarely_on},
-    {"deletes", &S::deletes, mostly_on},
-    {"range-deletes", &S::range_deletes, half_on},
-    {"transactions", &S::transactions, half_on},
-    {"compares", &S::compares, half_on},
-    {"old-ranges", &S::old_ranges, half_on},
-    {"old-ranges-in-writes", &S::old_ranges_in_writes, rarely_on},
-    {"serializable", &S::serializable, half_on},
-    {"leases", &S::leases, half_on},
-    {"fresh-keys", &S::fresh_keys, "on off off"},
-    {"value-bytes", &S::value_bytes, "8 8 2000", 1, 100'000},
-    {"watches", &S::watches, "1 8 8 40", 1, 1000},
-    {"start-recent", &S::start_recent, mostly_on},
-    {"start-compacted", &S::start_compacted, mostly_on},
-    {"start-future", &S::start_future, half_on},
-    {"progress", &S::progress, half_on},
-    {"create-after-progress", &S::create_after_progress, half_on},
-    {"notify", &S::notify, half_on},
-    {"stalls", &S::stalls, half_on},
-    {"compaction", &S::compaction, "off off 100ms 200ms 500ms 1s", 0, 3'600'000},
-    {"compact-newest", &S::compact_newest, half_on},
-    {"compact-at-deletes", &S::compact_at_deletes, "on"},
-    {"physical", &S::physical, half_on},
-    {"defragmentation", &S::defragmentation, "off off off off 30ms 300ms 2s", 0, 3'600'000},
-    {"lull", &S::lull, half_on},
-    {"batch-limit", &S::batch_limit, "1 1 2 10 1000", 1, 1'000'000},
-    {"snapshot-count", &S::snapshot_count, "10 100 100000", 1, 1'000'000'000},
-    {"catch-up-entries", &S::catch_up_entries, "10 10 5000", 1, 1'000'000'000},
-    {"progress-interval", &S::progress_interval, "100ms off", 0, 3'600'000},
-    {"election-timeout", &S::election_timeout, "200ms 300ms 500ms", 50, 50'000},
-    {"fault-interval", &S::fault_interval, "300ms 1s 2s", 10, 3'600'000},
+    {"kubernetes",
+     "Kubernetes' traffic instead of random requests: writes guarded by the mod revision, a list in pages, then a "
+     "watch from the next revision",
+     &S::kubernetes, rarely_on},
+    {"deletes", "Deletes of single keys", &S::deletes, mostly_on},
+    {"range-deletes", "Deletes of ranges", &S::range_deletes, half_on},
+    {"transactions", "Transactions with several writes", &S::transactions, half_on},
+    {"compares", "Transactions with comparisons", &S::compares, half_on},
+    {"old-ranges", "Reads of old revisions", &S::old_ranges, half_on},
+    {"old-ranges-in-writes", "Transactions that put a key and read an old revision", &S::old_ranges_in_writes,
+     rarely_on},
+    {"serializable", "Reads from one member alone", &S::serializable, half_on},
+    {"leases", "Puts with leases, and revocations", &S::leases, half_on},
+    {"fresh-keys", "The set of keys in use changes during the run", &S::fresh_keys, "on off off"},
+    {"value-bytes", "The size of values", &S::value_bytes, "8 8 2000", 1, 100'000},
+    {"watches", "The number of watches on one stream", &S::watches, "1 8 8 40", 1, 1000},
+    {"start-recent", "Watches may start at a recent revision, besides now and the newest revision", &S::start_recent,
+     mostly_on},
+    {"start-compacted", "Watches may start at the compaction point", &S::start_compacted, mostly_on},
+    {"start-future", "Watches may start at a future revision", &S::start_future, half_on},
+    {"progress", "Progress requests", &S::progress, half_on},
+    {"create-after-progress", "Watches are also created after a progress request on their stream",
+     &S::create_after_progress, half_on},
+    {"notify", "Periodic progress notifications", &S::notify, half_on},
+    {"stalls", "A stream is not read for up to 3 s", &S::stalls, half_on},
+    {"compaction", "The mean time between compactions by clients", &S::compaction, "off off 100ms 200ms 500ms 1s", 0,
+     3'600'000},
+    {"compact-newest", "Compact at the newest revision, not at a recent one", &S::compact_newest, half_on},
+    {"compact-at-deletes", "`off`: compact only at revisions of puts, and do not sample the fault `compact`",
+     &S::compact_at_deletes, "on"},
+    {"physical", "The reply to a compaction waits for the removal", &S::physical, half_on},
+    {"defragmentation", "The mean time between defragmentations by clients", &S::defragmentation,
+     "off off off off 30ms 300ms 2s", 0, 3'600'000},
+    {"lull", "No reads or writes during a compaction, defragmentation or action, for up to 1 s", &S::lull, half_on},
+    {"batch-limit", "etcd's compaction batch limit", &S::batch_limit, "1 1 2 10 1000", 1, 1'000'000},
+    {"snapshot-count", "etcd's number of entries between snapshots", &S::snapshot_count, "10 100 100000", 1,
+     1'000'000'000},
+    {"catch-up-entries", "The entries that etcd keeps after a snapshot. With few, a lagging member gets a snapshot",
+     &S::catch_up_entries, "10 10 5000", 1, 1'000'000'000},
+    {"progress-interval", "The interval of periodic notifications; `off` is etcd's default", &S::progress_interval,
+     "100ms off", 0, 3'600'000},
+    {"election-timeout", "etcd's election timeout", &S::election_timeout, "200ms 300ms 500ms", 50, 50'000},
+    {"fault-interval", "The mean duration of a fault", &S::fault_interval, "300ms 1s 2s", 10, 3'600'000},
 };
 
 constexpr AvoidableFinding avoidable[] = {
@@ -128,7 +140,7 @@ Result<const Setting*> apply_pin(MvccSettings& settings, std::string_view pin) {
       std::visit([&](auto member) { return read_setting(settings.*member, *row.value(), text); }, row.value()->member);
   if (expected.empty()) return row;
   return Error::bad_input(fmt::format("mvcc setting {}: expected {}", escape_controls(clip(pin, 80)), expected),
-                          "docs/mvcc.md lists the settings");
+                          "`faultline reference settings` lists them");
 }
 
 // Settings that must hold, and why.
@@ -152,12 +164,18 @@ Result<std::vector<Constraint>> constraints_of(const MvccChoices& choices) {
   for (const std::string& name : choices.avoided) {
     const auto finding = row_named<AvoidableFinding>(avoidable, "finding", name);
     if (!finding) return finding.error();
-    constraints.push_back({finding.value()->pins, "contradicts --avoid " + name, "leave one of them out"});
+    constraints.push_back({finding.value()->pins, "contradicts --avoid " + name, "remove one of them"});
   }
   return constraints;
 }
 
 }  // namespace
+
+std::vector<MvccSettingInfo> mvcc_setting_infos() {
+  std::vector<MvccSettingInfo> infos;
+  for (const Setting& row : all_settings) infos.push_back({row.name, row.meaning, row.sampled});
+  return infos;
+}
 
 std::span<const AvoidableFinding> avoidable_findings() { return avoidable; }
 

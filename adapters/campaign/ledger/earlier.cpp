@@ -78,7 +78,7 @@ Result<PastCampaign> past_from(std::string_view json) try {
   c.findings = record.findings.size();
   return record;
 } catch (const nlohmann::json::exception& error) {
-  return Error::environment(fmt::format("it is no record of a campaign: {}", error.what()));
+  return Error::environment(fmt::format("it is not the record of a campaign: {}", error.what()));
 }
 
 PastCampaign past_of(const CampaignReport& report) {

@@ -1,22 +1,5 @@
 // The matrix of a campaign: from a TOML file to the list of its runs, in an order that depends on nothing but the file.
-//
-//   name = "nightly"                          history = "nights"           # a folder with one small file per campaign
-//   [budget]  run = "2m"  total = "55m"  parallel = 4  parallel-live = 2  retries = 1  shrink = "60s"  candidates = 200  shrink-live = "5m"  disk = "2GiB"
-//   [targets.raft-sim]   world = "sim"        # any option of `faultline sim` (of `run` for world = "live") may follow
-//   versions = ["0.1=/opt/0.1/faultline", "0.2=/opt/0.2/faultline"]        # oldest first: which is the first that fails?
-//   [matrix]                                  # or several, each [[matrix]]
-//   target = ["raft-sim", "raft"]             # a name from [targets], or raft, etcd (live), sim
-//   workload = ["register", "cas-register"]   nemesis = ["partition,kill", "none", "preset:swarm"]     seeds = "1..20"
-//   nodes = [3, 5]                            # any other option: a list multiplies, one value holds for all
-//   swarm = { concurrency = [4, 10], nemesis = ["kill", "pause"] }         # drawn for each run by its seed
-//   parameters = { isolation = ["serializable", "read-committed"] }        # of a description; a list multiplies
-//   set = { nemesis.power.target = "all" }                                 # any other dotted key of --set, likewise
-//   [[canary]]  name, expect = ["stale-read"], and the keys of a matrix: a planted bug that has to be found
-//   [[finding]] the same for a known behaviour, with what, status and source for findings.md, and
-//               control = { … }: the keys that differ in the runs that must pass
-//   [hunt]      target, and if wanted workloads and seed: instead of matrices, for budget.total; see docs/hunting.md
-//   [[known]]   target, class, until = 2027-03-01, why, and if wanted workload, nemesis and a part of the
-//               signature: not a failure before that day
+// keys.hpp lists the keys of the file.
 //
 // A run is one seed in one cell (target, workload, mix of faults, further lists). Swarm (Groce et al., "Swarm testing", ISSTA 2012):
 // each option is drawn from its list, each package of faults is in or out with even odds, from streams of their own name.

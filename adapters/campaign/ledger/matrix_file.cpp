@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 
+#include "keys.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {
@@ -22,12 +23,6 @@ constexpr std::uint64_t most_seeds = 1'000'000;
 // What the campaign decides itself for each run.
 constexpr std::array<std::string_view, 12> own_options{"seed",  "seeds",   "out",   "threads", "keep-going", "json",
                                                        "quiet", "verbose", "color", "events",  "open",       "help"};
-constexpr std::array<std::string_view, 9> top_keys{"name",   "history", "budget", "targets", "matrix",
-                                                   "canary", "finding", "known",  "hunt"};
-constexpr std::array<std::string_view, 9> budget_keys{"run",    "total",       "parallel",   "parallel-live", "retries",
-                                                      "shrink", "shrink-live", "candidates", "disk"};
-constexpr std::array<std::string_view, 7> known_keys{"target",    "workload", "nemesis", "class",
-                                                     "signature", "until",    "why"};
 
 Place place_of(const toml::source_region& region) { return {region.begin.line, region.begin.column}; }
 
@@ -69,13 +64,13 @@ class Reader {
       } else if (name == "known") {
         each_table(node, name, [&](const toml::table& known) { read_known(known); });
       } else {
-        problem(place_of(key.source()), fmt::format("unknown key '{}'{}", name, near_text(name, top_keys)));
+        problem(place_of(key.source()), fmt::format("unknown key '{}'{}", name, near_text(name, keys_in("Top level"))));
       }
     }
     if (file_.matrix.hunt) return complete_hunt(table);
     if (!table.contains("name")) problem({1, 1}, "the campaign has no name: write name = \"nightly\"");
     if (!table.contains("matrix") && !table.contains("canary") && !table.contains("finding"))
-      problem({1, 1}, "nothing is to be run: write a [matrix] with target, workload, nemesis and seeds");
+      problem({1, 1}, "the campaign has no runs: write a [matrix] with target, workload, nemesis and seeds");
   }
 
   // Of [[known]]: to be looked up when all targets are read.
@@ -93,7 +88,7 @@ class Reader {
 
   std::optional<std::string> string_of(const toml::node& node, std::string_view what) {
     if (const auto* text = node.as_string(); text && !(**text).empty()) return **text;
-    problem(place_of(node.source()), fmt::format("{}: a text in quotes is expected", what));
+    problem(place_of(node.source()), fmt::format("{}: expected a quoted string", what));
     return std::nullopt;
   }
 
@@ -158,7 +153,6 @@ class Reader {
   }
 
   void read_hunt(const toml::table& table) {
-    constexpr std::array<std::string_view, 3> keys{"target", "workloads", "seed"};
     Hunt& hunt = file_.matrix.hunt.emplace();
     for (const auto& [key, node] : table) {
       const Place place = place_of(node.source());
@@ -173,7 +167,8 @@ class Reader {
         hunt.seed = node.value_or(std::uint64_t{0});
       } else {
         problem(place, key == "seed" ? "hunt.seed: a whole number from 0 is expected"
-                                     : fmt::format("unknown key 'hunt.{}'{}", key.str(), near_text(key.str(), keys)));
+                                     : fmt::format("unknown key 'hunt.{}'{}", key.str(),
+                                                   near_text(key.str(), keys_in("[hunt]"))));
       }
     }
     if (!table.contains("target")) problem(place_of(table.source()), R"(hunt: no target: write target = "etcd")");
@@ -218,7 +213,7 @@ class Reader {
         if (text && !parsed)
           problem(place,
                   fmt::format(R"(budget.disk = "{}": a size needs a unit: "512MiB", "4GiB")", escape_controls(*text)));
-      } else if (std::find(budget_keys.begin(), budget_keys.end(), name) != budget_keys.end()) {
+      } else if (std::ranges::count(keys_in("[budget]"), name) > 0) {
         constexpr std::int64_t most = 1'000'000;
         const auto* number = node.as_integer();
         if (number == nullptr || **number < 0 || **number > most) {
@@ -231,7 +226,8 @@ class Reader {
          : name == "retries"       ? budget.retries
                                    : budget.candidates) = n;
       } else {
-        problem(place_of(key.source()), fmt::format("unknown key 'budget.{}'{}", name, near_text(name, budget_keys)));
+        problem(place_of(key.source()),
+                fmt::format("unknown key 'budget.{}'{}", name, near_text(name, keys_in("[budget]"))));
       }
     }
   }
@@ -292,7 +288,7 @@ class Reader {
     for (const OptionSpec& option : verb_of(simulated).options) {
       if (!is_own(option.name)) names.push_back(option.name);
     }
-    if (of_target) names.insert(names.end(), {"world", "versions", "parameters", "set"});
+    if (of_target) std::ranges::copy(keys_in("[targets.NAME]"), std::back_inserter(names));
     if (find_option(verb_of(!simulated), name) != nullptr) {
       return problem(place, fmt::format("'{}' is an option of {} runs (world = \"{}\")", name,
                                         simulated ? "live" : "simulated", simulated ? "live" : "sim"));
@@ -451,7 +447,7 @@ class Reader {
         }
       }
       if (items.empty()) {
-        problem(place_of(node.source()), fmt::format("swarm.{}: a list to draw from is expected", name));
+        problem(place_of(node.source()), fmt::format("swarm.{}: expected a list to sample from", name));
       } else {
         lists.emplace_back(name, std::move(items));
       }
@@ -502,7 +498,7 @@ class Reader {
         }
       } else if (name == "class") {
         for (Item& item : texts_of(node, name)) known.classes.push_back(std::move(item.text));
-      } else if (std::find(known_keys.begin(), known_keys.end(), name) != known_keys.end()) {
+      } else if (std::ranges::count(keys_in("[[known]]"), name) > 0) {
         const auto text = string_of(node, name);
         if (text) {
           (name == "target"      ? known.target
@@ -513,7 +509,8 @@ class Reader {
         }
         if (name == "target") known_targets_.push_back({text.value_or(""), place_of(node.source())});
       } else {
-        problem(place_of(key.source()), fmt::format("unknown key 'known.{}'{}", name, near_text(name, known_keys)));
+        problem(place_of(key.source()),
+                fmt::format("unknown key 'known.{}'{}", name, near_text(name, keys_in("[[known]]"))));
       }
     }
     for (const char* needed : {"target", "class", "until", "why"}) {

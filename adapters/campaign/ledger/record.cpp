@@ -222,7 +222,7 @@ std::string to_line(const Record& record, bool with_measured) {
 Result<Record> record_from(std::string_view line) {
   const Json object = Json::parse(line, nullptr, false);
   if (!object.is_object() || text_in(object, "run").empty() || !object.contains("index"))
-    return Error::environment("this is no line of a campaign's results");
+    return Error::environment("this is not a line of a campaign's results");
   Record record;
   record.index = number_in(object, "index");
   record.run = text_in(object, "run");
@@ -271,7 +271,7 @@ Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std
   Record record{.index = run.index, .run = run.id, .faults = asked_faults(run)};
   const Json object = Json::parse(printed, nullptr, false);
   if (!object.is_object()) {
-    record.sentence = fmt::format("it ended with exit code {} and printed no result", exit_code);
+    record.sentence = fmt::format("it exited with {} and printed no result", exit_code);
     record.printed_nothing = true;
     return record;
   }
@@ -290,7 +290,7 @@ Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std
     if (record.sentence.empty()) record.sentence = clip(text_in(object, "reason"), longest_sentence);
     for (const Json& failure : list_in(object, "failures"))
       record.sentence = clip(text_in(failure, "reason"), longest_sentence);
-    if (record.sentence.empty()) record.sentence = fmt::format("it ended with exit code {}", exit_code);
+    if (record.sentence.empty()) record.sentence = fmt::format("it exited with {}", exit_code);
     return record;
   }
   matrix.simulated(run) ? read_simulated(record, object) : read_live(record, object, printed, matrix.hunt.has_value());

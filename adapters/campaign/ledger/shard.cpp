@@ -24,7 +24,7 @@ Result<Shard> from_text(std::string_view text, std::string_view origin) {
   const auto count = slash == std::string_view::npos ? std::nullopt : number(text.substr(slash + 1));
   if (!index || !count || *index == 0 || *index > *count) {
     return Error::bad_input(
-        fmt::format("{} {}: the number of this shard and of all is expected", origin, escape_controls(text)),
+        fmt::format("{} {}: expected the number of this shard and the number of shards", origin, escape_controls(text)),
         "e.g. --shard 2/4, from 1/4 to 4/4");
   }
   return Shard{.index = *index - 1, .count = *count, .origin = std::string(origin)};
@@ -72,7 +72,7 @@ Result<Shard> shard_of(std::string_view flag, const Environment& environment) {
       return Error::bad_input(
           fmt::format("{}={} and {}={} do not say which shard this is", pair.index, escape_controls(*index_text),
                       pair.count, count_text ? escape_controls(*count_text) : "(not set)"),
-          "set both, or say it with --shard i/n; --shard 1/1 runs everything");
+          "set both, or pass --shard i/n; --shard 1/1 runs everything");
     }
     return Shard{.index = (*index - first) / step, .count = *count, .origin = std::string(pair.index)};
   }

@@ -43,9 +43,9 @@ void check_versions(const std::string& path, const Matrix& matrix, std::vector<s
   for (const campaign::Subject& target : matrix.targets) {
     for (const campaign::Version& version : target.versions) {
       if (::access(version.path.c_str(), X_OK) != 0)
-        problems.push_back(fmt::format("{}:{}:{}: error: version {} of target '{}': there is no program or folder {}",
-                                       path, target.place.line, target.place.column, version.name, target.name,
-                                       version.path));
+        problems.push_back(
+            fmt::format("{}:{}:{}: error: version {} of target '{}': there is no program or directory {}", path,
+                        target.place.line, target.place.column, version.name, target.name, version.path));
     }
   }
 }
@@ -110,7 +110,7 @@ class CampaignVerb {
                        estimated.live, estimated.simulated, time_words(estimated.seconds));
   }
   [[nodiscard]] std::string disk_text(const campaign::CampaignEstimate& estimated) const {
-    return fmt::format("disk: at most {} by runs under way, {} for runs that pass, {} for failures",
+    return fmt::format("disk: at most {} by runs in progress, {} for runs that pass, {} for failures",
                        bytes_text(estimated.working_bytes), bytes_text(estimated.kept_bytes),
                        bytes_text(matrix_.budget.disk));
   }
@@ -181,7 +181,7 @@ class CampaignVerb {
     if (free >= needed) return {};
     return Error::environment(
         fmt::format("{}: {} are free, and the runs need {}", out.string(), bytes_text(free), bytes_text(needed)),
-        "make room, lower budget.parallel, or choose another place with --out");
+        "free disk space, lower budget.parallel, or choose another directory with --out");
   }
 
   Result<CampaignReport> write_pages(const campaign::CampaignPages& pages) {

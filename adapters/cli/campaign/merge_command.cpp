@@ -25,8 +25,9 @@ namespace fs = std::filesystem;
 Result<campaign::Matrix> plan_in(const fs::path& folder, std::string& toml) {
   auto text = read_file(folder / "campaign.toml");
   if (!text) {
-    return Error::bad_input(fmt::format("{}: no folder of a campaign: it has no campaign.toml", folder.string()),
-                            "give the folders that `faultline campaign --out` wrote");
+    return Error::bad_input(
+        fmt::format("{}: this is not a campaign's directory: it has no campaign.toml", folder.string()),
+        "give the directories that `faultline campaign --out` wrote");
   }
   toml = std::move(text).value();
   return campaign::read_matrix((folder / "campaign.toml").string(), toml);
@@ -65,7 +66,7 @@ Result<void> copy_kept(const campaign::Matrix& matrix, const std::vector<campaig
              error);
     if (error)
       return Error::environment(fmt::format("{}: cannot copy it: {}", from.string(), error.message()),
-                                "check that there is room");
+                                "check that there is disk space");
   }
   return {};
 }
@@ -98,7 +99,7 @@ Result<void> prepare_merged(const fs::path& out, const campaign::Matrix& matrix,
   std::error_code error;
   fs::create_directories(out / "runs", error);
   if (!error) return write_file(out / "campaign.toml", toml);
-  return Error::environment(fmt::format("{}: cannot create the folder: {}", out.string(), error.message()),
+  return Error::environment(fmt::format("{}: cannot create the directory: {}", out.string(), error.message()),
                             "choose a writable one with --out");
 }
 
@@ -110,7 +111,7 @@ Result<CampaignReport> merge_matrices(const campaign::Matrix& matrix, const std:
   const auto placed = in_order(matrix, parts.value());
   if (!placed) return placed.error();
   if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
-  console.phase("merge", fmt::format("{} runs of {} folders", placed.value().size(), parts.value().size()));
+  console.phase("merge", fmt::format("{} runs of {} directories", placed.value().size(), parts.value().size()));
   for (const auto& written : {copy_kept(matrix, parts.value(), placed.value(), pages.out),
                               write_results(matrix, parts.value(), placed.value(), pages.out)}) {
     if (!written) return written.error();

@@ -30,7 +30,7 @@ Result<void> possible(const Matrix& matrix, const RunSpec& run, Console& console
   if (!settings) return settings.error();
   // Each run is a process, and what it is told can be seen by all.
   if (!kept_password().empty())
-    return Error::bad_input("user: a campaign names no password",
+    return Error::bad_input("user: a campaign file must not contain a password",
                             "name the user alone, and give password-file, or ETCDCTL_PASSWORD in the environment");
   if (matrix.simulated(run)) {
     auto simulated = sim_run_of(settings.value());

@@ -109,7 +109,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
     if (auto searched = judge(*input.history, "multi-register", check_options(settings, read.format), limits,
                               want_certificate, console)) {
       console.note(
-          fmt::format("{}: {}: judged as a multi-register, without isolation levels", path, judged.error().message));
+          fmt::format("{}: {}: checked as a multi-register, without isolation levels", path, judged.error().message));
       judged = std::move(searched);
     }
   }

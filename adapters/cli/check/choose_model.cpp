@@ -105,7 +105,7 @@ Result<std::string> choose_model(const History& history) {
   const auto suitable = suitable_models(signs);
   if (!suitable.empty()) return std::string(suitable.front());
   return Error::bad_input(
-      fmt::format("no model knows all operations of this history: {}", fmt::join(signs.functions, ", ")),
+      fmt::format("no model supports all operations of this history: {}", fmt::join(signs.functions, ", ")),
       fmt::format("name one with --model: {}, txn, mvcc", fmt::join(model_names(), ", ")));
 }
 

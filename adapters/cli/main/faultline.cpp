@@ -25,5 +25,6 @@ int main(int argc, char** argv) {
                       {"targets", targets_command},
                       {"init", init_command},
                       {"doctor", doctor_command},
-                      {"uninstall", uninstall_command}});
+                      {"uninstall", uninstall_command},
+                      {"reference", reference_command}});
 }

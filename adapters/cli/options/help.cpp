@@ -39,8 +39,8 @@ std::vector<Entry> entries_of(std::span<const OptionSpec> options) {
 
 std::string description_of(const OptionSpec& option) {
   std::string help = option.help;
-  if (!option.choices.empty()) help += fmt::format(" ({})", join(split(option.choices, '|'), ", "));
-  if (!option.fallback.empty()) help += fmt::format(" [{}]", option.fallback);
+  if (!option.fallback.empty()) help += fmt::format(" (default: {})", option.fallback);
+  if (!option.choices.empty()) help += fmt::format("; values: {}", join(split(option.choices, '|'), ", "));
   return help;
 }
 
@@ -85,8 +85,11 @@ std::string manual_entries(std::span<const OptionSpec> options) {
   return out;
 }
 
-constexpr std::string_view exit_codes =
-    "0 valid, 1 violation found, 2 unknown, 3 the run broke, 64 usage, 130 interrupted";
+std::string exit_code_list() {
+  std::vector<std::string> codes;
+  for (const ExitCode& code : exit_codes) codes.push_back(fmt::format("{} {}", code.code, code.name));
+  return join(codes, ", ");
+}
 
 std::string with_blanks(std::string_view choices) { return join(split(choices, '|'), " "); }
 
@@ -137,36 +140,37 @@ complete -o default -F _faultline faultline
 
 std::string help_text() {
   std::string out =
-      "faultline tests distributed systems: clients, faults, recorded histories, verdicts with proofs\n\n";
+      "Faultline injects faults into distributed systems, and checks their histories for linearizability.\n\n";
   out += "  faultline run --time-limit 30s          three nodes, faults, a verdict and a report\n";
-  out += "  faultline check history.jsonl           judge a history recorded anywhere\n\nVerbs:\n";
+  out += "  faultline check history.jsonl           check a history that was recorded elsewhere\n\nSubcommands:\n";
   for (const VerbSpec& verb : verbs()) out += fmt::format("  {:<10} {}\n", verb.name, verb.summary);
-  out += "\nfaultline VERB --help explains each; --version, --man, --completion bash|zsh|fish\n";
-  return out + fmt::format("Exit codes: {}\n", exit_codes);
+  out += "\n`faultline SUBCOMMAND --help` lists its options. Also: --version, --man, --completion bash|zsh|fish\n";
+  return out + fmt::format("Exit codes: {}\n", exit_code_list());
 }
 
 std::string help_text(const VerbSpec& verb) {
   std::string out = fmt::format("  {}\n\n{}\n\nusage: faultline {} {} [options]\n\n", verb.example, verb.summary,
                                 verb.name, verb.arguments);
   out += option_lines(verb.options);
-  if (verb.name == "run") {
+  if (verb.name == "run" || verb.name == "hunt") {
     out += explained("--set KEY=VALUE",
-                     "any key of the configuration, as nemesis.pause.interval=5s, or a parameter of the description",
+                     "set a configuration key, such as nemesis.pause.interval=5s, or a parameter of the description; "
+                     "`faultline reference settings` lists the keys",
                      option_indent);
   } else if (verb.name == "doctor") {
-    out += explained("--set NAME=VALUE", "a parameter of the description", option_indent);
+    out += explained("--set NAME=VALUE", "set a parameter of the description", option_indent);
   }
   out += "\n" + option_lines(common_options());
   const auto line = [](std::string_view name, std::string_view meaning) { return explained(name, meaning, 15); };
   out += choices_explained(find_option(verb, "workload"), "\nWorkloads:\n", workloads(), line);
   out += choices_explained(find_option(verb, "nemesis"), "\nFaults:\n", packages(), line);
-  return out + fmt::format("\nExit codes: {}\n", exit_codes);
+  return out + fmt::format("\nExit codes: {}\n", exit_code_list());
 }
 
 std::string man_page() {
   std::string out =
-      ".TH FAULTLINE 1\n.SH NAME\nfaultline \\- fault tests for distributed systems, with verdicts that can be "
-      "checked\n.SH SYNOPSIS\n";
+      ".TH FAULTLINE 1\n.SH NAME\nfaultline \\- fault injection and linearizability checking for distributed "
+      "systems\n.SH SYNOPSIS\n";
   for (const VerbSpec& verb : verbs())
     out += fmt::format(".B faultline {}\n{} [options]\n.br\n", verb.name, verb.arguments);
   for (const VerbSpec& verb : verbs()) {
@@ -179,7 +183,7 @@ std::string man_page() {
   };
   out += choices_explained(find_option(*find_verb("run"), "workload"), ".SH WORKLOADS\n", workloads(), entry);
   out += choices_explained(find_option(*find_verb("run"), "nemesis"), ".SH FAULTS\n", packages(), entry);
-  return out + fmt::format(".SH EXIT STATUS\n{}\n", exit_codes);
+  return out + fmt::format(".SH EXIT STATUS\n{}\n", exit_code_list());
 }
 
 std::string completion_script(std::string_view shell) {

@@ -27,32 +27,32 @@ constexpr const char* formats = "auto|jsonl|jepsen-edn|jepsen-log|jepsen-tsv|kv-
 constexpr const char* orders = "auto|lines|time";
 
 OptionSpec consistency_option() {
-  return {"consistency", text, "LEVEL", "", "the level that has to hold; default: the strictest", level_choices()};
+  return {"consistency",  text, "LEVEL", "", "consistency or isolation level to check (default: the strictest)",
+          level_choices()};
 }
 
 // How a history is read and what it means: of every verb that judges one.
 std::vector<OptionSpec> meaning_options() {
   return {
-      {"model", text, "MODEL", "auto", "what the object should behave as", model_choices()},
+      {"model", text, "MODEL", "auto", "model to check the history against", model_choices()},
       consistency_option(),
-      {"format", choice, "FORMAT", "auto", "how the history is written", formats},
-      {"independent", flag, "", "", "every client value is [key value]; usually recognised without this", ""},
+      {"format", choice, "FORMAT", "auto", "file format of the history", formats},
+      {"independent", flag, "", "", "read every client value as [key value]; usually detected without this option", ""},
       {"fields", list, "FIELD=NAME,…", "",
-       "names that the file gives to fields: value=arg,result=ret,key=k,process=client", ""},
-      {"order", choice, "ORDER", "auto", "events happened in the order of lines, or of their times", orders},
-      {"initial", value, "VALUE", "nil",
-       "the state before the first operation: a value, or a list or map in JSON or EDN", ""},
+       "field names that the file uses, as in value=arg,result=ret,key=k,process=client", ""},
+      {"order", choice, "ORDER", "auto", "order the events by line or by timestamp", orders},
+      {"initial", value, "VALUE", "nil", "initial state: a value, or a list or map in JSON or EDN", ""},
       {"returns", choice, "WHAT", "ignored",
-       "what a write, put or cas returned: nothing to judge, or the value it replaced", "ignored|previous"},
-      {"least-first", flag, "", "", "a priority queue gives the least element first, not the greatest", ""},
-      {"capacity", number, "N", "", "a queue holds so many elements at most; default: any number", ""},
-      {"failed-cas", choice, "MEANING", "drop", "a failed cas says nothing, or proves value != expected",
+       "ignore the result of a write, put or cas, or check it as the previous value", "ignored|previous"},
+      {"least-first", flag, "", "", "expect a priority queue to return its least element first", ""},
+      {"capacity", number, "N", "", "capacity of a queue or stack (default: unbounded)", ""},
+      {"failed-cas", choice, "MEANING", "drop", "drop a failed cas, or take it as proof that the value differed",
        "drop|observe"},
-      {"nil-read", choice, "MEANING", "auto", "a nil read saw the absent value, or may have seen anything",
+      {"nil-read", choice, "MEANING", "auto", "take a nil read as the absent value, or as an unknown one",
        "auto|value|unknown"},
       {"engine", text, "ENGINE", "auto", "force one search engine", ""},
-      {"threads", number, "N", "0", "search keys in parallel; 0: all cores", ""},
-      {"memory-limit", size, "SIZE", "", "most memory the search may hold; default: half of what is free", ""},
+      {"threads", number, "N", "0", "number of threads that check keys in parallel; 0 uses all cores", ""},
+      {"memory-limit", size, "SIZE", "", "memory limit of the search (default: half of the free memory)", ""},
   };
 }
 
@@ -64,12 +64,12 @@ std::vector<OptionSpec> with_meaning(std::vector<OptionSpec> own) {
 
 std::vector<OptionSpec> check_options() {
   return with_meaning({
-      {"time-limit", duration, "DURATION", "", "stop judging after this long: unknown", ""},
-      {"together", flag, "", "", "the files are one history, recorded by several clients: merge them by time", ""},
-      {"durable", flag, "", "", "an acknowledged append that is in no final read is a finding, at every level", ""},
-      {"stop-at-first", flag, "", "", "leave other keys undecided once one is invalid", ""},
-      {"certificate", text, "FILE", "", "write the proof of the verdict, for `faultline verify`", ""},
-      {"report", text, "FILE", "", "write the page that explains the verdict", ""},
+      {"time-limit", duration, "DURATION", "", "time limit of the check; the verdict is then unknown", ""},
+      {"together", flag, "", "", "merge the files by timestamp into one history", ""},
+      {"durable", flag, "", "", "report an acknowledged append that is in no final read, at every level", ""},
+      {"stop-at-first", flag, "", "", "stop at the first invalid key, and leave the others undecided", ""},
+      {"certificate", text, "FILE", "", "write the certificate of the verdict, for `faultline verify`", ""},
+      {"report", text, "FILE", "", "write the HTML report", ""},
       {"minimal", text, "FILE", "", "write the smallest counterexample found, as a history", ""},
   });
 }
@@ -79,26 +79,24 @@ OptionSpec deterministic_option() {
           flag,
           "",
           "",
-          "live runs go into a small kernel with virtual time, where a seed repeats exactly",
+          "run the daemons in a guest kernel with virtual time, where a seed repeats exactly",
           ""};
 }
 
-OptionSpec finding_option() {
-  return {"finding", text, "CLASS", "", "of a live run with several findings: only this one", ""};
-}
+OptionSpec finding_option() { return {"finding", text, "CLASS", "", "select one of the findings of a live run", ""}; }
 
 std::vector<OptionSpec> shrink_options() {
   return with_meaning({
       deterministic_option(),
-      {"time-limit", duration, "DURATION", "60s", "judge and shrink for this long at most", ""},
+      {"time-limit", duration, "DURATION", "60s", "time limit for checking and shrinking", ""},
       {"out", text, "FILE", "",
-       "where the result goes [minimal.jsonl; of a run into its directory; of a simulated one scenario.json]; with "
-       "--faults a directory",
+       "output file (default: minimal.jsonl, or scenario.json for a simulated run; for a run, in its directory); with "
+       "--faults, a directory",
        ""},
-      {"save", text, "FILE", "", "of a simulated run: keep the scenario as a regression, too", ""},
-      {"candidates", number, "N", "2000", "of a run's faults: try so many smaller schedules at most", ""},
+      {"save", text, "FILE", "", "also save the scenario of a simulated run as a regression test", ""},
+      {"candidates", number, "N", "2000", "maximum number of smaller schedules to try", ""},
       {"faults", flag, "", "",
-       "of a live run: shrink its faults instead, by running it again and again with fewer (--time-limit 10m)", ""},
+       "shrink the faults of a live run, by running it again with fewer; --time-limit is then 10m", ""},
       finding_option(),
   });
 }
@@ -107,12 +105,11 @@ std::vector<OptionSpec> shrink_options() {
 std::vector<OptionSpec> access_options() {
   return {
       {"cacert", text, "FILE", "",
-       "https: the authority of the nodes, the certificate to show, and its key; default: the variables of etcdctl",
-       ""},
+       "CA certificate, client certificate and client key for TLS (default: etcdctl's environment variables)", ""},
       {"cert", text, "FILE", "", "", ""},
       {"key", text, "FILE", "", "", ""},
       {"user", text, "NAME[:PASSWORD]", "",
-       "who to be there, and where the password is; default: the variables of etcdctl or redis-cli", ""},
+       "user name and password for the cluster (default: the environment variables of etcdctl or redis-cli)", ""},
       {"password-file", text, "FILE", "", "", ""},
   };
 }
@@ -126,20 +123,22 @@ std::vector<OptionSpec> with_access(std::vector<OptionSpec> own) {
 }
 
 OptionSpec system_option() {
-  return {"system", text, "FILE.toml", "", "your own system, by its description; `faultline init` writes one", ""};
+  return {"system", text, "FILE.toml", "", "description of your own system; `faultline init` writes one", ""};
 }
 OptionSpec compose_option() {
-  return {"compose", text, "FILE.yml", "", "with --system: the nodes are containers of this Compose file", ""};
+  return {"compose", text, "FILE.yml", "", "with --system: use the containers of this Compose file as nodes", ""};
 }
 OptionSpec nodes_of_option() {
-  return {"nodes-of", list, "SERVICE,…", "", "which services are nodes; default: those of the commonest image", ""};
+  return {
+      "nodes-of", list, "SERVICE,…", "", "Compose services that are nodes (default: those with the most common image)",
+      ""};
 }
 
 std::vector<OptionSpec> init_options() {
   return {
-      {"client", choice, "LANGUAGE", "python", "of the client; http: requests instead of a program",
-       language_choices()},
-      {"bare", flag, "", "", "leave the example server out", ""},
+      {"client", choice, "LANGUAGE", "python",
+       "language of the client; http maps operations to requests, without a program", language_choices()},
+      {"bare", flag, "", "", "omit the example server", ""},
       {"from", text, "SOURCE", "", "copy this system of the catalogue, or describe the containers of this Compose file",
        ""},
       nodes_of_option(),
@@ -150,134 +149,138 @@ OptionSpec yes_option() { return {"yes", flag, "", "", "with --inventory: do not
 
 std::vector<OptionSpec> doctor_options() {
   return with_access({
-      {"heal", flag, "", "", "undo whatever a run that was killed has left behind", ""},
+      {"heal", flag, "", "", "clean up after a run that was killed", ""},
       system_option(),
       compose_option(),
       nodes_of_option(),
-      {"check-client", flag, "", "", "with --system: try its client alone, and break no node", ""},
-      {"nodes", number, "N", "3", "with --system: replicas", ""},
-      {"operation-timeout", duration, "DURATION", "5s", "with --system: a client gives up after this long", ""},
+      {"check-client", flag, "", "", "with --system: test only the client, and inject no faults", ""},
+      {"nodes", number, "N", "3", "with --system: number of nodes", ""},
+      {"operation-timeout", duration, "DURATION", "5s", "with --system: timeout of one operation", ""},
       {"inventory", text, "FILE.toml", "",
-       "say what the remote nodes of this inventory can do, and what a run would touch", ""},
+       "test the remote nodes of this inventory, and list what a run would change there", ""},
       {"target", choice, "TARGET", "",
-       "a system of the catalogue to try; with --inventory: the system, by default the first that it has a table for, "
-       "else etcd",
+       "catalogue system to test; with --inventory, the system on the nodes (default: the inventory's first, or etcd)",
        live_choices().targets},
       yes_option(),
       {"endpoints", list, "URL,…", "",
-       "say whether this cluster can be tested; with --heal: remove the keys that killed runs left in it", ""},
+       "check that this running cluster can be tested; with --heal, remove the keys that killed runs left in it", ""},
   });
 }
 
 std::vector<OptionSpec> run_options() {
   const Choices live = live_choices();
   return with_access({
-      {"target", choice, "TARGET", target_facts.front().name, "the system under test", live.targets},
+      {"target", choice, "TARGET", target_facts.front().name, "system under test", live.targets},
       system_option(),
       compose_option(),
       nodes_of_option(),
       {"endpoints", list, "URL,…", "",
-       "test a cluster that is already running (no process or network faults); without URLs: $ETCDCTL_ENDPOINTS", ""},
-      {"workload", choice, "WORKLOAD", "register", "what the clients do", live.workloads},
+       "test a cluster that is already running, without faults; if no URL follows, $ETCDCTL_ENDPOINTS is used", ""},
+      {"workload", choice, "WORKLOAD", "register", "workload that the clients run", live.workloads},
       consistency_option(),
       {"mvcc", list, "NAME=VALUE,…", "", "mvcc: pin settings that are random per seed; also --set mvcc.NAME=VALUE", ""},
-      {"avoid", list, "CLASS,…", "", "mvcc: keep away from these known findings", avoid_choices()},
-      {"nemesis", list, "FAULTS", "partition,kill,pause", "which faults to inject", live.packages},
+      {"avoid", list, "CLASS,…", "", "mvcc: use settings that avoid these known findings", avoid_choices()},
+      {"nemesis", list, "FAULTS", "partition,kill,pause", "fault groups to inject", live.packages},
       {"preset", choice, "PRESET", "",
        "sample dense, nested faults, the load and the settings from the seed; `hunt` takes all faults",
        preset_choices()},
-      {"without", list, "FAULTS", "", "with --preset: leave these fault groups out", live.packages},
+      {"without", list, "FAULTS", "", "with --preset: exclude these fault groups", live.packages},
       {"recovery-time", duration, "DURATION", "",
-       "with --preset: the time that a failover takes, the unit of all faults; default: 1s", ""},
+       "with --preset: duration of a failover, which scales all faults (default: 1s)", ""},
       {"aim", text, "JSON", "",
        "with --preset: also inject a fault at a log line, a file call, an election or an action", ""},
       {"landmarks", flag, "", "", "write landmarks.json, which lists what --aim can wait for", ""},
       {"actions", list, "NAME,…", "", "perform only these [actions] of the description; adds `actions` to --nemesis",
        ""},
-      {"schedule", text, "FILE", "", "perform these faults, at their times and events, instead of drawn ones", ""},
+      {"schedule", text, "FILE", "", "inject the faults of this schedule instead of random ones", ""},
       {"mark", text, "FILE", "",
-       "faults of your own: lines appended to this file go on the timeline; the line `end` ends one", ""},
-      {"binary", text, "PROGRAM", "", "the daemon to run: " + cluster_targets(", ") + "; default: the usual one", ""},
-      {"upgrade-to", list, "PROGRAM,…", "", "further versions of it, for --nemesis upgrade", ""},
+       "show faults that you inject yourself: each line appended to this file starts one, and the line `end` ends it",
+       ""},
+      {"binary", text, "PROGRAM", "",
+       "server program to run for " + cluster_targets(", ") + " (default: found in PATH)", ""},
+      {"upgrade-to", list, "PROGRAM,…", "", "other versions of the server program, for --nemesis upgrade", ""},
       {"server-flags", text, "FLAGS", "", "more flags for the daemon, separated by spaces; also --set etcd.FLAG=VALUE",
        ""},
-      {"inventory", text, "FILE.toml", "", "remote nodes, reached by ssh, instead of this machine", ""},
+      {"inventory", text, "FILE.toml", "", "run the nodes on the remote hosts of this inventory, over ssh", ""},
       yes_option(),
-      {"nodes", number, "N", "3", "replicas", ""},
-      {"concurrency", number, "C", "10", "clients at work at once", ""},
-      {"keys", number, "K", "10", "objects the clients work on", ""},
+      {"nodes", number, "N", "3", "number of nodes", ""},
+      {"concurrency", number, "C", "10", "number of concurrent clients", ""},
+      {"keys", number, "K", "10", "number of keys", ""},
       {"rate", rate, "RATE", "500/s",
-       "operations started per second, all clients together; default behind --endpoints: 50/s", ""},
-      {"ttl", duration, "DURATION", "10s", "lock, fenced-lock, lease: of a lease that is not kept alive", ""},
-      {"time-limit", duration, "DURATION", "30s", "how long to generate operations and faults", ""},
-      {"operation-timeout", duration, "DURATION", "5s", "a client gives up on an operation after this long", ""},
+       "operations per second of all clients together; with --endpoints the default is 50/s", ""},
+      {"ttl", duration, "DURATION", "10s", "lease TTL of the workloads lock, fenced-lock and lease", ""},
+      {"time-limit", duration, "DURATION", "30s", "duration of the workload and the faults", ""},
+      {"operation-timeout", duration, "DURATION", "5s", "timeout of one operation", ""},
       {"replace-after", duration, "DURATION", "",
-       "replace a client that has waited this long; 0s: never; default: a quarter of the timeout, at least 1s", ""},
+       "replace a client that has waited this long; 0s turns that off (default: a quarter of the timeout, at least 1s)",
+       ""},
       {"silence", duration, "DURATION", "",
        "send operations in bursts, with silences of about this length between them", ""},
       {"recovers-within", duration, "DURATION", "",
-       "time that the cluster gets to serve again after healing; default: 30s", ""},
+       "time allowed for the cluster to serve again after healing (default: 30s)", ""},
       {"skip-hashkv", flag, "", "", "etcd: compare the members without HashKV, which reads the whole database", ""},
-      {"protocol", choice, "PROTOCOL", "", "etcd: gRPC or its JSON gateway; default: whichever it serves",
+      {"protocol", choice, "PROTOCOL", "", "etcd: use gRPC or the JSON gateway (default: whichever the port serves)",
        "auto|grpc|json"},
-      {"reads", choice, "PATH", "", "the read path of the target; default: its linearizable one", reads_choices()},
-      {"max-clock-drift", share, "SHARE", "0.01", "what raftd's lease reads may rely on: 0.01 if no clock is 1 % off",
-       ""},
-      {"fsync", choice, "WHEN", "always", "when nodes sync what they acknowledge: " + fsync_by_target(),
-       fsync_choices()},
-      {"network", choice, "KIND", "auto", "how nodes are joined and cut apart", "auto|namespaces|proxy"},
-      {"seed", number, "SEED", "", "repeat the same workload and faults; default: drawn", ""},
+      {"reads", choice, "PATH", "", "read path of the target (default: its linearizable one)", reads_choices()},
+      {"max-clock-drift", share, "SHARE", "0.01", "clock drift that raftd's lease reads tolerate; 0.01 is 1 %", ""},
+      {"fsync", choice, "WHEN", "always", "fsync policy of the nodes: " + fsync_by_target(), fsync_choices()},
+      {"network", choice, "KIND", "auto", "connect the nodes through network namespaces or the fault proxy",
+       "auto|namespaces|proxy"},
+      {"seed", number, "SEED", "", "seed of the workload and the faults (default: random)", ""},
       deterministic_option(),
-      {"online", flag, "", "", "judge while the run goes on, and stop it within a second of a proved violation", ""},
-      {"keep-going", flag, "", "", "with --online: say what was found, and run to the end", ""},
-      {"out", text, "DIR", "runs", "where run directories go", ""},
-      {"check-time-limit", duration, "DURATION", "60s", "stop judging after this long: unknown", ""},
-      {"memory-limit", size, "SIZE", "", "most memory the search may hold; default: half of what is free", ""},
-      {"threads", number, "N", "0", "search keys in parallel; 0: all cores", ""},
+      {"online", flag, "", "", "check during the run, and stop it within a second of a proved violation", ""},
+      {"keep-going", flag, "", "", "with --online: report a violation, and run to the end", ""},
+      {"out", text, "DIR", "runs", "parent directory of the run directories", ""},
+      {"check-time-limit", duration, "DURATION", "60s", "time limit of the check; the verdict is then unknown", ""},
+      {"memory-limit", size, "SIZE", "", "memory limit of the search (default: half of the free memory)", ""},
+      {"threads", number, "N", "0", "number of threads that check keys in parallel; 0 uses all cores", ""},
   });
 }
 
 std::vector<OptionSpec> sim_options() {
   const Choices simulated = simulated_choices();
   return {
-      {"seeds", text, "A..B", "1..100", "which seeds to run", ""},
-      {"target", choice, "TARGET", simulated_names().front(), "the system under test", simulated.targets},
+      {"seeds", text, "A..B", "1..100", "range of seeds to run", ""},
+      {"target", choice, "TARGET", simulated_names().front(), "system under test", simulated.targets},
       consistency_option(),
-      {"workload", choice, "WORKLOAD", "", "what the clients do; default: drawn", simulated.workloads},
-      {"nemesis", list, "FAULTS", "", "packages of faults, all of them", simulated.packages},
-      {"preset", choice, "PRESET", "", "packages of faults by their common name; default: default", preset_choices()},
-      {"nodes", number, "N", "", "replicas; default: drawn", ""},
-      {"concurrency", number, "C", "", "clients at work at once; default: drawn", ""},
-      {"keys", number, "K", "", "objects the clients work on; default: drawn", ""},
-      {"rate", rate, "RATE", "", "operations started per second of virtual time; default: drawn", ""},
-      {"reads", choice, "PATH", "", "the read path; default: drawn, never local", "index|lease|local"},
-      {"time-limit", duration, "DURATION", "", "how long workload and faults last, in virtual time; default: drawn",
-       ""},
-      {"operation-timeout", duration, "DURATION", "", "a client gives up after this long; default: drawn", ""},
-      {"options", list, "KEY=VALUE,…", "", "further options of a simulated run: fsync=off, snapshot_entries=16", ""},
-      {"detectors", choice, "WHICH", "all", "invariants and liveness too, or what clients see alone", "all|history"},
+      {"workload", choice, "WORKLOAD", "", "workload that the clients run (default: random per seed)",
+       simulated.workloads},
+      {"nemesis", list, "FAULTS", "", "fault groups to inject; all of them are enabled", simulated.packages},
+      {"preset", choice, "PRESET", "", "named set of fault groups (default: the preset `default`)", preset_choices()},
+      {"nodes", number, "N", "", "number of nodes (default: random per seed)", ""},
+      {"concurrency", number, "C", "", "number of concurrent clients (default: random per seed)", ""},
+      {"keys", number, "K", "", "number of keys (default: random per seed)", ""},
+      {"rate", rate, "RATE", "", "operations per second of virtual time (default: random per seed)", ""},
+      {"reads", choice, "PATH", "", "read path (default: random per seed, but never local)", "index|lease|local"},
+      {"time-limit", duration, "DURATION", "",
+       "duration of the workload and the faults, in virtual time (default: random per seed)", ""},
+      {"operation-timeout", duration, "DURATION", "", "timeout of one operation (default: random per seed)", ""},
+      {"options", list, "KEY=VALUE,…", "", "other options of a simulated run, as in fsync=off,snapshot_entries=16", ""},
+      {"detectors", choice, "WHICH", "all", "check invariants, liveness and the history, or only the history",
+       "all|history"},
       {"keep-going", flag, "", "", "run all seeds and count the failures", ""},
-      {"threads", number, "N", "0", "seeds at once; 0: all cores", ""},
-      {"out", text, "DIR", "runs", "where the run directories of failures go", ""},
+      {"threads", number, "N", "0", "number of seeds to run in parallel; 0 uses all cores", ""},
+      {"out", text, "DIR", "runs", "parent directory of the run directories of failures", ""},
   };
 }
 
 std::vector<OptionSpec> replay_options() {
   return {
-      {"in", choice, "WORLD", "", "where; default: where it ran", "sim|live"},
+      {"in", choice, "WORLD", "", "replay in the simulator or live (default: where it was recorded)", "sim|live"},
       deterministic_option(),
-      {"tries", number, "N", "1", "of a live run: repeat it so often at most, until what it found comes again", ""},
-      {"out", text, "DIR", "runs", "where run directories of live runs go", ""},
-      {"check-time-limit", duration, "DURATION", "60s", "stop judging after this long: unknown", ""},
+      {"tries", number, "N", "1", "replay a live run up to N times, until the failure recurs", ""},
+      {"out", text, "DIR", "runs", "parent directory of the run directories of live runs", ""},
+      {"check-time-limit", duration, "DURATION", "60s", "time limit of the check; the verdict is then unknown", ""},
   };
 }
 
 std::vector<OptionSpec> campaign_options() {
   return {
-      {"out", text, "DIR", "", "the campaign's folder; named again, it goes on there [campaigns/NAME/UTC]", ""},
-      {"shard", text, "I/N", "", "do only these runs; default: as the environment of the CI says, else all", ""},
-      {"history", text, "DIR", "", "folder with a small file per campaign, for trends; default: as in the file", ""},
-      {"parallel", number, "N", "", "runs at once; default: as in the file, else one per core", ""},
+      {"out", text, "DIR", "", "output directory; reuse it to resume (default: campaigns/NAME/UTC)", ""},
+      {"shard", text, "I/N", "", "run shard I of N (default: from the CI's environment variables, or all runs)", ""},
+      {"history", text, "DIR", "",
+       "directory that keeps a small file per campaign, for trends (default: from the campaign file)", ""},
+      {"parallel", number, "N", "", "number of parallel runs (default: from the campaign file, or one per core)", ""},
       deterministic_option(),
       {"dry-run", flag, "", "", "print the plan, its time and its disk use, and run nothing", ""},
   };
@@ -286,16 +289,18 @@ std::vector<OptionSpec> campaign_options() {
 std::vector<OptionSpec> hunt_options() {
   std::vector<OptionSpec> options{
       {"budget", duration, "DURATION", "10m", "how long to hunt; a longer one extends a hunt that --out names", ""},
-      {"workload", list, "WORKLOAD,…", "", "only these, the main one first; default: those of the system",
-       live_choices().workloads},
-      {"nemesis", list, "FAULTS", "", "only these; default: all that the system can take", live_choices().packages},
-      {"time-limit", duration, "DURATION", "", "the length of one run; default: 12 recovery times, 15s to 60s", ""},
+      {"workload", list, "WORKLOAD,…", "",
+       "workloads to run, the main one first (default: all that the system supports)", live_choices().workloads},
+      {"nemesis", list, "FAULTS", "", "fault groups to inject (default: all that the system supports)",
+       live_choices().packages},
+      {"time-limit", duration, "DURATION", "", "duration of one run (default: 12 recovery times, 15s to 60s)", ""},
       {"known", text, "FILE.toml", "", "[[known]] tables, as in a campaign: these findings do not fail the hunt", ""},
-      {"seed", number, "SEED", "", "the seed from which those of the runs follow; default: random", ""},
-      {"out", text, "DIR", "", "the hunt's directory; reuse it to resume [hunts/NAME/UTC]", ""},
-      {"shard", text, "I/N", "", "hunt as one of several machines; default: as the environment of the CI says", ""},
-      {"history", text, "DIR", "", "directory with a small file per hunt, to tell new findings from old ones", ""},
-      {"parallel", number, "N", "", "runs at once; default: as many as keep the cores busy", ""},
+      {"seed", number, "SEED", "", "seed from which the seeds of the runs are derived (default: random)", ""},
+      {"out", text, "DIR", "", "output directory; reuse it to resume (default: hunts/NAME/UTC)", ""},
+      {"shard", text, "I/N", "", "hunt as shard I of N (default: from the CI's environment variables)", ""},
+      {"history", text, "DIR", "",
+       "directory that keeps a small file per hunt, to distinguish new findings from old ones", ""},
+      {"parallel", number, "N", "", "number of parallel runs (default: as many as keep the cores busy)", ""},
   };
   std::vector<OptionSpec> of_runs = run_options();
   std::erase_if(of_runs,
@@ -307,50 +312,51 @@ std::vector<OptionSpec> hunt_options() {
 
 std::vector<OptionSpec> bundle_options() {
   return {
-      {"out", text, "DIR", "finding", "the directory to write; it must not exist, or be empty", ""},
+      {"out", text, "DIR", "finding", "output directory; it must be new or empty", ""},
       finding_option(),
   };
 }
 
 std::vector<OptionSpec> merge_options() {
   return {
-      {"out", text, "DIR", "merged", "where the merged result goes", ""},
-      {"history", text, "DIR", "", "folder with a small file per campaign, for trends; default: as in the file", ""},
+      {"out", text, "DIR", "merged", "output directory", ""},
+      {"history", text, "DIR", "",
+       "directory that keeps a small file per campaign, for trends (default: from the campaign file)", ""},
   };
 }
 
 std::vector<OptionSpec> verify_options() {
   return {
-      {"format", choice, "FORMAT", "auto", "how the history is written", formats},
-      {"independent", flag, "", "", "every client value is [key value]", ""},
-      {"fields", list, "FIELD=NAME,…", "", "names that the file gives to fields, as for `faultline check`", ""},
-      {"order", choice, "ORDER", "auto", "events happened in the order of lines, or of their times", orders},
+      {"format", choice, "FORMAT", "auto", "file format of the history", formats},
+      {"independent", flag, "", "", "read every client value as [key value]", ""},
+      {"fields", list, "FIELD=NAME,…", "", "field names that the file uses, as for `faultline check`", ""},
+      {"order", choice, "ORDER", "auto", "order the events by line or by timestamp", orders},
   };
 }
 
 std::vector<OptionSpec> report_options() {
   return {
-      {"check-time-limit", duration, "DURATION", "60s", "stop judging after this long: unknown", ""},
-      {"memory-limit", size, "SIZE", "", "most memory the search may hold; default: half of what is free", ""},
-      {"threads", number, "N", "0", "search keys in parallel; 0: all cores", ""},
+      {"check-time-limit", duration, "DURATION", "60s", "time limit of the check; the verdict is then unknown", ""},
+      {"memory-limit", size, "SIZE", "", "memory limit of the search (default: half of the free memory)", ""},
+      {"threads", number, "N", "0", "number of threads that check keys in parallel; 0 uses all cores", ""},
   };
 }
 
 std::vector<OptionSpec> serve_options() {
   return {
-      {"port", number, "PORT", "", "where to listen; 0: any that is free; default: 7117, else one that is free", ""},
-      {"bind", text, "ADDRESS", "127.0.0.1", "the address to listen at; others than the loopback are open to all", ""},
+      {"port", number, "PORT", "", "port to listen on; 0 takes any free port (default: 7117, or a free one)", ""},
+      {"bind", text, "ADDRESS", "127.0.0.1",
+       "address to listen on; there is no password, so others than the loopback expose all runs", ""},
   };
 }
 
 const std::vector<OptionSpec>& common_table() {
   static const std::vector<OptionSpec> table{
       {"json", flag, "", "", "print one JSON object on stdout", ""},
-      {"events", choice, "FORMAT", "text", "progress and logs on stderr as text or as one JSON object a line",
-       "text|jsonl"},
+      {"events", choice, "FORMAT", "text", "format of the progress and logs on stderr", "text|jsonl"},
       {"quiet", flag, "", "", "print only the result", ""},
       {"verbose", flag, "", "", "print logs too", ""},
-      {"color", choice, "WHEN", "auto", "colour the result", "auto|always|never"},
+      {"color", choice, "WHEN", "auto", "use colours in the result", "auto|always|never"},
       {"open", flag, "", "", "open the report when it is written", ""},
       {"help", flag, "", "", "print this help", ""},
   };
@@ -360,29 +366,30 @@ const std::vector<OptionSpec>& common_table() {
 const std::vector<VerbSpec>& verb_table() {
   constexpr std::size_t many = 10'000;
   static const std::vector<VerbSpec> table{
-      {"run", "[CONFIG.toml]", "test a live cluster: workload, faults, verdict, report",
+      {"run", "[CONFIG.toml]", "run a workload against a live cluster, inject faults, and check the history",
        "faultline run --target etcd --nemesis partition --time-limit 30s", 0, 1, run_options()},
-      {"sim", "", "the same test in the simulator, many seeds", "faultline sim --seeds 1..1000", 0, 0, sim_options()},
-      {"replay", "RUN|SCENARIO.json", "repeat a run: a simulated one exactly, a live one's faults",
+      {"sim", "", "run the same test in the deterministic simulator, for many seeds", "faultline sim --seeds 1..1000",
+       0, 0, sim_options()},
+      {"replay", "RUN|SCENARIO.json", "repeat a simulated run exactly, or the faults of a live run",
        "faultline replay runs/latest", 1, 1, replay_options()},
-      {"check", "HISTORY…", "judge a history recorded anywhere", "faultline check history.jsonl --model register", 1,
-       many, check_options()},
-      {"shrink", "HISTORY|RUN", "find what little proves a history wrong, or makes a simulated run fail",
+      {"check", "HISTORY…", "check a recorded history for linearizability or another consistency level",
+       "faultline check history.jsonl --model register", 1, many, check_options()},
+      {"shrink", "HISTORY|RUN", "reduce a failing history or run to a minimal counterexample",
        "faultline shrink history.jsonl --model register", 1, 1, shrink_options()},
       {"verify", "HISTORY CERTIFICATE", "re-check a verdict's certificate with independent code",
        "faultline verify history.jsonl certificate.json", 2, 2, verify_options()},
-      {"report", "RUN", "judge a run directory again and write all its pages anew", "faultline report runs/latest", 1,
-       1, report_options()},
-      {"serve", "[DIR]", "browse the runs of a folder, and watch those that go on", "faultline serve runs --open", 0, 1,
-       serve_options()},
-      {"campaign", "FILE.toml", "matrices of runs, unattended: what broke, since when, how to repeat it",
+      {"report", "RUN", "check a run directory again, and rewrite its reports", "faultline report runs/latest", 1, 1,
+       report_options()},
+      {"serve", "[DIR]", "browse the runs in a directory, and watch those in progress", "faultline serve runs --open",
+       0, 1, serve_options()},
+      {"campaign", "FILE.toml", "run a matrix of tests unattended, and report what broke and since when",
        "faultline campaign tests/campaigns/smoke.toml", 1, 1, campaign_options()},
       {"hunt", "", "look for bugs in a system, unattended and without configuration",
        "faultline hunt --target etcd --budget 10m", 0, 0, hunt_options()},
       {"bundle", "RUN", "write a failing live run as a directory for the system's maintainers, without secrets",
        "faultline bundle runs/latest --out finding", 1, 1, bundle_options()},
-      {"merge", "DIR…", "one result of the shards of a campaign", "faultline merge shard-1 shard-2 --out merged", 1,
-       many, merge_options()},
+      {"merge", "DIR…", "merge the shards of a campaign or hunt into one result",
+       "faultline merge shard-1 shard-2 --out merged", 1, many, merge_options()},
       {"targets",
        "[NAME]",
        "list the systems that --target takes, or the parameters of one",
@@ -392,15 +399,22 @@ const std::vector<VerbSpec>& verb_table() {
        {}},
       {"init", "[NAME]", "write a description and a client for your own system, ready to run",
        "faultline init mykv --client python", 0, 1, init_options()},
-      {"doctor", "", "say what this machine can do, what is missing and what adds it", "faultline doctor --heal", 0, 0,
-       doctor_options()},
+      {"doctor", "", "check what this machine supports, or test a description and its client",
+       "faultline doctor --heal", 0, 0, doctor_options()},
       {"uninstall",
        "",
-       "remove all that runs keep on remote nodes",
+       "remove the agent and the uploads from remote nodes",
        "faultline uninstall --inventory nodes.toml",
        0,
        0,
-       {{"inventory", text, "FILE.toml", "", "the nodes", ""}}},
+       {{"inventory", text, "FILE.toml", "", "inventory of the nodes", ""}}},
+      {"reference",
+       "[TOPIC]",
+       "print a reference page: options, keys, variables, finding classes, exit codes",
+       "faultline reference findings",
+       0,
+       1,
+       {}},
   };
   return table;
 }
@@ -408,7 +422,7 @@ const std::vector<VerbSpec>& verb_table() {
 std::optional<std::string> not_a_choice(const OptionSpec& option, std::string_view text) {
   const auto choices = split(option.choices, '|');
   if (std::find(choices.begin(), choices.end(), text) != choices.end()) return std::nullopt;
-  std::string message = fmt::format("'{}' is none of {}", escape_controls(text), join(choices, ", "));
+  std::string message = fmt::format("'{}' is not one of {}", escape_controls(text), join(choices, ", "));
   const std::vector<std::string_view> views(choices.begin(), choices.end());
   if (const auto near = nearest(text, views); !near.empty()) message += fmt::format("; did you mean '{}'?", near);
   return message;
@@ -473,7 +487,7 @@ std::optional<std::string> why_not(const OptionSpec& option, std::string_view te
                                            : std::optional<std::string>("needs a number from 0 to 1, as 0.01");
     case choice: return not_a_choice(option, text);
     case list:
-      if (text.empty()) return "is an empty list: leave it out";
+      if (text.empty()) return "is an empty list: remove it";
       if (text.starts_with(',') || text.ends_with(',') || text.find(",,") != std::string_view::npos)
         return "has an empty item";
       if (option.choices.empty()) return std::nullopt;

@@ -52,6 +52,18 @@ std::span<const OptionSpec> common_options();
 // Why the text is no value for this option, e.g. `a duration needs a unit: "30s", "5m"`; nullopt if it is one.
 std::optional<std::string> why_not(const OptionSpec& option, std::string_view text);
 
+struct ExitCode {
+  int code;
+  std::string_view name, meaning;
+};
+inline constexpr std::array<ExitCode, 6> exit_codes{
+    {{0, "valid", "No violation was found, or the command succeeded"},
+     {1, "violation found", "The history has an anomaly, or the run has another finding"},
+     {2, "unknown", "A time or memory limit was reached, or the run tested nothing"},
+     {3, "harness error", "The run broke, a program is missing, or a file could not be read or written"},
+     {64, "bad input", "The command line, a configuration file or a history is wrong"},
+     {130, "interrupted", "Ctrl-C or a signal stopped it. The report is still written"}}};
+
 std::string help_text();
 std::string help_text(const VerbSpec& verb);
 std::string completion_script(std::string_view shell);  // empty for an unknown shell

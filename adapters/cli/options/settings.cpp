@@ -60,7 +60,7 @@ std::optional<std::string> text_of(const OptionSpec& option, const toml::node& n
         return std::nullopt;
       }
       if ((**text).empty() || (**text).find(',') != std::string::npos) {
-        problem = fmt::format("{}: an item is neither empty nor holds a comma", option.name);
+        problem = fmt::format("{}: an item must not be empty or contain a comma", option.name);
         return std::nullopt;
       }
       items.push_back(**text);
@@ -87,6 +87,12 @@ std::vector<std::string> with_endpoints(std::vector<std::string> words) {
 }
 
 }  // namespace
+
+std::vector<std::string> mechanisms_of(std::string_view group) {
+  if (group == "power") return {"supervisor", "image"};
+  if (group == "packet") return {"auto", "netem", "nfqueue"};
+  return {};
+}
 
 const std::string* Settings::find(std::string_view name) const {
   const auto found = values_.find(name);
@@ -124,16 +130,9 @@ std::optional<std::string> answer_problem(std::string_view package, std::string_
     std::vector<std::string> words;
     for (const Choice& choice : question.choices) words.emplace_back(choice.word);
     if (std::find(words.begin(), words.end(), text) != words.end()) return "";
-    return fmt::format("{}: it is one of {}", escape_controls(text), join(words, ", "));
+    return fmt::format("{}: expected one of {}", escape_controls(text), join(words, ", "));
   }
   return std::nullopt;
-}
-
-// By what the faults of a package are done, where there is a choice.
-std::vector<std::string> mechanisms_of(std::string_view package) {
-  if (package == "power") return {"supervisor", "image"};
-  if (package == "packet") return {"auto", "netem", "nfqueue"};
-  return {};
 }
 
 std::vector<std::string_view> nemesis_keys(std::string_view package) {
@@ -158,7 +157,7 @@ void Settings::assign_dotted(const std::string& name, const std::string& text, c
     if (text.find(' ') == std::string::npos)
       return assign("server-flags", "--" + parts[1] + "=" + text, place, problems);
     problems.push_back(
-        fmt::format("{}: error: {}: the value of a flag cannot hold a space", place, escape_controls(name)));
+        fmt::format("{}: error: {}: the value of a flag cannot contain a space", place, escape_controls(name)));
     return;
   }
   if (parts.size() != 3 || parts[0] != "nemesis") {
@@ -182,7 +181,7 @@ void Settings::assign_dotted(const std::string& name, const std::string& text, c
     if (std::find(mechanisms.begin(), mechanisms.end(), text) != mechanisms.end()) {
       nemesis_[parts[1] + ".mechanism"] = text;
     } else {
-      problems.push_back(fmt::format("{}: error: {} = {}: it is one of {}", place, name, escape_controls(text),
+      problems.push_back(fmt::format("{}: error: {} = {}: expected one of {}", place, name, escape_controls(text),
                                      join(mechanisms, ", ")));
     }
     return;
@@ -262,7 +261,7 @@ void Settings::read_file(const std::string& path, std::vector<std::string>& prob
       for (const auto& [parameter, setting] : *node.as_table()) {
         const auto text = scalar_text(setting);
         text ? set_parameter(std::string(parameter.str()), *text)
-             : problems.push_back(fmt::format("{}: error: a parameter is a text, a number, true or false",
+             : problems.push_back(fmt::format("{}: error: a parameter must be a string, a number, true or false",
                                               place_of(path, setting.source().begin)));
       }
       continue;

@@ -82,4 +82,7 @@ class Settings {
   std::set<std::string> set_by_key_;
 };
 
+// The values of nemesis.GROUP.mechanism; empty if the fault group has only one.
+std::vector<std::string> mechanisms_of(std::string_view group);
+
 }  // namespace faultline::cli

@@ -230,7 +230,7 @@ int bundle_command(const Settings& settings, Console& console) {
   if (!told) return fail(told.error(), console);
   console.result(console.json()
                      ? to_json(told.value()) + "\n"
-                     : fmt::format("{}/README.md tells what happened. Read the files before you hand them over.\n",
+                     : fmt::format("{}/README.md describes what happened. Read the files before you hand them over.\n",
                                    settings.text("out")));
   return 0;
 }

@@ -36,7 +36,7 @@ void add_to_tally(const std::filesystem::path& run, std::size_t tries, std::size
 std::string recurrence_text(bool came, std::size_t tries, const Tally& before) {
   const std::string now = came ? fmt::format("recurred in try {}", tries)
                                : fmt::format("did not recur in {} {}", tries, tries == 1 ? "try" : "tries");
-  return fmt::format("{}; it came in {} of {} before", now, before.came, before.tries);
+  return fmt::format("{}; it recurred in {} of {} before", now, before.came, before.tries);
 }
 
 }  // namespace faultline::cli

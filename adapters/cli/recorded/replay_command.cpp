@@ -75,14 +75,14 @@ Result<void> all_exist(const Schedule& schedule, std::string_view world,
   if (missing.empty()) return {};
   return Error::bad_input(
       fmt::format("this schedule cannot be performed {}: it has {} ({})", world, join(missing, ", "), reason),
-      "shrink the run first, or replay it in its own world");
+      "shrink the run first, or replay it without --in");
 }
 
 // --- live ------------------------------------------------------------------------------------------------------------------------------
 
 Result<Settings> live_settings(const SimRun& run) {
   if (&target_of(run) != simulated_target("").value())
-    return Error::bad_input(run.target + " only runs in the simulator", "leave --in out");
+    return Error::bad_input(run.target + " only runs in the simulator", "remove --in");
   std::vector<std::string> words;
   const auto add = [&](std::string name, std::string value) {
     words.push_back("--" + std::move(name));
@@ -175,7 +175,7 @@ int replay_exactly(Settings settings, const std::filesystem::path& recorded, Con
         return "this is not the recorded run: " +
                (changed.empty()
                     ? "a file that it reads has changed, or a program takes random numbers from the processor"
-                    : "what differs is " + join(changed, ", "));
+                    : "the difference is " + join(changed, ", "));
       });
   return differs && code != 130 ? 3 : code;
 }

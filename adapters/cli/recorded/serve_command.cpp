@@ -32,8 +32,8 @@ int serve_command(const Settings& settings, Console& console) {
   const std::filesystem::path directory = settings.arguments().empty() ? "runs" : settings.arguments()[0];
   std::error_code error;
   if (!std::filesystem::is_directory(directory, error)) {
-    return fail(Error::bad_input(fmt::format("{}: no such folder", directory.string()),
-                                 "give the folder that `faultline run` writes to, e.g. runs"),
+    return fail(Error::bad_input(fmt::format("{}: no such directory", directory.string()),
+                                 "give the directory that `faultline run` writes to, e.g. runs"),
                 console);
   }
   auto server = listen(settings, directory);
@@ -49,7 +49,7 @@ int serve_command(const Settings& settings, Console& console) {
   }
   if (bind != "127.0.0.1" && bind != "::1")
     console.note("whoever reaches " + bind + " can read every run: there is no password");
-  console.note("Ctrl-C ends it");
+  console.note("Ctrl-C stops it");
   if (settings.flag("open")) open_in_browser(url, console);
   server.value()->run([] { return interrupts() > 0; });
   return 0;

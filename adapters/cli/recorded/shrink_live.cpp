@@ -173,7 +173,7 @@ class LiveShrinking {
   }
 
   int tell_that_no_fault_was_needed() {
-    const std::string text = "The run failed without any fault: there is none to leave out.";
+    const std::string text = "The run failed without any fault, so there is none to remove.";
     if (console_.json()) {
       const Json object{{"schema", 1}, {"verdict", "invalid"}, {"exit_code", 1}, {"reason", text}, {"decisions", 0}};
       console_.result(object.dump(2) + "\n");

@@ -23,14 +23,14 @@ Result<std::vector<std::string>> requested_faults(const Settings& settings, Cons
   if (settings.number("nodes") == 1 && !settings.given("nemesis")) std::erase(names, "partition");
   if (!settings.given("endpoints") || names.empty()) return names;
   if (!settings.given("nemesis")) {
-    console.note("no faults: the cluster behind --endpoints is not ours to break");
+    console.note("faults are disabled with --endpoints");
     return std::vector<std::string>{};
   }
   return Error::bad_input(
       fmt::format("--nemesis {} cannot be used with --endpoints: faultline neither started these nodes "
                   "nor controls their network",
                   join(names, ",")),
-      "leave --nemesis out, or let faultline start the cluster");
+      "remove --nemesis, or let faultline start the cluster");
 }
 
 live::NetworkKind network_of(const Settings& settings) {
@@ -118,9 +118,9 @@ Result<void> check_server_options(const Settings& settings) {
   if (settings.given("server-flags") && (settings.given("endpoints") || settings.is_described()))
     return Error::bad_input(
         "--server-flags and --set etcd.FLAG are for the daemons of a built-in target that faultline starts",
-        "leave them out");
+        "remove them");
   if (settings.text("protocol") == "grpc" && target_row(settings).facts.name != "etcd")
-    return Error::bad_input("--protocol grpc is for etcd", "leave it out");
+    return Error::bad_input("--protocol grpc is for etcd", "remove it");
   return {};
 }
 
@@ -130,7 +130,7 @@ Result<void> settle_clients(Settings& settings, bool has_faults) {
   for (const char* name : {"replace-after", "silence"}) {
     if (holds && settings.optional_duration(name).value_or(Duration()) > Duration())
       return Error::bad_input(fmt::format("--{} cannot be used with the workload {}", name, settings.text("workload")),
-                              "leave it out");
+                              "remove it");
   }
   if (settings.given("replace-after")) return {};
   const auto usual = std::max<Duration>(settings.duration("operation-timeout") / 4, std::chrono::seconds(1));
@@ -162,9 +162,9 @@ Result<void> settle_fault_keys(Settings& settings, const std::vector<std::string
 
 Result<void> check_option_pairs(const Settings& settings, bool has_schedule) {
   if (settings.flag("keep-going") && !settings.flag("online"))
-    return Error::bad_input("--keep-going says what to do with what --online finds", "add --online, or leave it out");
+    return Error::bad_input("--keep-going requires --online", "add --online, or remove it");
   if (has_schedule && settings.given("preset"))
-    return Error::bad_input("--preset cannot be used with --schedule", "leave one of them out");
+    return Error::bad_input("--preset cannot be used with --schedule", "remove one of them");
   for (const char* name : {"aim", "recovery-time", "without"}) {
     if (settings.given(name) && !settings.given("preset"))
       return Error::bad_input(fmt::format("--{} requires --preset", name), "add --preset hunt");

@@ -43,7 +43,7 @@ int run_and_tell(Settings settings, Console& console, const Afterword& afterword
   if (settings.given("endpoints")) {
     return fail(Error::bad_input("--schedule cannot be used with --endpoints: faultline neither started these nodes "
                                  "nor controls their network",
-                                 "leave --schedule out, or let faultline start the cluster"),
+                                 "remove --schedule, or let faultline start the cluster"),
                 console);
   }
   const auto schedule = runner::read_schedule(schedule_path(settings), known_nodes(settings));
@@ -51,10 +51,11 @@ int run_and_tell(Settings settings, Console& console, const Afterword& afterword
   auto named = settings.list("nemesis");
   std::erase(named, "none");
   if (settings.given("nemesis") && !std::ranges::is_permutation(named, runner::packages_of(schedule.value()))) {
-    return fail(Error::bad_input(fmt::format("--nemesis {} beside --schedule, which has all the faults of a run",
-                                             settings.text("nemesis")),
-                                 "leave one of them out"),
-                console);
+    return fail(
+        Error::bad_input(fmt::format("--nemesis {} cannot be used with --schedule, which lists all faults of a run",
+                                     settings.text("nemesis")),
+                         "remove one of them"),
+        console);
   }
   return run_and_print(std::move(settings), &schedule.value(), console, afterword);
 }

@@ -53,7 +53,7 @@ Result<Source> source_of(const Settings& settings) {
 std::string how_small(const Anomaly& anomaly, std::size_t operations) {
   const std::size_t kept = anomaly.core.size();
   std::string text = fmt::format("{} of {} operations", kept + anomaly.context.size(), operations);
-  if (anomaly.one_minimal) return text + ", 1-minimal: with less said of any one of them a legal order exists";
+  if (anomaly.one_minimal) return text + ", 1-minimal: a legal order exists if any one of them is relaxed";
   return text + ", not known to be minimal: " + anomaly.doubt;
 }
 
@@ -124,11 +124,11 @@ std::optional<std::filesystem::path> simulated_source(const std::filesystem::pat
 
 int shrink_command(const Settings& given, Console& console, const std::function<int()>& of_live_faults) {
   if (const auto scenario = simulated_source(given.arguments()[0])) return shrink_simulation(*scenario, given, console);
-  if (given.given("save")) return fail(Error::bad_input("--save is for simulated runs", "leave it out"), console);
+  if (given.given("save")) return fail(Error::bad_input("--save is for simulated runs", "remove it"), console);
   if (given.flag("faults")) return of_live_faults();
   if (given.given("candidates")) {
     return fail(
-        Error::bad_input("--candidates is for the faults of a run", "leave it out, or add --faults for a live run"),
+        Error::bad_input("--candidates is for the faults of a run", "remove it, or add --faults for a live run"),
         console);
   }
   auto source = source_of(given);

@@ -9,7 +9,7 @@ namespace faultline::cli {
 namespace {
 
 int needs_live_runs(Console& console) {
-  return fail(Error::environment("this program is built without live runs", "use a whole build, on Linux"), console);
+  return fail(Error::environment("this program is built without live runs", "use a full build, on Linux"), console);
 }
 
 int replay_simulated(const Settings& settings, Console& console) {

@@ -47,17 +47,18 @@ Result<std::string> text_field(const Value& object, std::string_view name) {
   const Value& field = object.get(name);
   if (field.is_null()) return std::string();
   if (!field.is_string())
-    return Error::bad_input(fmt::format("'{}' is no text: {}", name, clip(field.to_string(), 80)));
+    return Error::bad_input(fmt::format("'{}' is not a string: {}", name, clip(field.to_string(), 80)));
   return std::string(field.as_text());
 }
 
 Result<void> read_bugs(const Value& bugs, ScenarioFile& scenario) {
   for (const auto& [name, detectors] : bugs.as_map()) {
     if (!name.is_string() || !detectors.is_list())
-      return Error::bad_input("'bugs' has names and lists of detectors, not " + clip(detectors.to_string(), 80));
+      return Error::bad_input("'bugs' must map names to lists of detectors, found " + clip(detectors.to_string(), 80));
     std::vector<std::string>& found = scenario.bugs[std::string(name.as_text())];
     for (const Value& detector : detectors.as_list()) {
-      if (!detector.is_string()) return Error::bad_input("a detector is no text: " + clip(detector.to_string(), 80));
+      if (!detector.is_string())
+        return Error::bad_input("a detector is not a string: " + clip(detector.to_string(), 80));
       found.emplace_back(detector.as_text());
     }
   }
@@ -66,7 +67,7 @@ Result<void> read_bugs(const Value& bugs, ScenarioFile& scenario) {
 
 Result<void> read_expectations(const Value& expect, ScenarioFile& scenario) {
   if (expect.is_null()) return {};
-  if (!expect.is_map()) return Error::bad_input("'expect' is no object: " + clip(expect.to_string(), 80));
+  if (!expect.is_map()) return Error::bad_input("'expect' is not an object: " + clip(expect.to_string(), 80));
   for (const auto& [key, value] : expect.as_map()) {
     if (key == Value("signature") && value.is_string()) {
       scenario.signature = std::string(value.as_text());
@@ -75,7 +76,7 @@ Result<void> read_expectations(const Value& expect, ScenarioFile& scenario) {
       std::uint64_t hash = 0;
       const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), hash, 16);
       if (error != std::errc{} || end != text.data() + text.size())
-        return Error::bad_input("'hash' is no hexadecimal number: " + clip(value.to_string(), 80));
+        return Error::bad_input("'hash' is not a hexadecimal number: " + clip(value.to_string(), 80));
       scenario.hash = hash;
     } else if (key == Value("bugs") && value.is_map()) {
       if (auto bugs = read_bugs(value, scenario); !bugs) return bugs;
@@ -89,7 +90,7 @@ Result<void> read_expectations(const Value& expect, ScenarioFile& scenario) {
 
 Result<ScenarioFile> scenario_from_value(const Value& value) {
   constexpr std::array<std::string_view, 6> fields{"scenario", "name", "shows", "story", "expect", "run"};
-  if (!value.is_map()) return Error::bad_input("a scenario is an object");
+  if (!value.is_map()) return Error::bad_input("a scenario must be an object");
   for (const auto& [key, field] : value.as_map()) {
     const std::string_view name = key.is_string() ? key.as_text() : std::string_view();
     if (std::find(fields.begin(), fields.end(), name) != fields.end()) continue;
@@ -99,7 +100,8 @@ Result<ScenarioFile> scenario_from_value(const Value& value) {
         near.empty() ? fmt::format("known: {}", fmt::join(fields, ", ")) : fmt::format("did you mean '{}'?", near));
   }
   if (value.get("scenario") != Value(1)) {
-    return Error::bad_input("no scenario of version 1: it lacks \"scenario\":1", "`faultline shrink` writes scenarios");
+    return Error::bad_input("this is not a scenario of version 1: it lacks \"scenario\":1",
+                            "`faultline shrink` writes scenarios");
   }
   ScenarioFile scenario;
   for (const auto& [name, into] : {std::pair("name", &scenario.name), std::pair("shows", &scenario.shows)}) {

@@ -61,7 +61,7 @@ std::string difference(const SimRun& run, const SimResult& first, const SimResul
   for (const auto& [stream, draws] : first.draws) {
     const auto other = second.draws.find(stream);
     if (other == second.draws.end() || other->second != draws)
-      return fmt::format("two runs of one seed differ: the stream '{}' drew {} and {} times", stream, draws,
+      return fmt::format("two runs of one seed differ: the random stream '{}' was used {} and {} times", stream, draws,
                          other == second.draws.end() ? 0 : other->second);
   }
   return fmt::format("two runs of one seed differ: hashes {:016x} and {:016x}, {} and {} steps; two more did not",

@@ -139,9 +139,8 @@ class SimVerb {
   void tell_speed(Duration took) {
     const double seconds = std::max(1e-9, std::chrono::duration<double>(took).count());
     const double simulated = std::chrono::duration<double>(totals_.virtual_time).count();
-    console_.note(fmt::format("{} events in {}: {:.2f} million a second, {:.0f} times as fast as the clock",
-                              totals_.steps, to_text(took), static_cast<double>(totals_.steps) / seconds / 1e6,
-                              simulated / seconds));
+    console_.note(fmt::format("{} events in {}: {:.2f} million a second, {:.0f} times real time", totals_.steps,
+                              to_text(took), static_cast<double>(totals_.steps) / seconds / 1e6, simulated / seconds));
   }
 
   // A run directory for the first few; the command alone for the others.
@@ -173,7 +172,7 @@ class SimVerb {
 
   static std::string what(const SeedResult& seed) {
     if (!seed.mismatch.empty()) return "not deterministic: " + seed.mismatch;
-    if (!seed.failure.empty()) return "of no use: " + seed.failure;
+    if (!seed.failure.empty()) return "could not be run: " + seed.failure;
     return fmt::format("{}  {}", join(seed.detectors, " "), harmless_line(clip(seed.sentence, 400)));
   }
 
@@ -227,7 +226,7 @@ class SimVerb {
     const auto differing = std::count_if(result_.seeds.begin(), result_.seeds.end(),
                                          [](const SeedResult& seed) { return !seed.mismatch.empty(); });
     if (totals_.repeated == 0) return "";
-    return differing == 0 ? " and did the same" : fmt::format(", {} of them otherwise", differing);
+    return differing == 0 ? " with equal results" : fmt::format(", {} of them with different results", differing);
   }
 
   [[nodiscard]] int exit_code() const {

@@ -39,7 +39,7 @@ Result<void> settle_certificates(Settings& settings, const live::TargetFacts& fa
     const std::string_view option = certificate_options[i];
     if (all_plain && settings.given(option))
       return Error::bad_input(fmt::format("--{} is for endpoints with TLS, and these are http://", option),
-                              "write https://, or leave it out");
+                              "write https://, or remove it");
     if (!all_plain && !settings.given(option) && !tool_variable(facts, variables[i]).empty())
       settings.set(option, tool_variable(facts, variables[i]));
     std::error_code ignored;
@@ -51,8 +51,7 @@ Result<void> settle_certificates(Settings& settings, const live::TargetFacts& fa
 
 Result<std::string> password_in(const std::string& file) {
   auto text = read_file(file);
-  if (!text)
-    return Error::bad_input(fmt::format("--password-file {}", text.error().message), "name one that you may read");
+  if (!text) return Error::bad_input(fmt::format("--password-file {}", text.error().message), "name a readable file");
   std::string password = text.value().substr(0, text.value().find('\n'));
   if (password.ends_with('\r')) password.pop_back();
   if (!password.empty()) return password;
@@ -72,7 +71,7 @@ Result<std::string> password_of(const Settings& settings, const live::TargetFact
 Result<void> settle_user(Settings& settings, const live::TargetFacts& facts) {
   if (settings.given("password-file")) {
     if (!kept_password().empty())
-      return Error::bad_input("--password-file beside a password in --user", "leave one of them out");
+      return Error::bad_input("--password-file cannot be used with a password in --user", "remove one of them");
     std::error_code ignored;
     settings.set("password-file", std::filesystem::absolute(settings.text("password-file"), ignored).string());
   }
@@ -87,7 +86,7 @@ Result<void> settle_user(Settings& settings, const live::TargetFacts& facts) {
         fmt::format("give NAME:PASSWORD, --password-file, or {} in the environment", facts.password_variable));
   if (!user.empty() || facts.has_password_without_user || !(settings.given("user") || settings.given("password-file")))
     return {};
-  return Error::bad_input("there is a password, and nobody whose it is", "name the user with --user");
+  return Error::bad_input("a password is given without a user name", "name the user with --user");
 }
 
 }  // namespace
@@ -103,7 +102,7 @@ Result<void> settle_access(Settings& settings, const live::TargetFacts& facts) {
   for (const std::string_view option : {"cacert", "cert", "key", "user", "password-file"}) {
     if (!settings.given(option)) continue;
     return Error::bad_input(fmt::format("--{} is for a cluster that is already running", option),
-                            "name it with --endpoints, or leave it out");
+                            "name it with --endpoints, or remove it");
   }
   return {};
 }

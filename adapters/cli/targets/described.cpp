@@ -120,9 +120,9 @@ Result<void> settle_containers(Settings& settings, const containers::ContainerOp
   if (settings.given("nodes") && settings.number("nodes") != options.nodes.size())
     return Error::bad_input(
         fmt::format("--nodes {}: there are {} containers", settings.number("nodes"), options.nodes.size()),
-        "leave --nodes out");
+        "remove --nodes");
   if (settings.text("network") == "proxy")
-    return Error::bad_input("--network proxy: containers have a network of their own", "leave it out");
+    return Error::bad_input("--network proxy: containers have a network of their own", "remove it");
   settings.set("nodes", std::to_string(options.nodes.size()));
   if (settings.given("compose")) settings.set("compose", options.compose);
   if (std::ranges::count(settings.list("nemesis"), "power") > 0)
@@ -148,8 +148,8 @@ Result<std::optional<Described>> described_by(const Settings& settings) {
   const systems::NodeDescription& node = described.system.node;
   const bool is_elsewhere = settings.given("endpoints") || settings.given("inventory");
   if (asks_for_containers && (is_elsewhere || !node.versions.empty()))
-    return Error::bad_input("--compose and --nodes-of go without --endpoints, --inventory and [node] start",
-                            "say once where the nodes come from");
+    return Error::bad_input("--compose and --nodes-of cannot be used with --endpoints, --inventory or [node] start",
+                            "choose one source of nodes");
   if (is_elsewhere || !node.versions.empty()) return std::optional(std::move(described));
   if (!settings.given("compose") && node.compose.empty() && node.container.empty())
     return Error::bad_input(described.system.file.string() + " does not say how a node starts",
@@ -166,7 +166,7 @@ Result<void> settle_described(Settings& settings, const Described& described) {
   for (const std::string_view option : {"target", "binary", "upgrade-to", "user", "password-file"}) {
     if (settings.given(option) && (option != "target" || settings.given("system")))
       return Error::bad_input(fmt::format("--{} is for built-in targets", option),
-                              "with --system the description says that");
+                              "with --system, set it in the description");
   }
   const bool are_faults_asked_for = settings.given("nemesis");
   if (settings.given("endpoints")) settings.set("nodes", std::to_string(settings.list("endpoints").size()));
@@ -195,7 +195,7 @@ Result<void> check_size(const Settings& settings, const systems::Description& sy
                               ? fmt::format("--nodes {}: {} names n{}", nodes, system.file.string(), system.least_nodes)
                               : fmt::format("--nodes {}: {} supports these cluster sizes: {}", nodes, system.name,
                                             fmt::join(system.sizes, ", ")),
-                          "choose another number, or leave --nodes out");
+                          "choose another number, or remove --nodes");
 }
 
 bool is_on_links(const std::string& name) {

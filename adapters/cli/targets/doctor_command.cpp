@@ -50,7 +50,7 @@ Ability namespaces_ability() {
 Ability nfqueue_ability() {
   const auto works = live::packet_faults_work();
   return {"nfqueue", works ? "ok" : "degraded",
-          "--nemesis packet, clog in namespaces: packets delayed, lost, doubled … (without: frames, in the proxy)",
+          "--nemesis packet, clog in namespaces: packets delayed, lost, duplicated … (without: frames, in the proxy)",
           works ? "-" : works.error().to_string()};
 }
 
@@ -69,7 +69,7 @@ Ability proxy_ability() {
 
 Ability clocks_ability() {
   const auto works = live::clock_faults_work();
-  return {"clocks", works ? "ok" : "degraded", "--nemesis clock: other times for running processes",
+  return {"clocks", works ? "ok" : "degraded", "--nemesis clock: clock skew and jumps in running processes",
           works ? "-" : works.error().to_string()};
 }
 
@@ -92,7 +92,7 @@ Ability guest_ability() {
   std::error_code unseen;
   const std::string kernel = std::filesystem::exists(deterministic::kernel_path(), unseen)
                                  ? deterministic::kernel_path().string()
-                                 : "the first run builds a kernel: 140 MB, about 10 processor minutes";
+                                 : "the first run builds a kernel: 140 MB, about 10 CPU minutes";
   return {"guest", works ? "ok" : "degraded",
           "--deterministic: runs that repeat exactly, each on one core and in up to 2 GB",
           works ? kernel : works.error().to_string()};
@@ -213,7 +213,7 @@ int heal(const Settings& settings, Console& console) {
 int doctor_command(const Settings& settings, Console& console) {
   if (settings.is_described()) return doctor_system(settings, console);
   if (settings.given("compose") || settings.given("check-client"))
-    return fail(Error::bad_input("--compose and --check-client are about a description", "name it with --system"),
+    return fail(Error::bad_input("--compose and --check-client require a description", "name it with --system"),
                 console);
   if (settings.flag("heal")) return heal(settings, console);
   if (settings.given("endpoints")) return examine_cluster(settings, console);

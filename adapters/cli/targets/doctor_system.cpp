@@ -127,7 +127,7 @@ void print_findings(const std::vector<Finding>& findings, Console& console) {
 
 int doctor_system(const Settings& settings, Console& console) {
   if (settings.flag("heal"))
-    return fail(Error::bad_input("--heal goes without --system: a described client cannot list keys"), console);
+    return fail(Error::bad_input("--heal cannot be used with --system: a described client cannot list keys"), console);
   const auto run = as_run(settings, "none", console);
   if (!run) return fail(run.error(), console);
   if (auto agreed = agree_to_inventory(run.value(), settings.flag("yes"), console); !agreed)

@@ -95,8 +95,9 @@ int init_command(const Settings& settings, Console& console) {
                           : is_copy                     ? settings.text("from")
                                                         : "";
   if (folder.empty() && !settings.given("from"))
-    return fail(Error::bad_input("faultline init: error: the folder has no name", "for example: faultline init mykv"),
-                console);
+    return fail(
+        Error::bad_input("faultline init: error: the directory has no name", "for example: faultline init mykv"),
+        console);
   const auto services = services_from(settings);
   if (!services) return fail(services.error(), console);
   const auto made =
@@ -123,7 +124,7 @@ int init_command(const Settings& settings, Console& console) {
                      ? nlohmann::ordered_json{{"schema", 1}, {"files", paths}, {"guesses", guesses}}.dump(2) + "\n"
                      : fmt::format("Wrote {0}.{3}\n  {1} doctor --system {2}\n  {1} run --system {2}\n",
                                    join(paths, ", "), called_as(), shell_word((folder / "system.toml").string()),
-                                   is_copy ? "" : " What to change is marked FILL IN."));
+                                   is_copy ? "" : " The places to change are marked FILL IN."));
   return 0;
 }
 

@@ -31,7 +31,7 @@ Result<void> agree_to_inventory(const runner::RunConfig& config, bool says_yes, 
 
 int uninstall_command(const Settings& settings, Console& console) {
   if (!settings.given("inventory"))
-    return fail(Error::bad_input("uninstall is about remote nodes", "name them with --inventory"), console);
+    return fail(Error::bad_input("uninstall applies to remote nodes", "name them with --inventory"), console);
   const auto inventory = live::remote::read_inventory(settings.text("inventory"));
   if (!inventory) return fail(inventory.error(), console);
   // Else a later run would go there for its journal's sake. What cannot be healed is found again below.

@@ -27,8 +27,8 @@ Result<void> settle_inventory(Settings& settings) {
   if (!settings.given("inventory")) return {};
   if (settings.given("endpoints")) {
     return Error::bad_input(
-        "--inventory cannot be used with --endpoints: one cluster is ours to start, the other runs already",
-        "leave one of them out");
+        "--inventory cannot be used with --endpoints: the first starts a cluster, and the second tests a running one",
+        "remove one of them");
   }
   if (target_row(settings).facts.is_one_server) {
     return Error::bad_input(fmt::format("--target {} cannot be used with --inventory: it is one server on this machine",
@@ -54,7 +54,7 @@ Result<void> check_tls_and_user(const Settings& settings, const live::TargetRow&
   auto inventory = live::remote::read_inventory(settings.text("inventory"));
   if (!inventory || inventory.value().targets[settings.text("target")].start.empty())
     return Error::bad_input("certificates and users are for a daemon that your own command starts",
-                            "add `start` to the inventory, or leave them out");
+                            "add `start` to the inventory, or remove them");
   access.urls = {"node:1"};
   const auto usable = row.reach(std::move(access));  // reads the files, and asks nobody
   return usable ? Result<void>() : usable.error();
@@ -97,7 +97,7 @@ Result<void> settle_one_server(Settings& settings) {
   if (settings.number("nodes") == 1) return {};
   return Error::bad_input(
       fmt::format("--nodes {}: the target {} is one server", settings.number("nodes"), target_words(settings)),
-      "leave --nodes out");
+      "remove --nodes");
 }
 
 const live::TargetRow& row_named(std::string_view name) {
@@ -126,7 +126,7 @@ Result<void> settle_binaries(Settings& settings) {
   if (named && (settings.given("endpoints") || target_row(settings).facts.is_one_server)) {
     return Error::bad_input(
         "--binary and --upgrade-to are for daemons of " + cluster_targets(" or ") + " that faultline starts",
-        "leave them out");
+        "remove them");
   }
   if (settings.given("binary") && settings.given("inventory")) {
     return Error::bad_input("--binary is for daemons on this machine",
@@ -147,7 +147,7 @@ Result<void> settle_binaries(Settings& settings) {
     settings.set(option, join(programs, ","));
   }
   if (!asks_for(settings, "upgrade") || settings.given("upgrade-to") || settings.is_described()) return {};
-  return Error::bad_input("--nemesis upgrade needs another version of the daemon to go on to",
+  return Error::bad_input("--nemesis upgrade needs another version of the daemon",
                           "name it with --upgrade-to, or use --nemesis rolling");
 }
 
@@ -180,7 +180,7 @@ Nodes known_nodes(const Settings& settings) {
 Result<void> settle_target(Settings& settings, const std::optional<Described>& described) {
   if (!described && (settings.given("actions") || !settings.parameters().empty()))
     return Error::bad_input("--actions and parameters are for a description or a system of the catalogue",
-                            "leave them out");
+                            "remove them");
   if (described) {
     if (auto settled = settle_described(settings, *described); !settled) return settled;
   }

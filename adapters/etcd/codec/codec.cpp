@@ -37,7 +37,7 @@ Result<Found> parse_range(Json object, std::string_view key) {
   }
   if (found == 0) return Found{};
   const Json kv = kvs->front();
-  if (!kv.is_object()) return Error::environment("a key-value is no object");
+  if (!kv.is_object()) return Error::environment("a key-value is not an object");
   const auto its_key = bytes_field(kv, "key");
   const auto value = bytes_field(kv, "value");
   const auto mod_revision = integer_field(kv, "mod_revision");
@@ -313,7 +313,7 @@ Result<std::optional<Completion>> Conversation::understand_range(const Success& 
 
 Result<std::optional<Completion>> Conversation::understand_txn(const Success& reply) const {
   const auto succeeded = bool_field(reply.object, "succeeded");
-  if (!succeeded) return Error::environment("succeeded is no boolean");
+  if (!succeeded) return Error::environment("succeeded is not a boolean");
   if (*succeeded) {
     Completion completion{.type = EventType::ok, .value = input_};
     const bool removed = step_ == Step::cas && input_.as_list()[1].is_null();
@@ -370,7 +370,7 @@ Result<std::optional<Completion>> Conversation::understand_snapshot(const Succes
   for (const auto& [key, bytes] : keys_) {
     const auto range = field((*responses)[compares.size()], "response_range");
     const auto found =
-        range && range->is_object() ? parse_range(*range, bytes) : Error::environment("a response is no range");
+        range && range->is_object() ? parse_range(*range, bytes) : Error::environment("a response is not a range");
     if (!found) return found.error();
     values[key] = found.value().value;
     compares.push_back(fmt::format(R"({{"key":"{}","target":"MOD","result":"EQUAL","mod_revision":"{}"}})", bytes,
@@ -396,7 +396,7 @@ Result<std::optional<Completion>> Conversation::understand_snapshot(const Succes
 
 Result<std::optional<Completion>> Conversation::understand_commit(const Success& reply) const {
   const auto succeeded = bool_field(reply.object, "succeeded");
-  if (!succeeded) return Error::environment("succeeded is no boolean");
+  if (!succeeded) return Error::environment("succeeded is not a boolean");
   if (*succeeded) return std::optional(Completion{.type = EventType::ok, .value = result_});
   if (const auto range = parse_txn_range(reply.object, key_); !range) return range.error();
   return std::optional(definite("conflict: a key changed between the reads and the commit"));

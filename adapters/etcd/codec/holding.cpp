@@ -282,7 +282,7 @@ Result<std::optional<Completion>> HoldingTalk::understand(const Success& reply, 
 
 Result<std::optional<Completion>> HoldingTalk::understand_renewal(const Success& reply) {
   const auto ttl = integer_field(reply.object, "TTL");
-  if (!ttl) return Error::environment("TTL is no number");
+  if (!ttl) return Error::environment("TTL is not a number");
   if (*ttl > 0) {
     go_on_with(lease_);
   } else {
@@ -303,7 +303,7 @@ Result<std::optional<Completion>> HoldingTalk::understand_grant(const Success& r
 
 Result<std::optional<Completion>> HoldingTalk::understand_create(const Success& reply) {
   const auto succeeded = bool_field(reply.object, "succeeded");
-  if (!succeeded) return Error::environment("succeeded is no boolean");
+  if (!succeeded) return Error::environment("succeeded is not a boolean");
   if (!*succeeded) {
     // Only a transaction that says what it read instead proves that it did not write.
     const auto response = only_response(reply.object);
@@ -325,13 +325,13 @@ Result<std::optional<Completion>> HoldingTalk::understand_create(const Success& 
 
 Result<std::optional<Completion>> HoldingTalk::understand_remove(const Success& reply) const {
   const auto succeeded = bool_field(reply.object, "succeeded");
-  if (!succeeded) return Error::environment("succeeded is no boolean");
+  if (!succeeded) return Error::environment("succeeded is not a boolean");
   return std::optional(Completion{.type = EventType::ok, .value = invocation_.value, .lost = !*succeeded});
 }
 
 Result<std::optional<Completion>> HoldingTalk::understand_keep(const Success& reply, Duration now) const {
   const auto ttl = integer_field(reply.object, "TTL");
-  if (!ttl || *ttl < 0) return Error::environment("TTL is no number");
+  if (!ttl || *ttl < 0) return Error::environment("TTL is not a number");
   const std::optional<std::int64_t> ttl_ms = *ttl == 0 ? std::nullopt : std::optional(*ttl * 1000);
   return std::optional(Completion{.type = EventType::ok, .value = sighting(*ttl > 0, now, ttl_ms, std::nullopt)});
 }

@@ -168,7 +168,7 @@ Result<std::string> to_stored(const Value& value) {
   try {
     return json.value().dump();
   } catch (const JsonTree::exception&) {
-    return no_json(value, "it holds bytes that are no UTF-8");
+    return no_json(value, "it contains bytes that are not UTF-8");
   }
 }
 

@@ -20,7 +20,7 @@ Evaluated evaluate_bank(const Value& transfer, Values balances) {
 }  // namespace
 
 Result<Values> keys_of(Objects objects, const Value& input) {
-  const auto malformed = [&] { return Error::bad_input(input.to_string() + " is no transaction"); };
+  const auto malformed = [&] { return Error::bad_input(input.to_string() + " is not a transaction"); };
   Values keys;
   if (objects == Objects::accounts) {
     if (!input.is_null() && (!input.get("amount").is_integer() || input.get("from") == input.get("to")))

@@ -106,7 +106,7 @@ live::MembershipControl membership_control(const GatewayAt& at, const std::strin
   };
   const auto promote = [](const MemberChange& change, const NodeName&) -> Result<void> {
     const Member* member = change.find();
-    if (member == nullptr) return Error::environment("it is no member");
+    if (member == nullptr) return Error::environment("it is not a member");
     return member->is_learner ? change.ask("promote", *member) : Result<void>();
   };
   return {.remove = step(remove), .add = step(add), .promote = step(promote)};

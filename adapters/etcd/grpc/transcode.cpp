@@ -100,7 +100,7 @@ Result<std::string> decode(const Message& type, std::string_view encoded) {
   try {
     decode_object(json, type, protozero::pbf_reader(encoded.data(), encoded.size()));
   } catch (const protozero::exception& error) {
-    return Error::environment(fmt::format("the reply is no protobuf message of its type: {}", error.what()));
+    return Error::environment(fmt::format("the reply is not a protobuf message of its type: {}", error.what()));
   }
   return json;
 }

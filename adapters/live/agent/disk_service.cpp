@@ -52,7 +52,7 @@ void DiskService::place(fs::path data, fs::path beside) {
 }
 
 Result<Json> DiskService::perform(const std::string& what, const Json& request, NodeDaemon* daemon) {
-  if (data_.empty()) return Error::environment("no data folder has been prepared");
+  if (data_.empty()) return Error::environment("no data directory has been prepared");
   if (what == "supervise") return supervise(request);
   if (what == "pick") {
     Rng rng = draws_of(request);
@@ -139,7 +139,7 @@ Result<void> DiskService::write_down() const {
   const bool written = out && ::write(out.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
                        ::fsync(out.get()) == 0 && ::rename(fresh.c_str(), file.c_str()) == 0;
   if (written) return {};
-  return Error::environment("cannot write " + file.string() + ": " + errno_text(errno), "make room on the node");
+  return Error::environment("cannot write " + file.string() + ": " + errno_text(errno), "free disk space on the node");
 }
 
 Result<Json> DiskService::rot(const Json& request) {

@@ -100,7 +100,8 @@ int run(const std::string& verb, const std::vector<std::string>& words) {
   }
   if (verb == "rescue" && options.contains("folder")) return rescue(folder), 0;
   if (verb == "relay" && options.contains("folder")) return run_relay(options, folder);
-  return fail(Error::bad_input("usage: faultline-agent checksum FILE | sweep | heal | relay; the harness knows how"));
+  return fail(Error::bad_input(
+      "usage: faultline-agent checksum FILE | sweep | heal | relay; faultline runs this program itself"));
 }
 
 }  // namespace

@@ -32,7 +32,7 @@ Result<void> may_empty(const fs::path& folder) {
   const auto depth = std::distance(folder.begin(), folder.end());
   constexpr auto least = 3;  // "/", "var", "data"
   if (folder.is_absolute() && depth >= least && folder.parent_path() != "/home") return {};
-  return Error::environment("will not empty the folder " + folder.string(),
+  return Error::environment("refusing to empty the directory " + folder.string(),
                             "name a data-directory of its own, by an absolute path");
 }
 
@@ -272,7 +272,7 @@ Result<Json> NodeService::clock(const std::string& what, const Json& request) {
   } else if (what == "forget") {
     clock_.forget();
   } else if (!clock_.bends(pid)) {
-    return Error::environment("the clocks of the daemon are not bent");
+    return Error::environment("the clocks of the daemon are not skewed");
   } else if (what == "read_back") {
     const auto skew = clock_.read_back();
     if (!skew) return skew.error();
@@ -324,7 +324,7 @@ HealedLeftovers NodeService::end(bool others_are_down) {
   report = packets_.end();
   for (const std::string& line : disk_.release()) report.done.push_back(line);
   if (pressure_) {
-    note(pressure_->end(), "gave the daemon its whole processor back");
+    note(pressure_->end(), "removed the daemon's CPU limit");
     pressure_.reset();
   }
   if (settable_ && settable_->is_bent()) note(settable_->restore(), "set the machine's clock right");

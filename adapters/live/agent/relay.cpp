@@ -35,8 +35,9 @@ sockaddr_un socket_address() {
 
 Error failed(const std::string& what, const fs::path& folder) {
   const int error = errno;
-  return Error::environment("cannot " + what + " " + folder.string() + ": " + errno_text(error),
-                            error == ENOSPC ? "make room on the node" : "choose another state folder in the inventory");
+  return Error::environment(
+      "cannot " + what + " " + folder.string() + ": " + errno_text(error),
+      error == ENOSPC ? "free disk space on the node" : "choose another state directory in the inventory");
 }
 
 Result<Descriptor> listen_in(const fs::path& folder) {
@@ -139,7 +140,7 @@ Result<Descriptor> connect_to_keeper(const fs::path& folder) {
   Descriptor socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const sockaddr_un address = socket_address();
   if (!socket || ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
-    return failed("reach the keeper in", folder);
+    return failed("reach the node agent in", folder);
   return socket;
 }
 
@@ -154,7 +155,7 @@ Result<void> start_keeper(const NodeService::Options& options, std::chrono::mill
   Descriptor ready(ends[0]);
   Descriptor writer(ends[1]);
   const pid_t child = ::fork();
-  if (child < 0) return failed("start a keeper for", options.folder);
+  if (child < 0) return failed("start a node agent for", options.folder);
   if (child == 0) {
     // Forked twice: its parent is then nobody who would have to wait for it.
     if (::fork() != 0) ::_exit(0);
@@ -168,7 +169,7 @@ Result<void> start_keeper(const NodeService::Options& options, std::chrono::mill
   for (ssize_t n = 0; (n = ::read(ready.get(), chunk.data(), chunk.size())) > 0;)
     word.append(chunk.data(), static_cast<std::size_t>(n));
   if (word == "ok") return {};
-  return Error::environment("cannot start a keeper: " + word);
+  return Error::environment("cannot start a node agent: " + word);
 }
 
 void relay(int keeper) {

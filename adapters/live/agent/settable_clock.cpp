@@ -58,7 +58,7 @@ Result<void> may_set_clock(const std::string& boot_id, const std::string& harnes
                            const std::filesystem::path& root) {
   if (boot_id.empty() || boot_id == harness_boot_id) {
     return Error::environment("its clock must not be set: the harness itself runs on this machine",
-                              "leave out settable-clock; the daemon's own view of its clocks is then bent");
+                              "remove settable-clock; only the daemon's view of its clocks is then changed");
   }
   std::error_code ignored;
   bool contained = std::filesystem::exists(root / ".dockerenv", ignored) ||
@@ -68,7 +68,7 @@ Result<void> may_set_clock(const std::string& boot_id, const std::string& harnes
   contained = contained || environment.find(std::string("\0container=", 11)) != std::string::npos;
   if (!contained) return {};
   return Error::environment("its clock must not be set: it is a container, whose clock is its host's",
-                            "leave out settable-clock; the daemon's own view of its clocks is then bent");
+                            "remove settable-clock; only the daemon's view of its clocks is then changed");
 }
 
 Result<void> SettableClock::begin() {
@@ -92,7 +92,7 @@ Result<void> SettableClock::begin() {
 Result<void> SettableClock::change(const ClockChange& change) {
   if (change.group != ClockGroup::wall || change.kind != ClockChange::Kind::jump) {
     return Error::environment("a machine's clock can only be set: the fault must be a jump of the wall clock",
-                              "leave out settable-clock for other changes");
+                              "remove settable-clock for other changes");
   }
   if (auto begun = begin(); !begun) return begun;
   return machine_.set_wall(machine_.wall() + change.by);

@@ -104,7 +104,7 @@ Json sweep_run(const fs::path& folder, bool force) {
       return found;
     }
     found["done"] = std::vector<std::string>();
-    found["remaining"] = {"its keeper does not answer"};
+    found["remaining"] = {"its node agent does not answer"};
     return found;
   }
   heal_dead(folder, found);
@@ -129,7 +129,7 @@ std::vector<Json> sweep(const fs::path& state, const std::string& node) {
 
 void rescue(const fs::path& folder) {
   const Descriptor turn = lock_folder(folder);
-  if (!fs::exists(folder / lapsed_name)) std::ofstream(folder / lapsed_name) << "its keeper ended\n";
+  if (!fs::exists(folder / lapsed_name)) std::ofstream(folder / lapsed_name) << "its node agent ended\n";
   const HealedLeftovers report = undo_all(folder);
   std::ofstream lapsed(folder / lapsed_name);
   for (const std::string& line : report.done) lapsed << line << '\n' << std::flush;

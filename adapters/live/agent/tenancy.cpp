@@ -26,7 +26,7 @@ Result<void> write_tenancy(const Json& service, const fs::path& folder) {
   if (out && ::write(out.get(), text.data(), text.size()) == std::ssize(text) && ::fsync(out.get()) == 0 &&
       ::rename(fresh.c_str(), file.c_str()) == 0)
     return {};
-  return Error::environment("cannot write " + file + ": " + errno_text(errno), "make room on the node");
+  return Error::environment("cannot write " + file + ": " + errno_text(errno), "free disk space on the node");
 }
 
 Json read_tenancy(const fs::path& folder) {
@@ -121,7 +121,7 @@ Result<Survey> survey(const Json& service, const fs::path& folder) {
   fs::path existing = data_of(service);
   while (!fs::exists(existing)) existing = existing.parent_path();
   if (fs::space(existing).available < least_room)
-    return Error::environment("its disk is full at " + existing.string(), "make room on the node");
+    return Error::environment("its disk is full at " + existing.string(), "free disk space on the node");
   const bool takes_over = service.value("takes_over", false);
   const auto running =
       takes_over ? Deployment(*deployment_of(service, folder), {}, nullptr).find() : std::vector<ProcessIdentity>();
@@ -150,7 +150,7 @@ Result<void> move_in(Json service, const fs::path& folder) {
   fs::create_directories(data);
   if (::rename(data.c_str(), original.c_str()) != 0)
     return Error::environment("cannot set " + data.string() + " aside: " + errno_text(errno),
-                              "name a data-directory that is no mount point");
+                              "name a data-directory that is not a mount point");
   const auto copied = output_of(run_command({"cp", "-a", original, data}, "", "", std::chrono::minutes(10)), "cp");
   return copied ? Result<void>() : copied.error();
 }

@@ -261,7 +261,7 @@ Error Cluster::node_error(std::size_t node, const std::string& what) const {
   }
   if (tail.find("o space left on device") != std::string::npos)
     return Error::environment("node " + places[node].name + ": its disk is full: " + what,
-                              "make room for " + places[node].data_directory.string());
+                              "free disk space for " + places[node].data_directory.string());
   const bool is_taken = tail.find("ddress already in use") != std::string::npos;
   return Error::environment(
       std::move(message),

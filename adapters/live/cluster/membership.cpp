@@ -86,7 +86,7 @@ Result<Refusal> Cluster::bring_in(std::size_t node, Duration limit) {
   places[node].joins = true;
   if (auto started = start_daemon(node); !started) return started.error();
   if (auto promoted = ask_members(options.membership->promote, node, Steady::now() + step_limit); !promoted)
-    return Refusal("it could not be given a vote: " + promoted.error().message);
+    return Refusal("it could not be promoted to a voter: " + promoted.error().message);
   nodes[node].standing = Standing::member;
   return wait_until_ready({node}) ? Refusal()
                                   : Refusal("not ready within " + to_text(options.ready_limit) + " after it was added");
@@ -110,7 +110,7 @@ Result<void> Cluster::restore_founder(std::size_t node) {
   }
   if (!supervisor || stopping) return node_error(node, *back.value());
   supervisor->record_restart_failure(node, *back.value(),
-                                     at.standing == Standing::member ? "" : "the system refused to take it in again");
+                                     at.standing == Standing::member ? "" : "the system refused to add it again");
   return {};
 }
 

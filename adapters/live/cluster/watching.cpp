@@ -30,7 +30,7 @@ Result<void> can_see(const Cluster& cluster, const FrameTrigger& trigger) {
   const auto framer = cluster.options.framer ? cluster.options.framer() : nullptr;
   const auto names = framer ? framer->names() : std::span<const std::string_view>();
   if (names.empty()) {
-    return Error::bad_input("the fault proxy cannot tell the frames of this system from each other",
+    return Error::bad_input("the fault proxy does not know the message framing of this system",
                             "let the decision wait for a role, a call or a time");
   }
   if (std::find(names.begin(), names.end(), trigger.frame) != names.end()) return {};
@@ -42,9 +42,8 @@ Result<void> can_see(const Cluster& cluster, const CallTrigger& trigger) {
   if (!call) return none_such("call", trigger.call, action::disk_call_words);
   if (auto works = cluster.machines->can(Ability::supervised_disks, {}); !works) return works;
   if (!cluster.options.disks.supervised) {
-    return Error::bad_input(
-        "calls are only seen of nodes whose disks are supervised from their start, which these are not",
-        "name a package such as power with --nemesis when the run is started");
+    return Error::bad_input("file system calls are seen only on nodes whose disks are supervised from their start",
+                            "add a disk fault such as power to --nemesis");
   }
   if (call.value() != DiskCall::read || cluster.options.disks.reads) return {};
   return Error::bad_input("reads are not supervised in this run", "let the decision wait for a write or an fsync");
@@ -53,11 +52,11 @@ Result<void> can_see(const Cluster& cluster, const CallTrigger& trigger) {
 Result<void> can_see(const Cluster& cluster, const RoleTrigger& trigger) {
   if (tells_roles(cluster)) return {};
   if (!cluster.options.leads) {
-    return Error::bad_input("nodes of this system have no roles that could be seen",
+    return Error::bad_input("the roles of this system's nodes cannot be observed",
                             "let the decision wait for a call, a heal or a time");
   }
   if (trigger.role == "leader") return {};
-  return Error::bad_input("of this system's roles only the leader's is seen, not '" + trigger.role + "'",
+  return Error::bad_input("only the leader's role can be observed in this system, not '" + trigger.role + "'",
                           "let the decision wait for a leader");
 }
 

@@ -145,7 +145,7 @@ Result<void> ComposeCopy::check_power_can_be_cut(const std::vector<ContainerNode
 
 Error power_refused(const NodeName& node, const std::string& volume, const std::string& why) {
   return Error::environment(fmt::format("will not cut the power of the volume {} of node {}: {}", volume, node, why),
-                            "give each node a plain volume that no other service uses, or leave `power` out");
+                            "give each node a plain volume that no other service uses, or remove `power`");
 }
 
 }  // namespace faultline::live::containers

@@ -134,7 +134,7 @@ Result<void> set_client_ports(std::vector<ContainerNode>& nodes, const std::map<
       is_known = true;
     }
     if (!is_known)
-      return Error::bad_input(fmt::format("[node] client-ports names '{}', which is no node", escape_controls(name)),
+      return Error::bad_input(fmt::format("[node] client-ports names '{}', which is not a node", escape_controls(name)),
                               fmt::format("the nodes are: {}", fmt::join(names, ", ")));
   }
   return {};

@@ -191,8 +191,8 @@ class ContainerMachines final : public Machines {
   Result<void> borrow(const ByNode& found) {
     if (options_.images)
       return Error::environment(
-          "these containers exist already, so their volumes are not ours to cut the power of",
-          "leave `power` out, or bring the Compose project down: faultline then starts a copy of it");
+          "these containers exist already, and power faults need volumes created by faultline",
+          "remove `power`, or bring the Compose project down: faultline then starts a copy of it");
     for (const auto& [node, container] : found) {
       if (container.vanishes)
         return Error::environment("the container " + container.name + " would be removed by its first kill",
@@ -286,8 +286,8 @@ class ContainerMachines final : public Machines {
       if (!copied) return copied.error();
     }
     if (volumes_.contains(node)) return {};
-    return Error::environment("node " + node + " has no volume of its own whose power could go",
-                              "give its data a named volume in the Compose file, or leave `power` out");
+    return Error::environment("node " + node + " has no volume of its own for a power fault",
+                              "give its data a named volume in the Compose file, or remove `power`");
   }
 
   const ContainerOptions options_;

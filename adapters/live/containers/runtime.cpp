@@ -72,8 +72,8 @@ Result<Inspected> Runtime::inspect(const std::string& container) const {
   if (!text) return text.error();
   const auto said = parse_json(text.value());
   if (said && said.value().is_list() && said.value().as_list().size() == 1) return inspected(said.value().as_list()[0]);
-  return Error::environment("what " + program_ + " says of the container " + container +
-                            " is no list of one JSON object");
+  return Error::environment("what " + program_ + " reports for the container " + container +
+                            " is not a list of one JSON object");
 }
 
 Result<std::vector<Inspected>> Runtime::labelled(const std::string& label) const {

@@ -22,7 +22,7 @@ Result<fs::path> real_folder(const fs::path& folder) {
   std::error_code error;
   fs::create_directories(folder, error);
   fs::path real = error ? folder : fs::canonical(folder, error);
-  if (error) return Error::environment("cannot use the folder " + folder.string() + ": " + error.message());
+  if (error) return Error::environment("cannot use the directory " + folder.string() + ": " + error.message());
   return real;
 }
 
@@ -52,7 +52,7 @@ struct DiskSupervisor::Impl {
   // REQUIRES: the lock. What can be lost without harm to what is not seen.
   [[nodiscard]] Result<void> sees_all() const {
     if (state.blind.empty()) return {};
-    return Error::environment("a power loss cannot be played: " + state.blind.begin()->second,
+    return Error::environment("a power loss cannot be simulated: " + state.blind.begin()->second,
                               "as root, add --set nemesis.power.mechanism=image; or use kill");
   }
   [[nodiscard]] Result<void> has_ended() const {
@@ -73,10 +73,10 @@ Result<std::unique_ptr<DiskSupervisor>> DiskSupervisor::make(DiskSupervisorOptio
   }
   struct stat data{}, shadow{};
   if (::stat(options.data.c_str(), &data) != 0 || ::stat(options.shadow.c_str(), &shadow) != 0)
-    return Error::environment("cannot look at " + options.data.string() + ": " + errno_text(errno));
+    return Error::environment("cannot inspect " + options.data.string() + ": " + errno_text(errno));
   if (data.st_dev != shadow.st_dev) {
     return Error::environment(options.shadow.string() + " is not on the file system of " + options.data.string(),
-                              "choose a folder next to it");
+                              "choose a directory next to it");
   }
   const bool performs = options.performs && disk::waits_are_killable_only();
   return std::unique_ptr<DiskSupervisor>(new DiskSupervisor(std::make_unique<Impl>(std::move(options), performs)));
@@ -153,7 +153,7 @@ Result<void> DiskSupervisor::can_lose(pid_t running) const {
   if (auto sees = impl_->sees_all(); !sees) return sees;
   const auto mapped = running == 0 ? std::nullopt : writable_mapping(running, impl_->state);
   if (!mapped) return {};
-  return Error::environment("a power loss cannot be played: " + *mapped + " is mapped shared and writable",
+  return Error::environment("a power loss cannot be simulated: " + *mapped + " is mapped shared and writable",
                             "as root, add --set nemesis.power.mechanism=image; or use kill");
 }
 

@@ -59,13 +59,13 @@ Result<void> try_it(DiskSupervisor& supervisor, const fs::path& file) {
 
 Result<bool> disk_faults_work() {
 #if !defined(__x86_64__)
-  return Error::environment("the calls of a process are supervised on x86-64 alone",
+  return Error::environment("supervised disk faults need x86-64",
                             "use --set nemesis.power.mechanism=image as root, or `faultline sim`");
 #endif
   std::error_code error;
   std::string pattern = (fs::temp_directory_path(error) / "faultline-disk-XXXXXX").string();
   if (error || ::mkdtemp(pattern.data()) == nullptr)
-    return Error::environment("no folder for temporary files", "set TMPDIR to a directory of yours");
+    return Error::environment("no directory for temporary files", "set TMPDIR to a directory of yours");
   const fs::path folder = pattern;
   Result<void> worked;
   {

@@ -232,7 +232,7 @@ class Healer {
 
   void heal_node(const Claims::Node& node) {
     const std::string what = "what was left on node " + node.name;
-    if (!heal_node_) return failed(what + " was not looked at");
+    if (!heal_node_) return failed(what + " was not inspected");
     const auto healed = heal_node_(claims_.run_id, node.name, node.connection);
     if (!healed) return failed("cannot heal " + what + ": " + healed.error().to_string());
     for (const std::string& line : healed.value())
@@ -308,7 +308,7 @@ class Healer {
     if (!fs::is_directory(fs::symlink_status(folder, error))) return;
     if (fs::is_empty(folder, error) && !error) {
       if (!fs::remove(folder, error)) return failed("cannot remove " + folder.string() + ": " + error.message());
-      return done("removed empty folder " + folder.string());
+      return done("removed empty directory " + folder.string());
     }
     if (!is_ours(folder)) return;  // it was there before: the harness died between the intent and its failure
     // The marker goes last, so that a healer that is killed halfway leaves what the next one still recognises.
@@ -317,7 +317,7 @@ class Healer {
       if (const auto removed = remove_tree(entry.path()); !removed) return failed(removed.error().message);
     }
     if (const auto removed = remove_tree(folder); !removed) return failed(removed.error().message);
-    done("removed folder " + folder.string());
+    done("removed directory " + folder.string());
   }
 
   // The marker names the run. One that was cut short counts if there is nothing else, since it is written before anything else.
@@ -361,7 +361,8 @@ void heal_journal(const fs::path& file, const HealNode& heal_node, HealedLeftove
   }
   const Lock lock = take_lock(descriptor.get(), file);
   if (lock == Lock::of_the_dead)
-    report.remaining.push_back(file.string() + " is locked, though its harness is gone: is another healer at work?");
+    report.remaining.push_back(file.string() +
+                               " is locked although its harness is gone; another `doctor --heal` may be running");
   if (lock != Lock::ours) return;
   const auto claims = read_claims(file);
   if (!claims || Healer(*claims, heal_node, report).heal()) ::unlink(file.c_str());

@@ -99,7 +99,7 @@ Result<bool> unmount_image(const fs::path& folder, const std::function<bool(cons
     if (error == EBUSY && std::chrono::steady_clock::now() < until) continue;
     return Error::environment("cannot unmount " + folder.string() + ": " +
                                   (is_covered ? "another file system is mounted on top of it" : errno_text(error)),
-                              "end what still uses it, then: umount " + folder.string());
+                              "stop the processes that use it, then: umount " + folder.string());
   }
 }
 

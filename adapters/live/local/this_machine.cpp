@@ -37,7 +37,7 @@ Result<void> disks_can_be_supervised() {
 Result<void> images_can_be_made() {
   const Result<void> works = disk_images_work();
   if (works) return {};
-  return Error::bad_input("images of disks do not work here: " + works.error().message, works.error().remedy);
+  return Error::bad_input("disk images do not work here: " + works.error().message, works.error().remedy);
 }
 
 class ThisMachine final : public Machines {
@@ -54,7 +54,7 @@ class ThisMachine final : public Machines {
     std::error_code error;
     const fs::path scratch = fs::temp_directory_path(error) / ("faultline-" + run_id);
     if (error)
-      return Error::environment("no folder for temporary files: " + error.message(),
+      return Error::environment("no directory for temporary files: " + error.message(),
                                 "set TMPDIR to a directory of yours");
     const auto made = make_scratch_folder(journal, scratch);
     if (!made) return made.error();

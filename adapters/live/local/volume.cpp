@@ -93,7 +93,7 @@ Result<std::unique_ptr<Volume>> Volume::make(const fs::path& image, const fs::pa
   if (!made) return Error::environment("cannot make a file system: " + made.error().message, "apt install e2fsprogs");
   std::error_code error;
   const fs::path real = fs::canonical(folder, error);
-  if (error) return Error::environment("cannot use the folder " + folder.string() + ": " + error.message());
+  if (error) return Error::environment("cannot use the directory " + folder.string() + ": " + error.message());
   if (const auto points = mount_points_in(real); !points.empty())
     return Error::environment("will not cover " + real.string() + ": a file system is mounted at " +
                               points.front().string());
@@ -126,14 +126,14 @@ Result<Descriptor> Volume::open_root() const {
   if (is_image(image_of(status.st_dev))) return root;
   return Error::environment(
       "the file system at " + folder_.string() + " is not the image " + image_.string() + ", so it is not shut down",
-      "mount nothing on the data of a node, or leave `power` out");
+      "mount nothing on the data of a node, or remove `power`");
 }
 
 Result<void> Volume::mount() {
   auto mounted =
       run_checked({"mount", "-t", "ext4", "-o", "loop,noatime,nodev", image_.string(), folder_.string()}, "", "");
   if (!mounted) {
-    return Error::environment("cannot mount a file system of the node's own: " + mounted.error().message,
+    return Error::environment("cannot mount the node's disk image: " + mounted.error().message,
                               "run as root, with loop devices (modprobe loop)");
   }
   is_mounted_ = true;
@@ -171,7 +171,7 @@ Result<LossReport> Volume::lose() {
 }
 
 Result<void> volumes_work() {
-  if (::geteuid() != 0) return Error::environment("file systems of nodes' own need root", "run as root");
+  if (::geteuid() != 0) return Error::environment("disk images need root", "run as root");
   auto journal = Leftovers::open(fresh_run_id());
   if (!journal) return journal.error();
   std::error_code error;
@@ -191,7 +191,7 @@ Result<void> volumes_work() {
         outcome = lost.error();
       } else if (lost.value().entries != 1) {
         outcome = Error::environment("a file that was not synced survived the shutdown of its file system",
-                                     "use another kernel, or leave the mechanism out");
+                                     "use another kernel, or remove the mechanism");
       }
     }
   }

@@ -357,7 +357,7 @@ std::string FilteredNetwork::describe_faults() const {
   const auto tool = choose_queue_tool();
   if (!tool) return cuts + "; packets cannot be held or changed: " + tool.error().message;
   const std::string queue = std::string(
-                                "delayed, lost, doubled, reordered, damaged, slowed down and held by the harness at "
+                                "delayed, lost, duplicated, reordered, damaged, slowed down and held by the harness at "
                                 "the destination (NFQUEUE, ") +
                             to_string(tool.value()) + "); what is damaged fails its checksum";
   if (shapes_in_kernel()) {

@@ -38,11 +38,11 @@ Result<void> check(const NetworkOptions& options) {
     }
   }
   if (options.needs.mechanism == PacketMechanism::netem && options.nodes.size() > netem_nodes_most)
-    return Error::bad_input("netem has room for " + std::to_string(netem_nodes_most) + " nodes", "use nfqueue");
+    return Error::bad_input("netem supports " + std::to_string(netem_nodes_most) + " nodes", "use nfqueue");
   if (options.needs.mechanism != PacketMechanism::automatic &&
       (options.kind == NetworkKind::proxy || options.needs.frames)) {
     return Error::bad_input("netem and nfqueue are for packets in namespaces; the fault proxy has frames",
-                            "leave the mechanism out");
+                            "remove the mechanism");
   }
   const std::set<NodeName> distinct(options.nodes.begin(), options.nodes.end());
   if (distinct.size() != options.nodes.size()) return Error::bad_input("two nodes have the same name");

@@ -18,7 +18,7 @@ std::vector<std::string> lines_of(const NodeName& name, const std::vector<Swept>
     for (const std::string& line : run.remaining)
       lines.push_back(fmt::format("node {}: remains: {} (run {})", name, escape_controls(line), run.run_id));
     if (run.live)
-      lines.push_back(fmt::format("node {}: run {} is under way, heard of {} ms ago", name, run.run_id, run.age_ms));
+      lines.push_back(fmt::format("node {}: run {} is in progress, last seen {} ms ago", name, run.run_id, run.age_ms));
   }
   return lines;
 }

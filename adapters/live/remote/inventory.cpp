@@ -248,7 +248,7 @@ class Parser {
         read_.wrong(key.source().begin, where + ": it has no address; write address = \"10.0.0.1\"");
       else if (!addresses.insert(entry.address).second)
         read_.wrong(key.source().begin,
-                    where + ": another node has this address, too; faults tell nodes by their addresses");
+                    where + ": another node has this address too; faults identify nodes by their addresses");
       if (entry.ssh.host.empty()) entry.ssh.host = entry.address;
       found.emplace_back(key.source().begin, std::move(entry));
     }
@@ -314,9 +314,10 @@ class Parser {
               node.variables.contains(name))
             continue;
           read_.wrong(
-              at, fmt::format(
-                      "{{{}}} is none of {{node}}, {{address}}, {{client-port}}, {{peer-port}} and the variables of {}",
-                      escape_controls(name), node.name));
+              at,
+              fmt::format(
+                  "{{{}}} is not one of {{node}}, {{address}}, {{client-port}}, {{peer-port}} and the variables of {}",
+                  escape_controls(name), node.name));
           break;
         }
       }

@@ -86,8 +86,8 @@ Result<void> RemoteNetwork::try_client_ports(RemoteNode& node) {
 
 Result<void> RemoteNetwork::can_look_at_frames() const {
   if (system_.empty()) {
-    return Error::environment("a daemon with a start command of its own may speak otherwise between its nodes",
-                              "leave `start` out of the inventory, or let the decision wait for something else");
+    return Error::environment("a daemon with its own start command may use another protocol between its nodes",
+                              "remove `start` from the inventory, or let the decision wait for something else");
   }
   const auto can = can_shape({});
   return can ? can : Error::environment("frames are not seen: " + can.error().message, can.error().remedy);
@@ -410,7 +410,7 @@ Result<void> RemoteNetwork::probe_node(RemoteNode& node, Duration limit) const {
   if (!reply) return reply.error();
   const auto silent = reply.value().value("silent", std::vector<std::string>());
   if (silent.empty()) return {};
-  return Error::environment(fmt::format("node {} hears nothing of {}", name, fmt::join(silent, ", ")));
+  return Error::environment(fmt::format("node {} receives nothing from {}", name, fmt::join(silent, ", ")));
 }
 
 Result<Value> RemoteNetwork::probe(Duration limit) {
@@ -451,11 +451,11 @@ std::string RemoteNetwork::describe() const {
   for (const auto& node : nodes_)
     text += fmt::format("; {} is {} at {}", node->link.node().name, node->link.node().ssh.to_string(), node->address);
   if (needs_.client_links) text += "; clients are told apart by the ports their connections come from";
-  if (needs_.frames) text += "; frames are seen by the keeper of the node they reach (NFQUEUE)";
+  if (needs_.frames) text += "; frames are seen by the node agent of the node they reach (NFQUEUE)";
   if (!needs_.packets || !can_shape({})) return text;
   text +=
-      "; packets are delayed, lost, doubled, reordered, damaged, slowed down and held by the keeper of the node they "
-      "reach (NFQUEUE)";
+      "; packets are delayed, lost, duplicated, reordered, damaged, slowed down and held by the node agent of the node "
+      "they reach (NFQUEUE)";
   return baseline_ ? text : text + "; probes between nodes do not all pass, so that healed links are only connected to";
 }
 

@@ -28,7 +28,7 @@ constexpr std::size_t shown_digits = 16;  // of a checksum, in the name of a fil
 
 Error wrong_checksum(const std::string& there, const fs::path& local) {
   return Error::bad_input("the upload " + there + " has another checksum than " + local.string(),
-                          "is the node an x86-64 Linux, and may programs run from its state folder (no noexec)?");
+                          "is the node an x86-64 Linux, and may programs run from its state directory (no noexec)?");
 }
 
 std::uint64_t random_seed() {
@@ -199,7 +199,7 @@ Result<std::string> NodeLink::run(const std::string& command, std::string_view i
   const std::string said = last_line(done.value().errors);
   if (said.find("o space left") != std::string::npos)
     return Error::bad_input("its disk is full at " + options_.state,
-                            "make room on the node, or choose another state folder");
+                            "free disk space on the node, or choose another state directory");
   return Error::bad_input(said.empty() ? "a command failed with status " + std::to_string(done.value().status)
                                        : escape_controls(said));
 }

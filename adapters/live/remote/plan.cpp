@@ -66,10 +66,10 @@ std::string plan_for(const RemoteOptions& options, const InventoryNode& node) {
   line("rules", "tables named fl_…, for these ports between the nodes");
   line("folders", state + " keeps the agent and uploads, until `faultline uninstall`");
   if (!data.empty())
-    line("", data + (target.start.empty() ? " gets a folder for the time of the run"
+    line("", data + (target.start.empty() ? " gets a directory for the time of the run"
                      : target.takes_over  ? " is set aside, tested as a copy, and put back"
                                           : " MAY BE WIPED OR DAMAGED by faults"));
-  if (node.settable_clock) line("clock", "THAT OF THE WHOLE MACHINE IS SET, with its time services stopped");
+  if (node.settable_clock) line("clock", "THE CLOCK OF THE WHOLE MACHINE IS SET, with its time services stopped");
   return text;
 }
 
@@ -98,7 +98,7 @@ Result<RemoteNodes> nodes_of(const RemoteOptions& options, const std::vector<Nod
           "give all nodes an `address` of IPv4, or all one of IPv6");
   }
   if (nodes.size() < names.size())
-    return Error::bad_input(fmt::format("{} has not all of {}", inventory.file.string(), join(names, ", ")));
+    return Error::bad_input(fmt::format("{} lacks some of {}", inventory.file.string(), join(names, ", ")));
   set_environments(nodes);
   return nodes;
 }

@@ -142,16 +142,16 @@ class RemoteMachines final : public Machines {
       if (target_.start.empty()) return {};
       return Error::bad_input(
           fmt::format("fault '{}' is not available: a start command of its own {}", kind, otherwise),
-          fmt::format("leave `start` out of the inventory, or use {}", instead));
+          fmt::format("remove `start` from the inventory, or use {}", instead));
     };
     switch (ability) {
       case Ability::partitions: return works("partition", "filter_error");
       case Ability::clocks: return works("clock", "clock_error");
       case Ability::supervised_disks: return disks_can_be_supervised();
       case Ability::joining:
-        return started_by_us("cannot tell a member that joins from one that founds", "another fault");
-      case Ability::upgrades: return started_by_us("starts what it starts", "rolling");
-      case Ability::disk_images: return Error::bad_input("images of disks are for nodes on this machine");
+        return started_by_us("cannot distinguish a joining member from an initial member", "another fault");
+      case Ability::upgrades: return started_by_us("always starts the same version", "rolling");
+      case Ability::disk_images: return Error::bad_input("disk images are for nodes on this machine");
       case Ability::open_logs: return Error::bad_input("the logs of remote nodes are fetched when the run ends");
       case Ability::frames: break;  // their network says it
     }
@@ -215,7 +215,7 @@ class RemoteMachines final : public Machines {
     for (const auto& [name, runs] : swept) {
       for (const Swept& run : runs) {
         if (run.live) {
-          problems += fmt::format("{}node {} is in use by run {}, whose harness was heard of {} ms ago",
+          problems += fmt::format("{}node {} is in use by run {}, whose harness was last seen {} ms ago",
                                   problems.empty() ? "" : "\n", name, run.run_id, run.age_ms);
         }
         for (const std::string& line : run.done) {
@@ -273,7 +273,7 @@ class RemoteMachines final : public Machines {
     if (remaining.empty()) return {};
     return Error::environment(
         masked(fmt::format("node {}: {}", node.link.node().name, fmt::join(remaining, "; ")), node.link.node().secrets),
-        "see to that, then run `faultline doctor --heal`");
+        "fix that, then run `faultline doctor --heal`");
   }
 
   std::string how_it_was_left(const RemoteNode& node) const {

@@ -34,7 +34,7 @@ Result<void> check_connections(const RemoteNodes& nodes) {
     for (const std::string& peer : node->survey.value("peers", std::set<std::string>())) {
       if (known.contains(peer) || peer.starts_with("127.")) continue;
       return Error::environment(
-          fmt::format("takes-over needs the whole cluster: node {} has a peer at {}, which is no node of this run",
+          fmt::format("takes-over needs the whole cluster: node {} has a peer at {}, which is not a node of this run",
                       node->link.node().name, peer),
           name_all_members);
     }

@@ -139,8 +139,8 @@ Result<void> check_host_key(ssh_session session, const Address& address) {
     case SSH_KNOWN_HOSTS_CHANGED:
       return Error::bad_input(address.to_string() + ": wrong host key: the server shows " + fingerprint(session) +
                                   ", " + file + " has another",
-                              "somebody may be in between; if the node was set up anew, remove the old key with: "
-                              "ssh-keygen -f " +
+                              "this may be a man-in-the-middle attack; if the node was reinstalled, remove the old key "
+                              "with: ssh-keygen -f " +
                                   file + " -R '[" + address.host + "]:" + std::to_string(address.port) + "'");
     case SSH_KNOWN_HOSTS_OTHER:
       return Error::bad_input(address.to_string() + ": wrong host key: the server shows " + fingerprint(session) +

@@ -23,7 +23,7 @@ namespace {
 
 Error child_cannot(const std::filesystem::path& path, const char* what) {
   return Error::environment(fmt::format("{}: cannot {}: {}", path.string(), what, std::strerror(errno)),
-                            "check that the folder exists, is writable and has room");
+                            "check that the directory exists, is writable and has free space");
 }
 
 int created(const std::filesystem::path& path) {

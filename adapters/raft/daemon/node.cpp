@@ -203,7 +203,7 @@ void Node::keep_files() {
         if (written.value()) {
           disk_tasks_->push({.job = {}, .mark = std::move(written.value()), .retire = {}});
         } else {
-          ports_.event({"warning", "no space is left for a snapshot: the log goes on growing"});
+          ports_.event({"warning", "no space is left for a snapshot: the log keeps growing"});
           post([](Host& host, Instant) { host.exported(std::nullopt); });
         }
         continue;

@@ -272,7 +272,7 @@ Result<void> Peers::listen() {
         fmt::format("cannot listen for peers at {}: {}", shared_->options.listen.to_string(), why),
         "give --peer-listen an address of this machine and a free port");
   };
-  if (!endpoint) return failed("it is no numeric address");
+  if (!endpoint) return failed("it is not a numeric address");
   error_code error;
   tcp::acceptor& acceptor = shared_->acceptor;
   acceptor.open(endpoint->protocol(), error);

@@ -191,8 +191,9 @@ class Raftd {
     if (const auto refusal = host.raft().refusal()) {
       give_up("refused",
               Error::environment(
-                  fmt::format("node {} is empty, but node {} knows of a past: its disk was wiped, and with it its vote",
-                              settings_.id.value, refusal->witness.value),
+                  fmt::format(
+                      "node {} is empty, but node {} knows it from before: its disk was wiped, and its vote with it",
+                      settings_.id.value, refusal->witness.value),
                   "remove the node from the cluster, start it with --join and add it again"));
     }
     service_.turn(host, std::move(answers));

@@ -96,7 +96,7 @@ bool Service::handle_member_change(const ExchangePtr& exchange, const gateway::H
     exchange->reply(outgoing(gateway::plain_error_reply({3, why})));
     return true;
   };
-  if (!body.is_object()) return refuse("raftd: the body is no JSON object");
+  if (!body.is_object()) return refuse("raftd: the body is not a JSON object");
   const auto id = body.value("ID", nlohmann::json());
   try {
     change.member.id = {id.is_string() ? std::stoull(id.get<std::string>()) : id.get<std::uint64_t>()};

@@ -83,7 +83,7 @@ Result<void> read_modes(const Given& given, Settings& settings) {
   settings.fsync = given.fsync == "always";
   settings.pre_vote = given.pre_vote == "on";
   if (settings.reads == ReadMode::lease && !settings.max_clock_drift) {
-    return Error::bad_input("--reads=lease is only as true as the clocks: it needs --max-clock-drift",
+    return Error::bad_input("--reads=lease relies on the clocks: it needs --max-clock-drift",
                             "e.g. --max-clock-drift 0.01, if no clock is more than 1 % fast or slow");
   }
   if (settings.reads == ReadMode::local)
@@ -115,7 +115,7 @@ Result<void> interpret(const Given& given, Settings& settings) {
   }
   if (given.listen.empty()) {
     if (!self->second.client) {
-      return Error::bad_input("where to serve clients is not said", "give --listen HOST:PORT");
+      return Error::bad_input("no address for clients is given", "give --listen HOST:PORT");
     }
     settings.listen = *self->second.client;
   }
@@ -173,9 +173,9 @@ std::variant<Settings, Ending> read_settings(int argc, const char* const* argv) 
   app.add_option("--events", given.events, "a file for the JSON lines of what happens (default: stdout)");
   app.add_option("--election-timeout", given.election_timeout)->capture_default_str();
   app.add_option("--heartbeat", given.heartbeat)->capture_default_str();
-  app.add_option("--reads", given.reads,
-                 "index: confirmed by a majority; lease: as true as the clocks; local: unconfirmed, by a leader that "
-                 "does not look for its quorum: may be stale")
+  app.add_option(
+         "--reads", given.reads,
+         "index: confirmed by a majority; lease: correct only if the clocks are; local: unconfirmed, and may be stale")
       ->check(CLI::IsMember({"index", "lease", "local"}))
       ->capture_default_str();
   app.add_option("--max-clock-drift", settings.max_clock_drift,
@@ -185,8 +185,9 @@ std::variant<Settings, Ending> read_settings(int argc, const char* const* argv) 
       ->check(CLI::IsMember({"always", "off"}))
       ->capture_default_str();
   app.add_option("--prevote", given.pre_vote)->check(CLI::IsMember({"on", "off"}))->capture_default_str();
-  app.add_option("--snapshot-entries", settings.snapshot_entries,
-                 "entries between two snapshots, or more, until they weigh as much as the last; 0: never")
+  app.add_option(
+         "--snapshot-entries", settings.snapshot_entries,
+         "applied entries between two snapshots, or more until they are as large as the last snapshot; 0: never")
       ->capture_default_str();
   try {
     app.parse(argc, argv);

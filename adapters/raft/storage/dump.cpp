@@ -154,7 +154,7 @@ Result<std::uint64_t> dump(Disk& disk, const std::string& path, const DumpOption
   if (!start) return start.error();
   if (start.value() == snapshot_magic || parse_snapshot_name(name)) return out.snapshot();
   return Error::environment(fmt::format("{}: neither a log segment nor a snapshot", path),
-                            "give a file of the node's wal or snap folder, under its own name");
+                            "give a file of the node's wal or snap directory, under its own name");
 }
 
 }  // namespace faultline::raft::storage

@@ -75,7 +75,7 @@ Result<void> Recovery::begin() {
   if (extended.value() == Space::exhausted) {
     return Error::environment(
         fmt::format("{}: no space for a log of {} bytes", wal_.folder_, wal_.options_.segment_bytes),
-        "make room on the disk of the data directory and start again");
+        "free space on the disk of the data directory and start again");
   }
   return wal_.start_segment();
 }
@@ -312,7 +312,7 @@ Result<void> Recovery::fill_up(Wal::Segment& segment, std::uint64_t size) {
   if (!allocated) return allocated.error();
   if (allocated.value() == Space::granted) return {};
   return Error::environment(fmt::format("{}: no space for the rest of the segment", segment.path),
-                            "make room on the disk of the data directory and start again");
+                            "free space on the disk of the data directory and start again");
 }
 
 }  // namespace faultline::raft::storage

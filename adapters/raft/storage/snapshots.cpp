@@ -149,7 +149,7 @@ Result<std::uint32_t> SnapshotWriter::finish(std::optional<std::uint32_t> expect
     return Error::environment(fmt::format("{}: the snapshot that was received is not the one announced; crc {:08x} "
                                           "announced, {:08x} computed",
                                           part.path, *expected, part.checksum),
-                              "start again; the leader sends the snapshot anew");
+                              "start again; the leader sends the snapshot again");
   }
   std::string end;
   if (part.chunks == 0) end = part.header;  // an empty state

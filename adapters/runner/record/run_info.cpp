@@ -54,7 +54,7 @@ RunInfo run_info(const std::filesystem::path& directory, const RunConfig& config
   for (std::string& name : never_came(history, info.nemesis)) {
     info.faults.push_back({.kind = std::move(name),
                            .count = 0,
-                           .effect = "never came: the run ended before its first",
+                           .effect = "never injected: the run ended first",
                            .bit = false,
                            .came = false});
   }

@@ -15,13 +15,13 @@ std::vector<Moment> operations_in(const History& history, const Anomaly& anomaly
   std::vector<Moment> moments;
   for (const OperationIndex o : anomaly.core) {
     const Operation deed = history.operation(o);
-    moments.push_back(
-        {history.time(deed.is_ok() ? history.completed(o) : deed.invoked),
-         {},
-         "step",
-         fmt::format("client {} {} {} {}{}", client_text(history, deed.invoked), deed.is_ok() ? "completes" : "begins",
-                     deed.f, clip((deed.input.is_null() ? deed.output : deed.input).to_string(), 60),
-                     deed.key.is_null() ? "" : " of " + deed.key.to_string())});
+    const char* verb = deed.is_ok() ? "completes" : deed.is_open() ? "begins" : "is refused";
+    moments.push_back({history.time(deed.is_open() ? deed.invoked : history.completed(o)),
+                       {},
+                       "step",
+                       fmt::format("client {} {} {} {}{}", client_text(history, deed.invoked), verb, deed.f,
+                                   clip((deed.input.is_null() ? deed.output : deed.input).to_string(), 60),
+                                   deed.key.is_null() ? "" : " of " + deed.key.to_string())});
   }
   return moments;
 }

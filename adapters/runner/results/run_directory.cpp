@@ -12,7 +12,7 @@ namespace {
 
 Error cannot(const std::filesystem::path& path, const std::string& why) {
   return Error::environment(fmt::format("{}: cannot create the run directory: {}", path.string(), why),
-                            "choose a writable folder with --out");
+                            "choose a writable directory with --out");
 }
 
 // Best effort: a filesystem without symbolic links only loses the shortcut.
@@ -48,8 +48,8 @@ Result<RunDirectory> RunDirectory::open(const std::filesystem::path& path) {
   for (const char* needed : {"run.toml", "history.jsonl"}) {
     std::error_code error;
     if (!std::filesystem::exists(path / needed, error)) {
-      return Error::bad_input(fmt::format("{}: no run directory: it has no {}", path.string(), needed),
-                              "give the folder that `faultline run` printed first and last, e.g. runs/latest");
+      return Error::bad_input(fmt::format("{}: this is not a run directory: it has no {}", path.string(), needed),
+                              "give the directory that `faultline run` printed first and last, e.g. runs/latest");
     }
   }
   return RunDirectory(path);

@@ -159,9 +159,9 @@ Result<void> parse(std::string_view text, std::vector<std::string>& words) {
 Result<void> parse(std::string_view text, std::string& word) { return read(Value(text), word); }
 Result<void> parse(std::string_view text, Duration& duration) { return read(Value(text), duration); }
 Result<void> parse(std::string_view text, Detectors& detectors) { return read(Value(text), detectors); }
-Result<void> parse(std::string_view, Schedule&) { return Error::bad_input("a schedule is no text"); }
-Result<void> parse(std::string_view, Mix&) { return Error::bad_input("a mix is no text"); }
-Result<void> parse(std::string_view, SimOptions&) { return Error::bad_input("a world is no text"); }
+Result<void> parse(std::string_view, Schedule&) { return Error::bad_input("a schedule is not a string"); }
+Result<void> parse(std::string_view, Mix&) { return Error::bad_input("a mix is not a string"); }
+Result<void> parse(std::string_view, SimOptions&) { return Error::bad_input("a world is not a string"); }
 
 // --- options, which may be absent -------------------------------------------------------------------------------------------------
 

@@ -209,10 +209,11 @@ std::optional<Error> Clients::mistake_in(const Answer& answer, const Question& q
   if (!answer.mistake.empty()) return failure("the client does not work: " + answer.mistake, worker, {});
   if (!answer.is_unsupported()) return std::nullopt;
   if (question.is_probe)
-    return Error::environment(fmt::format("the client does not know `{}`, which the description asks for", question.f));
+    return Error::environment(
+        fmt::format("the client does not support `{}`, which the description requires", question.f));
   return Error::environment(
-      fmt::format("the client does not know `{}`, which the workload {} needs", question.f, options_.workload.name),
-      "teach it, or choose another --workload; [workloads] names those that it knows");
+      fmt::format("the client does not support `{}`, which the workload {} needs", question.f, options_.workload.name),
+      "implement it, or choose another --workload; [workloads] lists those that the client supports");
 }
 
 // A client that gives up a little earlier can say what it knows, and need not be restarted.

@@ -86,7 +86,7 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
 
   Answer ended() {
     const int status = end();
-    return {.error = WIFEXITED(status) ? "the client ended with status " + std::to_string(WEXITSTATUS(status))
+    return {.error = WIFEXITED(status) ? "the client exited with status " + std::to_string(WEXITSTATUS(status))
                                        : "the client ended"};
   }
 
@@ -126,10 +126,10 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
     const auto parsed = json_.value(line);
     const Value* said = std::get_if<Value>(&parsed);
     if (said == nullptr || !said->get("id").is_integer())
-      return R"(that is no JSON object with the "id" of its question; logs belong on standard error)";
+      return R"(that is not a JSON object with the "id" of its request; logs belong on standard error)";
     const std::int64_t id = said->get("id").as_integer();
     if (unanswered_.erase(id) > 0) return {};
-    if (id != id_ || answer) return "that question is not open; each has one answer";
+    if (id != id_ || answer) return "that request is not pending; each request gets one answer";
     return answer.emplace(answer_of(*said, question)).mistake;
   }
 

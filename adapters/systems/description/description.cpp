@@ -50,7 +50,7 @@ class DescriptionReader {
     read_client(top.section("client"));
     read_workloads(top.section("workloads"));
     if (system_.workloads.empty())
-      top.complain("client", "these requests are enough for no workload; `register` needs read and write");
+      top.complain("client", "these requests are not enough for any workload; `register` needs read and write");
     Section defaults = top.section("defaults");
     std::ranges::move(read_defaults(defaults, "", file_), std::back_inserter(system_.defaults));
     read_hunt(top.section("hunt"));
@@ -81,7 +81,7 @@ class DescriptionReader {
         const std::string name(entry.first.str());
         if (is_plain_name(name) && node_in(name).first == 0 && std::ranges::count(taken, name) == 1) continue;
         reading_.complain(entry.first.source(),
-                          fmt::format("{}: '{}' is taken, or no word of small letters", table, escape_controls(name)));
+                          fmt::format("{}: '{}' is taken, or is not a lowercase word", table, escape_controls(name)));
       }
     }
     top.find("when");  // is resolved already; an unknown key may be a misspelling of it
@@ -146,7 +146,7 @@ class DescriptionReader {
     for (const std::string& name : names) {
       if (std::ranges::count(with(of_node_, lists), name) > 0 || placeholders_in("{" + name + "}") != Allowed{name})
         section.complain("ports",
-                         fmt::format("ports: '{}' is taken, or no word of small letters", escape_controls(name)));
+                         fmt::format("ports: '{}' is taken, or is not a lowercase word", escape_controls(name)));
       if (std::ranges::count(node.ports, name) == 0) node.ports.push_back(name);
     }
     for (const std::string& name : node.ports) of_node_ = with(of_node_, {name, name + ".port"});
@@ -202,7 +202,7 @@ class DescriptionReader {
       if (is_role(name) && section.find(name)->is_table()) continue;
       const fs::path path = fs::path(name).lexically_normal();
       if (path.is_absolute() || !path.has_filename() || path == "." || *path.begin() == "..")
-        section.complain(name, fmt::format("files: '{}' is no file below {{data}}", escape_controls(name)));
+        section.complain(name, fmt::format("files: '{}' is not a file below {{data}}", escape_controls(name)));
       if (section.find(name)->is_table())
         section.complain(
             name, fmt::format(R"(files: put a name with a dot in quotes: "{}.conf" = "…")", escape_controls(name)));

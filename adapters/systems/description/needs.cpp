@@ -103,8 +103,9 @@ Result<Description> with_needs(Description system, NodesAre nodes) {
     if (std::ranges::count(packages, need.package) == 0) packages.push_back(need.package);
   }
   if (missing.empty()) return system;
-  return Error::environment(fmt::format("{} needs what is not installed: {}", system.name, fmt::join(missing, ", ")),
-                            fmt::format("install {}", fmt::join(packages, ", ")));
+  return Error::environment(
+      fmt::format("{} needs software that is not installed: {}", system.name, fmt::join(missing, ", ")),
+      fmt::format("install {}", fmt::join(packages, ", ")));
 }
 
 Texts need_values(const Description& system) {

@@ -17,7 +17,7 @@ constexpr std::size_t most_variants = 100;
 
 std::string parameter_text(const toml::node& node, Reading& reading) {
   const auto text = scalar_text(node);
-  if (!text) reading.complain(node.source(), "the value of a parameter is a text, a number, true or false");
+  if (!text) reading.complain(node.source(), "the value of a parameter must be a string, a number, true or false");
   return text.value_or("");
 }
 
@@ -70,7 +70,7 @@ Result<void> choose(std::vector<Parameter>& parameters, const std::string& name,
   if (!parameter->variable.empty())
     return refuse("it is a secret, and the run would record it", "set the variable " + parameter->variable);
   if (!allows(*parameter, value))
-    return refuse(fmt::format("'{}' is none of its values", escape_controls(value)),
+    return refuse(fmt::format("'{}' is not one of its values", escape_controls(value)),
                   fmt::format("it has: {}", fmt::join(parameter->values, ", ")));
   parameter->value = value;
   return {};

@@ -59,7 +59,7 @@ std::vector<Action> read_actions(Section section, const ProbeScope& scope, bool 
   std::vector<Action> actions;
   for (const std::string& name : section.keys()) {
     Action& action = actions.emplace_back(Action{.name = name});
-    if (!is_plain_name(name)) section.complain(name, "the name of an action is a word of small letters");
+    if (!is_plain_name(name)) section.complain(name, "the name of an action must be a lowercase word");
     if (!section.find(name)->is_table()) {
       action.run = read_steps(section, name, scope);
       continue;

@@ -37,7 +37,7 @@ function tone(run: Run): Tone {
 function words(run: Run): string {
   if (run.progress !== null && !run.progress.silent) return `… ${run.progress.phase}`;
   if (run.headline !== null) return run.headline;
-  return run.progress !== null ? '? ended without a verdict' : '? not judged';
+  return run.progress !== null ? '? ended without a verdict' : '? not checked';
 }
 
 function isJudged(run: Run): boolean { return run.verdict !== null && run.ending !== 'not-checked-yet'; }
@@ -192,7 +192,7 @@ function choose(path: string, on: boolean): void {
 
 function row(run: Run): VNode {
   const t = tone(run), page = run.files.includes('report.html');
-  const name = html`<bdi>${run.path || '(this folder)'}</bdi>`;
+  const name = html`<bdi>${run.path || '(this directory)'}</bdi>`;
   return html`<tr key=${run.path}>
     <td><input type="checkbox" aria-label=${`compare ${run.path}`} checked=${state.chosen.includes(run.path)}
       onChange=${(e: Event) => choose(run.path, (e.target as HTMLInputElement).checked)} /></td>
@@ -223,7 +223,7 @@ function table(runs: Run[]): VNode {
 
 function unjudged(runs: Run[]): VNode | null {
   if (runs.length === 0) return null;
-  return html`<section aria-labelledby="unjudged"><h2 id="unjudged">Not judged <span class="more">· <code>faultline report RUN</code> judges what a run has recorded</span></h2>
+  return html`<section aria-labelledby="unjudged"><h2 id="unjudged">Not checked <span class="more">· <code>faultline report RUN</code> checks what a run has recorded</span></h2>
     <ul class="others">${runs.slice(0, most_rows).map(run => html`<li key=${run.path}><bdi>${run.path}</bdi> · ${words(run)}
       ${run.files.map(name => html` · <a key=${name} href=${place(run.path, name)}>${name}</a>`)}</li>`)}</ul></section>`;
 }

@@ -118,8 +118,8 @@ network = "proxy"
       "x.toml:7:1: error: unknown key 'time-limt'; did you mean 'time-limit'?\n"
       "x.toml:9:16: error: there is no target 'other'; targets are: a, raft, etcd, redis, consul, galera, mongodb, "
       "nats, ovsdb, postgres, pysyncobj, redis-cluster, zookeeper, sim\n"
-      "x.toml:10:22: error: nemesis = flood: 'flood' is none of partition, kill, rolling, pause, membership, directed, "
-      "clog, packet, frames, "
+      "x.toml:10:22: error: nemesis = flood: 'flood' is not one of partition, kill, rolling, pause, membership, "
+      "directed, clog, packet, frames, "
       "power, crash, clock, disk, wipe, pressure, none (target 'a', simulated)\n"
       "x.toml:11:9: error: seeds = \"3..1\" ends before it begins\n"
       "x.toml:12:11: error: network = proxy: target 'a' is simulated, and simulated runs have no such option; "
@@ -135,7 +135,7 @@ TEST(CampaignPlan, ImpossibleMatricesAreRefused) {
   EXPECT_NE(problems_of(head + "seeds = [1, 1]\n").find("in the campaign twice"), std::string::npos);
   EXPECT_NE(problems_of(head + "seeds = \"1..900000\"\n").find("more than 100000 runs"), std::string::npos);
   EXPECT_NE(problems_of(head + "seeds = \"1..3\"\nseed = 7\n").find("decided by the campaign"), std::string::npos);
-  EXPECT_NE(problems_of("name = \"x\"\n").find("nothing is to be run"), std::string::npos);
+  EXPECT_NE(problems_of("name = \"x\"\n").find("the campaign has no runs"), std::string::npos);
   EXPECT_NE(problems_of("name = \n").find("x.toml:1:"), std::string::npos);
   EXPECT_NE(problems_of(head + "seeds = \"1..2\"\n[[canary]]\nname = \"c\"\ntarget = \"sim\"\nseeds = \"1..2\"\n")
                 .find("what has to be found"),

@@ -4,7 +4,7 @@ from as_a_user import AsAUser
 
 class Deterministic(AsAUser):
     def test_what_reaches_outside_is_refused(self):
-        self.expect('faultline run --deterministic --mark marks', 64, 'nothing outside takes part')
+        self.expect('faultline run --deterministic --mark marks', 64, 'virtual time does not extend outside')
         self.expect('faultline run --deterministic --nemesis power --set nemesis.power.mechanism=image', 64, 'no block devices')
 
     def test_a_build_with_sanitizers_says_that_it_cannot_boot_the_guest(self):

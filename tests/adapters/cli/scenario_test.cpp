@@ -86,9 +86,9 @@ TEST_F(ScenarioFiles, ExpectationsMayBeLeftOut) {
 }
 
 TEST_F(ScenarioFiles, WhatIsWrongIsRefusedByName) {
-  EXPECT_EQ(refused("[]"), "a scenario is an object");
+  EXPECT_EQ(refused("[]"), "a scenario must be an object");
   EXPECT_EQ(refused(R"({"run":{}})"),
-            "no scenario of version 1: it lacks \"scenario\":1\n  `faultline shrink` writes scenarios");
+            "this is not a scenario of version 1: it lacks \"scenario\":1\n  `faultline shrink` writes scenarios");
   EXPECT_EQ(refused(R"({"scenario":1,"rum":{}})"), "unknown field of a scenario: 'rum'\n  did you mean 'run'?");
   EXPECT_EQ(refused(R"({"scenario":1,"run":{"nods":3}})"),
             "a simulated run has no option 'nods'\n  did you mean 'nodes'?");
@@ -96,8 +96,9 @@ TEST_F(ScenarioFiles, WhatIsWrongIsRefusedByName) {
       refused(
           R"({"scenario":1,"run":{"seed":1,"schedule":{"version":1,"seed":1,"decisions":[{"id":1,"at":"1s","fault":{"kind":"kil"}}]}}})"),
       "schedule: decision 1 of 1: unknown kind of fault 'kil'\n  did you mean 'kill'?");
-  EXPECT_EQ(refused(R"({"scenario":1,"name":7,"run":{}})"), "'name' is no text: 7");
-  EXPECT_EQ(refused(R"({"scenario":1,"expect":{"hash":"xyz"},"run":{}})"), "'hash' is no hexadecimal number: \"xyz\"");
+  EXPECT_EQ(refused(R"({"scenario":1,"name":7,"run":{}})"), "'name' is not a string: 7");
+  EXPECT_EQ(refused(R"({"scenario":1,"expect":{"hash":"xyz"},"run":{}})"),
+            "'hash' is not a hexadecimal number: \"xyz\"");
   EXPECT_EQ(
       refused(R"({"scenario":1,"expect":{"hush":"1"},"run":{}})"),
       "unknown or mistyped field of 'expect': \"hush\"\n  known: signature and hash, both text, and bugs, an object");

@@ -244,15 +244,15 @@ def check_errors(binary, etcd):
     ca, cert = ['--cacert', 'ca.crt'], ['--cert', 'client.crt', '--key', 'client.key']
     user = ['--user', f'tester:{PASSWORD}']
     cases = {
-        'authentication is on': [etcd.url, *ca, *cert],
-        "the user's name or password is wrong": [etcd.url, *ca, *cert, '--user', 'tester:wrong'],
+        'authentication is enabled': [etcd.url, *ca, *cert],
+        "the user name or password is wrong": [etcd.url, *ca, *cert, '--user', 'tester:wrong'],
         'its certificate is not trusted': [etcd.url, *cert, *user],
         'its certificate is for localhost, not for 127.0.0.1': [f'https://127.0.0.1:{etcd.port}', *ca, *cert, *user],
         'its certificate has expired': [f'https://localhost:{old.port}', *ca],
-        "it wants to see a client's certificate": [etcd.url, *ca, *user],
-        'no client\'s certificate that has a CommonName': [etcd.url, *ca, '--cert', 'named.crt', '--key', 'named.key', *user, '--protocol', 'json'],
+        "it requires a client certificate": [etcd.url, *ca, *user],
+        'rejects client certificates that have a CommonName': [etcd.url, *ca, '--cert', 'named.crt', '--key', 'named.key', *user, '--protocol', 'json'],
         'it speaks TLS': [f'http://127.0.0.1:{etcd.port}'],
-        'no TLS is spoken there': [f'https://127.0.0.1:{plain.port}', *ca],
+        'the server does not use TLS': [f'https://127.0.0.1:{plain.port}', *ca],
         '--listen-client-http-urls': [f'http://127.0.0.1:{grpc.port}', '--protocol', 'json'],
     }
     for expected, words in cases.items():

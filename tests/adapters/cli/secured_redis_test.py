@@ -42,9 +42,9 @@ def check(binary, folder, port):
         check_secret(folder, said)
         require(ask(port, 'KEYS', '*') == 'theirs', f'{name}: keys of others are gone, or its own are left', said)
     errors = {
-        'authentication is on': [address],
-        "the user's name or password is wrong": [address, '--user', f'{USER}:wrong'],
-        'it is one server that is tested': [f'{address},{address}'],
+        'authentication is enabled': [address],
+        "the user name or password is wrong": [address, '--user', f'{USER}:wrong'],
+        'only one server can be tested': [f'{address},{address}'],
     }
     for expected, words in errors.items():
         code, said = faultline(binary, folder, ['--endpoints', *words, *SHORT])

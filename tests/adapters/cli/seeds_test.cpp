@@ -75,7 +75,7 @@ TEST(Seeds, ADifferenceBetweenTwoRunsIsNamed) {
   EXPECT_NE(difference(seeded, result, other).find("two more did not"), std::string::npos);
   other = result;
   ++other.draws.begin()->second;
-  EXPECT_NE(difference(seeded, result, other).find("the stream '" + other.draws.begin()->first + "'"),
+  EXPECT_NE(difference(seeded, result, other).find("the random stream '" + other.draws.begin()->first + "'"),
             std::string::npos);
 }
 

@@ -77,10 +77,10 @@ TEST_F(SettingsTest, BrokenTomlNamesLineAndColumn) {
 }
 
 TEST_F(SettingsTest, AnUnknownChoiceGetsItsNearestMatch) {
-  EXPECT_EQ(problems("workload = \"regster\"\n"),
-            "test.toml:1:12: error: workload = regster: 'regster' is none of register, cas-register, kv-append, set, "
-            "queue, lock, "
-            "fenced-lock, lease, append, wr, long-fork, write-skew, bank, mvcc; did you mean 'register'?");
+  EXPECT_EQ(
+      problems("workload = \"regster\"\n"),
+      "test.toml:1:12: error: workload = regster: 'regster' is not one of register, cas-register, kv-append, set, "
+      "queue, lock, fenced-lock, lease, append, wr, long-fork, write-skew, bank, mvcc; did you mean 'register'?");
 }
 
 TEST_F(SettingsTest, ANumberOutOfRangeIsRefused) {
@@ -111,7 +111,7 @@ TEST_F(SettingsTest, EveryVerbsHelpFitsAHundredColumnsAndStartsWithAnExample) {
     const std::string help = help_text(verb);
     for (const std::string& line : split(help + help_text(), '\n'))
       EXPECT_LE(std::ranges::count_if(line, [](char c) { return (c & 0xC0) != 0x80; }), 100) << line;
-    EXPECT_EQ(help.find("\n  pause         stops daemons") != help.npos, find_option(verb, "nemesis") != nullptr);
+    EXPECT_EQ(help.find("\n  pause         pauses daemons") != help.npos, find_option(verb, "nemesis") != nullptr);
     EXPECT_TRUE(help.starts_with("  faultline ")) << verb.name;
   }
 }

@@ -162,7 +162,7 @@ TEST(Client, AWriteWhoseUserIsNotLetInFailed) {
   Harness harness(gateway);
   const Event event = harness.perform(write_seven());
   EXPECT_EQ(event.type, EventType::fail);
-  EXPECT_EQ(event.error(), Value("the user's name or password is wrong"));
+  EXPECT_EQ(event.error(), Value("the user name or password is wrong"));
   harness.client.reset();
 }
 

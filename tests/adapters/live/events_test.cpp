@@ -173,7 +173,7 @@ TEST(Events, WhatCannotBeSeenIsRefusedWithTheReason) {
   EXPECT_EQ(why(proxy.cluster, {FrameTrigger{"Lime", "n1", "n2", 1}, {}}), "there is no frame 'Lime'");
   EXPECT_EQ(why(proxy.cluster, role("n1", 1)), "");
   EXPECT_EQ(why(proxy.cluster, {RoleTrigger{"candidate", "n1", 1}, {}}),
-            "of this system's roles only the leader's is seen, not 'candidate'");
+            "only the leader's role can be observed in this system, not 'candidate'");
   EXPECT_NE(why(proxy.cluster, {CallTrigger{"fsync", "n1", "", 1, false}, {}}).find("supervised from their start"),
             std::string::npos);
   EXPECT_EQ(why(proxy.cluster, {CallTrigger{"fdatasync", "n1", "", 1, false}, {}}), "there is no call 'fdatasync'");

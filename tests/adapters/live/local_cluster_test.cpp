@@ -76,7 +76,7 @@ TEST(LocalCluster, AWipeIsRefusedWhereNobodyCouldTakeTheNodeInAgain) {
   const LocalCluster cluster(test::gossip_options(folder / "run", NetworkKind::proxy));
   const auto refused = cluster.supports(on("wipe", {"n1"}));
   ASSERT_FALSE(refused.ok());
-  EXPECT_NE(refused.error().message.find("cannot take a member in again"), std::string::npos);
+  EXPECT_NE(refused.error().message.find("cannot add a member again"), std::string::npos);
 }
 
 TEST(LocalCluster, AKilledNodeIsDownUntilHealedAndKeepsItsData) {

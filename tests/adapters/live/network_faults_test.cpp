@@ -365,9 +365,9 @@ TEST(TrafficFaults, RefusesWhatItCannotDo) {
     EXPECT_FALSE(run.cluster.apply(fault).ok());
     return supported.ok() ? "" : supported.error().to_string();
   };
-  EXPECT_NE(refusal(with("packet", {"n1"}, {{"duplicate", 0.5}})).find("a stream has no copies"), std::string::npos)
+  EXPECT_NE(refusal(with("packet", {"n1"}, {{"duplicate", 0.5}})).find("cannot duplicate packets"), std::string::npos)
       << "gossip has no framer";
-  EXPECT_NE(refusal(with("packet", {"n1"}, {{"delay", "fast"}})).find("no duration"), std::string::npos);
+  EXPECT_NE(refusal(with("packet", {"n1"}, {{"delay", "fast"}})).find("not a duration"), std::string::npos);
   EXPECT_NE(refusal(with("packet", {"n9"}, {{"delay", "1ms"}})).find("n9"), std::string::npos);
   EXPECT_NE(refusal(with("clog", {}, {{"links", links({{"c0", "n1"}})}})).find("link of a client"), std::string::npos);
   EXPECT_NE(refusal(with("partition", {}, {{"clients", Value::map({{"n1", Value::list({"c0"})}})}}))

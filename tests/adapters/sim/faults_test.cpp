@@ -554,16 +554,15 @@ TEST_F(Faults, WhatCannotBeDoneIsRefusedWithTheReason) {
   EXPECT_EQ(refusal(fault("kill", {"n1"}, {{"dsk", "torn"}})),
             "unknown field of parameters of kill: 'dsk'\n  did you mean 'disk'?");
   EXPECT_EQ(refusal(fault("packet", {"n1"}, {{"loss", 2}})),
-            "loss of packet is no probability from 0 to 1: 2\n  e.g. 0.1");
+            "loss of packet is not a probability from 0 to 1: 2\n  e.g. 0.1");
   EXPECT_EQ(refusal(fault("kill", {})), "fault 'kill' names no node\n  name its nodes, or a target");
   EXPECT_EQ(refusal(fault("kill", {}, {{"target", "primaries"}})), "supported");
   EXPECT_EQ(
       refusal(fault("clock", {"n1"}, {{"clock", "mono"}, {"change", "jump"}, {"by", "-1s"}})),
       "a monotonic clock that steps back is beyond the model of a correct system\n  jump forward, or allow what is "
       "beyond the model");
-  EXPECT_EQ(
-      refusal(fault("membership", {}, {{"change", "grow"}})),
-      "fault 'membership' is not available: this system's members cannot be changed while it runs\n  leave it out");
+  EXPECT_EQ(refusal(fault("membership", {}, {{"change", "grow"}})),
+            "fault 'membership' is not available: this system's members cannot be changed while it runs\n  remove it");
   EXPECT_EQ(refusal(fault("partition", {}, {{"clients", Value::map({{"n1", Value::list({"x0"})}})}})),
             "unknown client 'x0'\n  clients are named c0, c1, … by their workers");
   // Of a run with more clients: nobody.

@@ -42,7 +42,7 @@ class Compose(AsAUser):
         own_ports = 'services:\n' + ''.join(f'  s{n}: {{image: store, ports: ["700{n}:700{n}"]}}\n' for n in (1, 2, 3))
         self.assertEqual(self.chosen(own_ports)[1:3], (7001, {'s2': 7002, 's3': 7003}))
         self.edit('kv/system.toml', '"s3" = ', '"s9" = ')
-        self.expect('faultline run --system kv', 64, "client-ports names 's9', which is no node")
+        self.expect('faultline run --system kv', 64, "client-ports names 's9', which is not a node")
 
         for text, pattern in (('services:\n  s1: {image: [\n', r'stack.yml:\d+:\d+: error'), ('services: [s1]\n', 'stack.yml: error'),
                               ('services:\n  s1: {image: "${TAG:?name a tag}"}\n', 'stack.yml: error: .*name a tag'),

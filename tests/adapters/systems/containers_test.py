@@ -84,7 +84,7 @@ class Containers(AsAUser):
         before = self.things()
         self.sh('faultline init kv --from shop/docker-compose.yml --client http')
         self.write('kv/system.toml', self.read('kv/system.toml').partition('[client.http]')[0] + self.read('client.toml'))
-        self.expect('faultline run --system kv --nemesis power', 3, 'not ours to cut the power of')
+        self.expect('faultline run --system kv --nemesis power', 3, 'power faults need volumes created by faultline')
         self.valid('--system kv --nemesis partition,kill,packet', 8)
         self.assertEqual(self.things(), before)
         for container in json.loads(self.sh('podman inspect $(podman ps -aq)')):

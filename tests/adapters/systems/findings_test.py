@@ -54,7 +54,7 @@ class Findings(AsAUser):
 
     def test_bad_patterns_and_limits_are_refused_with_their_line(self):
         self.plant('', 'fatal = ["(a"]\nharmless = ".*"\nrecovers-within = "0s"')
-        self.expect(RUN, 64, 's.toml:3:.*no regular expression.*s.toml:4:.*matches every line.*s.toml:5:.*above zero')
+        self.expect(RUN, 64, 's.toml:3:.*not a regular expression.*s.toml:4:.*matches every line.*s.toml:5:.*above zero')
 
     def test_a_node_that_cannot_restart_is_found(self):
         self.assertEqual(self.found('no-restart', self.schedule(KILL_N2)), [('no-restart', 'error: the log ends at #, before its snapshot')])

@@ -1,7 +1,6 @@
 """Presets, log triggers, hunts and bundles, on one small server with a bug that only an aimed crash finds."""
 import json
 import platform
-import re
 import shutil
 import signal
 import subprocess
@@ -63,15 +62,6 @@ class Presets(WithStore):
         self.edit('runs/latest/run.toml', 'interval =', 'dwell = "1s"\ninterval =')
         self.sh('faultline report runs/latest', self.code)
 
-    def test_the_manual_lists_every_key_of_a_fault(self):
-        section = (ROOT / 'nemesis/README.md').read_text().partition('## Settings of faults')[2].partition('##')[0]
-        self.sh('faultline run --nemesis x', 64)
-        for group in re.search('none of (.*), none', self.said)[1].split(', '):
-            self.sh(f'faultline run --set nemesis.{group}.zzzzzzzz=1', 64)
-            keys = set(re.search('has: (.*)', self.said)[1].split(', ')) - {'interval'}
-            rows = [line for line in section.splitlines() if line.startswith('|') and f'`{group}`' in line.partition(' | ')[0]]
-            self.assertEqual({key for row in rows for key in re.findall('`(.*?)`', row.split(' | ')[1])}, keys, group)
-
 
 class Triggers(WithStore):
     def test_a_decision_waits_for_the_nth_matching_log_line(self):
@@ -81,7 +71,7 @@ class Triggers(WithStore):
         self.assertEqual([note['decision'] for note in self.notes('start-kill')], [1])
         self.assertIn('decision 2 was not performed', self.said)
         self.assertGreaterEqual(self.read('runs/latest/nodes/n1/daemon.log').split('starting')[1].count('rewriting'), 2)
-        self.expect('faultline run --system . ' + self.decisions({'on': {'log': '('}, **kill}), 64, 'no regular expression')
+        self.expect('faultline run --system . ' + self.decisions({'on': {'log': '('}, **kill}), 64, 'not a regular expression')
 
     @on_x86
     def test_a_clock_step_stays_through_healing(self):

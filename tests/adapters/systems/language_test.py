@@ -89,7 +89,7 @@ class Parameters(WithStandby):
         self.write('m.toml', 'name = "m"\ntargets.s.system = "system.toml"\nmatrix = { target = "s", seeds = [1], parameters.route = ["any", "leader"] }')
         self.expect('faultline campaign m.toml --dry-run', 0, r'parameters\.route=any.*parameters\.route=leader')
         self.edit('m.toml', '"leader"', '"all"')
-        self.expect('faultline campaign m.toml --dry-run', 64, "'all' is none of its values")
+        self.expect('faultline campaign m.toml --dry-run', 64, "'all' is not one of its values")
 
     def test_a_dry_run_refuses_a_level_that_the_workload_lacks(self):
         self.write('c.toml', 'name = "c"\nmatrix = { target = "raft", workload = "bank", consistency = "serializable", seeds = [1] }')

@@ -16,10 +16,10 @@ class Misbehaving(AsAUser):
 
     def test_clients_that_break_the_protocol(self):
         for client, message in [
-                ('echo Connecting; sleep 100', 'printed `Connecting`: that is no JSON object.*standard error'),
+                ('echo Connecting; sleep 100', 'printed `Connecting`: that is not a JSON object.*standard error'),
                 ('head -c 1G /dev/zero', 'more than 16 MiB without a newline'),
                 ('''echo '{"id":1,"type":"done"}'; sleep 100''', 'none of "ok", "fail" and "info"'),
-                ('''yes '{"id":1,"type":"ok"}' ''', 'each has one answer'),
+                ('''yes '{"id":1,"type":"ok"}' ''', 'each request gets one answer'),
                 (CLIENT + ' | sed -u "20s/.*/oops/"', 'printed `oops`')]:
             self.describe(client=client)
             self.expect(RUN, 3, message)
@@ -30,7 +30,7 @@ class Misbehaving(AsAUser):
 
     def test_a_client_that_dies(self):
         self.describe(client='echo no such module >&2; exit 7')
-        self.expect(RUN, 3, 'the client ended with status 7.*no such module')
+        self.expect(RUN, 3, 'the client exited with status 7.*no such module')
 
     def test_a_server_that_never_listens(self):
         self.describe('sleep 100')

@@ -29,7 +29,7 @@ class Starters(AsAUser):
                    r'wrong register read was answered `ok` \("1"\) instead of 1')
 
     def test_rust_that_calls_timeouts_failures(self):
-        self.works('rust', 'client.rs', '"type":"info"', '"type":"fail"', 'wrong timeouts the client tells timeouts as failures')
+        self.works('rust', 'client.rs', '"type":"info"', '"type":"fail"', 'wrong timeouts the client reports a timeout as a failure')
 
     def test_java_that_calls_refusals_ok(self):
         self.works('java', 'Client.java', 'reply.equals("ok")', 'reply.equals("ok") || reply.startsWith("no")',

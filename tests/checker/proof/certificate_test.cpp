@@ -434,7 +434,8 @@ TEST(CertificateText, WrongShapesAreErrorsThatNameThePlace) {
                 .find("expected valid or unknown or invalid, found \"fine\""),
             std::string::npos);
   EXPECT_NE(changed("\"version\":1", "\"version\":2").find("expected version 1, found 2"), std::string::npos);
-  EXPECT_NE(changed("faultline-certificate", "something").find("this is no certificate"), std::string::npos);
+  EXPECT_NE(changed("faultline-certificate", "something").find("this is not a Faultline certificate"),
+            std::string::npos);
   EXPECT_NE(changed("\"initial\":null", "\"initial\":{\"map\":[1]}").find("\"map\": expected pairs"),
             std::string::npos);
   EXPECT_NE(changed("\"initial\":null", "\"initial\":9223372036854775808").find("beyond 64 bits"), std::string::npos);

@@ -5,7 +5,7 @@
       <property name="operations" value="0 succeeded, 0 failed, 0 open"/>
     </properties>
     <testcase classname="register" name="linearizability" time="0.000">
-      <skipped message="Nothing to judge: the history holds no client operations."/>
+      <skipped message="Nothing to check: the history holds no client operations."/>
     </testcase>
   </testsuite>
 </testsuites>

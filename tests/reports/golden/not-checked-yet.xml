@@ -8,7 +8,7 @@
       <property name="operations" value="2131 succeeded, 49 failed, 20 open"/>
     </properties>
     <testcase classname="register × partition+kill+pause" name="linearizability" time="0.000">
-      <skipped message="The verdict is still open: 2,200 operations recorded so far, and the checker has not judged them yet."/>
+      <skipped message="The verdict is still open: 2,200 operations recorded so far, and they have not been checked yet."/>
     </testcase>
   </testsuite>
 </testsuites>

@@ -45,7 +45,7 @@ class ProtocolChoice {
 struct Gateway : http::Server {
   Gateway(live::Endpoint address = {})  // NOLINT: implicit by design
       : Server{.endpoint = std::move(address),
-               .grpc_remedy = "leave --protocol json out, or name the URLs of etcd's --listen-client-http-urls"} {}
+               .grpc_remedy = "remove --protocol json, or name the URLs of etcd's --listen-client-http-urls"} {}
 
   // The same node, spoken to in this protocol alone.
   [[nodiscard]] Gateway speaking(bool grpc) const {

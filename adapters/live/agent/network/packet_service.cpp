@@ -31,7 +31,7 @@ std::string rules_name(const std::string& run_id, const std::string& node) {
 }  // namespace
 
 Result<void> queues_work() {
-  if (::geteuid() != 0) return Error::environment("queues of packets need root; log in as root, or set sudo = true");
+  if (::geteuid() != 0) return Error::environment("packet queues need root; log in as root, or set sudo = true");
   const auto tool = choose_queue_tool();
   return tool ? Result<void>() : tool.error();
 }
@@ -95,7 +95,7 @@ Result<Json> PacketService::drop(const Json& request) {
   if (request.contains("clients"))
     dropped.clients = request["clients"].get<std::set<std::pair<std::uint16_t, std::uint16_t>>>();
   if (!dropped.clients.empty() && !clients_are_told_apart_)
-    return Error::environment("nobody said where connections of clients come from");
+    return Error::environment("the source of client connections has not been declared");
   if (auto done = filter_->drop(dropped); !done) return done.error();
   return none();
 }
@@ -118,7 +118,7 @@ Result<Json> PacketService::dropped() {
 Result<std::size_t> PacketService::ready_queue() {
   if (!filter_) return Error::environment("no filter has been declared");
   const auto self = static_cast<std::size_t>(std::find(sources_.begin(), sources_.end(), address_) - sources_.begin());
-  if (self == sources_.size()) return Error::environment("the node's own address is none of the cluster's");
+  if (self == sources_.size()) return Error::environment("the node's own address is not one of the cluster's");
   if (!queue_) {
     const auto tool = choose_queue_tool();
     if (!tool) return tool.error();
@@ -146,7 +146,7 @@ Result<Json> PacketService::tap(const Json& request) {
 Result<Json> PacketService::watch(const Json& request) {
   const auto self = ready_queue();
   if (!self) return self.error();
-  if (!queue_->is_tapped()) return Error::environment("packets are not looked at");
+  if (!queue_->is_tapped()) return Error::environment("packets are not inspected");
   met_ = std::make_shared<MetEvents>();
   std::map<std::pair<std::size_t, std::size_t>, std::vector<FrameWatch>> watches;
   std::uint64_t number = 0;

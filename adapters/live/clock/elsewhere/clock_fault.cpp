@@ -4,8 +4,7 @@
 namespace faultline::live {
 
 Result<void> clock_faults_work() {
-  return Error::environment("the clocks of a process can be bent on x86-64 alone",
-                            "use clock faults in `faultline sim`");
+  return Error::environment("clock faults of live processes need x86-64", "use clock faults in `faultline sim`");
 }
 Result<bool> undo_clock_patch(const ClockUndo&) { return false; }
 

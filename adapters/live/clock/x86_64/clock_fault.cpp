@@ -142,7 +142,8 @@ Result<void> ClockFault::Impl::probe() {
   auto thread = Borrowed::any_of(site.undo.pid);
   if (!thread) return thread.error();
   if (!has_pages(site.undo))
-    return Error::environment(who() + " has executed another program since its clocks were bent", "bend them again");
+    return Error::environment(who() + " has executed another program since its clocks were skewed",
+                              "apply the clock fault again");
   const StubOffsets offsets = stub_offsets();
   const auto code = stub_code().subspan(offsets.trampoline, offsets.trampoline_end - offsets.trampoline);
   const SavedRegisters saved = thread.value().saved();
@@ -279,7 +280,7 @@ Result<void> ClockFault::set(const ClockChange& change) {
     while (!is_over(due)) std::this_thread::sleep_for(margin);
     return {};
   }
-  return Error::environment("this program is too short of processor time to change a clock", "run less at once");
+  return Error::environment("this program is too short of CPU time to change a clock", "run less at once");
 }
 
 Result<ClockSkew> ClockFault::read_back() {

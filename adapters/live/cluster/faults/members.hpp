@@ -62,7 +62,7 @@ class Handler<action::Wipe> final : public FaultHandler {
   Result<void> check() const override {
     if (cluster_.options.membership) return machines_can(Ability::joining);
     return Error::bad_input(
-        "fault 'wipe' is not available: this target cannot take a member in again that has lost its data",
+        "fault 'wipe' is not available: this target cannot add a member again that has lost its data",
         "use partition, kill, pause or clock");
   }
 
@@ -72,7 +72,7 @@ class Handler<action::Wipe> final : public FaultHandler {
     Fields wiped;
     for (const std::size_t at : aimed_at()) {
       if (node(at).standing != Standing::member) {
-        skip(at, "is no member now");
+        skip(at, "is not a member now");
       } else if (cluster_.members().size() - 1 <= configured / 2 || !cluster_.may_rot(at)) {
         skip(at, "a majority must keep its data");
       } else if (const auto done = wipe(at); !done) {

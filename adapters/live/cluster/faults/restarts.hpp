@@ -21,7 +21,7 @@ class RoundHandler : public FaultHandler {
   bool takes_part(std::size_t at) {
     const bool is_member = node(at).standing == Standing::member;
     if (is_member && node(at).state() == State::running) return true;
-    skip(at, is_member ? node(at).why_idle() : "is no member now");
+    skip(at, is_member ? node(at).why_idle() : "is not a member now");
     return false;
   }
 

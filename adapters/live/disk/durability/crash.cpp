@@ -189,7 +189,7 @@ Result<Tree> copy_of(const Tree& tree, const fs::path& data, const fs::path& sha
 
 Result<Pages> read_pages(int file, const std::set<std::uint64_t>& pages) {
   struct stat status{};
-  if (::fstat(file, &status) != 0) return Error::environment("cannot look at a file: " + errno_text(errno));
+  if (::fstat(file, &status) != 0) return Error::environment("cannot inspect a file: " + errno_text(errno));
   Pages read{.size = static_cast<std::uint64_t>(status.st_size), .pages = {}};
   for (const std::uint64_t page : pages) {
     std::string bytes(page_size, '\0');

@@ -186,7 +186,7 @@ Result<void> PacketNetem::look() {
       const auto found = counts.value().find({places_[to].device, source});
       if (found == counts.value().end())
         return Error::environment("the netem at " + places_[to].device + " is gone",
-                                  "who else changes this namespace?");
+                                  "check whether another program changes this namespace");
       const NetemCount& now = found->second;
       NetemCount& seen = ports_[to].seen[source];
       // What came: it has passed, or waits.
@@ -290,7 +290,7 @@ Result<void> PacketNetem::settle(Duration limit) {
     if (auto removed = remove_empty(); !removed) return removed;
     if (is_bare()) break;
     if (steady_now() > until)
-      return Error::environment(std::to_string(counters_.under_way) + " packets are still under way in the kernel");
+      return Error::environment(std::to_string(counters_.under_way) + " packets are still in flight in the kernel");
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
   // As the kernel says.

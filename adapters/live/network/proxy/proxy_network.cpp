@@ -148,7 +148,7 @@ Result<void> ProxyNetwork::can_shape(const PacketRules& rules) const {
   const bool only_copies = rules.duplicate > 0 && PacketRules{.duplicate = rules.duplicate} == rules;
   if (options_.framer || !only_copies) return {};
   return Error::bad_input(
-      "the fault proxy cannot double packets of a system whose frames it does not know: a stream has no copies",
+      "the fault proxy cannot duplicate packets of a system whose message framing it does not know",
       "run as root with --network namespaces, or ask for delay, jitter, loss, reorder, corrupt or rate");
 }
 
@@ -183,7 +183,7 @@ Result<void> ProxyNetwork::cut_clients(const ClientCuts& cuts) {
 
 Result<void> ProxyNetwork::can_watch_frames() const {
   if (options_.framer) return {};
-  return Error::bad_input("the fault proxy does not know how connections of this system fall into frames",
+  return Error::bad_input("the fault proxy does not know the message framing of this system",
                           "let the decision wait for a role, a call or a time");
 }
 
@@ -355,7 +355,7 @@ std::string ProxyNetwork::describe() const {
   if (!options_.needs.packets) return cuts;
   return cuts +
          (options_.framer
-              ? "; whole frames between nodes are delayed, lost, doubled, reordered, damaged, slowed down and held"
+              ? "; whole frames between nodes are delayed, lost, duplicated, reordered, damaged, slowed down and held"
               : "; streams between nodes are delayed, slowed down and held; of what is lost, damaged or reordered they "
                 "show "
                 "what TCP would: a piece comes 200 ms or a few ms later, and what follows waits");

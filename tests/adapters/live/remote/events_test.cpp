@@ -211,7 +211,7 @@ TEST(RemoteFrames, ThoseOfADaemonThatIsStartedByACommandOfItsOwnAreRefused) {
   LocalCluster cluster(std::move(options));
   const auto up = cluster.set_up();
   ASSERT_FALSE(up.ok());
-  EXPECT_NE(up.error().to_string().find("a start command of its own"), std::string::npos) << up.error().to_string();
+  EXPECT_NE(up.error().to_string().find("its own start command"), std::string::npos) << up.error().to_string();
 }
 
 // --- the whole -------------------------------------------------------------------------------------------------------------------------

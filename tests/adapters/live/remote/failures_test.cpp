@@ -93,7 +93,7 @@ TEST(RemoteFailure, AFullDiskNamesTheNode) {
   const std::string full = failing_set_up(nodes, nodes.parsed());
   EXPECT_TRUE(holds(full, "node n2")) << full;
   EXPECT_TRUE(holds(full, "its disk is full")) << full;
-  EXPECT_TRUE(holds(full, "make room on the node")) << full;
+  EXPECT_TRUE(holds(full, "free disk space on the node")) << full;
   EXPECT_EQ(::umount2(nodes.state("n2").c_str(), MNT_DETACH), 0);
 }
 

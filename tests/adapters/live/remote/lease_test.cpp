@@ -146,7 +146,7 @@ TEST(RemoteLease, ANodeHealsWhatLapsesAndTheNextStartReportsIt) {
   EXPECT_TRUE(is_ok(next.set_up()));
   std::string all;
   for (const auto& note : notes) all += note + "\n";
-  EXPECT_NE(all.find("node n1: heard nothing of the harness for 10 s"), std::string::npos) << all;
+  EXPECT_NE(all.find("node n1: had no message from the harness for 10 s"), std::string::npos) << all;
   EXPECT_NE(all.find("node n1: removed the rules that dropped packets"), std::string::npos) << all;
   EXPECT_NE(all.find("node n2: resumed process "), std::string::npos) << all;
   EXPECT_NE(all.find("node n3: set the clocks of process "), std::string::npos) << all;
@@ -230,7 +230,7 @@ void kill_amid_faults(bool keepers_too) {
   std::string all;
   for (const auto& note : notes) all += note + "\n";
   EXPECT_NE(all.find("node n1: ended 1 faults of its disk"), std::string::npos) << all;
-  EXPECT_NE(all.find("node n2: gave the daemon its whole processor back"), std::string::npos) << all;
+  EXPECT_NE(all.find("node n2: removed the daemon's CPU limit"), std::string::npos) << all;
   EXPECT_NE(all.find("node n3: put back what was changed in "), std::string::npos) << all;
   if (packets) {
     EXPECT_NE(all.find("node n1: removed the rules that held or changed packets"), std::string::npos) << all;

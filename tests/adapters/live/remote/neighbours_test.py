@@ -129,7 +129,7 @@ class Neighbours(OnHosts):
         run = self.amid(CUT)
         self.write('others.toml', 'state = "elsewhere"\nclient-port = 4000\npeer-port = 4001\n[nodes.other]\naddress = "10.77.0.2"\n')
         self.expect('faultline run --target etcd --inventory others.toml --yes', 3, 'the host is in use by run')
-        self.expect('faultline uninstall --inventory nodes.toml', 3, 'under way')
+        self.expect('faultline uninstall --inventory nodes.toml', 3, 'in progress')
         self.assertEqual(self.on(1, 'stat -c %a .faultline/*-n1 .faultline/*/logs/*').split(), ['700', '600', '600'])
         run.terminate()
         run.wait()

@@ -153,7 +153,7 @@ TEST(RemoteRun, ANodeThatVanishesInTheMiddleEndsTheRunWithThreeAndTheHistoryIsKe
   nodes.set_wire("n3", true);
   EXPECT_TRUE(test::ends(nodes, "n3"));
   const auto healed = nodes.faultline({"doctor", "--heal"});
-  EXPECT_TRUE(mentions(healed.output, "node n3: heard nothing of the harness")) << healed.output << healed.errors;
+  EXPECT_TRUE(mentions(healed.output, "node n3: had no message from the harness")) << healed.output << healed.errors;
 }
 
 TEST(RemoteRun, ANodeWhoseSshdAndKeeperDieEndsTheRunAndTheOthersAreHealed) {

@@ -41,7 +41,7 @@ class Takeover(OnHosts):
         self.write('etcd.toml', 'name = "etcd"\n' + CLIENT)
         self.expect_refusal('--system etcd.toml --nodes 2', "this run has 2 of the inventory's 3 nodes")
         self.edit('nodes.toml', '[nodes.n3]\naddress = "10.77.0.3"\n', '')
-        self.expect_refusal('--system etcd.toml --nodes 2', 'node n1 has a peer at 10.77.0.3, which is no node of this run')
+        self.expect_refusal('--system etcd.toml --nodes 2', 'node n1 has a peer at 10.77.0.3, which is not a node of this run')
         self.expect_refusal('--target etcd --nodes 2', 'reports 3 members')
 
     def test_data_that_a_copy_would_not_protect_is_refused(self):

@@ -1,0 +1,206 @@
+// faultline reference: the reference pages of the manual, as Markdown, from the program's own tables.
+#include <faultline/formats.hpp>
+#include <faultline/mvcc_settings.hpp>
+#include <faultline/nemesis.hpp>
+#include <faultline/text.hpp>
+#include <faultline/workload.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/campaign/ledger/keys.hpp"
+#include "adapters/systems/description/keys.hpp"
+#include "commands.hpp"
+#include "environment.hpp"
+#include "finding_classes.hpp"
+#include "options/units.hpp"
+
+namespace faultline::cli {
+namespace {
+
+std::string as_code(const std::vector<std::string>& words) { return "`" + join(words, "`, `") + "`"; }
+
+std::string table_row(const std::vector<std::string>& cells) {
+  std::string row = "|";
+  for (const std::string& cell : cells) row += " " + join(split(cell, '|'), "\\|") + " |";
+  return row + "\n";
+}
+
+std::string table_head(const std::vector<std::string>& columns) {
+  return "\n" + table_row(columns) + table_row(std::vector<std::string>(columns.size(), "---"));
+}
+
+std::string grouped_tables(std::span<const ReferenceRow> rows, const std::string& column) {
+  std::string page;
+  std::string_view group;
+  for (const ReferenceRow& row : rows) {
+    if (std::exchange(group, row.group) != row.group)
+      page += fmt::format("\n## {}\n{}", row.group, table_head({column, "meaning"}));
+    std::vector<std::string> names = split(row.name, ' ');
+    for (std::string& name : names) std::erase(name, ',');
+    page += table_row({as_code(names), std::string(row.meaning)});
+  }
+  return page;
+}
+
+std::string option_table(std::span<const OptionSpec> options) {
+  std::string table = options.empty() ? "" : table_head({"option", "meaning", "default"}), meaning;
+  for (const OptionSpec& option : options) {
+    if (!option.help.empty()) meaning = option.help;
+    const std::string name =
+        fmt::format("`--{}{}{}`", option.name, option.placeholder.empty() ? "" : " ", option.placeholder);
+    table += table_row({name,
+                        option.choices.empty() ? meaning : meaning + "; values: " + as_code(split(option.choices, '|')),
+                        option.fallback.empty() ? "" : fmt::format("`{}`", option.fallback)});
+  }
+  return table;
+}
+
+template <class Rows>
+std::string described_choices(const std::string& column, const Rows& rows) {
+  std::string table = table_head({column, "meaning"});
+  for (const auto& row : rows) {
+    if (row.name != sequences_package)
+      table += table_row({fmt::format("`{}`", row.name), std::string(row.description)});
+  }
+  return table;
+}
+
+std::string options_page() {
+  std::string page =
+      "Results go to stdout, and progress to stderr. Every option of `run` is also a key of its configuration file.\n"
+      "`run`, `hunt` and `doctor` also take [`--set KEY=VALUE`](settings.md).\n\n## Options of all subcommands\n" +
+      option_table(common_options());
+  for (const VerbSpec& verb : verbs()) {
+    page += fmt::format("\n## {0}\n\n`faultline {0}{1}{2}`: {3}.\n{4}", verb.name, verb.arguments.empty() ? "" : " ",
+                        verb.arguments, verb.summary, option_table(verb.options));
+  }
+  return page + "\n## Workloads\n" + described_choices("workload", workloads()) + "\n## Fault groups\n" +
+         described_choices("group", packages());
+}
+
+constexpr std::pair<std::string_view, std::string_view> fault_key_meanings[] = {
+    {"target", "The nodes that are hit; `primaries` is the leader. Corruption always hits one node"},
+    {"shape", "The shape of the partition"},
+    {"of", "The shape that `one_way` cuts in one direction"},
+    {"clients", "Whether clients are cut off too"},
+    {"size", "The strength of the fault"},
+    {"kind", "The kind of fault within the group"},
+    {"links", "The links that are hit"},
+    {"delay", "Whether traffic is delayed"},
+    {"loss", "Whether traffic is lost"},
+    {"duplicate", "Whether traffic is duplicated"},
+    {"reorder", "Whether traffic is reordered"},
+    {"corrupt", "Whether traffic is corrupted"},
+    {"rate", "Whether the bandwidth is limited"},
+    {"disk", "What happens to unsynced writes"},
+    {"call", "The file system call at which the daemon is killed"},
+    {"edge", "Whether it is killed before or after that call"},
+    {"clock", "The clock that is changed"},
+    {"change", "How the clock is changed"},
+    {"interrupt", "Whether the node is killed during the action"},
+    {"mechanism", "How the fault is injected"}};
+
+std::string fault_settings() {
+  std::string table = table_head({"key", "meaning", "values"});
+  const auto add = [&](const Package& group, std::string_view key, const std::vector<std::string>& values) {
+    const auto* meaning = std::ranges::find_if(fault_key_meanings, [&](const auto& one) { return one.first == key; });
+    FL_ASSERT(meaning != std::end(fault_key_meanings));
+    table +=
+        table_row({fmt::format("`nemesis.{}.{}`", group.name, key), std::string(meaning->second), as_code(values)});
+  };
+  for (const Package& group : packages()) {
+    if (group.name == sequences_package) continue;
+    for (const Question& question : group.questions) {
+      std::vector<std::string> values;
+      for (const Choice& choice : question.choices) values.emplace_back(choice.word);
+      add(group, question.name, values);
+    }
+    if (const auto mechanisms = mechanisms_of(group.name); !mechanisms.empty()) add(group, "mechanism", mechanisms);
+  }
+  return table;
+}
+
+std::string settings_page() {
+  std::string page = "`--set KEY=VALUE` sets any [option](options.md) by its name, or one of these keys.\n" +
+                     table_head({"key", "meaning"}) +
+                     table_row({"`parameters.NAME`",
+                                "A parameter of the description. `NAME` alone will do if no option has that name"}) +
+                     table_row({"`etcd.FLAG`", "Passes `--FLAG=VALUE` to the daemons"}) +
+                     table_row({"`nemesis.GROUP.interval`", "The mean duration of the group's faults. Default: `5s`"}) +
+                     "\n## Faults\n\nWithout one of these keys, the value is random for each fault.\n" +
+                     fault_settings() +
+                     "\n## The workload mvcc\n\nWithout one of these keys, the value is random per seed.\n" +
+                     table_head({"key", "meaning", "sampled from"});
+  for (const MvccSettingInfo& setting : mvcc_setting_infos()) {
+    std::vector<std::string> values = split(setting.sampled, ' ');
+    values.erase(std::unique(values.begin(), values.end()), values.end());
+    page += table_row({fmt::format("`mvcc.{}`", setting.name), std::string(setting.meaning), as_code(values)});
+  }
+  page += "\n## Settings that --avoid pins\n" + table_head({"class", "pins"});
+  for (const AvoidableFinding& finding : avoidable_findings())
+    page += table_row({fmt::format("`{}`", finding.name), as_code(split(finding.pins, ' '))});
+  return page;
+}
+
+std::string exit_codes_page() {
+  std::string page = "Of several results, the first in the order 130, 1, 3, 2, 0 counts.\n" +
+                     table_head({"code", "in short", "meaning"});
+  for (const ExitCode& code : exit_codes)
+    page += table_row({std::to_string(code.code), std::string(code.name), std::string(code.meaning)});
+  return page;
+}
+
+struct Topic {
+  std::string_view name, title;
+  std::string (*body)();
+};
+
+constexpr Topic topics[] = {
+    {"options", "Subcommands and options", options_page},
+    {"settings", "Keys of --set", settings_page},
+    {"environment", "Environment variables",
+     [] {
+       return "A description may name more variables, for its secrets.\n" +
+              grouped_tables(environment_variables, "variable");
+     }},
+    {"descriptions", "Keys of a description",
+     [] {
+       return "[Descriptions](../descriptions.md) explains how the keys work together, and lists the placeholders.\n" +
+              grouped_tables(systems::description_keys, "key");
+     }},
+    {"campaigns", "Keys of a campaign file",
+     [] {
+       return "[Campaigns and CI](../campaigns.md) has examples.\n" + grouped_tables(campaign::campaign_keys, "key");
+     }},
+    {"findings", "Finding classes",
+     [] {
+       return "Reports, `[[known]]`, `expect` and `--finding` use these names. Any finding makes a run invalid.\n" +
+              grouped_tables(finding_classes, "class");
+     }},
+    {"exit-codes", "Exit codes", exit_codes_page}};
+
+}  // namespace
+
+int reference_command(const Settings& settings, Console& console) {
+  std::string text;
+  std::vector<std::string> names;
+  for (const Topic& topic : topics) {
+    names.emplace_back(topic.name);
+    if (settings.arguments().empty()) {
+      text += fmt::format("{:<14}{}\n", topic.name, topic.title);
+    } else if (settings.arguments().front() == topic.name) {
+      text = fmt::format("# {}\n\n`faultline reference {}` prints this page.\n\n{}", topic.title, topic.name,
+                         topic.body());
+    }
+  }
+  if (text.empty()) {
+    const std::string asked = escape_controls(settings.arguments().front());
+    return fail(Error::bad_input(fmt::format("faultline reference: error: unknown topic '{}'", asked),
+                                 "the topics are " + join(names, ", ")),
+                console);
+  }
+  console.result(console.json() ? to_json(Value::map({{"schema", 1}, {"text", text}})) + "\n" : text);
+  return 0;
+}
+
+}  // namespace faultline::cli
