@@ -1,4 +1,4 @@
-// report_page OPERATIONS FILE: writes the page of a long history, and says what that took: one line for the table of README.md.
+// report_page OPERATIONS FILE: writes the page of a long history, and says what that took: one line for the table of docs/benchmarks.md.
 //
 // The history is the one that the browser tests open (tests/reports/page_samples.cpp): 50 workers, 20 keys, faults, one read that nobody
 // explains. What is timed is writing alone, by the wall and by the processor; memory is the peak of the process, history included.

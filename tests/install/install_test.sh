@@ -11,6 +11,7 @@ dpkg-deb -x "$package" "$scratch/prefix"
 for file in bin/{faultline,raftd,faultline-agent,faultline-nights} share/{man/man1/faultline.1,bash-completion/completions/faultline}; do
   test -s "$scratch/prefix/usr/$file"
 done
+"$consumer/../../readme/links.py" "$scratch/prefix/usr/share/doc/faultline"
 # Nothing runs when it is installed, and no server comes with it.
 [ "$(dpkg-deb --ctrl-tarfile "$package" | tar -t | sort | xargs)" = "./control ./md5sums" ]
 [[ $(dpkg-deb -f "$package" Depends Recommends) != *server* && $(dpkg-deb -f "$package" Depends) == *libssh* ]]
@@ -19,7 +20,7 @@ cmake -S "$consumer" -B "$scratch/build" -G Ninja -DCMAKE_PREFIX_PATH="$scratch/
 cmake --build "$scratch/build" >"$scratch/log" 2>&1 || { cat "$scratch/log"; exit 1; }
 "$scratch/build/consumer"
 
-# The example of adapters/sim/README.md holds, and finds its bug.
+# The example of docs/your-protocol.md holds, and finds its bug.
 cmake -S "$consumer/../../../adapters/sim/example" -B "$scratch/core" -G Ninja -DCMAKE_PREFIX_PATH="$scratch/prefix/usr" -DCMAKE_CXX_FLAGS="$flags -O0"
 cmake --build "$scratch/core"
 ctest --test-dir "$scratch/core" --output-on-failure --no-tests=error

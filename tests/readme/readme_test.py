@@ -85,7 +85,6 @@ def run_all(folder, environment, text, cluster):
 def main():
     binary, readme = (pathlib.Path(name).resolve() for name in sys.argv[1:3])
     text = readme.read_text(encoding='utf-8')
-    missing = [link for link in re.findall(r'\]\(([^)#:]+)\)', text) if not (readme.parent / link).exists()]
     folder = tempfile.mkdtemp(prefix='faultline-readme-')
     cluster = Etcd(folder)
     try:
@@ -95,9 +94,7 @@ def main():
     finally:
         cluster.stop()
         shutil.rmtree(folder, ignore_errors=True)
-    for link in missing:
-        print(f'the README links to {link}, which does not exist')
-    return 1 if failed or missing else 0
+    return 1 if failed else 0
 
 
 if __name__ == '__main__':

@@ -1,0 +1,96 @@
+"""The reference pages are what the program prints, and its tables list what it accepts, reads and reports."""
+import os
+import re
+import subprocess
+
+from as_a_user import FAULTLINE, ROOT, AsAUser
+from links import problems
+
+
+def printed(*words):
+    return subprocess.run([FAULTLINE, 'reference', *words], capture_output=True, text=True, check=True).stdout
+
+
+def tables(topic):
+    """The names in the first column, by heading."""
+    sections = (section.partition('\n') for section in printed(topic).split('\n## ')[1:])
+    return {title: {name for cell in re.findall(r'^\| (`.*?`) \|', rows, re.M) for name in re.findall('`(.*?)`', cell)} for title, _, rows in sections}
+
+
+def source(*directories):
+    paths = [path for directory in directories for path in (ROOT / directory).rglob('*') if path.is_file() and path.parent.name != 'reference']
+    return '\n'.join(path.read_text() for path in paths if path.suffix in ('.cpp', '.hpp') or path.name == 'build')
+
+
+class Reference(AsAUser):
+    def test_each_page_is_what_the_program_prints(self):
+        pages = {f'{topic}.md': printed(topic) for topic in re.findall(r'^\S+', printed(), re.M)}
+        if os.environ.get('FL_REWRITE'):
+            for name, text in pages.items():
+                (ROOT / 'docs/reference' / name).write_text(text)
+        self.assertEqual({path.name: path.read_text() for path in (ROOT / 'docs/reference').iterdir()}, pages)
+        self.expect('faultline reference nothing', 64, 'the topics are options, ')
+
+    def test_every_key_of_a_description_is_listed(self):
+        listed = tables('descriptions')
+        probe, defaults = listed.pop('A probe or step'), listed.pop('[defaults] and [workloads.NAME]')
+        status = listed.pop('[node] status, beside the keys of a probe')
+        client = 'client.run = ["c"]\n'
+        cases = [('', listed.pop('Top level')), ('[node.ready]\nclient = "s"', probe | {'within'}),
+                 ('[node.status]\nclient = "s"', probe | status), ('[defaults]', defaults - {'consistency'}),
+                 ('[workloads.register]', defaults - {'workload'}),
+                 ('[client.http.read]', listed.pop('[client.http.OPERATION]'))]
+        of_http = listed.pop('[client.http], beside a table for each operation')
+        cases += [(table.replace('NAME', 'x'), keys) for table, keys in listed.items()]
+
+        def accepted(table):
+            self.write('system.toml', f'{"" if table.startswith("[client") else client}{table}\nzzzzzzzzzzzz = 1\n')
+            self.sh('faultline run --system .', 64)
+            return set(re.search("unknown key 'z+'; known here: (.*)", self.said)[1].split(', '))
+
+        for table, keys in cases:
+            self.assertEqual(accepted(table), keys, table)
+        self.assertLess(of_http, accepted('[client.http]'))
+
+    def test_every_listed_key_of_a_campaign_is_accepted(self):
+        for table, keys in tables('campaigns').items():
+            header = '' if table == 'Top level' else table.replace('NAME', 'x')
+            self.write('c.toml', header + ''.join(f'\n{key} = true' for key in [*keys, 'zzzzzzzz']))
+            self.sh('faultline campaign c.toml', 64)
+            self.assertEqual(re.findall(r"unknown key '(?:\w+\.)?(.*?)'", self.said), ['zzzzzzzz'], table)
+
+    def test_every_key_of_a_fault_is_listed(self):
+        listed = tables('settings')['Faults']
+        for group in tables('options')['Fault groups']:
+            self.sh(f'faultline run --set nemesis.{group}.zzzzzzzz=1', 64)
+            keys = set(re.search('has: (.*)', self.said)[1].split(', ')) - {'interval'}
+            self.assertEqual({name.rpartition('.')[2] for name in listed if name.split('.')[1] == group}, keys, group)
+
+    def test_every_environment_variable_is_listed(self):
+        listed, text = set().union(*tables('environment').values()), source('adapters')
+        used = set(re.findall(r'(?:getenv|environment)\("(\w+)"', text)) | set(re.findall(r'"((?:FAULTLINE|SLURM|JOB|CI|GITHUB)_[A-Z_]+)["=]', text))
+        self.assertGreater(len(used), 30)
+        self.assertEqual(used - listed, set())
+        self.assertEqual({name for name in listed if name.removeprefix('ETCDCTL_') not in text}, set())
+
+    def test_every_class_of_finding_is_listed(self):
+        listed = tables('findings')
+        for table, directory, pattern in [
+                ('Nodes of a live run', 'reports/run', r'(?:\.detector = |named_finding\()"(.*?)"'),
+                ('Linearizability', 'checker/explain', r'(?:\b(?:name|make|naming|named)\(\s*(?:[\w.]+,\s*)?(?:lost \? )?|\.name = )"([a-z-]+)"'),
+                ('Transactions', 'checker/txn/verifier', r'"(G[\w-]+|[a-z]+-[a-z-]+|internal)"'),
+                ('Weaker consistency levels', 'checker/weak', r'(?:Refutation\{|refuted\("\w+", )"(.*?)"'),
+                ('Revisions and watches (mvcc)', 'checker/mvcc', r'(?m)(?:rule_names\{|^ {50,})"([a-z-]+)"[,}]'),
+                ('The simulator', 'reports', r'\{"(I:[A-Z]+|L)", "')]:
+            text = source(directory)
+            emitted = set(re.findall(pattern, text))
+            self.assertGreater(len(emitted), 4, table)
+            self.assertEqual(emitted - listed[table], set(), table)
+            self.assertEqual({name for name in listed[table] if f'"{name}"' not in text} - {'not-LEVEL', 'I:NAME', 'H:CLASS'}, set(), table)
+
+    def test_every_link_and_path_of_the_manual_exists(self):
+        self.assertEqual(problems(ROOT, is_source=True), [])
+        (self.folder / 'docs').mkdir()
+        self.write('README.md', '# A, b\n[fine](#a-b) [file](docs/no.md) [anchor](#c) [source](tests/run) `tests/no.cpp`')
+        self.write('docs/alone.md', '')
+        self.assertEqual(len(problems(self.folder.resolve(), is_source=True)), 5)
