@@ -1,6 +1,7 @@
 // The end of a supervised run, after recovery and the final reads: replicas and the user's checks.
 #include <faultline/recovery.hpp>
 
+#include "overload.hpp"
 #include "replicas.hpp"
 #include "supervisor.hpp"
 
@@ -45,6 +46,7 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
     const Instant now = steady_now();
     comparison.add(std::move(answers), now);
     if (is_stopping()) return;
+    allow_for_overload(patience, recovery_limit_);
     if (comparison.is_decided() || patience.is_over(now)) break;
     std::this_thread::sleep_for(pause);
     patience.slept(pause, steady_now() - now);

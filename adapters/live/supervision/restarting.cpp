@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "overload.hpp"
 #include "supervisor.hpp"
 
 namespace faultline::live {
@@ -51,6 +52,7 @@ Result<Indices> Supervisor::bring_back_members() {
     std::erase_if(unready, is_settled);
     // Without a majority the others cannot be expected to be ready.
     if (2 * given_up.size() >= members.size()) unready.clear();
+    allow_for_overload(patience, recovery_limit_);
     const Instant before = steady_now();
     is_over = unready.empty() || patience.is_over(before);
     if (!is_over) std::this_thread::sleep_for(pause);
