@@ -13,7 +13,6 @@ file(GLOB rows CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/checker_rows_*.cpp
 add_executable(checker_table checker_table.cpp checker_measure.cpp ${rows} "${PROJECT_SOURCE_DIR}/adapters/cli/main/heap.cpp")
 target_link_libraries(checker_table PRIVATE faultline::checker faultline_flags fmt::fmt Threads::Threads ${FAULTLINE_HEAP})
 target_include_directories(checker_table PRIVATE "${PROJECT_SOURCE_DIR}")
-target_compile_definitions(checker_table PRIVATE FL_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
 
 # The in-tree Raft beside etcd.
 add_executable(raft_vs_etcd raft_vs_etcd.cpp)

@@ -133,7 +133,7 @@ Outcome measure_here(const Row& row, const std::vector<std::string>& files) {
       explaining.explain = true;
       outcome.seconds_explain = seconds_of([&] { checked(read.history, row, explaining); }) - outcome.seconds_check;
     }
-    if (row.speedup_at_least > 0) {
+    if (row.compares_threads) {
       outcome.speedup = wall_seconds(read.history, row, options, 1) / wall_seconds(read.history, row, options, 4);
     }
   }

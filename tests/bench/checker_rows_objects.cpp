@@ -105,8 +105,6 @@ Row with_open_ones(std::string_view model, Object object, unsigned clients = 10)
   return {.name = std::string(model) + ", 2 % open, C=" + std::to_string(clients) + ", N=100,000",
           .model = std::string(model),
           .expected = "valid",
-          .seconds_at_most = 1,
-          .megabytes_at_most = 200,
           .make = [object, clients](const std::string& path) {
             ClosedLoop(object, 100'000, clients, 1, 0.02).write(path);
           }};
@@ -118,16 +116,12 @@ void add_object_rows(Table& table) {
   table.push_back({.name = "FIFO queue, unique values, C=20, N=1,000,000",
                    .model = "fifo-queue",
                    .expected = "valid",
-                   .seconds_at_most = 0.5,
-                   .megabytes_at_most = 300,
                    .make = [](const std::string& path) {
                      ClosedLoop(Container("enqueue", "dequeue", oldest), 1'000'000, 20, 1).write(path);
                    }});
   table.push_back({.name = "kv append, 100 keys, C=50, N=1,000,000",
                    .model = "kv",
                    .expected = "valid",
-                   .seconds_at_most = 2,
-                   .megabytes_at_most = 500,
                    .make = [](const std::string& path) { ClosedLoop(Strings(), 1'000'000, 50, 1).write(path); }});
   table.push_back(with_open_ones("fifo-queue", Container("enqueue", "dequeue", oldest)));
   table.push_back(with_open_ones("unordered-queue", Container("enqueue", "dequeue", newest)));

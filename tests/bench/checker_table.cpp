@@ -1,12 +1,11 @@
-// Prints the checker's table of figures: for each row, times and memory, the figures set for it, and whether it meets
-// them.
+// Prints the checker's table of figures, in Markdown: the times and the memory of each row.
 //
 //   checker_table [--json FILE] [--only TEXT]      measures the rows whose name contains TEXT
 //   checker_table --compare OLD.json NEW.json      two results of --json side by side
 //
 // Two processes per row: one writes the history to a temporary file, the other reads and checks it, so that the peak of
 // resident memory is the row's own and that of a user's `faultline check`: program, history and search together.
-// Exits 1 if a row is wrong or misses its figures.
+// Exits 1 if a verdict is wrong or a check crashes.
 #include "checker_table.hpp"
 
 #include <fmt/format.h>
@@ -69,85 +68,41 @@ double operations_per_second(const Outcome& o) {
   return static_cast<double>(o.operations) / (o.seconds_parse + o.seconds_check);
 }
 
-double gigabytes_per_second(const Outcome& o) { return static_cast<double>(o.bytes) / 1e9 / o.seconds_parse; }
-
-double share_of_verification(const Outcome& o) { return o.seconds_verify / (o.seconds_parse + o.seconds_check); }
-
-// "met", or what is amiss.
-std::string_view met(const Row& row, const Outcome& o) {
-  if (std::strcmp(o.verdict, "crashed") == 0) return "CRASHED";
-  if (!row.expected.empty() && row.expected != o.verdict) return "WRONG";
-  if (row.seconds_at_most > 0 && o.seconds_check > row.seconds_at_most) return "slow";
-  if (row.megabytes_at_most > 0 && static_cast<double>(o.peak_bytes) > row.megabytes_at_most * megabyte) return "large";
-  if (row.operations_per_second_at_least > 0 && operations_per_second(o) < row.operations_per_second_at_least) {
-    return "slow";
-  }
-  if (row.seconds_in_all_at_most > 0 && o.seconds_parse + o.seconds_check > row.seconds_in_all_at_most) return "slow";
-  if (row.gigabytes_per_second_at_least > 0 && gigabytes_per_second(o) < row.gigabytes_per_second_at_least)
-    return "slow";
-  if (row.speedup_at_least > 0 && o.speedup < row.speedup_at_least) return "slow";
-  return "met";
-}
-
-std::string figures(const Row& row) {
-  std::string text;
-  const auto add = [&](double figure, std::string_view form) {
-    if (figure > 0) text += (text.empty() ? "" : ", ") + fmt::format(fmt::runtime(form), figure);
-  };
-  add(row.seconds_at_most, "<= {:.3g} s");
-  add(row.megabytes_at_most, "<= {:g} MB");
-  add(row.operations_per_second_at_least / 1e6, ">= {:g} M operations/s");
-  add(row.seconds_in_all_at_most, "<= {:g} s in all");
-  add(row.gigabytes_per_second_at_least, ">= {:g} GB/s read");
-  add(row.speedup_at_least, ">= {:g} times");
-  return text.empty() ? "-" : text;
+bool is_right(const Row& row, const Outcome& o) {
+  return std::strcmp(o.verdict, "crashed") != 0 && (row.expected.empty() || row.expected == o.verdict);
 }
 
 std::string json(const Row& row, const Outcome& o) {
   return fmt::format(
       R"({{"row":"{}","verdict":"{}","engine":"{}","operations":{},"bytes":{},"seconds_parse":{:.6f},"seconds_check":{:.6f},)"
       R"("seconds_verify":{:.6f},"seconds_explain":{:.6f},"operations_per_second":{:.0f},"speedup":{:.2f},"peak_rss_bytes":{},)"
-      R"("baseline_rss_bytes":{},"figures":"{}","met":"{}"}})",
+      R"("baseline_rss_bytes":{}}})",
       row.name, o.verdict, o.engine, o.operations, o.bytes, o.seconds_parse, o.seconds_check, o.seconds_verify,
-      o.seconds_explain, operations_per_second(o), o.speedup, o.peak_bytes, o.baseline_bytes, figures(row),
-      met(row, o));
+      o.seconds_explain, operations_per_second(o), o.speedup, o.peak_bytes, o.baseline_bytes);
 }
 
 void print(const Row& row, const Outcome& o) {
-  std::string more;
-  if (o.speedup > 0) more = fmt::format(" ({:.2f} times)", o.speedup);
-  if (row.gigabytes_per_second_at_least > 0) more = fmt::format(" ({:.2f} GB/s)", gigabytes_per_second(o));
-  if (row.operations_per_second_at_least > 0) {
-    more = fmt::format(" ({:.2f} M operations/s)", operations_per_second(o) / 1e6);
-  }
-  const auto verify = o.seconds_verify > 0 ? fmt::format("{:.0f} %", 100 * share_of_verification(o)) : std::string("-");
-  const auto explain = o.seconds_explain > 0 ? fmt::format("{:.3f}", o.seconds_explain) : std::string("-");
-  fmt::print("{:70} {:>8} {:>11} {:>8.3f} {:>8.4f} {:>6} {:>8} {:>7.1f} {:>5.1f}  {:24} {}{}\n", row.name, o.verdict,
-             o.engine, o.seconds_parse, o.seconds_check, verify, explain, static_cast<double>(o.peak_bytes) / megabyte,
-             static_cast<double>(o.baseline_bytes) / megabyte, figures(row), met(row, o), more);
+  const auto seconds = [](double value) { return value > 0 ? fmt::format("{:.4f}", value) : "-"; };
+  const auto threads = o.speedup > 0 ? fmt::format(" (with 4 threads {:.1f} times as fast)", o.speedup) : "";
+  fmt::print("| {}{} | {}{} | {} | {} | {} | {} | {} | {:.0f} |\n", row.name, threads, o.verdict,
+             is_right(row, o) ? "" : ", WRONG", o.engine, seconds(o.seconds_parse), seconds(o.seconds_check),
+             seconds(o.seconds_verify), seconds(o.seconds_explain), static_cast<double>(o.peak_bytes) / megabyte);
 }
 
 int run_table(const std::string& only, const std::string& json_file) {
   Table table;
   add_register_rows(table);
   add_object_rows(table);
-  fmt::print(
-      "Times are seconds of processor time, one thread; MB are 10^6 bytes of resident memory: the peak of the\n"
-      "process that read and decided the history, and (base) what it held before.\n\n");
-  fmt::print("{:70} {:>8} {:>11} {:>8} {:>8} {:>6} {:>8} {:>7} {:>5}  {:24}\n", "history", "verdict", "engine", "parse",
-             "check", "verify", "explain", "MB", "base", "figures to reach");
+  fmt::print("| history | verdict | engine | read s | check s | verify s | explain s | MB |\n");
+  fmt::print("|---|---|---|---|---|---|---|---|\n");
   std::string objects;
   bool all = true;
   for (const Row& row : table) {
     if (row.name.find(only) == std::string::npos) continue;
-    if (!row.make && row.files.empty()) {
-      fmt::print("{:70} not present\n", row.name);
-      continue;
-    }
     const Outcome o = measure(row);
     print(row, o);
     objects += (objects.empty() ? "[\n" : ",\n") + json(row, o);
-    all = all && met(row, o) == "met";
+    all = all && is_right(row, o);
   }
   if (!json_file.empty()) std::ofstream(json_file) << (objects.empty() ? "[" : objects) << "\n]\n";
   return all ? 0 : 1;

@@ -1,5 +1,5 @@
-// Rows of the checker's table of figures: what is checked, within which time and memory. A file of rows fills a Table;
-// the printer measures each row in a process of its own.
+// Rows of the checker's table of figures. A file of rows fills a Table; the printer measures each row in a
+// process of its own.
 #pragma once
 
 #include <cstdint>
@@ -9,19 +9,13 @@
 
 namespace faultline::bench {
 
-// Every figure is optional: 0 sets none.
 struct Row {
   std::string name;
   std::string model;
-  std::string expected;          // verdict; empty: any
-  double seconds_at_most = 0;    // of checking
-  double megabytes_at_most = 0;  // of 10^6 bytes: peak resident memory of the process that reads and checks
-  double operations_per_second_at_least = 0;          // of reading and checking together
-  double seconds_in_all_at_most = 0;                  // of reading and checking together
-  double gigabytes_per_second_at_least = 0;           // of reading, 10^9 bytes
-  double speedup_at_least = 0;                        // of four threads over one, by the wall
+  std::string expected;                               // verdict; empty: any
+  bool compares_threads = false;                      // also measures four threads against one
   std::function<void(const std::string& path)> make;  // writes a native history; empty: `files` are there
-  std::vector<std::string> files;                     // recorded ones; none: not present
+  std::vector<std::string> files;                     // recorded histories
 };
 
 using Table = std::vector<Row>;

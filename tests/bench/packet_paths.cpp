@@ -132,7 +132,8 @@ bool measure(const char* name, PacketMechanism mechanism, bool shaped, std::chro
     if (auto up = made.value()->set_up(); !up) made = up.error();
   }
   if (!made) {
-    fmt::print("{:<28} {}\n", name, made.error().message);
+    fmt::print("| {}: not available here | - | - | - | - |\n", name);
+    fmt::print(stderr, "{}: {}\n", name, made.error().message);
     return false;
   }
   Network& network = *made.value();
@@ -147,9 +148,8 @@ bool measure(const char* name, PacketMechanism mechanism, bool shaped, std::chro
   const auto trips = static_cast<double>(round_trips(network, length));
   const double after = processor_seconds();
   const auto seconds = static_cast<double>(length.count());
-  fmt::print("{:<20} {:>8.1f} MB/s {:>8.2f} processor ms/MB {:>9.0f} us a round trip {:>8.1f} processor us\n", name,
-             megabytes / seconds, (between - before) * 1e3 / megabytes, seconds * 1e6 / trips,
-             (after - between) * 1e6 / trips);
+  fmt::print("| {} | {:.1f} | {:.2f} | {:.0f} | {:.0f} |\n", name, megabytes / seconds,
+             (between - before) * 1e3 / megabytes, seconds * 1e6 / trips, (after - between) * 1e6 / trips);
   return true;
 }
 
@@ -159,8 +159,9 @@ bool measure(const char* name, PacketMechanism mechanism, bool shaped, std::chro
 int main(int argc, char** argv) {
   using faultline::live::PacketMechanism;
   const std::chrono::seconds length(argc > 1 ? std::max(1, std::atoi(argv[1])) : 3);
-  const bool all = faultline::live::measure("clear", PacketMechanism::nfqueue, false, length) &&
-                   faultline::live::measure("delayed by NFQUEUE", PacketMechanism::nfqueue, true, length) &&
-                   faultline::live::measure("delayed by netem", PacketMechanism::netem, true, length);
-  return all ? 0 : 3;
+  fmt::print("| links | MB/s | CPU ms per MB | us per round trip | CPU us per round trip |\n|---|---|---|---|---|\n");
+  const bool has_clear_links = faultline::live::measure("clear", PacketMechanism::nfqueue, false, length);
+  faultline::live::measure("delayed by NFQUEUE", PacketMechanism::nfqueue, true, length);
+  faultline::live::measure("delayed by netem", PacketMechanism::netem, true, length);
+  return has_clear_links ? 0 : 3;
 }

@@ -4,7 +4,8 @@
 //
 // Closed loop: every connection sends its next request when it has the reply to the last. Rounds alternate between the two systems, one
 // cluster at a time, each fresh. Connections are spread evenly over the nodes. A round without syncs is void. Failover: kill -9 of the
-// leader until the first acknowledged put of a client that asks the others without pause.
+// leader until the first acknowledged put of a client that asks the others without pause. The rounds go to standard error, and a
+// Markdown table of the medians to standard output.
 #include <faultline/etcd/codec.hpp>
 #include <faultline/etcd/probe.hpp>
 #include <faultline/etcd/target.hpp>
@@ -273,11 +274,11 @@ struct Round {
 void print(const Round& round, std::size_t connections) {
   const Load& m = round.measured;
   fmt::print(
+      stderr,
       "{:<6} {:<8} {:>4} {:>9.0f}/s  p50 {:>7.2f} ms  p99 {:>8.2f}  p99.9 {:>8.2f}  max {:>8.2f}  errors {}  syncs "
       "{:.0f}, {:.2f} ms each\n",
       round.system, round.load, connections, m.per_second, m.p50, m.p99, m.p999, m.most, m.errors, round.syncs.count,
       round.syncs.count > 0 ? 1000 * round.syncs.seconds / round.syncs.count : 0.0);
-  std::fflush(stdout);
 }
 
 std::vector<Round> measure(const std::string& name, const Options& options, std::uint64_t seed) {
@@ -304,7 +305,7 @@ std::vector<Round> measure(const std::string& name, const Options& options, std:
     run("puts-1", true, 1, std::max(1, options.seconds / 6));
     stop(cluster);
   }).join();
-  fmt::print("{:<6} processor time of the daemons: {:.1f} s\n", name, children_seconds() - cpu_before);
+  fmt::print(stderr, "{:<6} CPU time of the daemons: {:.1f} s\n", name, children_seconds() - cpu_before);
   return rounds;
 }
 
@@ -338,7 +339,7 @@ std::vector<double> failovers(const std::string& name, const Options& options) {
   }).join();
   std::sort(took.begin(), took.end());
   if (!took.empty()) {
-    fmt::print("{:<6} failover: median {:.0f} ms, maximum {:.0f} ms of {} (election timeout 1 s)\n", name,
+    fmt::print(stderr, "{:<6} failover: median {:.0f} ms, maximum {:.0f} ms of {} (election timeout 1 s)\n", name,
                took[took.size() / 2], took.back(), took.size());
   }
   return took;
@@ -350,8 +351,8 @@ double median(std::vector<double> values) {
 }
 
 int run(const Options& options) {
-  fmt::print("3 nodes each, {} connections, values of {} bytes, {} rounds of {} s, alternating\n", options.connections,
-             options.value_bytes, options.rounds, options.seconds);
+  fmt::print(stderr, "3 nodes each, {} connections, values of {} bytes, {} rounds of {} s, alternating\n",
+             options.connections, options.value_bytes, options.rounds, options.seconds);
   std::map<std::pair<std::string, std::string>, std::vector<double>> rates;
   std::string json;
   for (int round = 0; round < options.rounds; ++round) {
@@ -365,18 +366,20 @@ int run(const Options& options) {
       }
     }
   }
-  for (const char* load : {"puts", "reads", "puts-1"}) {
-    if (options.rounds == 0) break;
-    const double theirs = median(rates[{load, "etcd"}]);
-    const double ours = median(rates[{load, "raftd"}]);
-    fmt::print("{:<7} raftd {:.0f}/s, etcd {:.0f}/s: {:.2f} times (median of {})\n", load, ours, theirs,
-               theirs > 0 ? ours / theirs : 0.0, options.rounds);
-  }
+  fmt::print("| | raftd | etcd | raftd / etcd |\n|---|---|---|---|\n");
+  const auto print_row = [](std::string_view what, double ours, double theirs) {
+    if (theirs > 0) fmt::print("| {} | {:.0f} | {:.0f} | {:.2f} |\n", what, ours, theirs, ours / theirs);
+  };
+  for (const auto& [load, what] : {std::pair("puts", "puts/s"), std::pair("reads", "linearizable reads/s"),
+                                   std::pair("puts-1", "puts/s on one connection")})
+    print_row(what, median(rates[{load, "raftd"}]), median(rates[{load, "etcd"}]));
   if (options.failovers > 0) {
+    std::map<std::string, double> failover;
     for (const char* name : {"etcd", "raftd"}) {
-      json += fmt::format(",\n{{\"system\":\"{}\",\"load\":\"failover\",\"median_ms\":{:.1f}}}", name,
-                          median(failovers(name, options)));
+      failover[name] = median(failovers(name, options));
+      json += fmt::format(",\n{{\"system\":\"{}\",\"load\":\"failover\",\"median_ms\":{:.1f}}}", name, failover[name]);
     }
+    print_row(fmt::format("failover, median of {} kills, ms", options.failovers), failover["raftd"], failover["etcd"]);
   }
   if (!options.json.empty()) std::ofstream(options.json) << "[" << json << "]\n";
   return 0;

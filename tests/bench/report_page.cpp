@@ -1,12 +1,11 @@
-// report_page OPERATIONS FILE: writes the page of a long history, and says what that took: one line for the table of docs/benchmarks.md.
+// report_page OPERATIONS FILE: writes the page of a long history, and says what that took, as a Markdown table.
 //
 // The history is the one that the browser tests open (tests/reports/page_samples.cpp): 50 workers, 20 keys, faults, one read that nobody
-// explains. What is timed is writing alone, by the wall and by the processor; memory is the peak of the process, history included.
+// explains. What is timed is writing alone; memory is the peak of the process, history included.
 #include <sys/resource.h>
 
 #include <faultline/report.hpp>
 
-#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
@@ -41,21 +40,17 @@ int main(int argc, char** argv) {
     return 64;
   }
   const auto sample = faultline::samples::sized(operations);
-  const double before = peak_megabytes();
   std::ofstream file(argv[2], std::ios::binary);
-  const auto began = std::chrono::steady_clock::now();
   const double used = processor_seconds();
   faultline::write_html(sample.input, [&file](std::string_view piece) {
     file.write(piece.data(), static_cast<std::streamsize>(piece.size()));
   });
   file.flush();
-  const std::chrono::duration<double> wall = std::chrono::steady_clock::now() - began;
   if (!file) {
     std::fprintf(stderr, "%s: cannot write it\n", argv[2]);
     return 3;
   }
-  std::printf("%zu operations: %.2f s wall, %.2f s processor, page %.1f MB, peak %.0f MB (history alone %.0f MB)\n",
-              operations, wall.count(), processor_seconds() - used, static_cast<double>(file.tellp()) / megabyte,
-              peak_megabytes(), before);
+  std::printf("| operations | CPU s | page MB | peak MB |\n|---|---|---|---|\n| %zu | %.2f | %.1f | %.0f |\n",
+              operations, processor_seconds() - used, static_cast<double>(file.tellp()) / megabyte, peak_megabytes());
   return 0;
 }

@@ -70,14 +70,14 @@ Cost cost_of_long_run(std::size_t operations, std::vector<std::string> nemesis, 
 int main(int count, char** arguments) {
   const std::uint64_t seeds = count > 1 ? std::strtoull(arguments[1], nullptr, 10) : 200;
   const std::uint64_t most = count > 2 ? std::strtoull(arguments[2], nullptr, 10) : 1'000'000;
-  fmt::print("| what | operations | events | million events/s | times real time | us an operation |\n");
+  fmt::print("| what | operations | events | million events/s | times real time | us per operation |\n");
   fmt::print("|---|---|---|---|---|---|\n");
   print(fmt::format("five nodes, preset default, seeds 1..{}", seeds), cost_of_campaign(seeds));
   for (std::uint64_t operations = 1000; operations <= most; operations *= 10) {
     print("one run without faults", cost_of_long_run(operations, {}, 500));
   }
   for (std::uint64_t operations = 1000; operations <= most; operations *= 10) {
-    print("one run, kills, cuts, bad packets, a snapshot every 16 entries",
+    print("one run, kills, partitions, packet faults, a snapshot every 16 entries",
           cost_of_long_run(operations, {"kill", "partition", "packet"}, 16));
   }
   for (std::uint64_t operations = 1000; operations <= most; operations *= 10) {
