@@ -25,9 +25,11 @@ class Catalogue(AsAUser):
         self.expect('faultline init mine --from postgres', 64, 'nothing was written')
         self.expect('faultline run --target postgres --nodes 5', 64, 'postgres supports these cluster sizes: 1, 2, 3')
 
-    def test_the_findings_campaign_lacks_nothing_but_servers_and_root(self):
-        self.sh(f'faultline campaign {ROOT}/tests/campaigns/findings.toml --dry-run', None)
-        problems = self.said.splitlines() if self.code != 0 else []
+    def test_the_campaigns_of_findings_lack_nothing_but_servers_and_root(self):
+        problems = []
+        for name in ('findings', 'observed'):
+            self.sh(f'faultline campaign {ROOT}/tests/campaigns/{name}.toml --dry-run', None)
+            problems += self.said.splitlines() if self.code != 0 else []
         self.assertEqual([line for line in problems if 'not installed' not in line and 'bypass the fault proxy' not in line], [])
 
     def survives(self, name, options=''):
