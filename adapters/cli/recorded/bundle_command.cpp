@@ -55,6 +55,8 @@ class Bundler {
   }
 
   [[nodiscard]] const std::vector<std::string>& left_out() const { return left_out_; }
+  // Why the copy of the description cannot be read: a secret may equal one of its keys, or be a bare number.
+  [[nodiscard]] const std::optional<Error>& damage() const { return damage_; }
 
  private:
   Result<void> find_secrets(const systems::Description* system) {
@@ -71,7 +73,7 @@ class Bundler {
     if (!recorded_.given("password-file")) return {};
     const auto password = read_file(recorded_.text("password-file"));
     if (!password)
-      return Error::environment(password.error().message, "the password has to be known to be removed from the logs");
+      return Error::environment(password.error().message, "bundle needs the password to remove it from the logs");
     everywhere_.add(password.value().substr(0, password.value().find_first_of("\r\n")));
     return {};
   }
@@ -121,6 +123,8 @@ class Bundler {
       if (error) return Error::environment(fmt::format("{}: {}", (out_ / "system" / name).string(), error.message()));
     }
     recorded_.set("system", "system" / system.file.filename());
+    if (auto copy = systems::read_description(out_ / "system" / system.file.filename(), recorded_.parameters()); !copy)
+      damage_ = copy.error();
     return {};
   }
 
@@ -129,6 +133,7 @@ class Bundler {
   // A variable's value that equals a word of the configuration, as PGPASSWORD=postgres does, gives nothing away there.
   Secrets in_files_, everywhere_;
   std::vector<std::string> left_out_;
+  std::optional<Error> damage_;
 };
 
 // An indented block is code in Markdown, whatever it holds.
@@ -184,7 +189,8 @@ Result<Value> write_account(const fs::path& out, const Settings& settings, const
   RunOutcome& outcome = run.value().outcome;
   if (!run.value().report.unwritten.empty()) return Error::environment(run.value().report.unwritten.front());
   if (outcome.findings.empty())
-    return Error::environment("the copy of the run has no finding", "a secret may be a word of its history");
+    return Error::environment("the copy of the run has no finding",
+                              "a secret may also occur as a value in its history, where masking changed it");
   if (auto kept = settings.given("finding") ? keep_findings_named(outcome, settings.text("finding")) : Result<void>();
       !kept)
     return kept.error();
@@ -215,11 +221,13 @@ Result<Value> bundle(const Settings& settings, Console& console) {
   const fs::path out = settings.text("out");
   std::error_code ignored;
   if (fs::exists(out, ignored) && !(fs::is_directory(out, ignored) && fs::is_empty(out, ignored)))
-    return Error::bad_input(out.string() + " exists already", "name another directory with --out");
+    return Error::bad_input(out.string() + " already exists", "name another directory with --out");
   Bundler bundler(run.value().path(), out, recorded.value());
   const auto copied = bundler.copy();
   auto told = copied ? write_account(out, settings, bundler, console) : copied.error();
   if (!told) fs::remove_all(out, ignored);
+  if (const auto& damage = bundler.damage(); told && damage)
+    console.note("warning: the bundle cannot be replayed until its description is repaired: " + damage->message);
   return told;
 }
 

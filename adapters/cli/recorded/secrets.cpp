@@ -25,9 +25,12 @@ std::string in_lower_case(std::string_view text) {
 // The value in `= "x"`, `: x`, `=x` or `", "x"`. Prose has none, and neither has a placeholder or a table.
 std::string_view value_at(std::string_view rest, bool follows_a_space) {
   const std::string_view gap = rest.substr(0, rest.find_first_not_of(" \"'=:,"));
-  if (gap.empty() || (!follows_a_space && gap.find_first_of("=:") == gap.npos && !gap.starts_with("\","))) return {};
-  rest.remove_prefix(gap.size());
+  if (gap.empty()) return {};
   const bool is_quoted = gap.back() == '"' || gap.back() == '\'';
+  // In `about = "a token", environment = …` the next word is a key, not an item of a list.
+  const bool is_next_item = is_quoted && (gap.starts_with("\",") || gap.starts_with("',"));
+  if (!follows_a_space && gap.find_first_of("=:") == gap.npos && !is_next_item) return {};
+  rest.remove_prefix(gap.size());
   const std::string_view value =
       rest.substr(0, rest.find_first_of(is_quoted ? std::string{gap.back(), '\n'} : " \"',;&\\\r\n"));
   return value.empty() || value.front() == '{' || value.front() == '/' || value == "true" || value == "false" ? ""

@@ -50,7 +50,7 @@ class Presets(WithStore):
                 ('--preset hunt --set nemesis.kill.interval=1s', 'no effect with --preset'),
                 ('--preset hunt --schedule faults.json', 'cannot be used with --schedule'),
                 ('--aim {}', 'requires --preset'), ('--preset hunt --aim {}', "--aim: 'on'"),
-                ('--preset partition', 'can take none of its faults')]:
+                ('--preset partition', 'supports none of its faults')]:
             self.expect(f'faultline run --system . {options}', 64, message)
         self.edit('system.toml', 'sample = [20, 30]', 'sample = 20')
         self.edit('system.toml', '"pressure"', '"presure"')
@@ -124,7 +124,9 @@ class Findings(WithStore):
         self.sh('faultline bundle runs/latest')
         self.sh('grep -r -e hunter -e sesame finding', 1)
         self.assertRegex(self.read('finding/README.md'), r'(?s)## Steps.*\d\. n1 is killed, for .*client \d+ completes read')
-        self.expect('faultline bundle runs/latest', 64, 'exists already')
+        self.expect('faultline bundle runs/latest', 64, 'already exists')
+        self.sh('''echo '# password = "start"' >>runs/latest/run.toml''')
+        self.expect('faultline bundle runs/latest --out damaged', 0, 'cannot be replayed until its description is repaired')
         self.sh('mkdir elsewhere; mv finding elsewhere; rm store.py; cd elsewhere/finding; faultline verify history.jsonl certificate.json')
         self.sh('cd elsewhere/finding; faultline replay . --tries 5', 1)
 
