@@ -1,16 +1,17 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 faultline_user_tests(readme reference)
 
-# Other tests run the commands of these pages: release.deterministic, tests/install/bare-root, RemoteManual, and the one below.
+# Other tests run the commands of these pages: release.deterministic, tests/install/bare-root, RemoteManual, tiers.suite,
+# install.ten_lines_against_the_package, and the one below.
 file(GLOB pages CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/docs/*.md)
-list(FILTER pages EXCLUDE REGEX "/(deterministic|installing|remote-hosts|raftd)\\.md$")
+list(FILTER pages EXCLUDE REGEX "/(deterministic|installing|remote-hosts|testing|your-protocol|raftd)\\.md$")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${pages})
 foreach(page IN LISTS pages)
   file(STRINGS ${page} blocks REGEX "^```sh")
   if(blocks)
     get_filename_component(name ${page} NAME_WE)
     add_test(NAME readme.every_command_works.${name}
-             COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/readme_test.py $<TARGET_FILE:faultline> ${page})
+             COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/readme_test.py $<TARGET_FILE:faultline> ${page})
     # COST, here and elsewhere: what takes long begins first, so that the last minutes do not wait for one test alone.
     set_tests_properties(readme.every_command_works.${name} PROPERTIES TIMEOUT 600 COST 40)
   endif()

@@ -16,6 +16,7 @@ import sys
 import tempfile
 
 import readme_test
+from commands import commands
 
 ADDRESS = re.compile(r'127\.0\.0\.1:(\d+)')
 FOR_BOTH = '## Talk to it'
@@ -50,7 +51,7 @@ class Shell:
 
 def run_all(shell, text, place, target):
     failed = 0
-    for command in readme_test.commands(text):
+    for command in commands(text):
         bare, _, said = command.partition('   #')
         code, printed = shell.run(ADDRESS.sub(lambda found: place(int(found[1])), bare))
         expected = re.search(r' exit (\d+)', said)

@@ -8,7 +8,6 @@ cluster" are those of one etcd started here. `./tests/run` is what runs this tes
 """
 import os
 import pathlib
-import re
 import shutil
 import socket
 import subprocess
@@ -17,19 +16,7 @@ import tempfile
 import time
 import urllib.request
 
-RUNS_THIS_TEST = './tests/run'
-COMMAND_LIMIT_SECONDS = 240
-
-
-def commands(text):
-    for block in re.findall(r'^```sh\n(.*?)^```', text, flags=re.S | re.M):
-        lines = block.rstrip('\n').split('\n')
-        while lines:
-            line = lines.pop(0)
-            if "<<'END'" in line:
-                while not line.endswith('\nEND'):
-                    line += '\n' + lines.pop(0)
-            yield line
+from commands import run_all
 
 
 def free_port():
@@ -63,25 +50,6 @@ class Etcd:
         self.process.wait()
 
 
-def run_all(folder, environment, text, cluster):
-    failed = 0
-    for command in commands(text):
-        bare = command.split('   #')[0].rstrip()
-        if bare.startswith(RUNS_THIS_TEST):
-            continue
-        stated = re.search(r'# exit (\d+)', command)
-        expected = int(stated.group(1)) if stated else 0
-        actual_command = command.replace('http://n1:2379,http://n2:2379,http://n3:2379', cluster.url)
-        done = subprocess.run(['bash', '-c', actual_command], cwd=folder, env=environment, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors='replace',
-                              timeout=COMMAND_LIMIT_SECONDS, check=False)
-        print(f'[{done.returncode}] {bare}')
-        if done.returncode != expected:
-            failed += 1
-            print(f'expected exit {expected}:\n{done.stdout}')
-    return failed
-
-
 def main():
     binary, readme = (pathlib.Path(name).resolve() for name in sys.argv[1:3])
     text = readme.read_text(encoding='utf-8')
@@ -91,7 +59,8 @@ def main():
         pathlib.Path(folder, 'faultline').symlink_to(binary)
         pathlib.Path(folder, 'faultline-mistakes').symlink_to(binary.with_name('faultline-mistakes'))
         pathlib.Path(folder, 'tests').symlink_to(pathlib.Path(__file__).resolve().parents[1])
-        failed = run_all(folder, {**os.environ, 'PATH': f'{folder}:/usr/sbin:/usr/bin:/sbin:/bin', 'FAULTLINE_STATE': f'{folder}/state'}, text, cluster)
+        failed = run_all(folder, {**os.environ, 'PATH': f'{folder}:/usr/sbin:/usr/bin:/sbin:/bin', 'FAULTLINE_STATE': f'{folder}/state'},
+                         text.replace('http://n1:2379,http://n2:2379,http://n3:2379', cluster.url))
     finally:
         cluster.stop()
         shutil.rmtree(folder, ignore_errors=True)

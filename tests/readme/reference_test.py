@@ -4,7 +4,7 @@ import re
 import subprocess
 
 from as_a_user import FAULTLINE, ROOT, AsAUser
-from links import problems
+from links import problems, prose
 
 
 def printed(*words):
@@ -87,6 +87,27 @@ class Reference(AsAUser):
             self.assertGreater(len(emitted), 4, table)
             self.assertEqual(emitted - listed[table], set(), table)
             self.assertEqual({name for name in listed[table] if f'"{name}"' not in text} - {'not-LEVEL', 'I:NAME', 'H:CLASS'}, set(), table)
+
+    def test_every_subcommand_and_option_in_the_prose_of_the_manual_exists(self):
+        subcommands = dict(re.findall(r'^  (\w+) +(.*)', subprocess.check_output([FAULTLINE, '--help'], text=True).partition('Subcommands:')[2], re.M))
+        helps = {name: subprocess.check_output([FAULTLINE, name, '--help'], text=True) for name in subcommands}
+
+        def unknown(text):
+            found = []
+            for name, rest in re.findall(r'`(?:\./)?faultline\s+([a-z]+)([^`]*)`', text):
+                known = re.findall(r'--[a-z-]+', helps.get(name, ''))
+                found += [f'{name} {option}' for option in re.findall(r'(?<=\s)--[a-z-]+', rest) if option not in known] if known else [name]
+            return found
+
+        self.assertEqual(unknown('`faultline walk` `faultline run --seed 1 --sead 2`'), ['walk', 'run --sead'])
+        for page in [ROOT / 'README.md', *(ROOT / 'docs').rglob('*.md')]:
+            self.assertEqual(unknown(prose(page)), [], page)
+
+    def test_no_block_of_commands_escapes_the_tests(self):
+        for page in [ROOT / 'README.md', *(ROOT / 'docs').glob('*.md')]:
+            for language, block in re.findall(r'^ *```(\w*)\n(.*?)^ *```', page.read_text(), re.S | re.M):
+                if language not in ('sh', 'toml'):
+                    self.assertNotRegex(block, r'^\s*(\$ |\w+=\S+ )?(\./)?(faultline|raftd|cmake|ninja|ctest|tests/|sudo|apt)', page)
 
     def test_every_link_and_path_of_the_manual_exists(self):
         self.assertEqual(problems(ROOT, is_source=True), [])

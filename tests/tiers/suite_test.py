@@ -63,6 +63,12 @@ class Suite(AsAUser):
         self.sh('git checkout -q --track -b topic; echo >web/a; git commit -qam Pages')
         self.assertEqual(self.ran('tests/run --changed'), ['pages.one', *QUICK])
 
+    def test_the_commands_of_the_manual_build_and_select_their_tests(self):
+        self.write('CMakeLists.txt', PROJECT.replace('remote.two pages.one', 'remote.two pages.one nemesis.one readme.reference.one')
+                   + 'add_custom_target(nemesis_test COMMAND touch ran-nemesis_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/build)')
+        self.assertEqual(self.ran(f'cmake --preset dev && {ROOT}/tests/readme/commands.py {ROOT}/docs/testing.md'),
+                         ['nemesis.one', 'nemesis_test', 'readme.reference.one'])
+
     def test_bad_usage_is_refused_before_anything_is_built(self):
         self.expect('tests/run --changed nowhere', 64, 'nowhere is not a commit')
         self.expect('tests/run --changed web', 64, 'web is not a commit')
