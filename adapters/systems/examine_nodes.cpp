@@ -1,4 +1,6 @@
 // Whether the nodes of a description can be broken, and come back.
+#include <boost/asio/ip/tcp.hpp>
+
 #include <fmt/ranges.h>
 
 #include <thread>
@@ -6,6 +8,7 @@
 #include <faultline/systems/target.hpp>
 
 #include "examine_reconnection.hpp"
+#include "history/base/phrases.hpp"
 
 namespace faultline::systems {
 namespace {
@@ -57,6 +60,58 @@ void keep_busy(const Clients& clients, const NodeName& node, Duration time) {
   }
 }
 
+// Empty for a workload that has no simple write.
+std::optional<Question> write_of_new_key(Clients& clients, const NodeName& node) {
+  const WorkloadInfo& workload = clients.options().workload;
+  for (const std::string& f : split(workload.functions, '|')) {
+    Value value = f == "put" ? Value("1,") : Value(1);
+    if (f == "txn") {
+      value = Value::list({Value::list({workload.name == "append" ? "append" : "w", 0, 1})});
+    } else if (f != "write" && f != "put" && f != "add" && f != "enqueue") {
+      continue;
+    }
+    if (workload.objects == Objects::locks) break;
+    return Question{.f = f, .key = clients.key("doctor-cut-" + node), .value = value, .objects = workload.objects};
+  }
+  return std::nullopt;
+}
+
+// Any of them may be the one that replicates.
+void write_through_all(Clients& clients, const std::vector<NodeName>& nodes) {
+  Desk desk(clients.options());
+  std::vector<Desk::Pending> writes;
+  for (const NodeName& node : nodes) {
+    if (auto write = write_of_new_key(clients, node))
+      writes.push_back(desk.begin(clients.channel(desk.executor(), clients.options().site(node, 0), 0), *write));
+  }
+  for (const Desk::Pending& write : writes) desk.finish(write);
+}
+
+bool refuses_connections(const std::string& host, const std::string& port) {
+  boost::system::error_code error;
+  const auto address = asio::ip::make_address(host, error);
+  if (error) return false;
+  asio::io_context loop(1);
+  asio::ip::tcp::socket socket(loop);
+  socket.async_connect({address, static_cast<std::uint16_t>(std::stoul(port))},
+                       [&](boost::system::error_code outcome) { error = outcome; });
+  loop.run_for(std::chrono::seconds(2));
+  return error == asio::error::connection_refused;
+}
+
+// Nodes that cannot reach each other cause anomalies that look like bugs. Some systems listen only on their leader.
+std::optional<Finding> closed_peer_ports(const Clients& clients, const std::vector<NodeName>& nodes) {
+  const NodeDescription& described = clients.system().node;
+  if (nodes.size() < 2 || described.versions.empty() || !described.takes_proxy || described.has_one_port)
+    return std::nullopt;
+  for (const NodeName& node : nodes) {
+    const Texts values = clients.options().site(node, 0).values;
+    if (!refuses_connections(values.at("host"), values.at("peer.port"))) return std::nullopt;
+  }
+  return Finding{degraded, "peers", "no node listens on its TCP port {peer}, where the description sends its peers",
+                 "if peers connect to the client port, set [node] one-port = true; if they use UDP, set proxy = false"};
+}
+
 Finding cut_of(FaultPort& cluster, Clients& clients, const NodeName& node) {
   Fault cut{.kind = "partition"};
   for (const NodeName& other : cluster.nodes()) {
@@ -67,12 +122,13 @@ Finding cut_of(FaultPort& cluster, Clients& clients, const NodeName& node) {
   auto done = cluster.apply(cut);
   if (!done) return {degraded, "cut", done.error().message, done.error().remedy};
   // Nodes without heartbeats speak only when they are asked something.
+  write_through_all(clients, cluster.nodes());
   keep_busy(clients, node, std::chrono::seconds(2));
   done = cluster.heal_all();
   if (!done) return {wrong, "cut", done.error().message, done.error().remedy};
   if (done.value().get("dropped_packets") > Value(0) || done.value().get("held_bytes") > Value(0))
     return {ok, "cut", node + " was cut off, and came back", {}};
-  return {degraded, "cut", "nothing tried to cross the cut around " + node,
+  return {degraded, "cut", "no traffic tried to cross the partition around " + node,
           "nodes have to reach each other at the addresses in {peers} or {others}"};
 }
 
@@ -83,6 +139,8 @@ std::vector<Finding> examine_nodes(live::Target& target, bool can_cut) {
   const std::vector<NodeName> nodes = target.nodes();
   std::vector<Finding> findings{leader_of(target.faults(), clients.system())};
   std::ranges::move(restart_of(target.faults(), clients, nodes.front()), std::back_inserter(findings));
+  if (auto closed = findings[1].state == ok ? closed_peer_ports(clients, nodes) : std::nullopt)
+    findings.push_back(std::move(*closed));
   if (nodes.size() > 1 && can_cut && findings[1].state == ok)
     findings.push_back(cut_of(target.faults(), clients, nodes.back()));
   return findings;

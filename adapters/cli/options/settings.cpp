@@ -56,7 +56,7 @@ std::optional<std::string> text_of(const OptionSpec& option, const toml::node& n
     for (const toml::node& item : *array) {
       const auto* text = item.as_string();
       if (!text) {
-        problem = fmt::format("{}: an array of strings is expected", option.name);
+        problem = fmt::format("{}: expected an array of strings", option.name);
         return std::nullopt;
       }
       if ((**text).empty() || (**text).find(',') != std::string::npos) {
@@ -213,7 +213,7 @@ void Settings::assign_keys(const std::vector<std::string>& pairs, std::vector<st
     const std::string key = pair.substr(0, equals);
     const bool is_option = find_option(*verb_, key) != nullptr && key != "reads" && key != "fsync" && key != "user";
     if (equals == std::string::npos) {
-      problems.push_back(fmt::format("--set {}: error: KEY=VALUE is expected", escape_controls(pair)));
+      problems.push_back(fmt::format("--set {}: error: expected KEY=VALUE", escape_controls(pair)));
     } else if (has_description && !is_option && key.find('.') == std::string::npos) {
       set_parameter(key, pair.substr(equals + 1));
     } else {
@@ -231,6 +231,11 @@ void Settings::read_file(const std::string& path, std::vector<std::string>& prob
   } catch (const toml::parse_error& error) {
     problems.push_back(
         fmt::format("{}: error: {}", place_of(path, error.source().begin), without_escapes(error.description())));
+    return;
+  }
+  if (table["node"].is_table() || table["client"].is_table()) {
+    problems.push_back(
+        fmt::format("{0}: error: this is a description, not a configuration; pass it as --system {0}", path));
     return;
   }
   std::error_code ignored;

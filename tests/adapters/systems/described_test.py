@@ -16,6 +16,20 @@ class Described(AsAUser):
             self.valid(options + workload, 2)
         self.sh(f'PLANT=stack faultline run --time-limit 5s {options} queue', 1)
 
+    def test_a_description_is_not_mistaken_for_a_configuration(self):
+        self.expect(f'faultline run {HERE}/standby/system.toml', 64, 'this is a description, .* --system ')
+
+    def test_doctor_distinguishes_a_closed_peer_port_from_peers_that_talk_only_on_writes(self):
+        def states(more):
+            self.write('s.toml', f'node.start = ["python3", "{HERE}/pushing.py", "{{client}}", "{{others}}"]\n{more}\n[client.http]\n'
+                                 'read = { request = "GET /{key}", value = "json", absent = 404 }\n'
+                                 'write = { request = "PUT /{key}", body = "{value}" }\n')
+            found = json.loads(self.sh('faultline doctor --system s.toml --json'))['abilities']
+            return {one['name']: one['state'] for one in found if one['name'] in ('peers', 'cut')}
+
+        self.assertEqual(states('')['peers'], 'degraded')
+        self.assertEqual(states('node.one-port = true'), {'cut': 'ok'})
+
     def test_members_come_and_go_behind_the_proxy(self):
         self.valid(f'--system {HERE}/raftd --network proxy --nemesis membership,partition', 6)
 
@@ -65,6 +79,6 @@ class Described(AsAUser):
     def test_what_it_cannot_have_is_refused_with_the_line_that_adds_it(self):
         self.sh('faultline init kv')
         for options, message in [('--nemesis wipe', r'add \[membership\]'), ('--nemesis upgrade', r'add \[node\] upgrade'),
-                                 ('--workload set', r'knows read, add, and `set = \{\}`'), ('--target etcd', 'for built-in targets')]:
+                                 ('--workload set', r'supports read, add, and `set = \{\}`'), ('--target etcd', 'only to built-in targets')]:
             self.expect(f'faultline run --system kv {options}', 64, message)
         self.assertFalse((self.folder / 'runs').exists())
