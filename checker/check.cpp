@@ -32,7 +32,7 @@ namespace {
 
 constexpr std::size_t most_explained = 5;  // anomalies; a sixth would not be read
 constexpr std::string_view interrupted = "interrupted";
-constexpr std::string_view not_judged = "another key is invalid already";
+constexpr std::string_view not_judged = "another key is already invalid";
 constexpr std::string_view out_of_memory = "the process ran out of memory";  // though no limit was reached
 
 // A model of one's own as the brute force of explanations sees it.

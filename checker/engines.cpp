@@ -134,8 +134,8 @@ SearchResult decide(const M& model, std::string_view name, const Items& items, c
     // opinion.
     if (const auto which = register_engine(name)) return search_register(items, model.initial, budget, *which);
   }
-  if (name == "zones") return {.engine = "zones", .reason = "zones check registers only"};
-  if (name == "versioned") return {.engine = "versioned", .reason = "versions order registers only"};
+  if (name == "zones") return {.engine = "zones", .reason = "the engine zones checks only registers"};
+  if (name == "versioned") return {.engine = "versioned", .reason = "the engine versions checks only registers"};
   if (name == "auto" || name == "monitor") {
     if constexpr (!std::is_same_v<M, PlainModel>) {
       if (auto found = monitor(model, items, budget)) return *found;

@@ -31,8 +31,9 @@ std::string hinge_of_direction(const History& history, std::string_view model, C
   if (model != PriorityQueue::name) return {};
   options.least_first = !options.least_first;
   if (!is_valid_otherwise(history, model, options)) return {};
-  return options.least_first ? "The greatest should leave first; with --least-first this history is valid."
-                             : "The least should leave first; without --least-first this history is valid.";
+  return options.least_first
+             ? "The model expects the greatest element first; with --least-first this history is valid."
+             : "The model expects the least element first; without --least-first this history is valid.";
 }
 
 }  // namespace

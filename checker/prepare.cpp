@@ -74,10 +74,10 @@ bool adds_a_write(const Value& asked, const Value& answered) {
 
 std::string_view what_to_record(const FunctionSpec& spec) {
   if (spec.f == "cas" || spec.f == "cad")
-    return "if it was refused, record it as fail, with error precondition-failed if the value was another one";
+    return "if it was refused, record it as fail, with error precondition-failed if the value differed";
   if (spec.f == "acquire") return "record it as fail, or as try_acquire, whose false is checked";
   if (spec.answer == Answer::room)
-    return "record it as fail, or pass --capacity N if that says that there was no room for it";
+    return "record it as fail, or pass --capacity N if that answer means that the queue was full";
   if (spec.answer == Answer::replaced)
     return "record it as fail, or pass --returns previous if that is the value that was replaced";
   return "if it was refused, record it as fail";
@@ -110,7 +110,7 @@ Result<Preparation> Preparation::make(const History& history, const ModelRules& 
     if (count > 0) made.ignored_.push_back(fmt::format("{} {}", count, what));
   };
   tell(made.failed_, "failed operations (certainly no effect)");
-  tell(made.dropped_open_, "operations that never returned and could only have observed");
+  tell(made.dropped_open_, "read-only operations that never returned");
   tell(made.dropped_nil_, "reads of nil, which match anything");
   made.tell_answers();
   return made;
@@ -166,7 +166,8 @@ Result<void> Preparation::learn(FunctionId id, EventIndex invoked) {
     const Error unknown = unknown_function(rules_->model, f, {});
     return input_error(*history_, invoked, unknown.message, unknown.remedy);
   } else if (rules_->accepts && !rules_->accepts(f)) {
-    return input_error(*history_, invoked, fmt::format("model {} does not know {}", rules_->model, escape_controls(f)));
+    return input_error(*history_, invoked,
+                       fmt::format("model {} does not support {}", rules_->model, escape_controls(f)));
   } else {
     specs_[id] = assumed_spec(f);
   }
@@ -385,7 +386,8 @@ Result<void> Preparation::look_for_lifetimes() {
     const EventIndex invoked = history_->invoked(o), completed = history_->completed(o);
     const auto wrong = [&](std::string_view what) { return input_error(*history_, invoked, std::string(what)); };
     if (!ttl(o).is_null() && !lifetime_in(ttl(o)).ok()) {
-      return wrong(fmt::format("ttl wants seconds, or a text like \"500ms\", found {}", clip(ttl(o).to_string(), 60)));
+      return wrong(
+          fmt::format("expected seconds or a string such as \"500ms\" as ttl, found {}", clip(ttl(o).to_string(), 60)));
     }
     if (history_->time(invoked) == no_time || (completed != none && history_->time(completed) == no_time)) {
       return wrong("keys with a ttl are checked by the times of events, but this one has none");

@@ -136,7 +136,7 @@ class RecordingHints {
       if (value.is_null() || !is_valid_otherwise(history_, model_, named)) continue;
       const std::string json = to_json(value);
       const bool is_typable = json.size() <= longest_option && json.find('\'') == std::string::npos;
-      return fmt::format("If {} was there before the test, say so with --initial{}: then the history passes.",
+      return fmt::format("If {} was there before the test, pass --initial{}: then the history passes.",
                          clip(value.to_string(), 60),
                          value.is_integer() ? " " + json
                          : is_typable       ? " '" + json + "'"

@@ -198,7 +198,7 @@ std::string what_is_missing(const History& history, const std::vector<Role>& rol
   }
   if (!trial.any_change()) {
     const std::string refused = tally.names(Role::asks, false);
-    if (refused.empty()) return "nothing changed the object, and every answer was what it is at first";
+    if (refused.empty()) return "nothing changed the object, and every answer showed its initial state";
     return because(fmt::format("no {} succeeded", refused), tally.causes(Role::asks));
   }
   const std::string answered = tally.names(Role::changes, true);
@@ -209,7 +209,7 @@ std::string what_is_missing(const History& history, const std::vector<Role>& rol
   }
   if (!answered.empty()) return "every answer was nil, which stands for any value here";
   const std::string refused = tally.names(Role::changes, false);
-  if (refused.empty()) return "no operation looked at what the others had changed";
+  if (refused.empty()) return "no operation observed a change made by another";
   return because(fmt::format("no {} succeeded", refused), tally.causes(Role::changes));
 }
 

@@ -41,9 +41,10 @@ Result<void> confirm_verdict(const History& history, const CheckOptions& options
   switch (verification.value().outcome) {
     case Verification::Outcome::confirmed: checked.certificate_verified = true; return {};
     case Verification::Outcome::rejected:
-      return Error::environment(fmt::format("the verdict '{}' is withdrawn: its own certificate is refused: {}",
-                                            to_string(verdict.kind), reason),
-                                "this is a defect of the checker; keep the history and report it");
+      return Error::environment(
+          fmt::format("the verdict '{}' is withdrawn, because its certificate failed verification: {}",
+                      to_string(verdict.kind), reason),
+          "this is a bug in the checker; keep the history and report it");
     case Verification::Outcome::not_confirmed: break;
   }
   if (verdict.kind == VerdictKind::valid) {

@@ -125,7 +125,7 @@ Error unrecognised_format(std::string_view head, std::string_view file) {
 Result<Detected> detect_format(std::string_view head, std::string_view file, std::span<const FieldName> given) {
   if (head.starts_with("\xef\xbb\xbf")) head.remove_prefix(3);
   const std::string_view start = after_comments(head);
-  if (start.empty()) return Detected{Format::jsonl, "there is nothing in it"};
+  if (start.empty()) return Detected{Format::jsonl, "it is empty"};
   if (start.starts_with('{')) {
     const std::string_view inside = ascii::after_separators(start.substr(1));
     if (inside.empty() || inside.front() == '"' || inside.front() == '}') return json(head, given);

@@ -106,7 +106,7 @@ Result<ReadResult> read_or_advise(const Reader& read, const ReadOptions& options
   ReadOptions by_time = options;
   by_time.order = LineOrder::time;
   if (!is_repeatable) {
-    error.remedy += "; if the lines are not in order, --order time goes by their times";
+    error.remedy += "; if the lines are not in order, --order time sorts them by timestamp";
   } else if (read(recorder.emplace(by_time), by_time)) {
     error.remedy += "; or, if the times are right and the order of lines is not, pass --order time";
   }

@@ -264,7 +264,7 @@ Result<EventIndex> History::append(Event event) {
   if (!function) {
     return Error::bad_input(
         fmt::format("expected at most {} different f, found one more: {}", functions_.size(), escape_controls(event.f)),
-        "f names a kind of operation; arguments belong into value");
+        "f names a kind of operation; put its arguments in value");
   }
   Row row{.type = event.type,
           .function = *function,

@@ -26,7 +26,7 @@ Result<Journal> Journal::open(std::string path) {
   journal.fd_ = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   if (journal.fd_ < 0) {
     return Error::environment(fmt::format("{}: error: cannot create: {}", path, std::strerror(errno)),
-                              "name a directory that can be written to");
+                              "name a writable directory");
   }
   struct stat facts{};
   if (::fstat(journal.fd_, &facts) == 0 && facts.st_size > 0) {

@@ -7,7 +7,7 @@
 namespace faultline {
 
 void remark_colours(Recorder& recorder, std::uint64_t count) {
-  if (count > 0) recorder.remark("colours", "colour codes of a terminal are left out", count);
+  if (count > 0) recorder.remark("colours", "terminal colour codes are ignored", count);
 }
 
 std::string_view LineReader::window() {

@@ -85,13 +85,13 @@ class Writer {
     for (const auto& [name, field] : event.extra.as_map()) {
       const bool process_name = name == Value("process");
       if (!name.is_string() || (is_field_name(name.as_text()) && !process_name)) {
-        warn(fmt::format("the extra field {} is not written: it cannot be told from a field of the event",
+        warn(fmt::format("the extra field {} is not written: its name collides with a field of the event",
                          name.to_string()));
       } else if (!is_utf8(name.as_text())) {
         warn("names of extra fields that are not UTF-8 are written with their bad bytes escaped");
       }
     }
-    if (event.time != no_time && event.time < Instant{}) warn("times below zero are not written");
+    if (event.time != no_time && event.time < Instant{}) warn("negative times are not written");
   }
 
   void native(EventIndex i, const Event& event) { append_native_line(out(), i, event); }

@@ -35,11 +35,11 @@ constexpr std::array<Evidence, 6> packet{{{"delayed_packets", "packets delayed"}
 constexpr std::array<Evidence, 3> crash_point{{{"crashed", "daemons crashed at the call"},
                                                {"rolled_back_pages", "unsynced pages lost"},
                                                {"undone_entries", "unsynced directory entries lost"}}};
-constexpr std::array<Evidence, 1> clock_reads{{{"clock_reads", "reads of a false clock"}}};
+constexpr std::array<Evidence, 1> clock_reads{{{"clock_reads", "reads of a skewed clock"}}};
 constexpr std::array<Evidence, 1> io_error{{{"io_errors", "calls failed"}}};
 constexpr std::array<Evidence, 2> fsync_error{
     {{"failed_syncs", "syncs failed"}, {"dropped_pages", "pages dropped by a failed sync"}}};
-constexpr std::array<Evidence, 1> enospc{{{"refused_writes", "writes refused for want of space"}}};
+constexpr std::array<Evidence, 1> enospc{{{"refused_writes", "writes refused for lack of space"}}};
 constexpr std::array<Evidence, 1> slow_disk{{{"slowed_calls", "disk calls slowed down"}}};
 constexpr std::array<Evidence, 1> bit_flip{{{"flipped_bits", "bits flipped"}}};
 constexpr std::array<Evidence, 1> truncated{{{"truncated_bytes", "bytes cut off"}}};
@@ -119,7 +119,7 @@ action::Any read_packet(Parameters& p) {
   if (const auto rate = p.throughput("rate")) packet.rules.rate = std::max<std::uint64_t>(*rate, 1);
   packet.links = links_of(p);
   if (std::none_of(effects.begin(), effects.end(), [&](std::string_view name) { return p.has(name); }))
-    p.refuse(Error::bad_input("a packet fault does nothing", "give one of " + joined(effects)));
+    p.refuse(Error::bad_input("this packet fault has no effect", "give one of " + joined(effects)));
   return packet;
 }
 
@@ -153,7 +153,7 @@ action::Any read_membership(Parameters& p) {
   const action::Membership membership{.grows = needed_word(p, "change", TwoWords{"shrink", "grow"}) == 1,
                                       .keeps_running = p.flag("keeps_running")};
   if (membership.grows && membership.keeps_running)
-    p.refuse(Error::bad_input("'keeps_running' is for a member that is removed", "remove it"));
+    p.refuse(Error::bad_input("'keeps_running' applies only to a member that is removed", "remove it"));
   return membership;
 }
 
@@ -171,7 +171,7 @@ action::Any read_clock(Parameters& p) {
       .period = p.duration("period").value_or(Duration()),
       .stays = p.flag("stays")};
   if (clock.stays && (clock.mono || clock.change != Change::jump))
-    p.refuse(Error::bad_input("only a jump of the wall clock can stay", "remove 'stays'"));
+    p.refuse(Error::bad_input("'stays' applies only to a jump of the wall clock", "remove 'stays'"));
   if (clock.change == Change::jump) p.need("by", "a clock that jumps");
   if (clock.change == Change::rate) p.need("rate", "a clock of another rate");
   if (clock.change == Change::strobe) {

@@ -66,7 +66,7 @@ bool has_links(std::string_view kind) { return kind == "clog" || kind == "packet
 
 Result<void> validate_word(const Value& word, std::string_view what, std::span<const std::string_view> known) {
   if (!word.is_string()) {
-    return Error::bad_input(fmt::format("the {} is missing or no string: {}", what, found(word)),
+    return Error::bad_input(fmt::format("the {} is missing or not a string: {}", what, found(word)),
                             fmt::format("known: {}", joined(known)));
   }
   if (std::find(known.begin(), known.end(), word.as_text()) == known.end())
@@ -76,17 +76,18 @@ Result<void> validate_word(const Value& word, std::string_view what, std::span<c
 
 Result<void> validate_partition(const Fault& fault) {
   if (!fault.nodes.empty()) {
-    return Error::bad_input("a partition has a grudge or a shape, not nodes", R"(e.g. {"shape":"isolate_one"})");
+    return Error::bad_input("a partition takes a grudge or a shape, not nodes", R"(e.g. {"shape":"isolate_one"})");
   }
   if (is_explicit(fault)) {
     if (fault.parameters.get("clients").is_integer())
-      return Error::bad_input("'clients' of a grudge are named", R"(e.g. {"n1":["c0"]}: c0 is cut off from n1)");
+      return Error::bad_input("with a grudge, 'clients' must list the clients by name",
+                              R"(e.g. {"n1":["c0"]}: c0 is cut off from n1)");
     return {};
   }
   if (auto checked = validate_word(fault.parameters.get("shape"), "shape", shapes); !checked) return checked;
   const Value& inner = fault.parameters.get("of");
   if (text_of(fault.parameters, "shape") != "one_way") {
-    if (!inner.is_null()) return Error::bad_input("'of' belongs to the shape one_way alone");
+    if (!inner.is_null()) return Error::bad_input("'of' applies only to the shape one_way");
     return {};
   }
   if (auto checked = validate_word(inner, "shape of one_way", shapes); !checked) return checked;
@@ -96,7 +97,7 @@ Result<void> validate_partition(const Fault& fault) {
 
 Result<void> validate_target(const Fault& fault, const Nodes& nodes) {
   if (!fault.grudge.empty())
-    return Error::bad_input(fmt::format("a {} has nodes or a target, not a grudge", fault.kind));
+    return Error::bad_input(fmt::format("a {} takes nodes or a target, not a grudge", fault.kind));
   if (fault.kind == "swizzle_clog") {
     if (fault.nodes.empty() && fault.parameters.get("clogs").is_null() != fault.parameters.get("window").is_null())
       return {};
@@ -106,7 +107,7 @@ Result<void> validate_target(const Fault& fault, const Nodes& nodes) {
   if (is_explicit(fault)) return {};
   if (has_links(fault.kind) && !fault.parameters.get("pairs").is_null()) {
     if (fault.parameters.get("target").is_null()) return {};
-    return Error::bad_input("'pairs' and 'target' exclude each other");
+    return Error::bad_input("'pairs' cannot be used with 'target'");
   }
   const Value& target = fault.parameters.get("target");
   if (!target.is_list()) return validate_word(target, "target", targets);
@@ -127,7 +128,7 @@ Result<void> validate_membership(const Fault& fault, const Nodes& nodes) {
   const Value& target = fault.parameters.get("target");
   if (change.as_text() == "grow") {
     if (target.is_null() && fault.grudge.empty()) return {};
-    return Error::bad_input("a membership that grows takes no target", R"(e.g. {"change":"grow"})");
+    return Error::bad_input("adding a member takes no target", R"(e.g. {"change":"grow"})");
   }
   if (!is_explicit(fault) && target.is_string()) return validate_word(target, "target of a shrink", few);
   return validate_target(fault, nodes);

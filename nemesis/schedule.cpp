@@ -187,7 +187,8 @@ Result<void> validate_fault(const Decision& decision, const Nodes& nodes) {
   const Fault& fault = decision.fault;
   if (victims == HealTrigger::Victims::own) return validate(fault, nodes);
   if (victims == HealTrigger::Victims::inbound && fault.kind != "packet" && fault.kind != "clog")
-    return Error::bad_input("the victims 'inbound' are for a packet fault or a clog", "use same, others or another");
+    return Error::bad_input("the victims 'inbound' apply only to a packet fault or a clog",
+                            "use same, others or another");
   const Nodes any_two{"n1", "n2"};
   Rng rng(0);
   return validate(aimed_relative_to(fault, victims, {}, any_two, rng), any_two);

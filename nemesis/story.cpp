@@ -136,9 +136,9 @@ std::string partition_text(const Fault& fault) {
 }
 
 std::string lost_data(const Value& disk) {
-  if (disk == Value("lose_unsynced")) return "loses what it had not synced";
-  if (disk == Value("torn")) return "keeps only parts of what it had not synced, some torn";
-  return disk == Value("reordered") ? "keeps some of what it had not synced, in no order" : "";
+  if (disk == Value("lose_unsynced")) return "loses its unsynced writes";
+  if (disk == Value("torn")) return "keeps only parts of its unsynced writes, some of them torn";
+  return disk == Value("reordered") ? "keeps a random subset of its unsynced writes" : "";
 }
 
 std::string kill_text(const Fault& fault) {
@@ -162,9 +162,9 @@ std::string packet_text(const Fault& fault) {
   const Value& p = fault.parameters;
   std::vector<std::string> effects;
   if (!p.get("delay").is_null()) effects.push_back("delayed by " + text_of(p.get("delay")));
-  if (!p.get("jitter").is_null()) effects.push_back("spread by " + text_of(p.get("jitter")));
+  if (!p.get("jitter").is_null()) effects.push_back("jittered by " + text_of(p.get("jitter")));
   for (const auto& [name, done] : std::array<std::pair<std::string_view, std::string_view>, 4>{
-           {{"loss", "lost"}, {"duplicate", "doubled"}, {"reorder", "reordered"}, {"corrupt", "corrupted"}}}) {
+           {{"loss", "lost"}, {"duplicate", "duplicated"}, {"reorder", "reordered"}, {"corrupt", "corrupted"}}}) {
     if (!p.get(name).is_null()) effects.push_back(fmt::format("{} with probability {}", done, text_of(p.get(name))));
   }
   if (!p.get("rate").is_null()) effects.push_back("limited to " + text_of(p.get("rate")));
@@ -198,7 +198,7 @@ std::string clock_text(const Fault& fault) {
   const Value& change = p.get("change");
   if (change == Value("jump")) {
     return fmt::format("the {} of {} jumps by {}{}", which, whom(fault), text_of(p.get("by")),
-                       p.get("stays") == Value(true) ? " for good" : "");
+                       p.get("stays") == Value(true) ? " and stays there" : "");
   }
   if (change == Value("rate")) {
     return fmt::format("the {} of {} runs at {} of its rate", which, whom(fault), text_of(p.get("rate")));
@@ -279,8 +279,8 @@ std::string healed(const Fault& fault, Duration began) {
   if (kind == "partition") return fmt::format("the partition that began at {} is healed", to_text(began));
   if (kind == "packet") return fmt::format("the packet fault that began at {} ends", to_text(began));
   if (kind == "clog" || kind == "swizzle_clog")
-    return fmt::format("the links that were held back at {} are free again", to_text(began));
-  if (kind == "clock") return fmt::format("the clock of {} is right again", whom(fault));
+    return fmt::format("the links that were held back at {} are released", to_text(began));
+  if (kind == "clock") return fmt::format("the clock of {} is restored", whom(fault));
   if (kind == "pause") return fmt::format("{} {} resumed", whom(fault), is_or_are(fault));
   if (kind == "pressure") return fmt::format("{} {} at full speed again", whom(fault), is_or_are(fault));
   if (kind == "io_error" || kind == "fsync_error" || kind == "enospc" || kind == "slow_disk")
@@ -324,7 +324,7 @@ std::string sentence(const Fault& fault) {
         "{} {} restarted{}", whom(fault), is_or_are(fault),
         are_many(fault) || fault.parameters.get("target") == Value("all") ? ", one after the other" : "");
   if (kind == "upgrade")
-    return fmt::format("{} go{} over to version {} of the daemon", whom(fault), are_many(fault) ? "" : "es",
+    return fmt::format("{} move{} to version {} of the daemon", whom(fault), are_many(fault) ? "" : "s",
                        text_of(fault.parameters.get("to")));
   if (kind == "wipe") return fmt::format("the data of {} {} wiped", whom(fault), is_or_are(fault));
   if (kind == "pressure")
@@ -404,7 +404,7 @@ std::vector<Moment> story_steps(const Schedule& schedule, std::span<const Moment
   for (std::size_t i = 0; i < lines.size(); ++i) {
     if (lines.size() > room && i == room / 2) {
       const std::size_t skipped = lines.size() - room + 1;
-      add(fmt::format("({} further events are left out here)", skipped));
+      add(fmt::format("({} further events are omitted)", skipped));
       i += skipped;
     }
     add(told(lines[i].time, lines[i].text), lines[i]);

@@ -391,7 +391,7 @@ Coverage coverage(const History& history) {
 std::string outcomes_text(const History& history) {
   Coverage c;
   for (OperationIndex o = 0; o < history.operation_count(); ++o) count(c, history, o);
-  return fmt::format("{} succeeded, {} failed, {} open", c.ok, c.fail, c.open);
+  return fmt::format("{} succeeded, {} failed, {} indeterminate", c.ok, c.fail, c.open);
 }
 
 std::vector<FaultCoverage> fault_coverage(const History& history) {
@@ -453,7 +453,7 @@ std::vector<Command> commands(const ReportInput& input) {
   if (input.run) {
     const std::string repeat =
         input.run->repeat.empty() ? on("replay", input.run->directory) : spoken(input.run->repeat);
-    list.push_back({repeat, input.run->exact_repeat ? "exact: every step the same"
+    list.push_back({repeat, input.run->exact_repeat ? "exact: repeats every step"
                                                     : "same schedule only: a live system may behave differently"});
   }
   const bool unjudged = unchecked(input);

@@ -59,7 +59,7 @@ struct Coverage {
   std::size_t operations = 0, ok = 0, fail = 0, open = 0, under_fault = 0;
 };
 Coverage coverage(const History& history);
-// "612 succeeded, 20 failed, 6 open".
+// "612 succeeded, 20 failed, 6 indeterminate".
 std::string outcomes_text(const History& history);
 // The same for the operations that ran under one kind of fault.
 struct FaultCoverage {

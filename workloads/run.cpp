@@ -23,13 +23,13 @@ Result<void> heal(Loop& loop, Generator generator, World& world, const RunOption
   if (loop.finished()) return {};
   if (!healed) {
     return Error::environment(fmt::format("the faults could not be healed within {}", to_text(options.heal_limit)),
-                              "look for nodes that did not come back; their logs are in the run directory");
+                              "look for nodes that did not restart; their logs are in the run directory");
   }
   if (const Event last = loop.take_last_of_nemesis(); !last.error().is_null()) {
     const Value& error = last.error();
     return Error::environment(
         "the faults could not be healed: " + (error.is_string() ? std::string(error.as_text()) : error.to_string()),
-        "look for nodes that did not come back; their logs are in the run directory");
+        "look for nodes that did not restart; their logs are in the run directory");
   }
   return {};
 }

@@ -163,7 +163,7 @@ void CampaignEngine::begin_runs() {
 bool CampaignEngine::is_full(const RunSpec& spec) {
   const std::uint64_t free = free_bytes(folder_.path()), needed = estimate_of(matrix_, spec, pace_).working_bytes;
   if (free >= needed) return false;
-  fail_with(Error::environment(fmt::format("{}: No space left on device: {} are free, and a run needs {}",
+  fail_with(Error::environment(fmt::format("{}: No space left on device: {} is free, and a run needs {}",
                                            folder_.path().string(), bytes_text(free), bytes_text(needed)),
                                "free disk space; the same command resumes"));
   return true;

@@ -68,7 +68,7 @@ Result<ResultsIndex> index_results(const fs::path& path, const Matrix& matrix) {
       if (index.header.matrix != matrix.hash) {
         return Error::bad_input(fmt::format("{}: these are results of another plan ({}, not {})", path.string(),
                                             index.header.matrix, matrix.hash),
-                                "name another directory with --out, or restore the campaign file that it began with");
+                                "name another directory with --out, or restore the original campaign file");
       }
     } else {
       auto record = record_from(line);

@@ -131,7 +131,7 @@ Result<std::vector<Placed>> in_order(const Matrix& matrix, const std::vector<Par
     return Error::bad_input(
         fmt::format("{} and {} both have run {}, with different results", parts[other.part].folder.string(),
                     parts[one.part].folder.string(), matrix.runs[one.entry.run].id),
-        "merge the shards of one campaign: each run belongs to one of them");
+        "merge only shards of the same campaign, each once");
   }
   return distinct;
 }

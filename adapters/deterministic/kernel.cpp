@@ -60,7 +60,8 @@ fs::path cache_directory() {
 
 Result<void> can_build_kernel() {
   if (std::getenv(kernel_variable) != nullptr)
-    return Error::environment("FAULTLINE_KERNEL: there is no " + kernel_path().string(), "unset it, and one is built");
+    return Error::environment("FAULTLINE_KERNEL: there is no " + kernel_path().string(),
+                              "unset it; faultline then builds a kernel");
   const auto checked = live::run_command({"sh", "-s", "check"}, guest_files::build, "", std::chrono::minutes(1));
   if (!checked) return checked.error();
   if (checked.value().status == 0) return {};
@@ -165,7 +166,7 @@ Result<void> use_kernel_of(const fs::path& run, const Value& versions, Progress&
   if (is_of_this_recipe) return {};
   return Error::environment(
       fmt::format("{}, which is not in {}", needs, cache_directory().string()),
-      fmt::format("name it in FAULTLINE_KERNEL, or try the seed on today's kernel: faultline run {}",
+      fmt::format("name it in FAULTLINE_KERNEL, or try the seed on the current kernel: faultline run {}",
                   (run / "run.toml").string()));
 }
 

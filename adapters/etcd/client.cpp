@@ -54,7 +54,7 @@ std::optional<Completion> doubt(Outside& outside, Holdings& holdings, const Even
   holdings.locks.erase(invocation.key);
   return Completion{.type = EventType::info,
                     .value = invocation.value,
-                    .error = "this harness stalled, and may have ended the lease of the holder before"};
+                    .error = "faultline stalled, and may have ended the previous holder's lease"};
 }
 
 // The same for what must remember; a lock that was got is kept alive from then on.

@@ -48,8 +48,8 @@ Error unusable(const Node& node, const Error& error) {
   if (error.remedy.empty()) known = other_scheme(node).value_or(error);
   if (known.remedy.empty())
     known.remedy = node.gateway.allows_grpc()
-                       ? "Check that etcd 3.4 or later runs there."
-                       : "Check that etcd 3.4 or later runs there and serves its JSON gateway (--enable-grpc-gateway).";
+                       ? "check that etcd 3.4 or later runs there"
+                       : "check that etcd 3.4 or later runs there and serves its JSON gateway (--enable-grpc-gateway)";
   return Error::environment(fmt::format("node {} is not usable: {}", node.url.text, known.message), known.remedy);
 }
 
@@ -132,7 +132,7 @@ class EndpointsTarget final : public live::RunningTarget {
 
   std::map<std::string, std::string> describe() const override {
     auto description = description_;
-    description["network"] = "a cluster that was running already; no faults";
+    description["network"] = "a cluster that was already running; no faults";
     description["reads"] = options_.reads;
     description["key prefix"] = key_prefix_;
     return description;
@@ -161,8 +161,9 @@ class EndpointsTarget final : public live::RunningTarget {
       if (deleted) return {};
       errors += "\n  " + deleted.error().message;
     }
-    return Error::environment(fmt::format("the keys of this run stay in the cluster: no node deletes them:{}", errors),
-                              fmt::format("etcdctl del --prefix {}", key_prefix_));
+    return Error::environment(
+        fmt::format("the keys of this run remain in the cluster, because no node could delete them:{}", errors),
+        fmt::format("etcdctl del --prefix {}", key_prefix_));
   }
 
  private:
@@ -209,7 +210,7 @@ Result<std::vector<Node>> nodes_of(const live::EndpointsOptions& options) {
     const http::Url& url = parsed.value();
     const bool is_known =
         std::any_of(nodes.begin(), nodes.end(), [&](const Node& n) { return n.url.given == url.given; });
-    if (is_known) return http::bad_url(text, "it is there twice");
+    if (is_known) return http::bad_url(text, "it is listed twice");
     if (url.is_secure && !tls) {
       auto made = make_tls(options.certificates);
       if (!made) return made.error();

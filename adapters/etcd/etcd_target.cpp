@@ -74,7 +74,7 @@ live::SystemControl control_of(const live::TargetOptions& options, const Gateway
   const auto remove_keys = [at, prefix](const live::Endpoint& node) {
     const auto deleted = delete_keys(at(node), prefix, std::chrono::seconds(5));
     return deleted ? Result<void>()
-                   : Error::environment("the keys of this run stay: " + deleted.error().message,
+                   : Error::environment("the keys of this run remain: " + deleted.error().message,
                                         "etcdctl del --prefix " + prefix);
   };
   const auto status = [at, prefix](const live::NodePlace& node, Duration limit, bool wants_digest) {

@@ -34,7 +34,7 @@ class Upgrades final : public FaultPort {
 
  private:
   static Error refusal(const Minor& from, const Minor& to) {
-    return Error::bad_input(fmt::format("fault 'upgrade': etcd does not go back from {}.{} to {}.{}", from.first,
+    return Error::bad_input(fmt::format("fault 'upgrade': etcd cannot be downgraded from {}.{} to {}.{}", from.first,
                                         from.second, to.first, to.second),
                             "name the oldest version with --binary and newer ones with --upgrade-to");
   }

@@ -45,7 +45,8 @@ std::string explain(boost::system::error_code error, const char* phase, std::siz
   if (error == beast::http::error::end_of_stream || error == asio::error::eof ||
       error == asio::ssl::error::stream_truncated)
     return "the server closed the connection before its reply";
-  if (error == beast::http::error::partial_message) return "the server closed the connection within its reply";
+  if (error == beast::http::error::partial_message)
+    return "the server closed the connection in the middle of its reply";
   if (error == beast::http::error::body_limit) return fmt::format("reply larger than {} bytes", reply_bytes_max);
   return fmt::format("{}: {}", phase, error.message());
 }

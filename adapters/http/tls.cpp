@@ -125,7 +125,7 @@ Error refusal(int reason, bool shows_certificate) {
 
 Result<std::shared_ptr<const Tls>> make_tls(const Certificates& files) {
   if (files.cert.empty() != files.key.empty()) {
-    return Error::bad_input(files.key.empty() ? "--cert needs its --key" : "--key needs its --cert",
+    return Error::bad_input(files.key.empty() ? "--cert requires --key" : "--key requires --cert",
                             "name both files, e.g. --cert healthcheck-client.crt --key healthcheck-client.key");
   }
   asio::ssl::context context(asio::ssl::context::tls_client);
@@ -147,7 +147,8 @@ Result<std::shared_ptr<const Tls>> make_tls(const Certificates& files) {
     if (error) return unusable("cert", files.cert, error.message(), "it must hold a certificate in PEM");
     context.use_private_key_file(files.key, asio::ssl::context::pem, error);
     if (error && ERR_GET_REASON(static_cast<unsigned long>(error.value())) == X509_R_KEY_VALUES_MISMATCH)
-      return unusable("key", files.key, fmt::format("it is not the key of {}", files.cert), "name the one beside it");
+      return unusable("key", files.key, fmt::format("it is not the key of {}", files.cert),
+                      "name the key that belongs to the certificate");
     if (error)
       return unusable("key", files.key, error.message(),
                       "it must be a private key in PEM without a passphrase (openssl pkey -in KEY -out PLAIN)");

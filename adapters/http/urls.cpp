@@ -17,7 +17,7 @@ Error bad_url(std::string_view url, std::string_view why) {
   const std::size_t at = url.rfind('@');
   const std::string shown = at == url.npos ? std::string(url) : "…" + std::string(url.substr(at));
   return Error::bad_input(fmt::format("endpoint '{}': {}", escape_controls(clip(shown, 200), '\''), why),
-                          "Write http://host:port, e.g. --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379");
+                          "write http://host:port, e.g. --endpoints http://10.0.0.1:2379,http://10.0.0.2:2379");
 }
 
 Result<Url> parse_url(std::string_view url, bool secure) {
@@ -29,7 +29,7 @@ Result<Url> parse_url(std::string_view url, bool secure) {
     rest.remove_prefix(7);
     secure = false;
   }
-  if (rest.find('@') != std::string_view::npos) return bad_url(url, "a user is given with --user");
+  if (rest.find('@') != std::string_view::npos) return bad_url(url, "give the user name with --user, not in the URL");
   if (rest.ends_with('/')) rest.remove_suffix(1);
   const std::size_t colon = rest.rfind(':');
   if (colon == std::string_view::npos) return bad_url(url, "it names no port");
@@ -58,7 +58,7 @@ Result<live::Endpoint> resolve(const live::Endpoint& given) {
   const auto found = resolver.resolve(given.host, std::to_string(given.port), error);
   if (error || found.empty()) {
     return Error::environment(fmt::format("cannot look up {}: {}", given.host, error.message()),
-                              "Check the name, or give an address.");
+                              "check the name, or give an address");
   }
   // 127.0.0.1 before ::1, as servers mostly listen there.
   for (const auto& entry : found) {

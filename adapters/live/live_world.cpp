@@ -209,7 +209,7 @@ Result<void> LiveWorld::Impl::open() {
   for (Descriptor* each : {&bell, &desk->bell}) {
     *each = Descriptor(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
     if (!*each)
-      return Error::environment("cannot make an eventfd: " + errno_text(errno),
+      return Error::environment("cannot create an eventfd: " + errno_text(errno),
                                 "raise the limit of open files (ulimit -n)");
   }
   // The readers own duplicates: interrupt() may ring until the very end of the world.
@@ -261,7 +261,7 @@ void LiveWorld::Impl::answer(std::uint64_t number, Event completion) {
   // The contract of Client, checked where it enters: a wrong completion would be recorded as another operation's.
   const bool kept = completion.type != EventType::invoke && completion.process == asked.process &&
                     completion.f == asked.f && completion.key == asked.key;
-  if (!kept) completion = refused(asked, "the client answered for another operation");
+  if (!kept) completion = refused(asked, "the client answered a different operation");
   if (completion.node().is_null()) {
     const std::size_t worker = static_cast<std::size_t>(asked.process) % options.concurrency;
     completion = completion.with("node", nodes[worker % nodes.size()]);

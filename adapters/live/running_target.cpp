@@ -27,7 +27,8 @@ RunningTarget::RunningTarget(EndpointsOptions options)
 
 Result<void> RunningTarget::supports(const Fault& fault) const {
   return Error::environment(
-      fault.kind + ": the daemons behind --endpoints were not started here, so they and their network are out of reach",
+      fault.kind +
+          ": faults are disabled with --endpoints, because faultline controls neither those daemons nor their network",
       "omit --endpoints for a cluster with faults");
 }
 

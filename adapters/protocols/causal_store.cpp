@@ -84,7 +84,7 @@ class Node final : public Replica {
 std::string expected(const SimResult& result) {
   const std::string& asked = *result.run.consistency;
   return result.signature().starts_with("H") && (asked == "linearizable" || asked == "sequential" || asked == "regular")
-             ? "a store in which each replica answers by itself is causal at best"
+             ? "a store whose replicas answer without coordination is at best causally consistent"
              : "";
 }
 

@@ -42,10 +42,10 @@ class Node final : public Copies {
 std::string expected(const SimResult& result) {
   const std::string& quorums = result.run.own.at("quorums").word();
   if (quorums.find("one") != std::string::npos && quorums.find("all") == std::string::npos)
-    return "with R + W ≤ N a read need not meet the last write";
+    return "with R + W ≤ N a read quorum need not overlap that of the last write";
   if (result.run.own.at("order").word() == "clock")
     return "where the last writer wins, a write with a slow clock loses against an earlier one";
-  return result.run.consistency != "regular" ? "quorums without write-back are regular, and no more" : "";
+  return result.run.consistency != "regular" ? "quorum reads without write-back are regular, but not linearizable" : "";
 }
 
 }  // namespace

@@ -83,7 +83,7 @@ class Node final : public Participant {
 
 std::string expected(const SimResult& result) {
   return had(result, {"partition", "clog", "swizzle_clog", "packet", "pause", "pressure", "clock", "slow_disk"})
-             ? "three-phase commit takes a node that is cut off or slow to be dead, so two sides may decide differently"
+             ? "three-phase commit treats a partitioned or slow node as dead, so two sides may decide differently"
              : "";
 }
 

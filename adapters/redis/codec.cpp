@@ -88,15 +88,15 @@ Result<Command> command_of(const Event& invocation, const CodecOptions& options)
   if (options.sets) {
     if (f == "add") return Command{{"SADD", key, to_json(value)}, true};
     if (f == "read") return Command{{"SMEMBERS", key}, false};
-    return Error::bad_input(fmt::format("the redis client knows no operation '{}' of a set", f),
-                            "It knows add and read.");
+    return Error::bad_input(fmt::format("the redis client does not support the operation '{}' of a set", f),
+                            "it supports add and read");
   }
   if (f == "read") return Command{{"GET", key}, false};
   if (f == "write" && value.is_null()) return Command{{"DEL", key}, true};
   if (f == "write") return Command{{"SET", key, to_json(value)}, true};
   if (f != "cas") {
-    return Error::bad_input(fmt::format("the redis client knows no operation '{}'", f),
-                            "It knows read, write and cas of registers, add and read of sets.");
+    return Error::bad_input(fmt::format("the redis client does not support the operation '{}'", f),
+                            "it supports read, write and cas of registers, add and read of sets");
   }
   if (!value.is_pair()) return Error::bad_input(fmt::format("cas takes a pair [from to], not {}", value.to_string()));
   Command command{{"EVAL", std::string(cas_script), "1", key}, true};

@@ -67,14 +67,14 @@ class EndpointTarget final : public live::RunningTarget {
   std::map<std::string, std::string> describe() const override {
     return {{"redis", version_},
             {"node " + given_.to_string(), "redis " + version_},
-            {"network", "a server that was running already; no faults"},
+            {"network", "a server that was already running; no faults"},
             {"key prefix", key_prefix_}};
   }
   Result<void> tear_down() override {
     if (!std::exchange(is_up_, false)) return {};
     const auto removed = remove_folder(key_prefix_);
     if (removed) return {};
-    return Error::environment(fmt::format("keys of this run, which begin with {}, may stay in the server: {}",
+    return Error::environment(fmt::format("keys of this run, which begin with {}, may remain in the server: {}",
                                           key_prefix_, removed.error().message));
   }
 
@@ -151,7 +151,7 @@ Result<std::unique_ptr<live::RunningTarget>> make_endpoint_target(live::Endpoint
     return bad_url("Redis behind TLS is not supported");
   if (rest.starts_with("redis://")) rest.remove_prefix(8);
   if (rest.ends_with('/')) rest.remove_suffix(1);
-  if (rest.find('@') != rest.npos) return bad_url("a user is given with --user");
+  if (rest.find('@') != rest.npos) return bad_url("give the user name with --user, not in the URL");
   const std::size_t colon = rest.rfind(':');
   live::Endpoint given{std::string(rest.substr(0, colon)), 6379};
   if (colon != rest.npos) {

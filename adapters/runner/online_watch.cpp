@@ -125,9 +125,8 @@ std::string disagreement(const OnlineInfo& online, const Verdict& verdict) {
                                      [&](const KeyVerdict& key) { return key.key == finding.key; });
     if (judged == verdict.by_key.end() || judged->kind != VerdictKind::valid) continue;
     return fmt::format(
-        "the online check proved key {} wrong at event {}, and the check after the run calls it valid ({}): one of "
-        "them is "
-        "wrong, which is a defect of faultline; keep the history and report it",
+        "the online check found a violation on key {} at event {}, but the check after the run found none ({}): this "
+        "is a bug in faultline; keep the history and report it",
         finding.key.to_string(), finding.event, judged->engine);
   }
   return {};

@@ -42,7 +42,7 @@ bool is_between_nodes(const Fault& fault) {
 
 Error one_node(std::string_view what) {
   return Error::bad_input(fmt::format("{}: a single node cannot be partitioned", what),
-                          "ask for more --nodes, or remove it");
+                          "raise --nodes, or remove the fault");
 }
 
 Result<void> refuse_package(const SystemConfig& system, live::Target& target, const std::string& name) {
@@ -51,7 +51,7 @@ Result<void> refuse_package(const SystemConfig& system, live::Target& target, co
   const std::string what = "--nemesis " + name;
   if (name == actions_package && !system.description)
     return Error::bad_input(what + ": only a description has [actions]",
-                            "etcd and raft take compact, defragment and transfer");
+                            "etcd and raft support compact, defragment and transfer");
   if (system.nodes == 1 && is_between_nodes({.kind = std::string(package.value()->kind)})) return one_node(what);
   const Answer answer = ask(target, *package.value());
   // What the machine lacks is said when it was tried.
@@ -80,9 +80,9 @@ Result<void> refuse_decisions(const SystemConfig& system, live::Target& target, 
 Result<void> refuse_unseen(live::Target& target, const live::EventBoard& events) {
   live::EventPort* const port = target.events();
   for (const auto& [decision, trigger] : events.watched()) {
-    const Result<void> can = port != nullptr ? port->can_watch(trigger)
-                                             : Error::bad_input("this target cannot observe trigger events",
-                                                                "let the decision wait for a time");
+    const Result<void> can = port != nullptr
+                                 ? port->can_watch(trigger)
+                                 : Error::bad_input("this target cannot observe trigger events", "use a fixed time");
     if (can) continue;
     return Error::bad_input(
         fmt::format("the trigger of decision {} cannot be observed: {}", decision, can.error().message),

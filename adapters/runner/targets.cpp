@@ -27,11 +27,11 @@ std::vector<Trigger> triggers_of(const FaultConfig& faults) {
 Result<void> check_power_mechanism(const SystemConfig& system, const FaultConfig& faults) {
   if (!faults.uses_disk_images) return {};
   if (system.is_running() || system.remote)
-    return Error::bad_input("nemesis.power.mechanism=image is for nodes on this machine", "remove it");
+    return Error::bad_input("nemesis.power.mechanism=image applies only to nodes on this machine", "remove it");
   if (!faults.has("disk") && !faults.has("crash") && triggers_of<CallTrigger>(faults).empty()) return {};
   return Error::bad_input(
-      "nemesis.power.mechanism=image cannot be used with the faults disk and crash, or with decisions that wait for "
-      "calls: those need supervised disks",
+      "nemesis.power.mechanism=image cannot be used with the faults disk and crash, or with triggers on calls: those "
+      "need supervised disks",
       "remove one of them");
 }
 
@@ -41,12 +41,11 @@ Result<void> check_packet_mechanism(const SystemConfig& system, const FaultConfi
   const std::string asked =
       std::string("nemesis.packet.mechanism=") + (faults.packets == live::PacketMechanism::netem ? "netem" : "nfqueue");
   if (system.is_running() || system.remote)
-    return Error::bad_input(asked + " is for nodes on this machine", "remove it");
+    return Error::bad_input(asked + " applies only to nodes on this machine", "remove it");
   if (system.network == live::NetworkKind::proxy)
-    return Error::bad_input(asked + " is for packets in namespaces, and --network proxy has frames",
-                            "remove one of them");
+    return Error::bad_input(asked + " requires network namespaces, not --network proxy", "remove one of them");
   if (triggers_of<FrameTrigger>(faults).empty()) return {};
-  return Error::bad_input(asked + " cannot be used with decisions that wait for frames: those need the proxy",
+  return Error::bad_input(asked + " cannot be used with triggers on frames: those need the fault proxy",
                           "remove one of them");
 }
 
@@ -156,7 +155,7 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
 }
 
 Result<void> set_up_unless_interrupted(live::Target& target, const SystemConfig& system) {
-  const Error interrupted = Error::environment("it was interrupted while its nodes were started");
+  const Error interrupted = Error::environment("it was interrupted while its nodes were starting");
   if (interrupts() > 0) return interrupted;
   std::jthread watcher([&](const std::stop_token& is_over) {
     while (!is_over.stop_requested() && interrupts() == 0) std::this_thread::sleep_for(std::chrono::milliseconds(20));

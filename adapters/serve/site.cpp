@@ -87,7 +87,7 @@ Answer Site::artefact(const std::vector<std::string>& parts) const {
 
 Answer Site::archive(std::vector<std::string> parts) const {
   std::string& last = parts.back();
-  if (!last.ends_with(".zip")) return refused(404, "no such archive: /zip/RUN.zip is expected");
+  if (!last.ends_with(".zip")) return refused(404, "no such archive: expected /zip/RUN.zip");
   last.resize(last.size() - 4);
   if (!open_folder_below(directory_, parts)) return refused(404, "no such run");
   auto bytes = zip_below(directory_, parts, last, zip_limit);

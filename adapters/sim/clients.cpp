@@ -171,7 +171,7 @@ void Engine::complete(std::uint32_t worker, Event completion) {
   const Event asked_for = std::exchange(slot.pending, {}).value();
   const bool kept = completion.type != EventType::invoke && completion.process == asked_for.process &&
                     completion.f == asked_for.f && completion.key == asked_for.key;
-  if (!kept) completion = refused_event(asked_for, "the client answered for another operation");
+  if (!kept) completion = refused_event(asked_for, "the client answered a different operation");
   if (completion.node().is_null()) completion = completion.with("node", nodes[slot.node].name);
   finish_event(std::move(completion));
 }

@@ -300,7 +300,7 @@ Result<Value> Application::operator()(const action::BitFlip& asked) {
     if (!may_rot(node)) continue;
     const auto file = rotting_file(node, asked.file);
     if (!file) {
-      skip(node, "has no such file that is closed");
+      skip(node, "has no matching file that is closed");
       continue;
     }
     take(node);
@@ -322,7 +322,7 @@ Result<Value> Application::operator()(const action::Truncate& asked) {
     if (!may_rot(node)) continue;
     const auto file = rotting_file(node, asked.file);
     if (!file) {
-      skip(node, "has no such file that is closed");
+      skip(node, "has no matching file that is closed");
       continue;
     }
     take(node);

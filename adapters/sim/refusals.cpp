@@ -50,15 +50,16 @@ struct Refusal {
         "fault 'membership' is not available: this system's members cannot be changed while it runs", "remove it");
   }
   Result<void> operator()(const action::Clock& clock) const {
-    if (clock.stays) return Error::bad_input("a clock step cannot stay in the simulator", "remove 'stays'");
+    if (clock.stays)
+      return Error::bad_input("the simulator does not support a clock step with 'stays'", "remove 'stays'");
     const bool strobes = clock.change == action::Clock::Change::strobe;
     if ((strobes || clock.change == action::Clock::Change::jump) && clock.by == Duration::zero())
       return Error::bad_input("fault 'clock': a jump of 0 has no effect", R"(e.g. {"by":"2s"})");
     if (strobes && clock.period == Duration::zero())
       return Error::bad_input("fault 'clock': a strobe needs a period above 0", R"(e.g. {"period":"10ms"})");
     if (!clock.is_beyond_model() || engine.options.beyond_model) return hits_somebody();
-    return Error::bad_input("a monotonic clock that steps back is beyond the model of a correct system",
-                            "jump forward, or allow what is beyond the model");
+    return Error::bad_input("a monotonic clock that steps back is outside the fault model",
+                            "jump forward, or allow faults outside the model");
   }
 };
 

@@ -71,8 +71,7 @@ void Engine::settle_nemesis(const Result<Value>& result) {
 Result<void> Engine::watch(const Schedule& schedule) {
   FL_ASSERT(!has_schedule);
   if (follows_history(schedule))
-    return Error::bad_input("the world does not perform a schedule that waits for recovery or for a start",
-                            "use replay()");
+    return Error::bad_input("the simulated world does not support triggers on recovery or on a start", "use replay()");
   std::vector<Watched> all;
   for (const Decision& decision : schedule.decisions) {
     const auto refuse = [&](Error error) {
@@ -102,7 +101,8 @@ Result<void> Engine::watch(const Schedule& schedule) {
       unknown = !role->node.empty() && one.from == no_node ? role->node : "";
     }
     if (trigger != nullptr && std::holds_alternative<LogTrigger>(trigger->what))
-      return refuse(Error::bad_input("simulated nodes have no log lines", "let it wait for a role, a frame or a call"));
+      return refuse(
+          Error::bad_input("simulated nodes have no log lines", "use a trigger on a role, a frame or a call"));
     if (!unknown.empty()) return refuse(Error::bad_input(fmt::format("unknown node '{}'", unknown)));
     all.push_back(std::move(one));
   }

@@ -136,10 +136,12 @@ class ClientExam {
       }
       if (!answer.is_ok())
         return {answer.mistake.empty() ? degraded : wrong, name, told,
-                R"(what it does not know is `fail` with the error "unsupported")"};
+                R"(answer an unsupported operation with `fail` and the error "unsupported")"};
       if (parts.size() == 3 && answer.value != parts[2])
         return {wrong, name, told + " instead of " + to_json(parts[2]),
-                "answer with the value as it was written: a number as a number, none as null"};
+                clients_.system().client.run.empty()
+                    ? R"(set the request's `value` to the JSON pointer of the result, as in value = "/value")"
+                    : "answer with the value as it was written: a number as a number, and a missing key as null"};
     }
     return {ok, name, "--workload " + name, {}};
   }
@@ -150,11 +152,11 @@ class ClientExam {
     desk_.ask(channel, write(1));
     const Answer answer = desk_.ask(channel, write(2));
     if (answer.value.is_null() || answer.value == value(2))
-      return {ok, "writes", "the answer to a write holds no other value", {}};
+      return {ok, "writes", "the answer to a write does not change its recorded value", {}};
     return {
         degraded, "writes",
         fmt::format("the server's answer to a write is taken for its value: write 2 was answered {}", shown(answer)),
-        R"(leave "value" out; it is ignored)"};
+        R"(remove "value" from the answer; it is ignored)"};
   }
 
   // A follower may refuse, or send its clients on to another node, past the relay.
@@ -217,14 +219,14 @@ class ClientExam {
     const Answer answer = desk_.finish(writing);
     if (!is_prepared) return unseen("retries");
     if (times_in(witness(read()), 1) > (access_.accumulates ? 1 : 0))
-      return {wrong, "retries", "the client retries: after a broken connection one write was done twice",
+      return {wrong, "retries", "the client retries: after a broken connection one write took effect twice",
               "send once, and answer `info`; turn off the retries of its library"};
     if (answer.type == EventType::fail)
       return {wrong, "retries",
               "the client reports a broken connection as a failure: the write took effect, and the client answered " +
                   shown(answer),
-              "once it was sent, answer `info`"};
-    return {ok, "retries", "a write whose connection breaks is done once", {}};
+              "once the request has been sent, answer `info`"};
+    return {ok, "retries", "a write whose connection breaks is not retried", {}};
   }
 
   Finding timeouts(Relay& relay, const std::shared_ptr<Channel>& client) {
@@ -236,10 +238,10 @@ class ClientExam {
       return {
           wrong, "timeouts",
           "the client reports a timeout as a failure: the write took effect, and the client answered " + shown(answer),
-          "once it was sent, answer `info`"};
+          "once the request has been sent, answer `info`"};
     if (answer.is_ok())
-      return {wrong, "timeouts", "the client answered `ok` without the node's answer",
-              "wait for it; without it, answer `info`"};
+      return {wrong, "timeouts", "the client answered `ok` before the node had replied",
+              "wait for the reply; if there is none, answer `info`"};
     return {ok, "timeouts", "a write without an answer is `info`", {}};
   }
 

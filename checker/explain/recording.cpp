@@ -386,8 +386,8 @@ class Recording {
         const auto engine = make_engine(model.value(), "auto");
         if (!engine.ok() || judge(engine.value(), items_) != VerdictKind::valid) continue;
         const std::string option = value.is_integer() ? fmt::format("--initial {}", value.as_integer()) : "--initial";
-        return fmt::format("If {} was there from the beginning, say so with {}: then {} a legal order.", shown(value),
-                           option, subject());
+        return fmt::format("If {} was the initial value, pass {}: then {} a legal order.", shown(value), option,
+                           subject());
       }
     }
     return "";

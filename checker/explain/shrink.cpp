@@ -66,9 +66,10 @@ class Shrinker {
     polls_ += polls;
     if (found.kind == VerdictKind::unknown) {
       const bool stopped = budget_.stop && budget_.stop();
-      return in_doubt(stopped                             ? "the time for shrinking ran out"
-                      : found.reason == stopped_by_memory ? "the search for a smaller one ran out of memory"
-                                                          : "the search for a smaller one took too many steps");
+      return in_doubt(stopped ? "the time for shrinking ran out"
+                      : found.reason == stopped_by_memory
+                          ? "the search for a smaller counterexample ran out of memory"
+                          : "the search for a smaller counterexample took too many steps");
     }
     return found.kind == VerdictKind::invalid ? Answer::accepted : Answer::legal;
   }
@@ -78,7 +79,7 @@ class Shrinker {
     if (budget_.stopped()) {
       doubt_ = "the time for shrinking ran out";
     } else if (polls_ > max_polls || looked_at_ > max_items + max_passes * items_.size()) {
-      doubt_ = "the searches for smaller ones used up their budget";
+      doubt_ = "the search for a smaller counterexample used up its budget";
     } else {
       return false;
     }

@@ -221,7 +221,7 @@ Result<AnyModel> make_container(std::string_view name, const ModelOptions& optio
 
 std::optional<Error> misplaced_option(std::string_view name, const ModelOptions& options) {
   const auto only = [&](std::string_view option, std::string_view kinds) {
-    return Error::bad_input(fmt::format("{} is for {}, not for the model {}", option, kinds, name));
+    return Error::bad_input(fmt::format("{} applies to {}, not to the model {}", option, kinds, name));
   };
   if (options.least_first && name != PriorityQueue::name) return only("least-first", PriorityQueue::name);
   if (options.capacity && !is_queue(name)) return only("capacity", "queues and stacks");
@@ -287,10 +287,10 @@ Error unknown_function(std::string_view model, std::string_view f, std::string_v
   }
   std::string remedy =
       elsewhere.empty()
-          ? fmt::format("no model knows {}; models: {}", escape_controls(f), joined(names))
-          : fmt::format("{} is known to {}: choose it with --model", escape_controls(f), joined(elsewhere));
-  return Error::bad_input(fmt::format("{}{}model {} does not know {}; it knows {}", place, place.empty() ? "" : ": ",
-                                      model, escape_controls(f), joined(known)),
+          ? fmt::format("no model supports {}; models: {}", escape_controls(f), joined(names))
+          : fmt::format("{} is supported by {}: choose it with --model", escape_controls(f), joined(elsewhere));
+  return Error::bad_input(fmt::format("{}{}model {} does not support {}; it supports {}", place,
+                                      place.empty() ? "" : ": ", model, escape_controls(f), joined(known)),
                           std::move(remedy));
 }
 

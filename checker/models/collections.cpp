@@ -117,7 +117,7 @@ std::string Counter::describe(State state) const { return fmt::format("{}", stat
 
 std::string Counter::explain(State state, const Call& call) const {
   if (step(state, call)) return {};
-  return fmt::format("returned {}, but the counter stands at {}", shown(call.output), state);
+  return fmt::format("returned {}, but the counter is {}", shown(call.output), state);
 }
 
 // --- unique ids --------------------------------------------------------------------------------------------

@@ -44,7 +44,7 @@ struct Consensus {
     return step(chosen, call)
                ? ""
                : fmt::format("returned {}, but {}", shown(call.output),
-                             chosen.is_null() ? "nobody had proposed it" : shown(chosen) + " was chosen");
+                             chosen.is_null() ? "no client had proposed it" : shown(chosen) + " was chosen");
   }
 };
 
@@ -82,7 +82,7 @@ struct AtomicCommit {
     }
     return state.commits != true ? nullptr
            : state.is_vetoed     ? "means a commit against a vote"
-           : state.missing > 0   ? "means a commit before everybody had voted"
+           : state.missing > 0   ? "means a commit before all participants had voted"
                                  : nullptr;
   }
 

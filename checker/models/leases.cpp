@@ -117,7 +117,7 @@ std::string Lease::describe(const State& state) const {
     case State::Phase::gone: return "gone";
     case State::Phase::alive: break;
   }
-  if (state.least == INT64_MIN) return "granted, nobody knows until when";
+  if (state.least == INT64_MIN) return "granted, expiry unknown";
   return fmt::format("alive until {} at least", span_text(state.least));
 }
 

@@ -88,7 +88,7 @@ bool UnorderedQueue::commute(const Call& a, const Call& b) const {
 }
 std::string UnorderedQueue::describe(const State& state) const {
   const std::string bag = shown(state.bag.sorted(), '{', '}');
-  return state.debts == 0 ? bag : fmt::format("{}, less up to {} taken unseen", bag, state.debts);
+  return state.debts == 0 ? bag : fmt::format("{}, minus up to {} taken by indeterminate dequeues", bag, state.debts);
 }
 
 std::string UnorderedQueue::explain(const State& state, const Call& call) const {

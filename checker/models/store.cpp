@@ -105,7 +105,8 @@ struct Store {
   }
   [[nodiscard]] std::string explain(const State& state, const Call& call) const {
     if (step(state, call)) return {};
-    if (call.f == "append") return fmt::format("succeeded, but the key holds {}, no string", describe(state));
+    if (call.f == "append")
+      return fmt::format("succeeded, but the key holds {}, which is not a string", describe(state));
     const Timed seen(call.f == "cas" ? call.input.as_list()[0] : call.output, "by");
     const std::string_view did = call.failed ? "failed, having expected" : call.f == "cas" ? "replaced" : "returned";
     return fmt::format("{} {}, but the key holds {}", did, shown(seen.value), describe(state));

@@ -24,7 +24,7 @@ std::uint64_t bytes_of(const Watcher& watcher) {
 
 Instant time_of(const Event& event) { return event.time == no_time ? Instant() : event.time; }
 
-constexpr std::string_view too_much = "its frontier grew beyond its bounds";
+constexpr std::string_view too_much = "its search grew beyond its limits";
 
 }  // namespace
 

@@ -93,7 +93,7 @@ class KeyWatches {
   }
 
  private:
-  static constexpr std::string_view broken = "its events break the rules of histories";
+  static constexpr std::string_view broken = "its events do not form a well-formed history";
 
   struct InFlight {
     std::uint32_t key = 0;

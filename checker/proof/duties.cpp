@@ -41,7 +41,7 @@ const FunctionSpec* Duties::spec(OperationIndex operation) const {
 std::optional<std::string> Duties::objection() const {
   for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
     const FunctionSpec* known = spec(o);
-    if (known == nullptr) return fmt::format("the model {} does not know the {}", certificate_.model, name(o));
+    if (known == nullptr) return fmt::format("the model {} does not support the {}", certificate_.model, name(o));
     if (history_.outcome(o) == Outcome::fail && !observed_failure(o)) continue;
     if (known->argument != Argument::nothing && !fits(known->input, argument(o))) {
       return fmt::format("the {} has no argument that {} can take", name(o), certificate_.model);
@@ -54,7 +54,7 @@ std::optional<std::string> Duties::objection() const {
     }
     const Value& asked = history_.value(history_.invoked(o));
     if (known->output == Shape::transaction && !asked.is_null() && !answers_transaction(asked, answer(o))) {
-      return fmt::format("the {} did something else than was asked", name(o));
+      return fmt::format("the {} did something other than what was requested", name(o));
     }
   }
   return mortal_ ? untimed() : std::nullopt;

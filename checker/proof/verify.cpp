@@ -119,7 +119,7 @@ class Verifier {
   Objection admit(const Value& named, OperationIndex operation, const Duty& duty) {
     if (const std::uint32_t id = history_.operation_key_id(operation); id != key_id_) {
       const Value& key = history_.keys()[id];
-      if (key != named) return fmt::format("{} is of key {}", numbered(duties_, operation), shown(key));
+      if (key != named) return fmt::format("{} belongs to key {}", numbered(duties_, operation), shown(key));
       if (orders_.empty()) orders_.resize(history_.keys().size(), false);
       if (orders_[id]) return "it is listed twice";
       orders_[id] = true;
@@ -182,7 +182,7 @@ class Verifier {
     if (confirmed_cores_ > 0) {
       result_.outcome = Verification::Outcome::confirmed;
       result_.reason =
-          counted_ ? "the core is too large to search, but what it holds was counted: no order explains it"
+          counted_ ? "the core is too large to search, but counting its operations shows that no order explains it"
           : confirmed_cores_ == 1
               ? "the core was searched exhaustively: it has no legal order"
               : fmt::format("{} cores were searched exhaustively: none has a legal order", confirmed_cores_);
@@ -210,7 +210,7 @@ class Verifier {
       const Duty duty = duties_.of(operation);
       if (auto objection = admit(proof.key, operation, duty)) return objection;
       if (duty.obligation != Obligation::must) {
-        return fmt::format("{} is of the core, but may never have happened", numbered(duties_, operation));
+        return fmt::format("{} is in the core, but may never have happened", numbered(duties_, operation));
       }
     }
     for (const OperationIndex operation : proof.context) {
@@ -232,7 +232,7 @@ class Verifier {
     const bool guarded = certificate_.model == "fenced-mutex" || certificate_.model == "fencing";
     const auto blind = [&](const Duty& duty) { return !guarded && (duty.call.f == "write" || duty.call.f == "put"); };
     if (!std::binary_search(core.begin(), core.end(), proof.since)) {
-      return fmt::format("operation {}, at which the core begins, is not of the core", proof.since);
+      return fmt::format("operation {}, at which the core begins, is not in the core", proof.since);
     }
     const Duty begin = duties_.of(proof.since);
     const bool removes = begin.call.f == "dequeue" || begin.call.f == "pop";
@@ -334,7 +334,7 @@ class Verifier {
       const auto it =
           std::find_if(items.begin(), items.end(), [&](const Item& item) { return item.operation == operation; });
       if (it == items.end())
-        return fmt::format("operation {} of the prefix is neither of the core nor of the context", operation);
+        return fmt::format("operation {} of the prefix is neither in the core nor in the context", operation);
       if (!placed.insert(operation).second)
         return fmt::format("{} is twice in the prefix", numbered(duties_, operation));
       const Duty duty{

@@ -177,7 +177,7 @@ class Indexer {
       Id txn = 0;
       while (std::ranges::count(steps_in(reader_.steps(txn)), key.token, &Step::key) == 0) ++txn;
       return refuse(txn,
-                    fmt::format("the keys {} and {} differ in their type alone", shown(key.token), shown(twin->second)),
+                    fmt::format("the keys {} and {} differ only in their type", shown(key.token), shown(twin->second)),
                     "record a key in the same way everywhere");
     }
   }

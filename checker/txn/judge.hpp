@@ -9,7 +9,7 @@ namespace faultline::txn {
 
 // The remedy for a history in which a read does not name its write.
 inline constexpr std::string_view write_each_value_once =
-    "write each value to a key once; --model multi-register does without that";
+    "write each value to a key once, or use --model multi-register";
 
 // See check().
 Result<Verdict> judge(const History& history, const CheckOptions& options);

@@ -378,7 +378,7 @@ class Teller {
       if (is_over) anomaly_.doubt = "there was no time to shrink it";
       return is_over;
     };
-    anomaly_.doubt = "there are too many to try without each";
+    anomaly_.doubt = "there are too many transactions to try removing each";
     if (cited_.size() > 10 * most_to_try || stop()) return;
     std::set<Id> needed = introduced_;
     for (const auto& cycle : anomaly_.cycles) {
@@ -397,7 +397,7 @@ class Teller {
       if (stop()) return;
       if (!needed.contains(txn)) keep_if_wrong(fewer, options.initial, stop);
     }
-    anomaly_.doubt = "what the explanation names was kept";
+    anomaly_.doubt = "the transactions that the explanation names were kept";
   }
 
   const Index& index_;

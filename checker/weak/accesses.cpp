@@ -35,7 +35,7 @@ class AccessReader {
           history_, operation.invoked,
           fmt::format("levels below linearizability cannot check {} {}", escape_controls(clip(operation.f, 40)),
                       clip(operation.input.to_string(), 60)),
-          "they know read, get, write, put, delete, append TEXT and cas [from to]; record a refusal as fail");
+          "they support read, get, write, put, delete, append TEXT and cas [from to]; record a refusal as fail");
     }
     for (const auto& [name, key] : keys) written(version(key, options_.initial), none);
     for (const auto& [place, id] : versions_) {
@@ -151,7 +151,7 @@ class AccessReader {
 
 Result<Accesses> Accesses::of(const History& history, std::string_view model, const CheckOptions& options) {
   if (options.returns != Returns::ignored || options.failed_cas != FailedCas::drop)
-    return Error::bad_input("--returns and --failed-cas are for linearizability", "remove them or --consistency");
+    return Error::bad_input("--returns and --failed-cas apply only to linearizability", "remove them or --consistency");
   return AccessReader(history, model, options).run();
 }
 

@@ -178,7 +178,7 @@ std::string convergence_opening(const Updates& updates, const Refutation& wrong)
     return wrong.anomaly == "lost-write" ? "In the end a replica's count lacks acknowledged additions"
                                          : "No choice of the additions made until then gives the count that was read";
   }
-  if (wrong.anomaly == "unwritten-read") return fmt::format("Nobody added the element {}", element);
+  if (wrong.anomaly == "unwritten-read") return fmt::format("No client added the element {}", element);
   if (wrong.anomaly == "future-read") return fmt::format("The element {} was seen before it was added", element);
   if (wrong.anomaly == "duplicate-elements") return fmt::format("The element {} is in the set twice", element);
   if (wrong.anomaly == "divergence")
@@ -211,7 +211,7 @@ Anomaly explain_convergence(const Updates& updates, const Refutation& refutation
                   .sentence = convergence_opening(updates, refutation),
                   .culprit = refutation.transactions[0],
                   .core = refutation.transactions,
-                  .doubt = "these are what the proof cites"};
+                  .doubt = "the proof cites these operations"};
   std::ranges::sort(anomaly.core);
   for (const OperationIndex o : anomaly.core) {
     anomaly.sentence += fmt::format("{} client {} {}", o == anomaly.core[0] ? ':' : ';',

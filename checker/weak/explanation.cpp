@@ -33,7 +33,7 @@ std::string_view opening(std::string_view level, const Refutation& wrong) {
            : wrong.transactions.size() > 1 ? "In the end a replica lacks an acknowledged write"
                                            : "In the end a replica has none of the acknowledged writes";
   return level == "sequential" ? "No single order respects the order of every client"
-                               : "A client missed a write that it knew of";
+                               : "A client missed a write that causally precedes its read";
 }
 
 // Adds the reads without which the cited writes would contradict nothing: one that shows what an append followed, or
@@ -93,7 +93,7 @@ Anomaly tell(const Accesses& accesses, const Isolation& claim) {
   Anomaly anomaly{
       .name = claim.proofs[0].level == claim.asked && wrong.cycles.empty() ? wrong.anomaly : "not-" + claim.asked,
       .core = {cited.begin(), cited.end()},
-      .doubt = "these are what the proof cites"};
+      .doubt = "the proof cites these operations"};
   std::vector<Value> keys;
   for (const OperationIndex o : cited) {
     if (accesses.all[o].reads != none) anomaly.culprit = o;

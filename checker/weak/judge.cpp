@@ -180,7 +180,7 @@ Result<void> refuse_level(std::string_view model, std::string_view level) {
   return Error::bad_input(
       fmt::format("--consistency {}: the model {} has no such level", escape_controls(level), model),
       model == transactions_model ? "name an isolation level, such as serializable"
-      : model == "bank"           ? "--model bank-total asks only for the right total, as snapshot isolation keeps it"
+      : model == "bank"           ? "--model bank-total checks only the total, which snapshot isolation preserves"
                                   : fmt::format("it has: {}", fmt::join(known, ", ")));
 }
 

@@ -58,7 +58,7 @@ class UpdateReader {
       return input_error(
           history_, operation.invoked,
           fmt::format("the level {} cannot check {}", read_.level(), escape_controls(clip(operation.f, 40))),
-          fmt::format("for this model it knows {}", known[read_.kind]));
+          fmt::format("for this model it supports {}", known[read_.kind]));
     }
     if (operation.outcome == Outcome::fail) return {};
     const bool counts_one = operation.f == "inc" || operation.f == "dec";
@@ -73,7 +73,7 @@ class UpdateReader {
       if (!value.is_integer() || value.as_integer() <= -most || value.as_integer() >= most ||
           (magnitude_ += std::abs(value.as_integer())) >= most)
         return input_error(history_, operation.invoked,
-                           fmt::format("{} wants an integer, found {}", operation.f, clip(value.to_string(), 60)),
+                           fmt::format("{} requires an integer, found {}", operation.f, clip(value.to_string(), 60)),
                            "all amounts together must stay below 2^61");
       if (operation.f == "dec") value = -value.as_integer();
     }
@@ -170,7 +170,8 @@ bool has_updates(std::string_view model) {
 Result<Updates> Updates::of(const History& history, std::string_view model, const CheckOptions& options) {
   const Kind kind = model == "total-queue" ? queue : model.ends_with("counter") ? counter : set;
   if (options.capacity || options.least_first)
-    return Error::bad_input(fmt::format("--capacity and --least-first are not for the model {}", model), "remove them");
+    return Error::bad_input(fmt::format("--capacity and --least-first do not apply to the model {}", model),
+                            "remove them");
   const Shape shape = kind == counter ? Shape::integer : Shape::elements;
   if (!options.initial.is_null() && !fits(shape, options.initial)) {
     return Error::bad_input(fmt::format("the initial value of {} must be {}, found {}", model, to_string(shape),

@@ -229,7 +229,7 @@ class EventFile {
     const std::string_view before = input_.window().substr(0, parser.at());
     EventMap event(parser, static_cast<std::uint32_t>(line_ + newlines(before)), recorder_.names());
     if (!event.read() || (kv_ && !is_kv(parser, event.raw()))) return Step::refused;
-    if (event.negative_time()) recorder_.remark("negative-time", "times below zero are left out");
+    if (event.negative_time()) recorder_.remark("negative-time", "negative times are ignored");
     raw_ = std::move(event.raw());
     any_event_ = true;
     return Step::event;

@@ -43,9 +43,8 @@ class Identities {
 };
 
 constexpr std::string_view undecided_text =
-    "operations of several clients begin and end at the same time, and which came first cannot be told; a violation "
-    "may "
-    "come from that alone: record finer times";
+    "operations of several clients begin and end at the same timestamp, so their order is unknown; that alone may "
+    "cause a violation: record finer timestamps";
 
 }  // namespace
 
@@ -81,16 +80,16 @@ Result<void> Recorder::settle_order(std::string_view file) {
   if (options_.order == LineOrder::automatic && doubtful) {
     if (client_without_time_ != 0) {
       return in_line(file, client_without_time_, "expected a time, found none",
-                     several ? "files are put together by time, so every client event needs one"
-                             : fmt::format("line {} is earlier than the one before it, so lines are not in order, but "
-                                           "not every event has a time; --order lines takes them as they stand",
+                     several ? "files are merged by timestamp, so every client event needs one"
+                             : fmt::format("line {} is earlier than the one before it, but not every event has a "
+                                           "timestamp to sort by; --order lines keeps the order of the lines",
                                            client_backwards_));
     }
     return sort_by_time(file);
   }
   if (backwards_ > 0 && options_.order != LineOrder::time) {
-    remark("time-backwards", fmt::format("time runs backwards at line {}; the order of lines counts", backwards_line_),
-           backwards_);
+    remark("time-backwards",
+           fmt::format("time runs backwards at line {}; the order of the lines is used", backwards_line_), backwards_);
   }
   if (earliest_ >= Instant{}) return {};
   Copier copy(history_, Instant{} - earliest_);
@@ -125,11 +124,10 @@ Result<void> Recorder::sort_by_time(std::string_view file) {
   Copier copy(history_, Instant{} - earliest_);
   for (const std::uint32_t i : order.events) copy.copy(i);
   if (copy.refusal()) return in_line(file, 0, copy.refusal()->message, copy.refusal()->remedy);
-  take({copy.take(), files_.size() > 1
-                         ? fmt::format("the events of {} files are put in the order of their times", files_.size())
-                         : fmt::format("line {} is earlier than the one before it: events are put in the order of "
-                                       "their times (--order lines leaves them as they are)",
-                                       client_backwards_)},
+  take({copy.take(), files_.size() > 1 ? fmt::format("the events of {} files are merged by timestamp", files_.size())
+                                       : fmt::format("line {} is earlier than the one before it: events are sorted by "
+                                                     "timestamp (--order lines keeps their order)",
+                                                     client_backwards_)},
        "ordered-by-time");
   if (order.undecided > 0) remark("undecided-times", undecided_text, order.undecided);
   return {};
@@ -176,7 +174,7 @@ Result<void> Recorder::settle_values(std::string_view file) {
 
 void Recorder::settle_remarks() {
   if (renumbered_)
-    remark("renumbered", "the indices do not count from 0 by one; events are numbered again, in the order of lines");
+    remark("renumbered", "the indices are not consecutive from 0; events are renumbered in the order of the lines");
   if (only_pairs_ && pair_seen_ && !options_.independent && !options_.versioned && !names_.tells("key") &&
       std::holds_alternative<Rewritten>(split_into_keys(history_))) {
     remark("pairs", "every client value is a pair; if they are [key value], read the file with --independent");

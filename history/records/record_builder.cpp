@@ -63,7 +63,7 @@ bool RecordBuilder::take_end(const Value& value) {
   if (!end) {
     return refuse({0,
                    fmt::format("expected ok, fail, info or timeout as the end of an operation, found {}", shown(value)),
-                   "write fail for what certainly had no effect, info where that is not known"});
+                   "write fail if the operation certainly had no effect, and info if that is unknown"});
   }
   record_.end = *end;
   return true;

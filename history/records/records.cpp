@@ -139,7 +139,7 @@ void Records::settle_results(Recorder& recorder) {
     read_results = read_results || (reads(record.f) && !record.result.is_null());
   }
   if (ends && !answers) {
-    recorder.remark("results-are-ends", "the results only say how operations ended, and are read as that");
+    recorder.remark("results-are-ends", "the results hold only statuses, and are read as outcomes");
     for (Record& record : records_) {
       record.end = end_of(record.result).value_or(Record::End::unsaid);
       record.answered = false;
@@ -193,7 +193,8 @@ void Records::number_clients(Recorder& recorder) {
     if (retires) hands.retired = span.process;
   }
   if (clients.size() == 1 && clients.contains(Value())) {
-    recorder.remark("no-clients", "the file names no clients: operations that overlap are those of different ones");
+    recorder.remark("no-clients",
+                    "the file names no clients: overlapping operations are assigned to different clients");
   } else if (overlapping > 0) {
     recorder.remark("overlapping-client",
                     "a client began an operation before its last one had returned: it counts as several clients",

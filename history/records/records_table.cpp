@@ -105,7 +105,7 @@ class Thousands {
   [[nodiscard]] std::optional<Error> doubt(std::string_view file) const {
     if (!whole_ || grouped_.empty() || fraction_) return std::nullopt;
     return located({.file = file, .line_number = line_, .line = {}},
-                   {0, fmt::format("expected times that are surely numbers, found {} beside whole ones", grouped_),
+                   {0, fmt::format("expected unambiguous numbers as times, found {} beside whole numbers", grouped_),
                     "does the point separate thousands? Export the table without such points, or with commas"});
   }
 

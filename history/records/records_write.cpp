@@ -39,7 +39,7 @@ class RecordWriter {
 
   Result<Written> write() {
     if (!times_) {
-      warn("the times of events do not tell their order: calls and returns are written as positions, times are not");
+      warn("the timestamps do not determine the order of events, so positions are written instead of times");
     }
     if (!history_.notes().empty()) warn("notes of the nemesis are not written");
     std::set<Process> retired;
@@ -81,7 +81,7 @@ class RecordWriter {
           "write the history as jsonl");
     }
     const Value& name = event.extra.get("process");
-    if (!name.is_null()) warn("clients with names may be numbered again");
+    if (!name.is_null()) warn("named clients may be renumbered");
     out() += "{\"client\":";
     append_json(out(), name.is_null() ? Value(event.process) : name);
     field(times_ ? "call_ns" : "call", time(invoked));
@@ -104,7 +104,7 @@ class RecordWriter {
       if (name != "error") {
         warn(fmt::format("the field {} of completions is not written", Value(name).to_string()));
       } else if (value == Value("") || value == Value(false)) {
-        warn("errors that say nothing are not written");
+        warn("empty errors are not written");
       } else {
         field("error", value);
       }

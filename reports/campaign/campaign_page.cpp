@@ -6,6 +6,8 @@
 #include <sstream>
 #include <string>
 
+#include <faultline/formats.hpp>
+
 #include "campaign_words.hpp"
 #include "html/html_parts.hpp"
 #include "html/style_sheet.hpp"
@@ -99,11 +101,8 @@ void write_finding(HtmlWriter& html, const CampaignFinding& f) {
       .text(rate_text(f))
       .text(" · under ")
       .value(spoken(mixes))
-      .text(f.is_of_nodes ? " · pattern: " : " · smallest scenario: ");
-  html.value(spoken(f.shape + (f.shrunk.empty() ? "" : " (" + f.shrunk + ")")))
-      .text(" · signature ")
-      .value(f.id)
-      .close("p");
+      .text(f.is_of_nodes ? " · signature: " : " · smallest scenario: ");
+  html.value(spoken(f.shape + (f.shrunk.empty() ? "" : " (" + f.shrunk + ")"))).text(" · id ").value(f.id).close("p");
   if (!f.since.empty() && f.state != FindingState::again)
     html.open("p", {{"class", "soft"}}).text("First seen ").value(outside(f.since)).close("p");
   if (!f.why.empty()) {
@@ -151,11 +150,33 @@ void write_findings(HtmlWriter& html, const CampaignReport& report, bool known) 
   html.close("section").line_break();
 }
 
+// A string in JSON is one in TOML too.
+void write_known_tables(HtmlWriter& html, const CampaignReport& report) {
+  const auto line = [](const char* key, const std::string& text) { return key + (" = " + to_json(Value(text))); };
+  std::vector<std::string> lines;
+  std::size_t count = 0;
+  for (const CampaignFinding& f : report.findings) {
+    if (!f.why.empty() || ++count > most_drawn_findings) continue;
+    lines.insert(lines.end(), {"[[known]]", line("target", f.target), line("class", f.anomaly)});
+    if (f.is_of_nodes) lines.push_back(line("signature", f.shape));
+    lines.insert(lines.end(), {"until = YYYY-MM-DD", line("why", ""), ""});
+  }
+  if (lines.empty()) return;
+  html.open("details").element("summary", {}, "Accept a failure as known");
+  html.element(
+      "p", {},
+      "Add its table to the campaign file, and fill in the last two lines. A table without a signature accepts "
+      "every anomaly of its class.");
+  html.open("pre");
+  for (const std::string& text : lines) html.text(text).line_break();
+  html.close("pre").close("details").line_break();
+}
+
 void write_canaries(HtmlWriter& html, const CampaignReport& report) {
   if (report.canaries.empty()) return;
-  open_section(html, "Planted bugs: would the campaign have seen one?");
+  open_section(html, "Expected findings");
   open_table(html);
-  heads(html, {"planted", "expected", "result", "found in", "instead"});
+  heads(html, {"name", "expected", "result", "found in", "instead"});
   html.open("tbody");
   for (const CampaignCanary& c : report.canaries) {
     const bool judged = report.shard.empty();
@@ -231,7 +252,7 @@ void write_matrix(HtmlWriter& html, const CampaignReport& report) {
 
 void write_gone(HtmlWriter& html, const CampaignReport& report) {
   if (report.gone.empty() && report.known_unseen.empty()) return;
-  open_section(html, "Fixed, or at least not seen any more");
+  open_section(html, "No longer seen");
   html.open("ul", {{"class", "others"}});
   for (const CampaignGone& g : report.gone) {
     html.open("li")
@@ -353,11 +374,11 @@ void write_coverage(HtmlWriter& html, const CampaignReport& report) {
   fact(html, "under a fault, live", grouped(c.under_fault));
   fact(html, "outcome unknown, live", grouped(c.info));
   if (c.leader_changes > 0) fact(html, "leader changes", grouped(c.leader_changes));
-  fact(html, "runs whose faults did nothing", grouped(c.vacuous));
+  fact(html, "runs whose faults had no effect", grouped(c.vacuous));
   html.close("dl");
   if (!c.faults.empty()) {
     open_table(html, "bites");
-    heads(html, {"fault", "runs that asked for it", "runs in which it had an effect"});
+    heads(html, {"fault", "runs that requested it", "runs in which it had an effect"});
     html.open("tbody");
     for (const auto& [kind, f] : c.faults) {
       html.open("tr")
@@ -467,13 +488,14 @@ std::string render_campaign_html(const CampaignReport& report) {
   write_notes(html, "Broken runs", report.broken, "why", "took");
   write_matrix(html, report);
   write_findings(html, report, true);
+  write_known_tables(html, report);
   write_gone(html, report);
   write_notes(html, "Undecided runs", report.unknowns, "why", "took");
   write_coverage(html, report);
   if (report.hunt) write_landmarks(html, *report.hunt);
   write_trend(html, report);
   write_notes(html, "Slowest checks", report.slowest, "of", "check took");
-  write_notes(html, "Runs that were tried again", report.retried, "why", "took");
+  write_notes(html, "Runs that were retried", report.retried, "why", "took");
   html.close("main");
   html.element("footer", {},
                "Faultline: fault injection and linearizability checking for distributed systems. This page loads "

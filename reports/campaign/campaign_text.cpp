@@ -91,7 +91,7 @@ std::string render_campaign_markdown(const CampaignReport& report) {
                      findings_text(report);
   std::vector<std::string> parts;
   if (!report.canaries.empty()) {
-    std::string canaries = "\n### Planted bugs\n\n| planted | expected | found |\n|---|---|---|\n";
+    std::string canaries = "\n### Expected findings\n\n| name | expected | found |\n|---|---|---|\n";
     for (const CampaignCanary& c : report.canaries)
       canaries += fmt::format("| {} | {} | {} in {} of {} |\n", as_code(c.name), as_code(c.expected), canary_word(c),
                               c.found, counted(c.runs, "run"));
@@ -107,7 +107,8 @@ std::string render_campaign_markdown(const CampaignReport& report) {
   for (const CampaignCell& c : report.cells)
     cells += fmt::format("| {} | {} | {} | {} |\n", as_code(c.target), as_code(c.workload), as_code(c.nemesis),
                          cell_text(c));
-  parts.push_back(cells);
+  parts.push_back(cells +
+                  "\n✓ valid, ✗ violated, k known failure, ? undecided, ! broken, ○ faults had no effect, – not run\n");
   parts.push_back(notes_text("Broken runs", report.broken));
   parts.push_back(notes_text("Undecided runs", report.unknowns));
   bool left_out = false;
@@ -158,8 +159,8 @@ std::string render_campaign_annotations(const CampaignReport& report) {
   if (report.shard.empty()) {
     for (const CampaignCanary& c : report.canaries) {
       if (c.found == 0)
-        lines.push_back(
-            annotation("error", "planted bug " + std::string(canary_word(c)), c.name + ": expected " + c.expected));
+        lines.push_back(annotation("error", "expected finding " + std::string(canary_word(c)),
+                                   c.name + ": expected " + c.expected));
     }
   }
   for (const CampaignRunNote& note : report.broken)
@@ -187,8 +188,8 @@ std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
   if (blocks > most_blocks) text += fmt::format("and {} more\n", blocks - most_blocks);
   for (const CampaignCanary& c : report.canaries) {
     if (report.shard.empty() && c.found == 0)
-      text += fmt::format("planted bug {} {}: expected {}{}\n", outside(c.name), canary_word(c), outside(c.expected),
-                          c.otherwise.empty() ? "" : "; instead: " + outside(c.otherwise));
+      text += fmt::format("expected finding {} {}: expected {}{}\n", outside(c.name), canary_word(c),
+                          outside(c.expected), c.otherwise.empty() ? "" : "; instead: " + outside(c.otherwise));
   }
   if (campaign_counts(report).canaries_missed > 0) text += std::string(advice_on_planted_bugs) + "\n";
   for (std::size_t i = 0; i < std::min(report.broken.size(), most_blocks); ++i)

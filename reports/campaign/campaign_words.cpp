@@ -40,7 +40,7 @@ std::string classes_text(std::string_view names) {
 
 std::string rate_text(const CampaignFinding& finding) {
   std::string text =
-      fmt::format("{}{} of {}", finding.flaky ? "flaky: " : "", finding.failed, counted(finding.runs, "run"));
+      fmt::format("{}{} of {}", finding.flaky ? "intermittent: " : "", finding.failed, counted(finding.runs, "run"));
   if (finding.nights > 0)
     text += fmt::format(", {} of {}", finding.nights_seen, counted(finding.nights, "earlier campaign"));
   return text;
@@ -148,12 +148,13 @@ std::string campaign_headline(const CampaignReport& report) {
   if (verdict == "interrupted") return failures > 0 ? "✗ Interrupted; " + found : "? Interrupted";
   if (verdict == "broken") {
     std::string text = "! ";
-    if (counts.canaries_missed > 0) text += counted(counts.canaries_missed, "planted bug") + " not found";
+    if (counts.canaries_missed > 0) text += counted(counts.canaries_missed, "expected finding") + " missed";
     if (counts.canaries_missed > 0 && counts.broken > 0) text += "; ";
     if (counts.broken > 0) text += counted(counts.broken, "run") + " broke";
     return text;
   }
-  if (verdict == "clean") return "✓ Clean";
+  if (verdict == "clean")
+    return report.findings.empty() ? "✓ Clean" : fmt::format("✓ No new failures; {} known", report.findings.size());
   if (report.hunt) return "? Too few runs with faults were decided";
   if (counts.not_run == 0 && counts.unknown == 0) return "? Nothing was run";
   std::string text = "? ";
@@ -174,23 +175,23 @@ std::string campaign_sentence(const CampaignReport& report) {
   add(counts.violated, "with a violation");
   add(counts.known, "with a known failure");
   add(counts.unknown, "undecided");
-  add(counts.idle, "whose faults did nothing");
+  add(counts.idle, "whose faults had no effect");
   add(counts.broken, "broken");
   std::size_t planted = 0, found = 0, bit = 0, asked = 0;
   for (const CampaignCell& cell : report.cells) planted += cell.canary ? cell.runs - cell.not_run : 0;
   for (const CampaignCanary& canary : report.canaries) found += canary.found > 0 ? 1 : 0;
   for (const auto& [kind, fault] : c.faults) asked += fault.runs, bit += fault.bit;
-  add(planted, "with a planted bug");
+  add(planted, "with an expected finding");
   text += fmt::format(". {} of {} succeeded", grouped(c.ok), counted(c.operations, "operation"));
   if (asked > 0)
     text += fmt::format("; {} {} took effect", bit == asked && asked > 1 ? "all" : grouped(bit) + " of",
                         counted(asked, "requested fault"));
   if (!report.canaries.empty()) {
-    text += report.shard.empty() ? fmt::format("; {} of {} planted {} found", found, report.canaries.size(),
-                                               report.canaries.size() == 1 ? "bug was" : "bugs were")
-                                 : "; the merged result shows whether the planted bugs were found";
+    text += report.shard.empty() ? fmt::format("; {} of {} expected {} found", found, report.canaries.size(),
+                                               report.canaries.size() == 1 ? "finding was" : "findings were")
+                                 : "; the merged result shows whether the expected findings were found";
   }
-  if (report.hunt) {
+  if (report.hunt && !report.hunt->landmarks.empty()) {
     const auto& landmarks = report.hunt->landmarks;
     const auto hit = std::ranges::count_if(landmarks, [](const HuntLandmark& one) { return one.covered > 0; });
     text += fmt::format("; faults were aimed at {} of {}", hit, counted(landmarks.size(), "landmark"));

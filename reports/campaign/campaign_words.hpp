@@ -9,7 +9,7 @@
 namespace faultline::reports {
 
 std::string_view state_word(FindingState state);  // "new", "again", "known", "overdue"
-// "3 of 10 runs", "flaky: 3 of 10 runs", with the campaigns if there are any.
+// "3 of 10 runs", "intermittent: 3 of 10 runs", with the campaigns if there are any.
 std::string rate_text(const CampaignFinding& finding);
 std::string_view canary_word(const CampaignCanary& canary);  // "found", "not found", "not run"
 // "47 min", "3.2 s"
@@ -26,7 +26,8 @@ std::string state_text(const CampaignFinding& finding);
 std::string classes_text(std::string_view names);
 
 inline constexpr std::string_view advice_on_planted_bugs =
-    "A campaign that misses a planted bug would miss a real one. Check that its faults had an effect and that the bug "
-    "is still planted; then give it more seeds or time. If it failed in another way, add that class to `expect`.";
+    "A campaign that misses an expected finding would miss a new one. Check that its faults had an effect and that the "
+    "system still has this behaviour; then give it more seeds or time. If it failed in another way, add that class to "
+    "`expect`.";
 
 }  // namespace faultline::reports

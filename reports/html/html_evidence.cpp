@@ -104,7 +104,7 @@ void write_prefix(HtmlWriter& html, const History& history, const Anomaly& anoma
     const std::size_t first = folded > max_folded_steps ? folded - max_folded_steps : 0;
     html.open("details").element("summary", {}, counted(folded, "earlier step"));
     if (first > 0)
-      html.element("p", {}, fmt::format("Of these the last {} are shown; verdict.json has all.", max_folded_steps));
+      html.element("p", {}, fmt::format("The last {} are shown; verdict.json has all of them.", max_folded_steps));
     write_steps(html, history, anomaly, first, folded);
     html.close("details");
   }
@@ -119,8 +119,8 @@ void write_candidates(HtmlWriter& html, const History& history, const Anomaly& a
   html.element("caption", {},
                any_legal ? "Next candidates: none leads to a legal order" : "Next candidates: none is legal");
   html.open("thead").open("tr").element("th", {{"scope", "col"}}, "operation, and why not");
-  html.element("th", {{"scope", "col"}}, "needs")
-      .element("th", {{"scope", "col"}}, "has")
+  html.element("th", {{"scope", "col"}}, "expects")
+      .element("th", {{"scope", "col"}}, "finds")
       .close("tr")
       .close("thead")
       .open("tbody");

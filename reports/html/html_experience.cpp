@@ -39,6 +39,13 @@ void write_table(HtmlWriter& html, std::string_view title, const TextRow& heads,
   html.close("section").line_break();
 }
 
+std::string duration_of(const History& history, const FaultBand& band) {
+  if (band.to == none) return "until the end";
+  const Instant from = history.time(band.from), to = history.time(band.to);
+  if (from == no_time || to == no_time || to <= from) return "-";
+  return to_text(elapsed(from.time_since_epoch().count(), to.time_since_epoch().count()));
+}
+
 }  // namespace
 
 void write_experience(HtmlWriter& html, const ReportInput& input) {
@@ -46,7 +53,7 @@ void write_experience(HtmlWriter& html, const ReportInput& input) {
   std::vector<TextRow> silent, faults, slow, errors;
   for (const Outage& outage : outages(history)) silent.push_back({outage.sentence(), moment_text(input, outage.from)});
   for (const FaultBand& band : fault_bands(history))
-    faults.push_back({band.in_words(), moment_text(input, history.time(band.from))});
+    faults.push_back({band.in_words(), moment_text(input, history.time(band.from)), duration_of(history, band)});
   for (const Latency& one : latencies(history))
     slow.push_back({one.fault.empty() ? "no fault" : one.fault, grouped(one.operations), to_text(one.median),
                     to_text(one.p99), to_text(one.worst)});
@@ -54,7 +61,7 @@ void write_experience(HtmlWriter& html, const ReportInput& input) {
     errors.push_back({one.text, grouped(one.failed), grouped(one.unknown)});
   html.open("div", {{"class", "experience"}});
   write_table(html, "Longest outages", {"what", "from"}, silent);
-  write_table(html, "Faults in order of time", {"what", "when"}, faults);
+  write_table(html, "Faults in order of time", {"what", "when", "for"}, faults);
   write_table(html, "Latency of successful operations", {"under", "operations", "p50", "p99", "worst"}, slow);
   write_table(html, "Errors", {"error", "failed", "outcome unknown"}, errors);
   html.close("div");

@@ -301,7 +301,7 @@ void write_keys(HtmlWriter& html, const ReportInput& input) {
     html.element("p", {{"class", "on-screen"}},
                  "and " + counted(keys.size() - max_keys, "more key") + ", in verdict.json");
   }
-  if (keys.size() > paper_keys) html.element("p", {{"class", "on-paper"}}, "On paper only the first keys are shown.");
+  if (keys.size() > paper_keys) html.element("p", {{"class", "on-paper"}}, "A printout shows only the first keys.");
   html.close("section").line_break();
 }
 

@@ -217,7 +217,8 @@ class Layout {
       if (ends(o)) text += ", took " + to_text(elapsed(begin(o), end(o)));
     }
     if (const std::uint32_t line = history_.line(history_.invoked(o)); line > 0) text += fmt::format(", line {}", line);
-    return context_.contains(o) ? text + "; context: relaxed to may have happened at any time after it began" : text;
+    return context_.contains(o) ? text + "; context: checked as if it might have happened at any time after it began"
+                                : text;
   }
 
   // The earliest and latest places that keep the order of the prefix inside every interval; as central as these allow.

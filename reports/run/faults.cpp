@@ -106,6 +106,25 @@ std::string groups_text(const Drops& drops) {
   return text;
 }
 
+// "delay 4s, loss 0.2"
+std::string packet_effects(const Value& parameters) {
+  std::string text;
+  for (const char* name : {"delay", "jitter", "loss", "duplicate", "reorder", "corrupt", "rate"}) {
+    if (const Value& amount = parameters.get(name); !amount.is_null())
+      text += fmt::format("{}{} {}", text.empty() ? "" : ", ", name, outside(name_of(amount), 12));
+  }
+  return text;
+}
+
+// A fault on single links is about the nodes that receive their packets.
+std::vector<std::string> receivers_of(const Value& links) {
+  std::vector<std::string> names;
+  for (const Value& link : links.is_list() ? links.as_list() : std::span<const Value>()) {
+    if (link.is_pair()) names.push_back(name_of(link.as_list()[1]));
+  }
+  return names;
+}
+
 // What it really did, as far as this note tells.
 void measure(FaultBand& band, const Value& fault) {
   const Value &parameters = fault.get("parameters"), &pages = fault.get("done").get("rolled_back_pages");
@@ -115,6 +134,7 @@ void measure(FaultBand& band, const Value& fault) {
     band.action = outside(parameters.get("name").as_text(), 40);
     if (!parameters.get("interrupt").is_null()) band.amount = "killed";
   }
+  if (band.kind == "packet") band.amount = packet_effects(parameters);
   if (band.kind != "clock") return;
   if (const Value& by = parameters.get("by"); by.is_string()) {
     const bool is_back = by.as_text().starts_with('-');
@@ -138,7 +158,9 @@ void measure_end(FaultBand& band, const Value& fault) {
 void describe(FaultBand& band, const Value& value) {
   const Value& fault = description(value);
   const Drops drops = named_drops(fault);
-  const std::vector<std::string> nodes = named_nodes(fault);
+  const std::vector<std::string> receivers = receivers_of(fault.get("parameters").get("links"));
+  const std::vector<std::string> nodes = receivers.empty() ? named_nodes(fault) : receivers;
+  band.is_inbound |= !receivers.empty();
   if (!drops.empty()) {
     band.affected = cut_off(drops);
     band.target = groups_text(drops);
@@ -385,7 +407,8 @@ bool FaultyTimes::cover(const History& history, OperationIndex o) const {
 std::string FaultBand::label() const {
   if (kind == "mark") return target;
   if (kind == "clock" && !amount.empty()) return "clock " + amount + " on " + target;
-  return name() + (target.empty() ? "" : " " + target) + (amount.empty() ? "" : ", " + amount);
+  const std::string nodes = target.empty() ? "" : (is_inbound ? " to " : " ") + target;
+  return (kind == "packet" ? "packet fault" : name()) + nodes + (amount.empty() ? "" : ", " + amount);
 }
 
 std::string FaultBand::in_words() const {
@@ -401,6 +424,9 @@ std::string FaultBand::in_words() const {
   if (kind == "action")
     return who + " was asked to " + (action == "transfer" ? "transfer leadership" : action) +
            (amount.empty() ? "" : ", and killed");
+  const std::string packets = (is_inbound ? "packets to " : "packets of ") + who;
+  if (kind == "clog") return packets + " were held back";
+  if (kind == "packet") return "a fault began on " + packets + (amount.empty() ? "" : " (" + amount + ")");
   if (kind == "clock") return "the clock of " + who + " was changed" + (amount.empty() ? "" : " (" + amount + ")");
   constexpr std::pair<std::string_view, const char*> done_to[] = {
       {"partition", "cut off"}, {"kill", "killed"}, {"pause", "paused"},        {"restart", "restarted"},
@@ -408,9 +434,7 @@ std::string FaultBand::in_words() const {
   for (const auto& [its, done] : done_to) {
     if (its == kind) return who + (affected.size() > 1 ? " were " : " was ") + done;
   }
-  constexpr std::pair<std::string_view, const char*> about[] = {{"packet", "packets of {} were disturbed"},
-                                                                {"clog", "packets of {} were held back"},
-                                                                {"swizzle_clog", "links were held back, node by node"},
+  constexpr std::pair<std::string_view, const char*> about[] = {{"swizzle_clog", "links were held back, node by node"},
                                                                 {"io_error", "file system calls on {} began to fail"},
                                                                 {"fsync_error", "a sync of {} was made to fail"},
                                                                 {"enospc", "the disk of {} filled up"},

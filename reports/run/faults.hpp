@@ -26,6 +26,7 @@ struct FaultBand {
   bool is_idle = false;     // a crash point that no call has reached
   std::string amount;       // "2 pages lost", "+60 s"
   std::string action = {};  // "compact"
+  bool is_inbound = false;  // it hits only links into the affected nodes
 
   [[nodiscard]] std::string name() const {
     return cuts_power && !is_idle ? "power loss" : action.empty() ? kind : action;

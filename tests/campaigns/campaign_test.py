@@ -237,7 +237,7 @@ def full_disk(bench):
 
     mount('1m')
     ended, said = bench.run('campaign', bench.campaign, '--out', 'small/night')
-    assert ended == 3 and 'are free, and the runs need' in said and not list(small.iterdir()), said
+    assert ended == 3 and 'is free, and the runs need' in said and not list(small.iterdir()), said
     subprocess.run(['umount', str(small)], check=True)
     mount('12m')
     process = bench.start('campaign', bench.campaign, '--out', 'small/night')

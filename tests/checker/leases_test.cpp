@@ -88,7 +88,7 @@ TEST(Lease, EndsInTimeWhereOneLeaderAnsweredAllTheWhile) {
 TEST(Lease, NothingIsKnownOfAGrantThatWasNotAnswered) {
   EXPECT_EQ(verdict_of(Lease{}, {open("grant"), did("read", {}, seen(false, 1, 2))}), "gone");
   EXPECT_EQ(verdict_of(Lease{}, {open("grant"), did("read", {}, seen_steadily(60'000, 60'001, 0))}),
-            "granted, nobody knows until when");
+            "granted, expiry unknown");
 }
 
 TEST(Lease, RefusesResultsThatSayNothing) {

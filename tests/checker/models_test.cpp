@@ -110,7 +110,7 @@ TEST(Models, SetContainsAnswersForOneElement) {
 
 TEST(Models, CounterAddsWhatItIsTold) {
   EXPECT_EQ(after(Counter{}, {did("inc"), did("inc", 4), did("dec"), did("add", -10), did("read", {}, -6)}), "-6");
-  EXPECT_EQ(after(Counter{5}, {did("read", {}, 4)}), "refused read: returned 4, but the counter stands at 5");
+  EXPECT_EQ(after(Counter{5}, {did("read", {}, 4)}), "refused read: returned 4, but the counter is 5");
 }
 
 TEST(Models, CounterWrapsAroundLikeTheSixtyFourBitsItIs) {
@@ -134,14 +134,14 @@ TEST(Models, UnorderedQueueReturnsAnythingThatIsThere) {
 TEST(Models, AnOpenDequeueMayHaveTakenAnyElementOfAnUnorderedQueue) {
   const UnorderedQueue model;
   const auto both = {did("enqueue", 1), did("enqueue", 2), open("dequeue")};
-  EXPECT_EQ(after(model, both), "{1 2}, less up to 1 taken unseen");
+  EXPECT_EQ(after(model, both), "{1 2}, minus up to 1 taken by indeterminate dequeues");
   for (const int left : {1, 2}) {
     EXPECT_EQ(
         after(model, {did("enqueue", 1), did("enqueue", 2), open("dequeue"), did("dequeue", {}, left), did("dequeue")}),
         "{}");
   }
   EXPECT_EQ(after(model, {did("enqueue", 1), did("enqueue", 2), open("dequeue"), did("dequeue")}),
-            "refused dequeue: found nothing, but the queue is {1 2}, less up to 1 taken unseen");
+            "refused dequeue: found nothing, but the queue is {1 2}, minus up to 1 taken by indeterminate dequeues");
 }
 
 TEST(Models, StackReturnsTheNewestOrNil) {

@@ -224,10 +224,10 @@ TEST(Semantics, WhatTheModelDoesNotKnowIsAnErrorThatSaysWhoDoes) {
   History h;
   ASSERT_TRUE(h.append({.type = EventType::invoke, .process = 0, .f = "cas", .value = pair(1, 2), .line = 12}).ok());
   const std::string error = error_of(h, "register");
-  EXPECT_NE(error.find("line 12: model register does not know cas; it knows read, write, delete, swap"),
+  EXPECT_NE(error.find("line 12: model register does not support cas; it supports read, write, delete, swap"),
             std::string::npos)
       << error;
-  EXPECT_NE(error.find("cas is known to cas-register"), std::string::npos) << error;
+  EXPECT_NE(error.find("cas is supported by cas-register"), std::string::npos) << error;
 }
 
 TEST(Semantics, AValueOfTheWrongShapeIsAnErrorThatNamesLineAndShape) {

@@ -76,13 +76,13 @@ TEST(Tested, AtMostThreeErrorsAreNamedTheMostFrequentFirst) {
 
 TEST(Tested, ChangesThatNobodyLookedAtShowNothing) {
   expect_untested(Script().ok("write", 1).ok("write", 2).h, "register",
-                  "no operation looked at what the others had changed");
+                  "no operation observed a change made by another");
   expect_untested(Script().ok("add", 1).fail("read", {}, "timeout").h, "set", "no read succeeded: timeout, once");
-  expect_untested(Script().ok("enqueue", 1).h, "fifo-queue", "no operation looked at what the others had changed");
+  expect_untested(Script().ok("enqueue", 1).h, "fifo-queue", "no operation observed a change made by another");
 }
 
 TEST(Tested, ReadsOfTheBeginningAloneShowNothing) {
-  const std::string reason = "nothing changed the object, and every answer was what it is at first";
+  const std::string reason = "nothing changed the object, and every answer showed its initial state";
   expect_untested(Script().ok("read").ok("read").h, "register", reason);
   expect_untested(Script().ok("read", {}, 5).h, "register", reason, {.initial = 5});
   expect_untested(Script().ok("dequeue").h, "fifo-queue", reason);
@@ -120,7 +120,7 @@ TEST(Tested, WhatAsksAndChangesAtOnceIsEnoughByItself) {
   expect_valid(Script().ok("acquire", {}, 3).h, "fencing");
   // One that changes nothing is a read.
   expect_untested(Script().ok("cas", pair(0, 0)).h, "cas-register",
-                  "nothing changed the object, and every answer was what it is at first", {.initial = 0});
+                  "nothing changed the object, and every answer showed its initial state", {.initial = 0});
 }
 
 TEST(Tested, ACasThatWasRefusedBecauseOfTheValueIsAnAnswer) {

@@ -79,12 +79,13 @@ TEST(Parameters, WhatIsUnknownIsRefusedWithTheNearestName) {
 
 TEST(Parameters, TypesRangesAndMissingOnesAreRefusedByName) {
   for (const auto& [fault, message] : std::vector<std::pair<std::string_view, std::string_view>>{
-           {R"({"kind":"packet","nodes":["n1"]})", "a packet fault does nothing"},
+           {R"({"kind":"packet","nodes":["n1"]})", "this packet fault has no effect"},
            {R"({"kind":"packet","nodes":["n1"],"parameters":{"loss":1.5}})", "loss of packet is not a probability"},
            {R"({"kind":"packet","nodes":["n1"],"parameters":{"delay":50}})", "delay of packet is not a duration"},
            {R"({"kind":"packet","nodes":["n1"],"parameters":{"delay":"-5ms"}})", "delay of packet is not a duration"},
            {R"({"kind":"packet","nodes":["n1"],"parameters":{"rate":"1MB"}})", "rate of packet is not a rate"},
-           {R"({"kind":"packet","parameters":{"loss":0.5,"pairs":2,"target":"one"}})", "'pairs' and 'target' exclude"},
+           {R"({"kind":"packet","parameters":{"loss":0.5,"pairs":2,"target":"one"}})",
+            "'pairs' cannot be used with 'target'"},
            {R"({"kind":"crash_point","nodes":["n1"],"parameters":{"nth":0}})",
             "nth of crash_point is not a whole number"},
            {R"({"kind":"clock","nodes":["n1"],"parameters":{"clock":"wall"}})", "clock needs 'change'"},
@@ -102,7 +103,7 @@ TEST(Parameters, TypesRangesAndMissingOnesAreRefusedByName) {
            {R"({"kind":"swizzle_clog","parameters":{"clogs":[{"node":"n1"}]}})", "a clog needs 'from' and 'to'"},
            {R"({"kind":"clog","parameters":{"links":[["n1"]]}})", "'links' is not a list of pairs"},
            {R"({"kind":"partition","grudge":{"n1":["n2"]},"parameters":{"clients":3}})",
-            "'clients' of a grudge are named"},
+            "with a grudge, 'clients' must list the clients by name"},
            {R"({"kind":"wipe"})", "the target is missing"},
        }) {
     EXPECT_NE(refused(fault).find(message), std::string::npos) << fault << ": " << refused(fault);

@@ -213,7 +213,7 @@ TEST(ShrinkSchedule, TheBudgetEndsItAndIsTold) {
   EXPECT_EQ(found.candidates, 3U);
   EXPECT_FALSE(found.minimal);
   EXPECT_TRUE(fails(found.scenario));
-  EXPECT_NE(found.text.find("the budget ended the search"), std::string::npos);
+  EXPECT_NE(found.text.find("the budget ran out"), std::string::npos);
   int polled = 0;
   const ShrinkOutcome stopped = shrink_schedule(scenario(40), fails, {.stop = [&] { return ++polled > 2; }});
   EXPECT_EQ(stopped.candidates, 2U);

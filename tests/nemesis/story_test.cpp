@@ -31,7 +31,7 @@ TEST(Story, EveryKindIsASentence) {
            "the network is cut: one_way of halves"},
           {R"({"kind":"kill","nodes":["n2"]})", "n2 is killed"},
           {R"({"kind":"kill","nodes":["n2","n3"],"parameters":{"disk":"lose_unsynced"}})",
-           "n2 and n3 lose power; each disk loses what it had not synced"},
+           "n2 and n3 lose power; each disk loses its unsynced writes"},
           {R"({"kind":"kill","parameters":{"target":"primaries"}})", "the leader is killed"},
           {R"({"kind":"crash_point","nodes":["n1"],"parameters":{"call":"fsync","nth":7,"edge":"before","file":"wal/*"}})",
            "n1 is killed before the 7th fsync from then on of wal/*"},
@@ -105,7 +105,7 @@ TEST(Story, ALongStoryKeepsDecisionsAndEnds) {
   for (const std::string& line : told) EXPECT_EQ(line.find("follower"), std::string::npos);
   const auto shorter = story(schedule, moments, {.sentences = 4});
   EXPECT_EQ(shorter.size(), 4U);
-  EXPECT_NE(shorter[2].find("left out here"), std::string::npos);
+  EXPECT_NE(shorter[2].find("are omitted"), std::string::npos);
   EXPECT_NE(shorter.back().find("two leaders"), std::string::npos);
 }
 

@@ -15,7 +15,7 @@ STALE = (f'{RUN} --reads local --nemesis partition,pause --set nemesis.partition
 RACE = 'faultline run --system mykv --nodes 1 --nemesis none --workload cas-register --keys 2 --concurrency 5 --rate 200/s --time-limit 2s'
 EVERYWHERE = 'partition,directed,packet,clog,kill,rolling,pause,clock,pressure,power,slow-sync,crash,disk'
 BUILT_IN = f'{EVERYWHERE},membership,wipe,compact,transfer'
-SAME = 'the same to the last byte'
+SAME = 'identical to the recorded run'
 AS_NOBODY = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups']
 
 

@@ -76,6 +76,22 @@ TEST(CampaignVerdict, CleanNightIsZero) {
   EXPECT_EQ(campaign_headline(clean_night()), "✓ Clean");
 }
 
+TEST(CampaignVerdict, ANightWithKnownFailuresIsNotCalledClean) {
+  EXPECT_EQ(campaign_headline(failing_night(FindingState::known)), "✓ No new failures; 1 known");
+}
+
+TEST(CampaignPage, OffersTheTableThatAcceptsAFailure) {
+  CampaignReport report = failing_night(FindingState::fresh);
+  CampaignFinding& crash = report.findings[0];
+  crash.target = "kv";
+  crash.anomaly = "crashed";
+  crash.shape = R"(panic: "a\b")";
+  crash.is_of_nodes = true;
+  EXPECT_NE(render_campaign_html(report).find("[[known]]\ntarget = &quot;kv&quot;\nclass = &quot;crashed&quot;\n"
+                                              R"(signature = &quot;panic: \&quot;a\\b\&quot;&quot;)"),
+            std::string::npos);
+}
+
 TEST(CampaignVerdict, AViolationIsOneUnlessItIsKnown) {
   EXPECT_EQ(campaign_exit_code(failing_night(FindingState::fresh)), 1);
   EXPECT_EQ(campaign_exit_code(failing_night(FindingState::overdue)), 1);

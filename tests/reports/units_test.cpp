@@ -280,6 +280,15 @@ void perform(History& h, const char* f, const char* asked, const char* hit, Valu
   }
 }
 
+TEST(FaultBands, APacketFaultSaysWhatItDoesAndToWhichNode) {
+  History h;
+  const char* delay = R"({"kind":"packet","parameters":{"delay":"4s","loss":0.25,"links":[["n1","n2"],["n3","n2"]]}})";
+  perform(h, "start-packet", delay, delay);
+  const auto band = fault_bands(h).at(0);
+  EXPECT_EQ(band.label(), "packet fault to n2, delay 4s, loss 0.25");
+  EXPECT_EQ(band.in_words(), "a fault began on packets to n2 (delay 4s, loss 0.25)");
+}
+
 TEST(FaultBands, CountsInACompletionMakeNoSecondFault) {
   History h;
   const char* asked = R"({"kind":"pause","nodes":["n1"]})";

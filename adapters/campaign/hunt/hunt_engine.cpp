@@ -181,7 +181,7 @@ HuntEngine::Job* HuntEngine::start(Task task, const fs::path& directory, std::ve
   if (const std::uint64_t free = free_bytes(folder_.path()); error || free < disk_for_a_job) {
     fail_with(Error::environment(
         fmt::format("{}: {}", directory.string(),
-                    error ? error.message() : fmt::format("only {} of disk space are free", bytes_text(free))),
+                    error ? error.message() : fmt::format("only {} of disk space is free", bytes_text(free))),
         "fix that; the same command resumes the hunt"));
     return nullptr;
   }
@@ -306,7 +306,7 @@ void HuntEngine::show_progress() {
   const auto clock = [](Duration time) {
     return fmt::format("{}:{:02}", time / minutes(1), time % minutes(1) / seconds(1));
   };
-  console_.progress(fmt::format("{} / {}  {} runs  {} findings  {} jobs at once", clock(spent()),
+  console_.progress(fmt::format("{} / {}  runs: {}  findings: {}  in parallel: {}", clock(spent()),
                                 clock(matrix_.budget.total), matrix_.runs.size(), state_.findings.size(),
                                 jobs_.size()));
   if (!end_.stopped.empty() || !(std::exchange(has_news_, false) || watch_.elapsed() >= next_page_)) return;

@@ -85,7 +85,7 @@ Result<HuntState> hunt_state_from(std::string_view json) {
   const auto parsed = parse_json(json);
   if (!parsed || parsed.value().get("schema") != Value(1))
     return Error::bad_input("this is not the state of a hunt",
-                            "remove the file: the hunt keeps its runs, and learns the rest again");
+                            "remove the file; the hunt keeps its runs and rebuilds its state");
   const Value& stored = parsed.value();
   HuntState state{.seed = as_count(stored.get("seed")),
                   .runs_begun = as_count(stored.get("runs_begun")),

@@ -74,7 +74,7 @@ class Expansion {
     const std::string text =
         fmt::format("{} = {}: {}{}", option, escape_controls(item.text), why,
                     find_option(*find_verb(target.simulated ? "sim" : "run"), option) == nullptr
-                        ? "; give it to others in a [[matrix]] of its own"
+                        ? "; use a separate [[matrix]] for the targets that have it"
                         : fmt::format(" (target '{}', {})", target.name, target.simulated ? "simulated" : "live"));
     if (told_.emplace(item.place.line, item.place.column).second) problem(item.place, text);
     return false;

@@ -48,7 +48,8 @@ class Reader {
       const std::string name(key.str());
       if (name == "name") {
         if (const auto text = string_of(node, "name")) file_.matrix.name = *text;
-        if (!plain(file_.matrix.name)) problem(place_of(node.source()), "name: letters, digits, '-', '_' and '.' only");
+        if (!plain(file_.matrix.name))
+          problem(place_of(node.source()), "name: use only letters, digits, '-', '_' and '.'");
       } else if (name == "history") {
         if (const auto text = string_of(node, "history")) file_.matrix.history = *text;
       } else if (name == "budget") {
@@ -166,7 +167,7 @@ class Reader {
       } else if (key == "seed" && node.value_or(std::int64_t{-1}) >= 0) {
         hunt.seed = node.value_or(std::uint64_t{0});
       } else {
-        problem(place, key == "seed" ? "hunt.seed: a whole number from 0 is expected"
+        problem(place, key == "seed" ? "hunt.seed: expected a whole number from 0"
                                      : fmt::format("unknown key 'hunt.{}'{}", key.str(),
                                                    near_text(key.str(), keys_in("[hunt]"))));
       }
@@ -217,7 +218,7 @@ class Reader {
         constexpr std::int64_t most = 1'000'000;
         const auto* number = node.as_integer();
         if (number == nullptr || **number < 0 || **number > most) {
-          problem(place, fmt::format("budget.{}: a whole number from 0 to {} is expected", name, most));
+          problem(place, fmt::format("budget.{}: expected a whole number from 0 to {}", name, most));
           continue;
         }
         const auto n = static_cast<std::size_t>(**number);
@@ -239,7 +240,7 @@ class Reader {
       Subject target{.name = std::string(key.str()), .options = {}, .versions = {}, .place = place_of(key.source())};
       if (!plain(target.name))
         problem(target.place,
-                fmt::format("targets.{}: letters, digits, '-', '_' and '.' only", escape_controls(target.name)));
+                fmt::format("targets.{}: use only letters, digits, '-', '_' and '.'", escape_controls(target.name)));
       if (const toml::node* world = keys->get("world")) {
         const auto text = string_of(*world, "world");
         target.simulated = text && *text == "sim";
@@ -275,7 +276,7 @@ class Reader {
     for (const Item& item : texts_of(node, "versions")) {
       const std::size_t equals = item.text.find('=');
       if (equals == 0 || equals == std::string::npos || equals + 1 == item.text.size()) {
-        problem(item.place, "versions: NAME=PATH is expected, e.g. \"0.1=/opt/0.1/bin/faultline\"");
+        problem(item.place, "versions: expected NAME=PATH, e.g. \"0.1=/opt/0.1/bin/faultline\"");
       } else {
         target.versions.push_back({item.text.substr(0, equals), item.text.substr(equals + 1)});
       }
@@ -283,7 +284,7 @@ class Reader {
   }
 
   void unknown_option(bool simulated, const std::string& name, Place place, bool of_target) {
-    if (is_own(name)) return problem(place, fmt::format("'{}' is decided by the campaign for each run", name));
+    if (is_own(name)) return problem(place, fmt::format("'{}' is set by the campaign for each run", name));
     std::vector<std::string_view> names;
     for (const OptionSpec& option : verb_of(simulated).options) {
       if (!is_own(option.name)) names.push_back(option.name);
@@ -318,7 +319,7 @@ class Reader {
       node.is_array() ? void(std::ranges::for_each(*node.as_array(), add)) : add(node);
       if (items.empty() || name.find('.') == std::string::npos) {
         problem(place_of(node.source()),
-                fmt::format("{}: a dotted key with at least one value is expected", escape_controls(name)));
+                fmt::format("{}: expected a dotted key with at least one value", escape_controls(name)));
       } else {
         keys.emplace_back(name, std::move(items));
       }
@@ -371,11 +372,13 @@ class Reader {
         read_block_key(block, key, node);
       }
     }
-    if (!table.contains("target")) problem(block.place, fmt::format("{}: no target: write target = [\"raft\"]", what));
-    if (!table.contains("seeds")) problem(block.place, fmt::format("{}: no seeds: write seeds = \"1..10\"", what));
+    if (!table.contains("target"))
+      problem(block.place, fmt::format("{}: target is missing: write target = [\"raft\"]", what));
+    if (!table.contains("seeds"))
+      problem(block.place, fmt::format("{}: seeds is missing: write seeds = \"1..10\"", what));
     if (is_expected && !table.contains("name")) problem(block.place, what + ": no name");
     if (is_expected && !table.contains("expect"))
-      problem(block.place, what + ": it does not say what has to be found: write expect = [\"stale-read\"]");
+      problem(block.place, what + ": expect is missing: write expect = [\"stale-read\"]");
     return block;
   }
 
@@ -492,7 +495,7 @@ class Reader {
       if (name == "until") {
         const auto* date = node.as_date();
         if (date == nullptr) {
-          problem(place_of(node.source()), "until: a date without quotes is expected, e.g. until = 2027-03-01");
+          problem(place_of(node.source()), "until: expected a date without quotes, e.g. until = 2027-03-01");
         } else {
           known.until = fmt::format("{:04}-{:02}-{:02}", (**date).year, (**date).month, (**date).day);
         }
@@ -515,9 +518,8 @@ class Reader {
     }
     for (const char* needed : {"target", "class", "until", "why"}) {
       if (!table.contains(needed))
-        problem(
-            place_of(table.source()),
-            fmt::format("known: no {}: a known failure says what it is, why it is accepted and until when", needed));
+        problem(place_of(table.source()),
+                fmt::format("known: {} is missing: a known failure needs target, class, why and until", needed));
     }
     file_.matrix.known.push_back(std::move(known));
   }

@@ -342,7 +342,7 @@ void add_scenario(Record& record, std::string_view printed, std::string_view sce
   record.shrunk = fmt::format("{} decision{}, {} nodes, {} client{}{}", kinds.size(), kinds.size() == 1 ? "" : "s",
                               number_in(object, "nodes"), number_in(object, "concurrency"),
                               number_in(object, "concurrency") == 1 ? "" : "s",
-                              flag_in(object, "one_minimal") ? "; nothing can be left out" : "");
+                              flag_in(object, "one_minimal") ? "; no smaller run fails" : "");
   std::string story;
   for (const Json& sentence : list_in(object, "story")) {
     if (sentence.is_string()) story += sentence.get<std::string>() + "\n";

@@ -141,7 +141,7 @@ class CampaignVerb {
       const campaign::Subject& target = matrix_.targets[cell.target];
       const std::string canary = cell.canary == campaign::none ? "" : matrix_.canaries[cell.canary].name;
       text += fmt::format("{:>5}  {} {} × {} × {}{}\n", runs[c], target.simulated ? "sim " : "live", target.name,
-                          cell.workload, cell.nemesis, canary.empty() ? "" : "  planted: " + canary);
+                          cell.workload, cell.nemesis, canary.empty() ? "" : "  expects: " + canary);
       cells.push_back({{"runs", runs[c]},
                        {"target", target.name},
                        {"simulated", target.simulated},
@@ -180,7 +180,7 @@ class CampaignVerb {
     const std::uint64_t free = campaign::free_bytes(there), needed = estimated.working_bytes + estimated.kept_bytes;
     if (free >= needed) return {};
     return Error::environment(
-        fmt::format("{}: {} are free, and the runs need {}", out.string(), bytes_text(free), bytes_text(needed)),
+        fmt::format("{}: {} is free, and the runs need {}", out.string(), bytes_text(free), bytes_text(needed)),
         "free disk space, lower budget.parallel, or choose another directory with --out");
   }
 
@@ -205,9 +205,9 @@ class CampaignVerb {
     console_.note(fmt::format("campaign {}  {}{}", matrix_.name, out.string(),
                               shard_.whole() ? "" : fmt::format("  shard {} ({})", shard_.text(), shard_.origin)));
     if (folder.done_count() > 0)
-      console_.note(fmt::format("{} of {} runs are done already", folder.done_count(), matrix_.runs.size()));
+      console_.note(fmt::format("{} of {} runs are already done", folder.done_count(), matrix_.runs.size()));
     console_.note(estimate_text(estimated));
-    console_.note(fmt::format("{}; {} are free", disk_text(estimated), bytes_text(campaign::free_bytes(out))));
+    console_.note(fmt::format("{}; {} is free", disk_text(estimated), bytes_text(campaign::free_bytes(out))));
     if (auto enough = check_room(out, estimated); !enough) return fail(enough.error(), console_);
     // What cannot be written now is told when they are written for the last time.
     const auto publish = [&](const std::vector<campaign::Record>& proved) {

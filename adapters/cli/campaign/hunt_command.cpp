@@ -98,7 +98,7 @@ std::vector<campaign::Options> actions_of(const runner::RunConfig& config) {
 // Everything that can be wrong with the options or the machine is reported before anything is made.
 Result<campaign::HuntOffer> offer_of(const campaign::Matrix& matrix, Console& console) {
   const campaign::Subject& target = matrix.targets[matrix.hunt->target];
-  if (target.simulated) return Error::bad_input("a hunt is for a live target", "use `faultline sim --preset hunt`");
+  if (target.simulated) return Error::bad_input("a hunt requires a live target", "use `faultline sim --preset hunt`");
   campaign::RunSpec run{.target = matrix.hunt->target, .options = target.options};
   for (const char* name : {"without", "recovery-time", "mvcc", "avoid"}) run.options.erase(name);
   if (!matrix.hunt->workloads.empty()) run.options["workload"] = matrix.hunt->workloads.front();
@@ -153,7 +153,8 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
   if (settings.given("dry-run")) {
     console.result(console.json()
                        ? to_json(Value::map({{"schema", 1}, {"campaign", matrix.name}, {"hunt", plan}})) + "\n"
-                       : "a hunt for " + plan + "\n");
+                       : fmt::format("a hunt of {} with the workloads {}; it plans its runs as it goes\n",
+                                     to_text(matrix.budget.total), join(offer.value().workloads, ", ")));
     return 0;
   }
   const fs::path out = directory_of(matrix, shard.value(), settings);

@@ -111,7 +111,7 @@ Result<CampaignReport> merge_matrices(const campaign::Matrix& matrix, const std:
   const auto placed = in_order(matrix, parts.value());
   if (!placed) return placed.error();
   if (auto prepared = prepare_merged(pages.out, matrix, toml); !prepared) return prepared.error();
-  console.phase("merge", fmt::format("{} runs of {} directories", placed.value().size(), parts.value().size()));
+  console.phase("merge", fmt::format("{} runs from {} directories", placed.value().size(), parts.value().size()));
   for (const auto& written : {copy_kept(matrix, parts.value(), placed.value(), pages.out),
                               write_results(matrix, parts.value(), placed.value(), pages.out)}) {
     if (!written) return written.error();

@@ -1,4 +1,4 @@
-# A whole campaign on one machine, as a step behind actions/checkout. Copy to .github/actions/faultline/action.yml, and use it so:
+# A whole campaign on one machine, as a step after actions/checkout. Copy to .github/actions/faultline/action.yml, and use it like this:
 #   - uses: ./.github/actions/faultline
 #     with: {package: "https://example.com/releases/faultline-linux-amd64.tar.gz", campaign: faults/nightly.toml}
 name: Faultline campaign

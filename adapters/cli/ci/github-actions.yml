@@ -1,7 +1,7 @@
 # A nightly campaign of your system on GitHub Actions: four machines, one result. Copy to .github/workflows/campaign.yml and set `env`.
 #
-# A shard is red if it could not test; what it finds makes the morning red. Earlier nights live in the branch `nights`, which the first
-# night makes.
+# A shard fails if it could not test; the job `merge` fails if something was found. Earlier results are kept in the branch `nights`,
+# which the first run creates.
 name: campaign
 on:
   schedule:
@@ -10,8 +10,8 @@ on:
 permissions:
   contents: read
 env:
-  PACKAGE: https://example.com/releases/faultline-linux-amd64.tar.gz # the static archive of a release, with its .sha256 beside it
-  BUILD: make # what builds your system
+  PACKAGE: https://example.com/releases/faultline-linux-amd64.tar.gz # where you host the static archive and its .sha256
+  BUILD: make # the command that builds your system
   CAMPAIGN: faults/nightly.toml
   INSTALL: |
     curl -fsSL -o "$RUNNER_TEMP/faultline.tar.gz" "$PACKAGE"
@@ -44,7 +44,7 @@ jobs:
           name: shard-${{ matrix.shard }}
           path: shard
           overwrite: true
-  morning:
+  merge:
     needs: shard
     if: always()
     runs-on: ubuntu-24.04

@@ -1,13 +1,14 @@
 # A nightly campaign of your system on GitLab CI: four machines, one result. Include it from .gitlab-ci.yml, give the pipeline a
 # schedule, and set these under `variables` there:
 #
-#   PACKAGE    the URL of a release's static archive, with its .sha256 beside it: https://example.com/releases/faultline-linux-amd64.tar.gz
-#   BUILD      what builds your system; default: make
+#   PACKAGE    where you host the static archive and its .sha256: https://example.com/releases/faultline-linux-amd64.tar.gz
+#   BUILD      the command that builds your system; default: make
 #   CAMPAIGN   default: faults/nightly.toml
 #
 # The jobs set no variables themselves, since those would take precedence over yours.
 #
-# A shard is red if it could not test; what it finds makes the morning red. The cache carries earlier nights, so runners have to share it.
+# A shard fails if it could not test; the job `merge` fails if something was found. The cache keeps earlier results, so the runners have
+# to share it.
 .faultline:
   stage: test
   image: debian:12
@@ -37,7 +38,7 @@ campaign:
     when: always
     paths: [shards]
 
-morning:
+merge:
   extends: .faultline
   needs: [campaign]
   cache:

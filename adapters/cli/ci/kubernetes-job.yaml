@@ -7,7 +7,7 @@
 #
 # The image is that of the package's Dockerfile, with your system added.
 # Kubernetes sets JOB_COMPLETION_INDEX by itself; JOB_COMPLETIONS has to say the same as `completions`. The claim has to be one that all
-# pods can mount (ReadWriteMany) and hold campaign.toml. A pod that was evicted is started again and goes on where it stopped.
+# pods can mount (ReadWriteMany) and hold campaign.toml. A pod that was evicted is restarted, and resumes.
 # Live targets make namespaces and rules of their own: they need the securityContext below; simulated ones need none.
 # AppArmor's default profile denies mount(2), which namespaces need; `appArmorProfile` needs Kubernetes 1.30. Where your cluster allows
 # neither, remove the securityContext: network faults then go through the proxy.

@@ -1,11 +1,11 @@
 #!/bin/bash
-# A nightly campaign of your system on a SLURM cluster: one task of the array for each shard, and one job behind them that merges.
+# A nightly campaign of your system on a SLURM cluster: one task of the array for each shard, and one job after them that merges.
 #
 #   CAMPAIGN=faults/nightly.toml sbatch --array=1-16 slurm-array.sh       any numbers will do
-#   NIGHT=campaigns/4711 sbatch --array=3 slurm-array.sh                  goes on with task 3 of that night, and merges again
+#   NIGHT=campaigns/4711 sbatch --array=3 slurm-array.sh                  resumes task 3 of that night, and merges again
 #
 # NIGHT and HISTORY have to be on a file system that all nodes share; a static build there (FAULTLINE) needs no installation. A task that was
-# preempted goes on where it stopped when it is queued again. Live targets need a node of their own (--exclusive).
+# preempted resumes when it is queued again. Live targets need a node of their own (--exclusive).
 #SBATCH --job-name=faultline
 #SBATCH --requeue
 #SBATCH --open-mode=append

@@ -53,7 +53,7 @@ int replay_exactly(Settings settings, const std::filesystem::path& recorded, Con
     if (!is_same) return "this is not the recorded run: " + cause_of_difference(before, input.run->versions);
     const auto changed = deterministic::changed_files(input.run->directory, original);
     is_same = changed.empty();
-    if (is_same) return "the same to the last byte: hash " + hash;
+    if (is_same) return "identical to the recorded run: hash " + hash;
     return fmt::format("the run repeats with its hash {}, but these files were cut, changed or removed in {}: {}", hash,
                        original.string(), join(changed, ", "));
   };

@@ -38,8 +38,7 @@ Result<Schedule> schedule_in(const RunDirectory& directory) {
 // The live run's options and schedule for the simulator. What a live run does not decide (delays, latencies) is drawn from its seed.
 Result<SimRun> simulated(const Settings& live, Schedule schedule) {
   if (live.given("endpoints") || !target_row(live).facts.is_simulated)
-    return Error::bad_input("only runs of the in-tree Raft can be repeated in the simulator",
-                            "this run tested another system");
+    return Error::bad_input("only runs of raftd can be repeated in the simulator", "this run tested another system");
   SimRun run{.seed = live.number("seed")};
   run.nodes = live.number("nodes");
   run.workload = live.text("workload");

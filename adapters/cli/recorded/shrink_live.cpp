@@ -235,8 +235,8 @@ class LiveShrinking {
       console_.result(object.dump(2, ' ', false, Json::error_handler_t::replace) + "\n");
     } else {
       console_.result(
-          fmt::format("{}\nas recorded it failed in {} of {} runs; a smaller one counts as passing after {}\n"
-                      "kept:   {}\nrepro:  {}\n",
+          fmt::format("{}\nthe original schedule failed in {} of {} runs; a smaller one counts as passing after "
+                      "{}\nkept:   {}\nrepro:  {}\n",
                       outcome.text, failed_, measured_, attempts_, shrunk.string(), repro));
     }
     return interrupts() > 0 ? 130 : 1;

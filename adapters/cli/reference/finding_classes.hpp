@@ -128,7 +128,7 @@ inline constexpr ReferenceRow finding_classes[] = {
     {"Revisions and watches (mvcc)", "progress-before-start",
      "A progress notification is below the watch's start revision"},
     {"Revisions and watches (mvcc)", "progress-overtaken",
-     "One of the last two, for a watch that was created after the progress request"},
+     "One of the two classes above, for a watch that was created after the progress request"},
     {"The simulator", "I:ES", "Two leaders in one term (election safety)"},
     {"The simulator", "I:LA", "A leader rewrote its log (leader append-only)"},
     {"The simulator", "I:LM", "Logs do not match (log matching)"},

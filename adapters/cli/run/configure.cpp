@@ -119,11 +119,10 @@ systems::NodesAre where_nodes_are(const Settings& settings, const Described& des
 
 Result<void> check_server_options(const Settings& settings) {
   if (settings.given("server-flags") && (settings.given("endpoints") || settings.is_described()))
-    return Error::bad_input(
-        "--server-flags and --set etcd.FLAG are for the daemons of a built-in target that faultline starts",
-        "remove them");
+    return Error::bad_input("--server-flags and --set etcd.FLAG apply only to a built-in target that faultline starts",
+                            "remove them");
   if (settings.text("protocol") == "grpc" && target_row(settings).facts.name != "etcd")
-    return Error::bad_input("--protocol grpc is for etcd", "remove it");
+    return Error::bad_input("--protocol grpc applies only to etcd", "remove it");
   return {};
 }
 

@@ -40,7 +40,7 @@ std::vector<std::string> server_flags(const Settings& settings) {
 Result<std::optional<MvccSettings>> settle_mvcc(Settings& settings, bool has_schedule) {
   if (settings.text("workload") != "mvcc") {
     if (!settings.given("mvcc") && !settings.given("avoid")) return std::optional<MvccSettings>();
-    return Error::bad_input("--mvcc and --avoid are for the workload mvcc", "add --workload mvcc, or remove them");
+    return Error::bad_input("--mvcc and --avoid require the workload mvcc", "add --workload mvcc, or remove them");
   }
   const bool is_shared = settings.given("endpoints") || settings.given("inventory");
   auto sampled = sample_mvcc_settings({.seed = settings.number("seed"),

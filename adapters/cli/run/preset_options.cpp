@@ -131,7 +131,7 @@ Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const 
   config.faults.packages = runner::packages_of(schedule.value());
   if (config.faults.packages.empty() && settings.text("preset") != "none")
     return Error::bad_input(
-        fmt::format("--preset {}: {} can take none of its faults here", settings.text("preset"), config.system.name),
+        fmt::format("--preset {}: {} supports none of its faults here", settings.text("preset"), config.system.name),
         "choose another preset, or name the faults with --nemesis");
   config.faults.schedule = std::move(schedule).value();
   config.faults.is_sampled = true;

@@ -124,12 +124,12 @@ std::optional<std::filesystem::path> simulated_source(const std::filesystem::pat
 
 int shrink_command(const Settings& given, Console& console, const std::function<int()>& of_live_faults) {
   if (const auto scenario = simulated_source(given.arguments()[0])) return shrink_simulation(*scenario, given, console);
-  if (given.given("save")) return fail(Error::bad_input("--save is for simulated runs", "remove it"), console);
+  if (given.given("save")) return fail(Error::bad_input("--save applies only to simulated runs", "remove it"), console);
   if (given.flag("faults")) return of_live_faults();
   if (given.given("candidates")) {
-    return fail(
-        Error::bad_input("--candidates is for the faults of a run", "remove it, or add --faults for a live run"),
-        console);
+    return fail(Error::bad_input("--candidates applies only to shrinking the faults of a run",
+                                 "remove it, or add --faults for a live run"),
+                console);
   }
   auto source = source_of(given);
   if (!source) return fail(source.error(), console);

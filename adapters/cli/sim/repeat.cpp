@@ -24,8 +24,8 @@ int tell(const SimResult& result, const ScenarioFile& expected, const std::strin
   if (!same) {
     input.ending = Ending::harness_failure;
     input.failure = fmt::format(
-        "the run is not the one that was recorded: hash {:016x}, expected {:016x}; another build of faultline, or a "
-        "defect of the simulator",
+        "the run differs from the recorded one: hash {:016x}, expected {:016x}; the cause is another build of "
+        "faultline, or a bug in the simulator",
         result.hash, *expected.hash);
   }
   describe_tool(input);

@@ -43,7 +43,7 @@ Result<Range> parse_seeds(const std::string& text) {
                         ? number(view, range.first) && number(view, range.last)
                         : number(view.substr(0, dots), range.first) && number(view.substr(dots + 2), range.last);
   if (!fine || range.last < range.first)
-    return Error::bad_input(fmt::format("--seeds {}: a range of seeds is expected", escape_controls(text)),
+    return Error::bad_input(fmt::format("--seeds {}: expected a range of seeds", escape_controls(text)),
                             "e.g. --seeds 1..1000");
   constexpr std::uint64_t most = 1'000'000;
   if (range.last - range.first >= most)

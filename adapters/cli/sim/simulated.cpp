@@ -77,7 +77,7 @@ Result<SimRun> sim_run_of(const Settings& settings) {
   for (const std::string& pair : settings.list("options")) {
     const std::size_t equals = pair.find('=');
     if (equals == std::string::npos || pair.starts_with("target="))
-      return Error::bad_input(fmt::format("--options {}: KEY=VALUE is expected", pair), "e.g. --options fsync=off");
+      return Error::bad_input(fmt::format("--options {}: expected KEY=VALUE", pair), "e.g. --options fsync=off");
     if (auto set = sim::set_option(target_of(run), run, pair.substr(0, equals), pair.substr(equals + 1)); !set)
       return set.error();
   }

@@ -38,7 +38,7 @@ Result<void> settle_certificates(Settings& settings, const live::TargetFacts& fa
   for (std::size_t i = 0; i < certificate_options.size(); ++i) {
     const std::string_view option = certificate_options[i];
     if (all_plain && settings.given(option))
-      return Error::bad_input(fmt::format("--{} is for endpoints with TLS, and these are http://", option),
+      return Error::bad_input(fmt::format("--{} requires TLS, but the endpoints begin with http://", option),
                               "write https://, or remove it");
     if (!all_plain && !settings.given(option) && !tool_variable(facts, variables[i]).empty())
       settings.set(option, tool_variable(facts, variables[i]));
@@ -101,7 +101,7 @@ Result<void> settle_access(Settings& settings, const live::TargetFacts& facts) {
   }
   for (const std::string_view option : {"cacert", "cert", "key", "user", "password-file"}) {
     if (!settings.given(option)) continue;
-    return Error::bad_input(fmt::format("--{} is for a cluster that is already running", option),
+    return Error::bad_input(fmt::format("--{} applies only to a cluster that is already running", option),
                             "name it with --endpoints, or remove it");
   }
   return {};

@@ -112,7 +112,7 @@ Result<void> settle_workload(Settings& settings, const systems::Description& sys
   const std::string name = settings.text("workload");
   if (std::ranges::count(known, name) > 0) return apply_defaults(settings, system, name);
   return Error::bad_input(fmt::format("--workload {}: {} has only {}", name, system.file.string(), join(known, ", ")),
-                          fmt::format("it needs a client that knows {}, and `{} = {{}}` under [workloads]",
+                          fmt::format("it needs a client that supports {}, and `{} = {{}}` under [workloads]",
                                       join(split(find_workload(name).value().functions, '|'), ", "), name));
 }
 
@@ -165,7 +165,7 @@ Result<void> settle_described(Settings& settings, const Described& described) {
   if (settings.given("system")) settings.set("system", system.file);
   for (const std::string_view option : {"target", "binary", "upgrade-to", "user", "password-file"}) {
     if (settings.given(option) && (option != "target" || settings.given("system")))
-      return Error::bad_input(fmt::format("--{} is for built-in targets", option),
+      return Error::bad_input(fmt::format("--{} applies only to built-in targets", option),
                               "with --system, set it in the description");
   }
   const bool are_faults_asked_for = settings.given("nemesis");
@@ -181,8 +181,8 @@ Result<void> settle_described(Settings& settings, const Described& described) {
   if (auto settled = settle_actions(settings, system); !settled) return settled;
   for (const std::string& name : settings.list("nemesis")) {
     if (const auto lines = lines_for(system, name))
-      return Error::bad_input(fmt::format("--nemesis {}: {} does not say how", name, system.file.string()),
-                              "add " + *lines);
+      return Error::bad_input(
+          fmt::format("--nemesis {}: {} has no commands for this fault", name, system.file.string()), "add " + *lines);
   }
   return {};
 }

@@ -44,21 +44,22 @@ std::vector<Ability> target_abilities() {
 
 Ability namespaces_ability() {
   const auto works = live::namespaces_work();
-  return {"namespaces", works ? "ok" : "degraded", "packets dropped per directed pair (without: the proxy holds bytes)",
+  return {"namespaces", works ? "ok" : "degraded",
+          "partitions that drop packets, per direction (otherwise the fault proxy holds the traffic)",
           works ? "-" : works.error().to_string()};
 }
 
 Ability nfqueue_ability() {
   const auto works = live::packet_faults_work();
   return {"nfqueue", works ? "ok" : "degraded",
-          "--nemesis packet, clog in namespaces: packets delayed, lost, duplicated … (without: frames, in the proxy)",
+          "--nemesis packet, clog: delay, loss, duplication and more, per packet (otherwise per message, in the fault "
+          "proxy)",
           works ? "-" : works.error().to_string()};
 }
 
 Ability netem_ability() {
   const auto works = live::netem_works();
-  return {"netem", works ? "ok" : "degraded",
-          "--nemesis packet in namespaces: delay and loss by the kernel itself (without: nfqueue)",
+  return {"netem", works ? "ok" : "degraded", "--nemesis packet: delay and loss in the kernel (otherwise by nfqueue)",
           works ? "-" : works.error().to_string()};
 }
 
@@ -76,15 +77,15 @@ Ability clocks_ability() {
 
 Ability disks_ability() {
   const auto works = live::disk_faults_work();
-  const char* enables = "--nemesis power, crash, disk: writes lost, torn, failing, slow, on running processes";
+  const char* enables = "--nemesis power, crash, disk: lost, torn, failing and slow writes of running processes";
   if (!works) return {"disks", "degraded", enables, works.error().to_string()};
-  return {"disks", "ok", enables, works.value() ? "-" : "Linux 5.19 would make the order of calls exact"};
+  return {"disks", "ok", enables, works.value() ? "-" : "the order of calls is exact only from Linux 5.19 on"};
 }
 
 Ability images_ability() {
   const auto works = live::disk_images_work();
   return {"images", works ? "ok" : "degraded",
-          "--set nemesis.power.mechanism=image: writes lost by a file system of each node's own",
+          "--set nemesis.power.mechanism=image: power losses on a disk image for each node",
           works ? "-" : works.error().to_string()};
 }
 
@@ -116,7 +117,7 @@ Ability memory_ability() {
 Ability ssh_ability() {
   const bool found = live::program_in("ssh-keygen").has_value();
   return {"ssh", found ? "ok" : "degraded",
-          "--inventory: remote nodes (ssh itself is built in; ssh-keygen and ssh-keyscan make keys known)",
+          "--inventory: remote nodes (ssh is built in; ssh-keygen and ssh-keyscan manage the host keys)",
           found ? "-" : "apt install openssh-client"};
 }
 

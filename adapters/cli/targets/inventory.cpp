@@ -21,12 +21,12 @@ Result<void> agree_to_inventory(const runner::RunConfig& config, bool says_yes, 
   console.error(plan);
   std::string answer;
   if (::isatty(STDIN_FILENO) != 0 && ::isatty(STDERR_FILENO) != 0) {
-    std::cerr << "Go ahead on these hosts? [y/N] ";
+    std::cerr << "Continue on these hosts? [y/N] ";
     std::getline(std::cin, answer);
   }
   if (interrupts() == 0 && (answer == "y" || answer == "Y" || answer == "yes")) return {};
   return Error::bad_input("this is the first run of these commands on these hosts, and nothing was touched",
-                          "agree with --yes, or FAULTLINE_YES=1");
+                          "confirm with --yes, or FAULTLINE_YES=1");
 }
 
 int uninstall_command(const Settings& settings, Console& console) {

@@ -44,7 +44,7 @@ Result<void> settle_inventory(Settings& settings) {
   if (settings.number("nodes") > 0 && settings.number("nodes") <= known) return {};
   return Error::bad_input(
       fmt::format("--nodes {}: {} has {} nodes", settings.number("nodes"), settings.text("inventory"), known),
-      "ask for as many as there are, or fewer");
+      "lower --nodes, or add nodes to the inventory");
 }
 
 // Daemons that faultline starts by itself have neither.
@@ -53,7 +53,7 @@ Result<void> check_tls_and_user(const Settings& settings, const live::TargetRow&
   if (!access.certificates.are_named() && access.user.empty()) return {};
   auto inventory = live::remote::read_inventory(settings.text("inventory"));
   if (!inventory || inventory.value().targets[settings.text("target")].start.empty())
-    return Error::bad_input("certificates and users are for a daemon that your own command starts",
+    return Error::bad_input("certificates and users apply only to a daemon that your own command starts",
                             "add `start` to the inventory, or remove them");
   access.urls = {"node:1"};
   const auto usable = row.reach(std::move(access));  // reads the files, and asks nobody
@@ -125,11 +125,11 @@ Result<void> settle_binaries(Settings& settings) {
   const bool named = settings.given("binary") || settings.given("upgrade-to");
   if (named && (settings.given("endpoints") || target_row(settings).facts.is_one_server)) {
     return Error::bad_input(
-        "--binary and --upgrade-to are for daemons of " + cluster_targets(" or ") + " that faultline starts",
+        "--binary and --upgrade-to apply only to daemons of " + cluster_targets(" or ") + " that faultline starts",
         "remove them");
   }
   if (settings.given("binary") && settings.given("inventory")) {
-    return Error::bad_input("--binary is for daemons on this machine",
+    return Error::bad_input("--binary applies only to daemons on this machine",
                             "name the program in the inventory: `binary`, or `upload`");
   }
   // Nodes start somewhere else, and so may a replay.
@@ -179,7 +179,7 @@ Nodes known_nodes(const Settings& settings) {
 
 Result<void> settle_target(Settings& settings, const std::optional<Described>& described) {
   if (!described && (settings.given("actions") || !settings.parameters().empty()))
-    return Error::bad_input("--actions and parameters are for a description or a system of the catalogue",
+    return Error::bad_input("--actions and parameters apply only to a description or a system of the catalogue",
                             "remove them");
   if (described) {
     if (auto settled = settle_described(settings, *described); !settled) return settled;

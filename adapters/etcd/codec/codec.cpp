@@ -49,9 +49,9 @@ Result<Found> parse_range(Json object, std::string_view key) {
 // responses[0].response_range of a transaction whose taken branch is one range.
 Result<Found> parse_txn_range(Json object, std::string_view key) {
   const auto response = only_response(object);
-  if (!response) return Error::environment("a refused transaction without the range it was to do");
+  if (!response) return Error::environment("a refused transaction lacks the result of its range");
   const auto range = field(*response, "response_range");
-  if (!range || !range->is_object()) return Error::environment("a refused transaction answered no range");
+  if (!range || !range->is_object()) return Error::environment("a refused transaction returned no range");
   return parse_range(*range, key);
 }
 
@@ -143,7 +143,7 @@ Result<Conversation> Conversation::start(const Event& invocation, const CodecOpt
   if (options.objects == Objects::transactions || options.objects == Objects::accounts)
     return start_transaction(invocation, options);
   if (options.objects != Objects::values) {
-    return Error::bad_input("locks and leases need a client that remembers what it holds", "this one cannot run them");
+    return Error::bad_input("locks and leases need a stateful client", "this client does not support them");
   }
 
   if (f == "read" || f == "get") {
@@ -181,8 +181,8 @@ Result<Conversation> Conversation::start(const Event& invocation, const CodecOpt
     talk.request_ = {"/v3/kv/range", range_body(key, false), false};
     return talk;
   }
-  return Error::bad_input(fmt::format("the etcd client knows no operation '{}'", f),
-                          "It knows read, write, cas, get, put and append.");
+  return Error::bad_input(fmt::format("the etcd client does not support the operation '{}'", f),
+                          "it supports read, write, cas, get, put and append");
 }
 
 // An element is a key of its own, `<key>/<element>`: an addition is one put, a read one range over them.
@@ -197,8 +197,8 @@ Result<Conversation> Conversation::start_on_set(const Event& invocation, const C
     return talk;
   }
   if (invocation.f != "read") {
-    return Error::bad_input(fmt::format("the etcd client knows no operation '{}' of a set", invocation.f),
-                            "It knows add and read.");
+    return Error::bad_input(fmt::format("the etcd client does not support the operation '{}' of a set", invocation.f),
+                            "it supports add and read");
   }
   Conversation talk(Step::read_set, {});
   talk.key_ = options.key_prefix + key + '/';
@@ -334,7 +334,8 @@ Result<std::optional<Completion>> Conversation::understand_set(const Success& re
   const auto count = integer_field(reply.object, "count");
   const auto more = bool_field(reply.object, "more");
   if (!count || !more || *more || !kvs) return Error::environment("kvs, count or more is malformed");
-  if (std::cmp_not_equal(*count, kvs->size())) return Error::environment("the count is not that of the key-values");
+  if (std::cmp_not_equal(*count, kvs->size()))
+    return Error::environment("the count differs from the number of key-values");
   std::vector<Value> elements;
   elements.reserve(kvs->size());
   for (const Json& kv : *kvs) {
@@ -364,7 +365,8 @@ Result<Conversation> Conversation::start_transaction(const Event& invocation, co
 
 Result<std::optional<Completion>> Conversation::understand_snapshot(const Success& reply) {
   const auto responses = list_field(reply.object, "responses");
-  if (!responses || responses->size() != keys_.size()) return Error::environment("not one response for each key");
+  if (!responses || responses->size() != keys_.size())
+    return Error::environment("the number of responses differs from the number of keys");
   Values values;
   std::vector<std::string> compares, puts;
   for (const auto& [key, bytes] : keys_) {

@@ -121,8 +121,8 @@ Result<HoldingTalk> HoldingTalk::start(const Event& invocation, const CodecOptio
                           : nullptr;
   }
   if (begin == nullptr) {
-    return Error::bad_input(fmt::format("the etcd client knows no operation '{}' of locks or leases", f),
-                            "It knows acquire, release and write of locks; grant, keep and read of leases.");
+    return Error::bad_input(fmt::format("the etcd client does not support the operation '{}' of locks or leases", f),
+                            "it supports acquire, release and write of locks; grant, keep and read of leases");
   }
   if (auto begun = (talk.*begin)(); !begun) return begun.error();
   return talk;
@@ -295,7 +295,7 @@ Result<std::optional<Completion>> HoldingTalk::understand_renewal(const Success&
 Result<std::optional<Completion>> HoldingTalk::understand_grant(const Success& reply) {
   const auto lease = integer_field(reply.object, "ID");
   const auto ttl = integer_field(reply.object, "TTL");
-  if (!lease || *lease <= 0 || !ttl || *ttl <= 0) return Error::environment("no lease in the answer to a grant");
+  if (!lease || *lease <= 0 || !ttl || *ttl <= 0) return Error::environment("the reply to a grant has no lease");
   ttl_s_ = *ttl;
   go_on_with(*lease);
   return std::optional<Completion>();
@@ -308,10 +308,10 @@ Result<std::optional<Completion>> HoldingTalk::understand_create(const Success& 
     // Only a transaction that says what it read instead proves that it did not write.
     const auto response = only_response(reply.object);
     if (!response || !field(*response, "response_range")) {
-      return Error::environment("a refused transaction without the range it was to do");
+      return Error::environment("a refused transaction lacks the result of its range");
     }
     return std::optional(
-        Completion{.type = EventType::fail, .value = invocation_.value, .error = "held by somebody else"});
+        Completion{.type = EventType::fail, .value = invocation_.value, .error = "held by another client"});
   }
   if (!reply.header.revision) return Error::environment("no revision");
   holdings_->spare.reset();
@@ -338,7 +338,7 @@ Result<std::optional<Completion>> HoldingTalk::understand_keep(const Success& re
 
 Result<std::optional<Completion>> HoldingTalk::understand_read(const Success& reply, Duration now) {
   const auto count = integer_field(reply.object, "count");
-  if (!count || *count < 0 || *count > 1) return Error::environment("no count of one key");
+  if (!count || *count < 0 || *count > 1) return Error::environment("the reply has no count for the key");
   std::optional<std::int64_t> steady;
   if (linearizable_ && reply.header.raft_term)
     steady = holdings_->read_in(*reply.header.raft_term, from_ms_, ceil_ms(now));

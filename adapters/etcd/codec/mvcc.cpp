@@ -96,7 +96,7 @@ Result<std::vector<Value::Entry>> transaction_result(const Value& asked, std::st
   const auto responses = list_field(reply, "responses");
   const auto steps = listed_in(asked, succeeded.value_or(false) ? "then" : "else");
   if (!succeeded || !responses || responses->size() != steps.size())
-    return Error::environment("it has not one response for each request");
+    return Error::environment("the number of responses differs from the number of requests");
   std::vector<Value> results;
   for (std::size_t i = 0; i < steps.size(); ++i) {
     const StepName& step = *step_in(steps[i]).first;

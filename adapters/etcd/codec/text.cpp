@@ -47,7 +47,7 @@ std::optional<Value> plain_value(std::string_view bytes) {
 
 Error no_json(const Value& value, std::string_view why) {
   return Error::bad_input(fmt::format("{} cannot be stored in etcd: {}", value.to_string(), why),
-                          "Use null, booleans, numbers, strings, lists and maps with string keys.");
+                          "use null, booleans, numbers, strings, lists and maps with string keys");
 }
 
 Result<JsonTree> to_json(const Value& value, int depth) {

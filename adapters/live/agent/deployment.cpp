@@ -272,7 +272,8 @@ Result<void> Deployment::resume() {
     return Error::environment("cannot resume node " + spec_.name + ": " + errno_text(error));
   const auto all = find();
   if (!wait_until([&] { return std::all_of(all.begin(), all.end(), is_resumed); }, wait_limit))
-    return Error::environment("node " + spec_.name + " stays stopped after SIGCONT", "see whether a debugger holds it");
+    return Error::environment("node " + spec_.name + " stays stopped after SIGCONT",
+                              "check whether a debugger holds it");
   paused_ = false;
   for (const auto id : pauses_) journal_->healed(id);
   pauses_.clear();

@@ -25,7 +25,7 @@ Result<std::vector<std::string>> take_all_back(const std::vector<FileEdit>& edit
   for (auto edit = edits.rbegin(); edit != edits.rend(); ++edit) {
     const auto back = take_back(*edit);
     if (!back) return back.error();
-    if (back.value()) done.push_back("put back what was changed in " + edit->file.string());
+    if (back.value()) done.push_back("restored the changed files in " + edit->file.string());
   }
   return done;
 }

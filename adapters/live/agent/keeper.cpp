@@ -106,7 +106,7 @@ Json Keeper::answer(const Json& request) {
     return {{"age_ms", age.count()}, {"time_to_live_ms", time_to_live_.count()}};
   }
   const auto id = request["id"].is_number_integer() ? request["id"].get<std::int64_t>() : 0;
-  if (id < last_id_ || id == 0) return {{"id", id}, {"error", "a request out of order"}, {"remedy", ""}};
+  if (id < last_id_ || id == 0) return {{"id", id}, {"error", "a request arrived out of order"}, {"remedy", ""}};
   if (id != last_id_) {
     Json reply = what == "end" ? end() : service_->perform(request);
     reply["id"] = id;

@@ -121,7 +121,7 @@ Result<Json> NodeService::hello() {
   if (!tool) {
     reply["filter_error"] = tool.error().to_string();
   } else if (::geteuid() != 0) {
-    reply["filter_error"] = "rules need root; log in as root, or set sudo = true";
+    reply["filter_error"] = "firewall rules need root; log in as root, or set sudo = true";
   } else {
     reply["filter"] = to_string(tool.value());
   }
@@ -132,7 +132,8 @@ Result<Json> NodeService::hello() {
   else
     reply["disk_error"] = disks.error().to_string();
   if (CpuPressure::place().empty())
-    reply["pressure_error"] = "daemons are stopped and continued in turns: no cgroup can be made; log in as root";
+    reply["pressure_error"] =
+        "no cgroup can be created, so daemons are alternately stopped and continued; log in as root";
   const auto clocks = options_.set_clock ? may_set_clock(boot_id(), options_.harness_boot_id) : clock_faults_work();
   if (!clocks) reply["clock_error"] = clocks.error().to_string();
   return reply;
@@ -235,12 +236,13 @@ Result<Json> NodeService::state() {
 
 Result<Json> NodeService::press(const Json& request) {
   if (!daemon_) return Error::environment("no daemon has been declared");
-  if (pressure_) return Error::environment("it is under pressure already");
+  if (pressure_) return Error::environment("its CPU time is already limited");
   auto pressure = CpuPressure::start(*daemon_, options_.node, request.at("speed").get<double>(), *journal_);
   if (!pressure) return pressure.error();
   if (deployment_ != nullptr && !pressure.value()->is_by_cgroup()) {
-    return Error::environment("a daemon that others started is slowed down by a cgroup, and none can be made here",
-                              "log in as root, or set sudo = true");
+    return Error::environment(
+        "slowing down a daemon that faultline did not start requires a cgroup, and none can be created here",
+        "log in as root, or set sudo = true");
   }
   pressure_ = std::move(pressure).value();
   return Json{{"how", pressure_->describe()}};
@@ -327,7 +329,7 @@ HealedLeftovers NodeService::end(bool others_are_down) {
     note(pressure_->end(), "removed the daemon's CPU limit");
     pressure_.reset();
   }
-  if (settable_ && settable_->is_bent()) note(settable_->restore(), "set the machine's clock right");
+  if (settable_ && settable_->is_bent()) note(settable_->restore(), "restored the machine's clock");
   if (daemon_) {
     const auto identity = daemon_->identity();
     const std::string who = "process " + std::to_string(identity.pid);

@@ -91,7 +91,7 @@ Result<void> SettableClock::begin() {
 
 Result<void> SettableClock::change(const ClockChange& change) {
   if (change.group != ClockGroup::wall || change.kind != ClockChange::Kind::jump) {
-    return Error::environment("a machine's clock can only be set: the fault must be a jump of the wall clock",
+    return Error::environment("a machine's clock supports only jumps of the wall clock",
                               "remove settable-clock for other changes");
   }
   if (auto begun = begin(); !begun) return begun;

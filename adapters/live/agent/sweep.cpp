@@ -55,7 +55,7 @@ HealedLeftovers undo_all(const fs::path& folder) {
   for (std::string line; std::getline(lapsed, line);) done.push_back(line);
   const auto clock = SettableClock::restore_from(MachineClock::of_this_machine(), folder / machine_clock_name);
   if (!clock) remaining.push_back(clock.error().to_string());
-  if (clock.ok() && clock.value()) done.emplace_back("set the machine's clock right");
+  if (clock.ok() && clock.value()) done.emplace_back("restored the machine's clock");
   stop_service(folder, report);
   if (const auto edits = take_back_edits(folder / edits_name)) {
     done.insert(done.end(), edits.value().begin(), edits.value().end());

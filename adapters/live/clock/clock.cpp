@@ -32,7 +32,7 @@ Result<void> check_change(const ClockChange& change) {
   if (change.kind == ClockChange::Kind::strobe && change.period < std::chrono::microseconds(1))
     return Error::bad_input("the period of a strobing clock must be at least 1 us");
   if (change.by > farthest || change.by < -farthest)
-    return Error::bad_input("a clock can be set off by 10 years at most");
+    return Error::bad_input("a clock can be offset by at most 10 years");
   return {};
 }
 

@@ -288,7 +288,7 @@ Result<void> Cluster::wait_for_node(std::size_t node, Steady::time_point until) 
   constexpr auto pause = std::chrono::milliseconds(20);
   std::string last = "it was not asked";
   while (Steady::now() < until) {
-    if (stopping) return node_error(node, "not ready when the run was ended; last: " + last);
+    if (stopping) return node_error(node, "not ready when the run was ended; last answer: " + last);
     if (nodes[node].state() == State::down) return node_error(node, "its process " + nodes[node].daemon->end());
     const Duration limit = std::min<Duration>(options.attempt_limit, until - Steady::now());
     const auto ready = options.ready(places[node], limit);
@@ -296,8 +296,8 @@ Result<void> Cluster::wait_for_node(std::size_t node, Steady::time_point until) 
     last = ready.error().message;
     std::this_thread::sleep_for(pause);
   }
-  return node_error(node,
-                    "not ready within " + to_text(options.ready_limit) + "; last: " + last + where_it_listens(node));
+  return node_error(
+      node, "not ready within " + to_text(options.ready_limit) + "; last answer: " + last + where_it_listens(node));
 }
 
 Result<void> Cluster::wait_until_ready(const Indices& which) const {

@@ -31,7 +31,7 @@ Result<void> can_see(const Cluster& cluster, const FrameTrigger& trigger) {
   const auto names = framer ? framer->names() : std::span<const std::string_view>();
   if (names.empty()) {
     return Error::bad_input("the fault proxy does not know the message framing of this system",
-                            "let the decision wait for a role, a call or a time");
+                            "use a trigger on a role or a call, or a fixed time");
   }
   if (std::find(names.begin(), names.end(), trigger.frame) != names.end()) return {};
   return none_such("frame", trigger.frame, names);
@@ -46,18 +46,18 @@ Result<void> can_see(const Cluster& cluster, const CallTrigger& trigger) {
                             "add a disk fault such as power to --nemesis");
   }
   if (call.value() != DiskCall::read || cluster.options.disks.reads) return {};
-  return Error::bad_input("reads are not supervised in this run", "let the decision wait for a write or an fsync");
+  return Error::bad_input("reads are not supervised in this run", "use a trigger on a write or an fsync");
 }
 
 Result<void> can_see(const Cluster& cluster, const RoleTrigger& trigger) {
   if (tells_roles(cluster)) return {};
   if (!cluster.options.leads) {
     return Error::bad_input("the roles of this system's nodes cannot be observed",
-                            "let the decision wait for a call, a heal or a time");
+                            "use a trigger on a call or a heal, or a fixed time");
   }
   if (trigger.role == "leader") return {};
   return Error::bad_input("only the leader's role can be observed in this system, not '" + trigger.role + "'",
-                          "let the decision wait for a leader");
+                          "use a trigger on the role leader");
 }
 
 std::vector<RoleWatch::Node> role_sources(const Cluster& cluster) {

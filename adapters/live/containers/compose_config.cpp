@@ -17,7 +17,8 @@ class YamlConverter {
 
   Json convert(const YAML::Node& node, int depth = 0) {
     constexpr int deepest = 64, most_nodes = 1'000'000;
-    if (depth > deepest || ++nodes_ > most_nodes) throw YAML::ParserException(node.Mark(), "it expands too far");
+    if (depth > deepest || ++nodes_ > most_nodes)
+      throw YAML::ParserException(node.Mark(), "its aliases expand to too much data");
     if (!allows_tags_ && (node.Tag() == "!reset" || node.Tag() == "!override"))
       throw YAML::ParserException(node.Mark(), "only Docker Compose can read " + node.Tag());
     if (node.IsScalar()) return scalar(node);

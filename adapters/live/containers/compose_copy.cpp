@@ -103,7 +103,7 @@ std::string ComposeCopy::text() const { return config_.dump(1, ' ', false, Json:
 std::string ComposeCopy::foreign_storage(const std::string& volume) const {
   const Json& entry = field(field(config_, "volumes"), volume);
   if (!field(entry, "driver_opts").empty()) return "it has driver options";
-  return entry.contains("driver") && entry["driver"] != "local" ? "it has another driver than `local`" : "";
+  return entry.contains("driver") && entry["driver"] != "local" ? "its driver is not `local`" : "";
 }
 
 bool ComposeCopy::is_shared_with_user(const std::string& volume) const {
@@ -144,7 +144,7 @@ Result<void> ComposeCopy::check_power_can_be_cut(const std::vector<ContainerNode
 }
 
 Error power_refused(const NodeName& node, const std::string& volume, const std::string& why) {
-  return Error::environment(fmt::format("will not cut the power of the volume {} of node {}: {}", volume, node, why),
+  return Error::environment(fmt::format("refusing a power fault on the volume {} of node {}: {}", volume, node, why),
                             "give each node a plain volume that no other service uses, or remove `power`");
 }
 

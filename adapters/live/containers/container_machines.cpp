@@ -26,7 +26,7 @@ class ContainerMachines final : public Machines {
 
   Result<void> open(const std::vector<NodeName>& nodes, const std::string& run_id, Leftovers& journal) override {
     if (::geteuid() != 0) {
-      return Error::environment("the networks and processes of containers are out of reach without root",
+      return Error::environment("faults in containers need root",
                                 "run it with sudo, against a runtime that is not rootless");
     }
     auto runtime = Runtime::find(options_.runtime);
@@ -104,7 +104,7 @@ class ContainerMachines final : public Machines {
       case Ability::clocks:
       case Ability::disk_images: return host_->can(ability, kind);
       case Ability::supervised_disks:
-        return Error::bad_input("single calls of a daemon that a runtime starts cannot be made to fail",
+        return Error::bad_input("faultline cannot fail single calls of a daemon in a container",
                                 "use --nemesis power, or start the daemon without its container by [node] start");
       case Ability::joining:
       case Ability::upgrades:
@@ -260,7 +260,7 @@ class ContainerMachines final : public Machines {
     auto found = by_node(all.value());
     if (!found)
       return Error::environment(found.error().message + last_lines(said.value()),
-                                "see whether the project comes up by hand");
+                                "check whether the project comes up by hand");
     containers_ = std::move(found).value();
     return {};
   }

@@ -81,7 +81,7 @@ Result<void> ContainerNetwork::set_up() {
     if (options_.needs.packets && !resident.value().ipv6_addresses.empty())
       return Error::bad_input("packets can only be delayed or changed on IPv4, and node " + options_.nodes[node] +
                                   " also has an IPv6 address",
-                              "leave `packet` and `clog` out, or set enable_ipv6: false for the network");
+                              "remove `packet` and `clog`, or set enable_ipv6: false for the network");
     residents_.push_back(std::move(resident).value());
   }
   const auto installed = install_all();

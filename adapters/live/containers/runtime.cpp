@@ -102,7 +102,7 @@ Result<std::string> Runtime::why_not_private(const std::string& volume) const {
   if (!said) return said.error();
   if (!said.value().is_list() || said.value().as_list().size() != 1) return std::string("it cannot be inspected");
   const Value& about = said.value().as_list()[0];
-  if (about.get("Driver") != Value("local")) return std::string("it has another driver than `local`");
+  if (about.get("Driver") != Value("local")) return std::string("its driver is not `local`");
   if (about.get("Options").is_map() && !about.get("Options").as_map().empty())
     return std::string("it has driver options");
   const auto users = call({"ps", "-aq", "--filter", "volume=" + volume});

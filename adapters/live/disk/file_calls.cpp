@@ -181,7 +181,7 @@ Answer Calls::allocate(int descriptor, int mode, std::uint64_t offset, std::uint
   const std::uint64_t end = offset + length;
   const bool punches = (mode & FALLOC_FL_PUNCH_HOLE) != 0 || (mode & FALLOC_FL_ZERO_RANGE) != 0;
   if ((mode & ~(FALLOC_FL_KEEP_SIZE | FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE)) != 0) {
-    state_.mark_blind(file->id, file->path, "is changed by fallocate in a way that is not followed");
+    state_.mark_blind(file->id, file->path, "is changed by an unsupported mode of fallocate");
     return GoOn{};
   }
   if (end > size) {

@@ -58,7 +58,7 @@ struct DiskSupervisor::Impl {
   [[nodiscard]] Result<void> has_ended() const {
     if (!session || session->wait_until_ended(end_limit)) return {};
     return Error::environment("a process that the daemon has started still runs, and may write",
-                              "see what it starts that leaves its process group");
+                              "check which of its children leaves its process group");
   }
 };
 
@@ -91,7 +91,7 @@ Result<DiskSupervisor::ChildStep> DiskSupervisor::expect() {
   }
   int ends[2] = {-1, -1};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) {
-    return Error::environment("cannot make a pair of sockets: " + errno_text(errno),
+    return Error::environment("cannot create a pair of sockets: " + errno_text(errno),
                               "raise the limit of open files (ulimit -n)");
   }
   impl_->child_end = Descriptor(ends[1]);

@@ -52,7 +52,7 @@ Result<void> try_it(DiskSupervisor& supervisor, const fs::path& file) {
   if (!lost) return lost.error();
   std::error_code error;
   if (fs::file_size(file, error) == 4 && !error) return {};
-  return Error::environment("what a supervised process writes is not seen", remedy);
+  return Error::environment("the writes of a supervised process cannot be observed", remedy);
 }
 
 }  // namespace
@@ -65,7 +65,7 @@ Result<bool> disk_faults_work() {
   std::error_code error;
   std::string pattern = (fs::temp_directory_path(error) / "faultline-disk-XXXXXX").string();
   if (error || ::mkdtemp(pattern.data()) == nullptr)
-    return Error::environment("no directory for temporary files", "set TMPDIR to a directory of yours");
+    return Error::environment("no directory for temporary files", "set TMPDIR to a directory that you own");
   const fs::path folder = pattern;
   Result<void> worked;
   {

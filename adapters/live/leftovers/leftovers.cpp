@@ -23,7 +23,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* state_remedy = "make it writable, or set FAULTLINE_STATE to a directory of yours";
+constexpr const char* state_remedy = "make it writable, or set FAULTLINE_STATE to a directory that you own";
 
 Result<void> append_line(int descriptor, const fs::path& file, const std::string& line, bool durable) {
   // One write of a whole line: a reader sees all of it, or a last line without its newline.
@@ -90,8 +90,8 @@ Result<fs::path> leftovers_directory() {
   if (::getpwuid_r(::getuid(), &entry, buffer.data(), buffer.size(), &found) == 0 && found != nullptr) {
     return fs::path(found->pw_dir) / ".local/state/faultline";
   }
-  return Error::environment("no home directory to keep the journal of leftovers in",
-                            "set FAULTLINE_STATE to a directory of yours");
+  return Error::environment("there is no home directory for the cleanup journal",
+                            "set FAULTLINE_STATE to a directory that you own");
 }
 
 Result<std::unique_ptr<Leftovers>> Leftovers::open(const std::string& run_id) {
@@ -185,7 +185,7 @@ Result<Leftovers::Id> make_scratch_folder(Leftovers& journal, const fs::path& fo
     const int error = errno;
     journal.healed(id.value());
     return Error::environment("cannot create " + folder.string() + ": " + errno_text(error),
-                              "set TMPDIR to a directory of yours");
+                              "set TMPDIR to a directory that you own");
   }
   std::ofstream marker(folder / scratch_marker);
   marker << journal.run_id() << '\n';

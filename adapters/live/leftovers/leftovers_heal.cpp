@@ -270,8 +270,8 @@ class Healer {
       std::this_thread::sleep_for(std::chrono::milliseconds(50));
       undone = undo_clock_patch(clock.undo);
     }
-    if (!undone) return failed("cannot set right " + what + ": " + undone.error().to_string());
-    if (undone.value()) done("set right " + what);
+    if (!undone) return failed("cannot restore " + what + ": " + undone.error().to_string());
+    if (undone.value()) done("restored " + what);
   }
 
   // Its processes were killed above, and are gone from it a moment later.
@@ -390,7 +390,7 @@ Result<HealedLeftovers> heal_leftovers(const HealNode& heal_node) {
   }
   if (error) {
     return Error::environment("cannot read " + directory.value().string() + ": " + error.message(),
-                              "make it readable, or set FAULTLINE_STATE to a directory of yours");
+                              "make it readable, or set FAULTLINE_STATE to a directory that you own");
   }
   std::sort(files.begin(), files.end());
   for (const auto& file : files) heal_journal(file, heal_node, report);

@@ -52,7 +52,7 @@ std::vector<Mount> all_mounts() {
 }
 
 Error holds_a_mount(const fs::path& tree, const fs::path& point) {
-  return Error::environment("will not delete " + tree.string() + ": a file system is mounted at " + point.string(),
+  return Error::environment("refusing to delete " + tree.string() + ": a file system is mounted at " + point.string(),
                             "unmount it, then run `faultline doctor --heal`");
 }
 
@@ -113,7 +113,7 @@ Result<void> remove_tree(const fs::path& path) {
 Result<void> empty_tree(const fs::path& folder) {
   std::error_code error;
   if (fs::is_symlink(folder, error))
-    return Error::environment("will not empty " + folder.string() + ": it is a symbolic link");
+    return Error::environment("refusing to empty " + folder.string() + ": it is a symbolic link");
   for (const fs::path& point : mount_points_in(folder)) {
     if (!fs::equivalent(point, folder, error)) return holds_a_mount(folder, point);
   }

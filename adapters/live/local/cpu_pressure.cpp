@@ -112,7 +112,7 @@ Result<void> CpuPressure::limit(const fs::path& parent, const std::string& name,
   }
   if (!made) {
     leftovers_->healed(intent.value());
-    return Error::environment("cannot make the cgroup " + folder.string());
+    return Error::environment("cannot create the cgroup " + folder.string());
   }
   intent_ = intent.value();
   cgroup_ = folder;

@@ -60,7 +60,7 @@ Result<void> wait_for_ports(const DaemonSpec& spec) {
       if (wait_until([&] { return (error = listen_at(port) ? 0 : errno) != EADDRINUSE; }) && error == 0) continue;
       outcome = Error::environment(
           "node " + spec.name + " cannot listen on " + port.to_string() + ": " + errno_text(error) + holder_of(port),
-          "end the program that holds the port");
+          "stop the program that uses the port");
       return;
     }
   };
@@ -322,7 +322,7 @@ Result<void> Daemon::resume() {
     run_->state = State::running;
   }
   if (wait_until([&] { return is_resumed(run_->identity.pid); })) return {};
-  return Error::environment("node " + spec_.name + " stays stopped after SIGCONT", "see whether a debugger holds it");
+  return Error::environment("node " + spec_.name + " stays stopped after SIGCONT", "check whether a debugger holds it");
 }
 
 bool Daemon::nudge(int signal) {

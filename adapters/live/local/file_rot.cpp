@@ -104,7 +104,7 @@ Result<std::vector<FileEdit>> plan_rot(const fs::path& data, const RotSpec& plan
                 .size_before = static_cast<std::uint64_t>(status.st_size),
                 .cuts = plan.cuts};
   if (edit.name.starts_with("../"))
-    return Error::environment("will not change " + file.string() + ": it is outside " + data.string());
+    return Error::environment("refusing to change " + file.string() + ": it is outside " + data.string());
   if (edit.size_before == 0) return Error::environment("cannot change " + file.string() + ": it is empty by now");
   return plan.cuts ? plan_cut(open, std::move(edit), plan.amount) : plan_flips(open, std::move(edit), plan.amount, rng);
 }

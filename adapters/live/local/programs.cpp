@@ -40,7 +40,7 @@ Result<std::string> find_daemon(const TargetFacts& facts, const std::string& wan
   }
   if (auto found = program_in(name, folders)) return *found;
   return Error::environment(fmt::format("{} is not installed: no program '{}' in {}", facts.name, name, folders),
-                            facts.package.empty() ? "build it: it is part of every whole build and installation"
+                            facts.package.empty() ? "build it: it is part of every full build and installation"
                                                   : fmt::format("apt install {}", facts.package));
 }
 

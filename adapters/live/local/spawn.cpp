@@ -133,7 +133,7 @@ struct Pipe {
 Result<Pipe> make_pipe() {
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) {
-    return Error::environment("cannot make a pair of sockets: " + errno_text(errno),
+    return Error::environment("cannot create a pair of sockets: " + errno_text(errno),
                               "raise the limit of open files (ulimit -n)");
   }
   return Pipe{Descriptor(ends[0]), Descriptor(ends[1])};
@@ -174,7 +174,7 @@ Result<std::string> find_program(const std::string& name) {
     return *found;
   if (name.find('/') != std::string::npos)
     return Error::environment("cannot execute " + name + ": " + errno_text(errno));
-  return Error::environment("program '" + name + "' not found in PATH", "install the package that holds it");
+  return Error::environment("program '" + name + "' not found in PATH", "install the package that provides it");
 }
 
 Result<GatedChild> spawn(const SpawnSpec& plan) {
@@ -267,7 +267,7 @@ Result<Descriptor> file_of(const std::string& text) {
     if (n <= 0) return Error::environment("cannot fill a file in memory: " + errno_text(errno));
     done += static_cast<std::size_t>(n);
   }
-  if (!file) return Error::environment("cannot make a file in memory: " + errno_text(errno));
+  if (!file) return Error::environment("cannot create a file in memory: " + errno_text(errno));
   return file;
 }
 

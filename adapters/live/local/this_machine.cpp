@@ -55,7 +55,7 @@ class ThisMachine final : public Machines {
     const fs::path scratch = fs::temp_directory_path(error) / ("faultline-" + run_id);
     if (error)
       return Error::environment("no directory for temporary files: " + error.message(),
-                                "set TMPDIR to a directory of yours");
+                                "set TMPDIR to a directory that you own");
     const auto made = make_scratch_folder(journal, scratch);
     if (!made) return made.error();
     scratch_entry_ = made.value();
@@ -140,7 +140,7 @@ class ThisMachine final : public Machines {
       case Ability::frames:
         if (network_ != NetworkKind::namespaces) break;
         return Error::bad_input("frames between nodes are only seen by the fault proxy, not in namespaces",
-                                "use --network proxy, or let the decision wait for something else");
+                                "use --network proxy, or another trigger");
       case Ability::partitions:
       case Ability::joining:
       case Ability::upgrades:

@@ -90,12 +90,12 @@ Result<std::unique_ptr<Volume>> Volume::make(const fs::path& image, const fs::pa
     return Error::environment("cannot create " + image.string() + ": " + errno_text(errno), "free some disk space");
   auto made = run_checked(
       {"mkfs.ext4", "-q", "-F", "-m", "0", "-E", "lazy_itable_init=1,lazy_journal_init=1", image.string()}, "", "");
-  if (!made) return Error::environment("cannot make a file system: " + made.error().message, "apt install e2fsprogs");
+  if (!made) return Error::environment("cannot create a file system: " + made.error().message, "apt install e2fsprogs");
   std::error_code error;
   const fs::path real = fs::canonical(folder, error);
   if (error) return Error::environment("cannot use the directory " + folder.string() + ": " + error.message());
   if (const auto points = mount_points_in(real); !points.empty())
-    return Error::environment("will not cover " + real.string() + ": a file system is mounted at " +
+    return Error::environment("refusing to mount over " + real.string() + ": a file system is mounted at " +
                               points.front().string());
   auto id = journal.intend_mount(real);
   if (!id) return id.error();

@@ -296,7 +296,7 @@ Result<std::int64_t> FilteredNetwork::probe_shaped(Duration limit) {
       wrong = unlike_clear(sounding.value(), baseline_);
     } while (!wrong.empty() && Clock::now() < until);
     if (!wrong.empty())
-      return Error::environment(options_.nodes[from] + "->" + options_.nodes[to] + " is not as it was: " + wrong);
+      return Error::environment(options_.nodes[from] + "->" + options_.nodes[to] + " was not restored: " + wrong);
     ++links;
   }
   shaped_.clear();
@@ -352,22 +352,21 @@ NetworkCounters FilteredNetwork::counters() {
 
 std::string FilteredNetwork::describe_faults() const {
   const std::string cuts =
-      std::string("a cut drops packets at the destination (") + to_string(tool_) + "), acknowledgements included";
+      std::string("a partition drops packets at the destination (") + to_string(tool_) + "), acknowledgements included";
   if (!options_.needs.packets) return cuts;
   const auto tool = choose_queue_tool();
   if (!tool) return cuts + "; packets cannot be held or changed: " + tool.error().message;
   const std::string queue = std::string(
-                                "delayed, lost, duplicated, reordered, damaged, slowed down and held by the harness at "
-                                "the destination (NFQUEUE, ") +
-                            to_string(tool.value()) + "); what is damaged fails its checksum";
+                                "delayed, lost, duplicated, reordered, corrupted, slowed down and held by the harness "
+                                "at the destination (NFQUEUE, ") +
+                            to_string(tool.value()) + "); a corrupted packet fails its checksum";
   if (shapes_in_kernel()) {
-    return cuts +
-           "; packets whose link suffers delay and loss alone are delayed and lost by the kernel (netem), others are " +
+    return cuts + "; on links with only delay and loss, the kernel does both (netem); on other links packets are " +
            queue;
   }
   const std::string all = cuts + "; packets are " + queue;
   if (bridge_.empty() || options_.needs.mechanism == PacketMechanism::nfqueue) return all;
-  return all + "; netem takes no part: " +
+  return all + "; netem is not used: " +
          (options_.nodes.size() > netem_nodes_most ? "the cluster has too many nodes" : netem_works().error().message);
 }
 

@@ -41,7 +41,7 @@ Result<void> check(const NetworkOptions& options) {
     return Error::bad_input("netem supports " + std::to_string(netem_nodes_most) + " nodes", "use nfqueue");
   if (options.needs.mechanism != PacketMechanism::automatic &&
       (options.kind == NetworkKind::proxy || options.needs.frames)) {
-    return Error::bad_input("netem and nfqueue are for packets in namespaces; the fault proxy has frames",
+    return Error::bad_input("netem and nfqueue require network namespaces, not the fault proxy",
                             "remove the mechanism");
   }
   const std::set<NodeName> distinct(options.nodes.begin(), options.nodes.end());
@@ -54,7 +54,7 @@ Result<void> check(const NetworkOptions& options) {
 // Builds what a cluster needs in a namespace without a name, which vanishes with the thread.
 Result<void> try_namespace(FilterTool tool) {
   if (::unshare(CLONE_NEWNET) != 0) {
-    return Error::environment("cannot make a network namespace: " + errno_text(errno),
+    return Error::environment("cannot create a network namespace: " + errno_text(errno),
                               "run as root with CAP_SYS_ADMIN");
   }
   auto links =
@@ -104,7 +104,7 @@ void add_counters(NetworkCounters& counters, const TrafficCounters& traffic) {
 
 Result<void> Network::can_watch_frames() const {
   return Error::bad_input("frames between nodes are only seen by the fault proxy",
-                          "use --network proxy, or let the decision wait for something else");
+                          "use --network proxy, or another trigger");
 }
 
 Result<void> Network::watch(std::vector<FrameWatch> frames) {
@@ -151,7 +151,7 @@ Result<std::unique_ptr<Network>> make_network(NetworkOptions options) {
   if (auto checked = check(options); !checked) return checked.error();
   const bool may_choose = options.kind == NetworkKind::automatic;
   const bool needs_proxy = may_choose && options.needs.frames;
-  std::string reason = needs_proxy ? "it sees the frames that decisions wait for" : "chosen by the user";
+  std::string reason = needs_proxy ? "the schedule has triggers on frames" : "chosen by the user";
   if (options.kind != NetworkKind::proxy && !needs_proxy) {
     auto works = may_choose && options.needs.packets ? packet_faults_work() : namespaces_work();
     if (works && options.needs.packets && options.needs.mechanism == PacketMechanism::netem) works = netem_works();

@@ -86,9 +86,9 @@ std::string unlike_clear(const Sounding& sounding, Duration before) {
   const auto add = [&](const std::string& what) { text += (text.empty() ? "" : ", ") + what; };
   if (sounding.arrived < sounding.sent)
     add(std::to_string(sounding.sent - sounding.arrived) + " of " + std::to_string(sounding.sent) + " probes lost");
-  if (sounding.copies > 0) add(std::to_string(sounding.copies) + " probes came twice");
-  if (sounding.out_of_order > 0) add(std::to_string(sounding.out_of_order) + " probes came out of order");
-  if (sounding.damaged > 0) add(std::to_string(sounding.damaged) + " probes came damaged");
+  if (sounding.copies > 0) add(std::to_string(sounding.copies) + " probes arrived twice");
+  if (sounding.out_of_order > 0) add(std::to_string(sounding.out_of_order) + " probes arrived out of order");
+  if (sounding.damaged > 0) add(std::to_string(sounding.damaged) + " probes arrived corrupted");
   if (sounding.median > before * 10 + noise)
     add("probes take " + to_text(sounding.median) + " instead of " + to_text(before));
   return text;

@@ -37,7 +37,7 @@ Result<GivenPorts> given_ports(const std::string& text) {
   int first = 0, last = 0;
   if (words >> first >> last && 0 < first && first <= last && last <= highest)
     return GivenPorts{static_cast<std::uint16_t>(first), static_cast<std::uint16_t>(last)};
-  return Error::environment(fmt::format("{} says no range of ports", range_file));
+  return Error::environment(fmt::format("{} does not contain a port range", range_file));
 }
 
 Result<std::vector<std::shared_ptr<SourcePorts>>> split_ports(GivenPorts given, std::size_t workers) {
@@ -47,8 +47,8 @@ Result<std::vector<std::shared_ptr<SourcePorts>>> split_ports(GivenPorts given, 
   const int each = std::min(most, std::max(below, above) / static_cast<int>(std::max<std::size_t>(workers, 1)));
   if (each < fewest) {
     return Error::environment(
-        fmt::format("there are no {} ports for each of {} clients outside of {}-{}, which the kernel gives to others "
-                    "({}), so that nodes could not tell clients from each other",
+        fmt::format("there are not {} ports for each of {} clients outside the ephemeral range {}-{} ({}), so the "
+                    "nodes cannot distinguish the clients",
                     fewest, workers, given.first, given.last, range_file),
         fmt::format("echo 32768 60999 > {}, lower --concurrency, or use partition without clients", range_file));
   }
@@ -78,7 +78,7 @@ Result<std::string> address_towards(const std::string& address) {
   socklen_t size = sizeof here;
   if (!socket || ::connect(socket.get(), reinterpret_cast<const sockaddr*>(&there), sizeof there) != 0 ||
       ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&here), &size) != 0)
-    return Error::environment("no way to " + address + ": " + errno_text(errno), "see this machine's routes");
+    return Error::environment("no route to " + address + ": " + errno_text(errno), "check this machine's routes");
   std::array<char, INET_ADDRSTRLEN> text{};
   ::inet_ntop(AF_INET, &here.sin_addr, text.data(), text.size());
   return std::string(text.data());
@@ -86,7 +86,7 @@ Result<std::string> address_towards(const std::string& address) {
 
 Result<Descriptor> begin_connection(SourcePorts& from, const Endpoint& to) {
   Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (!socket) return Error::environment("cannot make a socket: " + errno_text(errno), "raise `ulimit -n`");
+  if (!socket) return Error::environment("cannot create a socket: " + errno_text(errno), "raise `ulimit -n`");
   const sockaddr_in there = socket_address(to.host, to.port);
   for (std::size_t i = 0; i < from.size(); ++i) {
     const sockaddr_in here = socket_address("0.0.0.0", from.next());

@@ -35,13 +35,13 @@ class Examination {
     if (!need("ssh", "node " + entry_.ssh.to_string(), swept ? node_.start_keeper() : swept.error())) return;
     const auto lacking = [&](const char* field) { return node_.hello.value(field, ""); };
     wish("filter", "--nemesis partition, directed", lacking("filter_error"));
-    wish("clocks", entry_.settable_clock ? "--nemesis clock, by setting the machine's" : "--nemesis clock",
+    wish("clocks", entry_.settable_clock ? "--nemesis clock, by setting the machine's clock" : "--nemesis clock",
          lacking("clock_error"));
-    wish("packets", "--nemesis packet, clog; decisions that wait for frames", lacking("queue_error"));
-    wish("disks", "--nemesis power, crash, disk: writes lost, torn, failing, slow; decisions that wait for calls",
+    wish("packets", "--nemesis packet, clog; triggers on frames", lacking("queue_error"));
+    wish("disks", "--nemesis power, crash, disk: lost, torn, failing and slow writes; triggers on file system calls",
          lacking("disk_error"));
     if (!node_.hello.value("performs", true))
-      report.abilities.back().remedy = "Linux 5.19 would make the order of calls exact";
+      report.abilities.back().remedy = "the order of calls is exact only from Linux 5.19 on";
     wish("pressure", "--nemesis pressure", lacking("pressure_error"));
     need("daemon", "--target " + options_.target, find_daemon());
     need("room", "free ports, and a place for data",
@@ -51,12 +51,12 @@ class Examination {
     if (target_of(options_).start.empty() && listens && !listens.value().value("is_local", false)) {
       need("address", node_.address,
            Result<void>(Error::environment("no interface of the node has it",
-                                           "correct `address`; that for ssh is `ssh-address`")));
+                                           "correct `address`; the address for ssh is `ssh-address`")));
     } else {
       wish("address", node_.address,
            node_.other_address.empty() || target_of(options_).start.empty()
                ? ""
-               : "its name also means " + node_.other_address +
+               : "its name also resolves to " + node_.other_address +
                      ", which only partitions affect; give the address that its peers use");
     }
   }
@@ -130,7 +130,7 @@ NodeReport examine(const RemoteOptions& options) {
   constexpr std::size_t usual_concurrency = 10;
   const auto ports = ports_of_workers(usual_concurrency);
   NodeReport report{
-      {{"", "ports", ports ? "ok" : "degraded", "--nemesis directed: clients told apart by the ports they leave from",
+      {{"", "ports", ports ? "ok" : "degraded", "--nemesis directed: clients are identified by their source ports",
         ports ? "-" : ports.error().to_string()}}};
   std::map<const RemoteNode*, Examination> each;
   for (const auto& node : nodes.value()) each.try_emplace(node.get(), options, *node);

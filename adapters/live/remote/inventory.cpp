@@ -68,23 +68,23 @@ class Reader {
 
   void read(const toml::node& node, const std::string& name, std::string& into) {
     const auto* text = node.as_string();
-    if (text == nullptr || (**text).empty()) return wrong(node.source().begin, name + ": text is expected");
+    if (text == nullptr || (**text).empty()) return wrong(node.source().begin, name + ": expected text");
     into = **text;
   }
   void read(const toml::node& node, const std::string& name, bool& into) {
     const auto* flag = node.as_boolean();
-    if (flag == nullptr) return wrong(node.source().begin, name + ": true or false is expected");
+    if (flag == nullptr) return wrong(node.source().begin, name + ": expected true or false");
     into = **flag;
   }
   void read(const toml::node& node, const std::string& name, std::uint16_t& into) {
     const auto* number = node.as_integer();
     if (number == nullptr || **number < 1 || **number > 65535)
-      return wrong(node.source().begin, name + ": a port is expected, 1 to 65535");
+      return wrong(node.source().begin, name + ": expected a port, 1 to 65535");
     into = static_cast<std::uint16_t>(**number);
   }
   void read(const toml::node& node, const std::string& name, std::vector<std::string>& into) {
     const auto* array = node.as_array();
-    if (array == nullptr) return wrong(node.source().begin, name + ": an array of strings is expected");
+    if (array == nullptr) return wrong(node.source().begin, name + ": expected an array of strings");
     for (const toml::node& item : *array) read(item, name, into.emplace_back());
   }
   void read(const toml::node& node, const std::string& name, Duration& into) {
@@ -92,19 +92,19 @@ class Reader {
     const auto parsed = text == nullptr ? Result<Duration>(Error::bad_input("")) : parse_duration(**text);
     if (!parsed) return wrong(node.source().begin, name + R"(: a duration needs a unit: "15s", "1m")");
     constexpr auto least = std::chrono::seconds(1);
-    if (parsed.value() < least) return wrong(node.source().begin, name + ": at least 1s is expected");
+    if (parsed.value() < least) return wrong(node.source().begin, name + ": expected at least 1s");
     into = parsed.value();
   }
   // Their values are not repeated in messages.
   void read_variables(const toml::node& node, const std::string& name, std::map<std::string, std::string>& into) {
     const auto* table = node.as_table();
-    if (table == nullptr) return wrong(node.source().begin, name + ": a table of text is expected");
+    if (table == nullptr) return wrong(node.source().begin, name + ": expected a table of text");
     for (const auto& [key, value] : *table) {
       if (!is_name(key.str(), "_") || key.str().starts_with("FAULTLINE_")) {
         wrong(key.source().begin,
               fmt::format("{}: '{}' cannot be the name of a variable", name, escape_controls(key.str())));
       } else if (const auto* text = value.as_string(); text == nullptr) {
-        wrong(value.source().begin, fmt::format("{}.{}: text is expected", name, key.str()));
+        wrong(value.source().begin, fmt::format("{}.{}: expected text", name, key.str()));
       } else {
         into[std::string(key.str())] = **text;
       }
@@ -185,7 +185,7 @@ class Parser {
       if (key == "secrets") {
         if (text.size() < shortest_secret)
           read_.wrong(value.source().begin,
-                      fmt::format("{}.{}: too short to be masked; at least 4 characters", name, variable));
+                      fmt::format("{}.{}: too short to be masked; use at least 4 characters", name, variable));
         node.secrets.push_back(text);
       }
       node.variables[variable] = std::move(text);
@@ -223,7 +223,8 @@ class Parser {
     for (const auto& [key, node] : table) {
       const std::string where = fmt::format("nodes.{}", escape_controls(key.str()));
       if (!is_name(key.str(), "-_") || !node.is_table()) {
-        read_.wrong(key.source().begin, where + ": a node is a table, its name letters, digits, - and _");
+        read_.wrong(key.source().begin,
+                    where + ": a node must be a table whose name has only letters, digits, - and _");
         continue;
       }
       InventoryNode entry = defaults_;
@@ -264,7 +265,7 @@ class Parser {
     for (const auto& [key, target] : *table) {
       const std::string where = fmt::format("targets.{}", escape_controls(key.str()));
       if (!target.is_table()) {
-        read_.wrong(key.source().begin, where + ": a table is expected");
+        read_.wrong(key.source().begin, where + ": expected a table");
         continue;
       }
       InventoryTarget& into = inventory_.targets[std::string(key.str())];
@@ -298,11 +299,12 @@ class Parser {
         (target.data_directory.empty() || target.stop.empty() || (target.pid_file + target.pattern).empty()))
       read_.wrong(at, where + ": takes-over needs start, stop, data-directory, and pid-file or pattern");
     if (!target.binary.empty() && !target.upload.empty())
-      read_.wrong(at, where + ": either binary (on the node) or upload (from here)");
-    if (!target.pid_file.empty() && !target.pattern.empty()) read_.wrong(at, where + ": either pid-file or pattern");
+      read_.wrong(at, where + ": give either binary (on the node) or upload (from this machine), not both");
+    if (!target.pid_file.empty() && !target.pattern.empty())
+      read_.wrong(at, where + ": give either pid-file or pattern, not both");
     if (!target.start.empty()) return;
     if (!target.stop.empty() || !target.kill.empty() || !target.pid_file.empty() || !target.pattern.empty())
-      read_.wrong(at, where + ": stop, kill, pid-file and pattern go with start");
+      read_.wrong(at, where + ": stop, kill, pid-file and pattern require start");
   }
 
   // In commands braces are the shell's.

@@ -78,8 +78,8 @@ Result<void> RemoteNetwork::try_client_ports(RemoteNode& node) {
   packets_tried_[name] = reply.value().value("packets", std::int64_t(0));
   if (dropped > 0) return {};
   return Error::environment(
-      fmt::format("node {} cannot tell the clients of this run apart: what leaves here from ports {}-{} does not come "
-                  "to {} from this machine's address and these ports (address translation, or a firewall, on the way?)",
+      fmt::format("node {} cannot distinguish the clients of this run: connections from ports {}-{} do not reach {} "
+                  "with this machine's address and these ports (is there NAT or a firewall in between?)",
                   name, ports_[0]->first(), ports_[0]->last(), addresses(name).client.to_string()),
       "use partition without clients, or run faultline where the nodes see its own address and ports");
 }
@@ -87,7 +87,7 @@ Result<void> RemoteNetwork::try_client_ports(RemoteNode& node) {
 Result<void> RemoteNetwork::can_look_at_frames() const {
   if (system_.empty()) {
     return Error::environment("a daemon with its own start command may use another protocol between its nodes",
-                              "remove `start` from the inventory, or let the decision wait for something else");
+                              "remove `start` from the inventory, or use another trigger");
   }
   const auto can = can_shape({});
   return can ? can : Error::environment("frames are not seen: " + can.error().message, can.error().remedy);
@@ -282,13 +282,14 @@ Result<void> RemoteNetwork::cut_clients(const ClientCuts& cuts) {
 
 Result<void> RemoteNetwork::can_cut_clients() const {
   if (needs_.client_links) return {};
-  return Error::bad_input("clients of this run have no ports of their own by which remote nodes could tell them apart",
-                          "use --nemesis directed, or a schedule that cuts clients off, from the start of the run");
+  return Error::bad_input(
+      "the clients of this run have no reserved source ports, so remote nodes cannot distinguish them",
+      "use --nemesis directed, or a schedule that cuts clients off, from the start of the run");
 }
 
 Result<void> RemoteNetwork::can_watch_frames() const {
   if (needs_.frames) return {};
-  return Error::bad_input("frames between remote nodes are only seen in runs that look for them from the start",
+  return Error::bad_input("frames between remote nodes can be observed only if that is set up when the run starts",
                           "start the run with the schedule that waits for frames");
 }
 
@@ -385,7 +386,7 @@ Result<std::int64_t> RemoteNetwork::probe_shaped(Duration limit) {
       if (wrong.empty() || Clock::now() >= until) break;
     }
     if (!wrong.empty())
-      return Error::environment(fmt::format("{}->{}->{} is not as it was: {}", from, to, from, wrong));
+      return Error::environment(fmt::format("{}->{}->{} was not restored: {}", from, to, from, wrong));
     links += baseline_ ? 2 : 0;
   }
   shaped_.clear();
@@ -450,13 +451,14 @@ std::string RemoteNetwork::describe() const {
   std::string text = fmt::format("{} remote nodes over ssh ({})", nodes_.size(), fmt::join(tools, ", "));
   for (const auto& node : nodes_)
     text += fmt::format("; {} is {} at {}", node->link.node().name, node->link.node().ssh.to_string(), node->address);
-  if (needs_.client_links) text += "; clients are told apart by the ports their connections come from";
+  if (needs_.client_links) text += "; clients are identified by their source ports";
   if (needs_.frames) text += "; frames are seen by the node agent of the node they reach (NFQUEUE)";
   if (!needs_.packets || !can_shape({})) return text;
   text +=
-      "; packets are delayed, lost, duplicated, reordered, damaged, slowed down and held by the node agent of the node "
-      "they reach (NFQUEUE)";
-  return baseline_ ? text : text + "; probes between nodes do not all pass, so that healed links are only connected to";
+      "; packets are delayed, lost, duplicated, reordered, corrupted, slowed down and held by the node agent of the "
+      "node they reach (NFQUEUE)";
+  return baseline_ ? text
+                   : text + "; some probes between nodes are blocked, so healed links are tested only by connecting";
 }
 
 }  // namespace faultline::live::remote

@@ -27,8 +27,8 @@ constexpr std::uint64_t longest_log = 64ULL << 20;
 constexpr std::size_t shown_digits = 16;  // of a checksum, in the name of a file
 
 Error wrong_checksum(const std::string& there, const fs::path& local) {
-  return Error::bad_input("the upload " + there + " has another checksum than " + local.string(),
-                          "is the node an x86-64 Linux, and may programs run from its state directory (no noexec)?");
+  return Error::bad_input("the upload " + there + " has a different checksum than " + local.string(),
+                          "check that the node runs x86-64 Linux, and that its state directory is not mounted noexec");
 }
 
 std::uint64_t random_seed() {
@@ -176,7 +176,7 @@ auto NodeLink::retry(Attempt attempt, Clock::time_point until) -> decltype(attem
   }
   loss_ = named(Error::environment("node " + options_.node.name + " is lost: " + std::to_string(tries) +
                                        " attempts failed, the last: " + last.message,
-                                   last.remedy.empty() ? "see that the node is up and reachable" : last.remedy));
+                                   last.remedy.empty() ? "check that the node is up and reachable" : last.remedy));
   lost_ = true;
   return *loss_;
 }

@@ -66,7 +66,7 @@ std::string plan_for(const RemoteOptions& options, const InventoryNode& node) {
   line("rules", "tables named fl_…, for these ports between the nodes");
   line("folders", state + " keeps the agent and uploads, until `faultline uninstall`");
   if (!data.empty())
-    line("", data + (target.start.empty() ? " gets a directory for the time of the run"
+    line("", data + (target.start.empty() ? " gets a directory for the duration of the run"
                      : target.takes_over  ? " is set aside, tested as a copy, and put back"
                                           : " MAY BE WIPED OR DAMAGED by faults"));
   if (node.settable_clock) line("clock", "THE CLOCK OF THE WHOLE MACHINE IS SET, with its time services stopped");
@@ -93,9 +93,9 @@ Result<RemoteNodes> nodes_of(const RemoteOptions& options, const std::vector<Nod
       return Error::environment(fmt::format("node {}: {} has no address", written.name, written.address),
                                 "correct it in the inventory");
     if (node.is_ipv6() != nodes[0]->is_ipv6())
-      return Error::environment(
-          fmt::format("node {}: {} and {} are of different families", written.name, node.address, nodes[0]->address),
-          "give all nodes an `address` of IPv4, or all one of IPv6");
+      return Error::environment(fmt::format("node {}: {} and {} are of different address families", written.name,
+                                            node.address, nodes[0]->address),
+                                "use either IPv4 or IPv6 for the `address` of all nodes");
   }
   if (nodes.size() < names.size())
     return Error::bad_input(fmt::format("{} lacks some of {}", inventory.file.string(), join(names, ", ")));

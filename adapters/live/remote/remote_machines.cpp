@@ -151,7 +151,7 @@ class RemoteMachines final : public Machines {
       case Ability::joining:
         return started_by_us("cannot distinguish a joining member from an initial member", "another fault");
       case Ability::upgrades: return started_by_us("always starts the same version", "rolling");
-      case Ability::disk_images: return Error::bad_input("disk images are for nodes on this machine");
+      case Ability::disk_images: return Error::bad_input("disk images work only for nodes on this machine");
       case Ability::open_logs: return Error::bad_input("the logs of remote nodes are fetched when the run ends");
       case Ability::frames: break;  // their network says it
     }
@@ -224,8 +224,8 @@ class RemoteMachines final : public Machines {
                                       run.run_id));
         }
         for (const std::string& line : run.remaining)
-          problems += fmt::format("{}node {}: run {} left what cannot be undone: {}", problems.empty() ? "" : "\n",
-                                  name, run.run_id, line);
+          problems += fmt::format("{}node {}: run {} left changes that could not be undone: {}",
+                                  problems.empty() ? "" : "\n", name, run.run_id, line);
       }
     }
     if (problems.empty()) return {};

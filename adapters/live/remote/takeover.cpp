@@ -13,7 +13,7 @@ namespace {
 constexpr auto service_request_limit = std::chrono::seconds(5);
 constexpr auto service_return_limit = std::chrono::seconds(60);
 constexpr const char* name_all_members =
-    "list every member in the inventory and leave --nodes out, or test the cluster as it is with --endpoints";
+    "list every member in the inventory and remove --nodes, or test the cluster as it is with --endpoints";
 
 Endpoint client_port_of(const RemoteNode& node) { return {node.address, node.link.node().client_port}; }
 bool service_runs_on(const std::unique_ptr<RemoteNode>& node) { return node->survey.value("runs", false); }

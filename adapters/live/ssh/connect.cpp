@@ -116,7 +116,7 @@ Result<int> connect_to(const Address& address) {
     ::close(socket);
   }
   return Error::environment(address.to_string() + ": cannot connect: " + errno_text(error),
-                            "see that the node is up and its sshd listens there");
+                            "check that the node is up and its sshd listens there");
 }
 
 Result<void> check_host_key(ssh_session session, const Address& address) {
@@ -144,7 +144,7 @@ Result<void> check_host_key(ssh_session session, const Address& address) {
                                   file + " -R '[" + address.host + "]:" + std::to_string(address.port) + "'");
     case SSH_KNOWN_HOSTS_OTHER:
       return Error::bad_input(address.to_string() + ": wrong host key: the server shows " + fingerprint(session) +
-                                  ", " + file + " has one of another type",
+                                  ", " + file + " has a key of another type",
                               add);
     case SSH_KNOWN_HOSTS_NOT_FOUND:
     case SSH_KNOWN_HOSTS_UNKNOWN:

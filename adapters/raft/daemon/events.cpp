@@ -20,7 +20,7 @@ Result<void> Events::open(const std::filesystem::path& file) {
   const int opened = ::open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
   if (opened < 0) {
     return Error::environment(fmt::format("cannot open {}: {}", file.string(), std::strerror(errno)),
-                              "give --events a file that can be written");
+                              "give --events a writable file");
   }
   file_ = opened;
   return {};

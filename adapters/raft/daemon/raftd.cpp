@@ -46,11 +46,11 @@ Result<void> lock_data(const fs::path& data) {
   if (file < 0) {
     return Error::environment(
         fmt::format("cannot use {}: {}", data.string(), error ? error.message() : std::strerror(errno)),
-        "give --data a directory that can be written");
+        "give --data a writable directory");
   }
   if (::flock(file, LOCK_EX | LOCK_NB) == 0) return {};
   return Error::environment(fmt::format("{} is used by another raftd", data.string()),
-                            "end that one, or give --data another directory");
+                            "stop that one, or give --data another directory");
 }
 
 HostOptions host_options(const Settings& settings) {

@@ -66,7 +66,7 @@ Result<void> read_times(const Given& given, Settings& settings) {
     return Error::bad_input(
         fmt::format("--election-timeout {} is not above --heartbeat {}: every heartbeat would come too late",
                     faultline::to_text(election.value()), faultline::to_text(heartbeat.value())),
-        "ten heartbeats are usual, five the least that is safe against jitter");
+        "use about ten heartbeats, and at least five to tolerate jitter");
   }
   if (election.value() < 5 * heartbeat.value()) {
     settings.warnings.push_back(
@@ -90,7 +90,7 @@ Result<void> read_modes(const Given& given, Settings& settings) {
     settings.warnings.emplace_back(
         "reads are local and the quorum is not checked: a deposed leader answers stale values");
   if (!settings.fsync) settings.warnings.emplace_back("fsync is off: a power loss loses acknowledged writes");
-  if (!settings.pre_vote) settings.warnings.emplace_back("pre-vote is off: a node that comes back deposes the leader");
+  if (!settings.pre_vote) settings.warnings.emplace_back("pre-vote is off: a node that rejoins deposes the leader");
   return {};
 }
 
@@ -102,7 +102,7 @@ Result<void> interpret(const Given& given, Settings& settings) {
   const auto self = settings.cluster.find(given.id);
   if (self == settings.cluster.end()) {
     return Error::bad_input(fmt::format("--cluster does not name node {} itself", given.id),
-                            "every node is given the same list");
+                            "give every node the same list");
   }
   settings.peer_listen = self->second.peer;
   const std::pair<const std::string*, HostPort*> listeners[] = {{&given.listen, &settings.listen},
@@ -121,7 +121,7 @@ Result<void> interpret(const Given& given, Settings& settings) {
   }
   if (!self->second.client) self->second.client = settings.listen;
   if (settings.join && settings.cluster.size() == 1) {
-    return Error::bad_input("--join: --cluster names no other node, so this one could answer nobody",
+    return Error::bad_input("--join: --cluster must name at least one other node",
                             "name the members of the running cluster, and this node");
   }
   if (auto read = read_times(given, settings); !read) return read;
@@ -170,7 +170,7 @@ std::variant<Settings, Ending> read_settings(int argc, const char* const* argv) 
   app.add_option("--listen", given.listen, "HOST:PORT for clients");
   app.add_option("--peer-listen", given.peer_listen, "HOST:PORT for peers, if it differs from --cluster's");
   app.add_option("--data", given.data, "the directory of log and snapshots");
-  app.add_option("--events", given.events, "a file for the JSON lines of what happens (default: stdout)");
+  app.add_option("--events", given.events, "file for the event log, as JSON lines (default: stdout)");
   app.add_option("--election-timeout", given.election_timeout)->capture_default_str();
   app.add_option("--heartbeat", given.heartbeat)->capture_default_str();
   app.add_option(

@@ -22,7 +22,7 @@ constexpr std::uint64_t zeros_at_once = 1 << 20;
 
 Error failure(std::string_view what, const fs::path& path, int number) {
   return Error::environment(fmt::format("cannot {} {}: {}", what, path.string(), std::strerror(number)),
-                            "check the disk and the rights of the data directory, then start again");
+                            "check the disk and the permissions of the data directory, then start again");
 }
 
 bool is_full(int number) { return number == ENOSPC || number == EDQUOT; }

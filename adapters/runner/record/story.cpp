@@ -21,7 +21,7 @@ std::vector<Moment> operations_in(const History& history, const Anomaly& anomaly
                        "step",
                        fmt::format("client {} {} {} {}{}", client_text(history, deed.invoked), verb, deed.f,
                                    clip((deed.input.is_null() ? deed.output : deed.input).to_string(), 60),
-                                   deed.key.is_null() ? "" : " of " + deed.key.to_string())});
+                                   deed.key.is_null() ? "" : " on key " + deed.key.to_string())});
   }
   return moments;
 }

@@ -49,7 +49,7 @@ Result<RunDirectory> RunDirectory::open(const std::filesystem::path& path) {
     std::error_code error;
     if (!std::filesystem::exists(path / needed, error)) {
       return Error::bad_input(fmt::format("{}: this is not a run directory: it has no {}", path.string(), needed),
-                              "give the directory that `faultline run` printed first and last, e.g. runs/latest");
+                              "give the directory that `faultline run` printed, e.g. runs/latest");
     }
   }
   return RunDirectory(path);

@@ -17,7 +17,7 @@ constexpr std::array<std::string_view, action::disk_call_words.size()> verbs{
 
 Error failure(action::DiskCall call, std::string_view path, std::string_view why) {
   return Error::environment(fmt::format("cannot {} {}: {}", verbs[static_cast<std::size_t>(call)], path, why),
-                            "check the disk and the rights of the data directory, then start again");
+                            "check the disk and the permissions of the data directory, then start again");
 }
 
 constexpr std::string_view missing = "No such file or directory";

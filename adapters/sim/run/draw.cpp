@@ -74,15 +74,16 @@ void draw_test(const Target& target, SimRun& run, Duration timeout, const Draw& 
 Result<void> check(const Target& target, const SimRun& run) {
   const auto refuse = [](std::string message) { return Error::bad_input(std::move(message)); };
   if (*run.nodes < 1 || *run.nodes > nodes_max)
-    return refuse(fmt::format("nodes: 1 to {}, not {}", nodes_max, *run.nodes));
-  if (*run.spares > spares_max) return refuse(fmt::format("spares: 0 to {}, not {}", spares_max, *run.spares));
+    return refuse(fmt::format("nodes: expected 1 to {}, found {}", nodes_max, *run.nodes));
+  if (*run.spares > spares_max)
+    return refuse(fmt::format("spares: expected 0 to {}, found {}", spares_max, *run.spares));
   if (*run.concurrency < 1 || *run.concurrency > 1000) return refuse("concurrency: 1 to 1000");
   if (*run.keys < 1 || *run.keys > 1000) return refuse("keys: 1 to 1000");
-  if (!(*run.rate > 0 && *run.rate <= 1e6)) return refuse("rate: above 0, at most 1000000");
+  if (!(*run.rate > 0 && *run.rate <= 1e6)) return refuse("rate: must be above 0 and at most 1000000");
   if (*run.duration < Duration::zero() || *run.duration > std::chrono::hours(24 * 30)) {
-    return refuse("duration: 0 to 30 days");
+    return refuse("duration: must be from 0 to 30 days");
   }
-  if (*run.operation_timeout <= Duration::zero()) return refuse("operation_timeout: longer than 0");
+  if (*run.operation_timeout <= Duration::zero()) return refuse("operation_timeout: must be longer than 0");
   if (auto known = one_of("workload", *run.workload, target.further_workloads, target.workloads); !known) return known;
   const auto workload = workload_of(target, run);
   if (!workload) return workload.error();

@@ -298,14 +298,14 @@ Result<NodeName> Clients::ask_until_served(const std::function<Question()>& next
     std::this_thread::sleep_for(rest_after_trouble);
   }
   const bool is_silent = !last.is_own && system_.client.http.empty();
-  return failure(
-      fmt::format("no {} succeeded within {}; last: {}", what, to_text(system_.node.ready_limit),
-                  escape_controls(last.error)),
-      0,
-      is_silent ? "a client answers each line of its input with one line, and flushes it"
-      : question.is_probe
-          ? "check the client's access to the cluster; a slow cluster needs [node] ready.within"
-          : "a key that is not there is `ok` with null (`absent` for HTTP); a slow cluster needs [node] ready.within");
+  return failure(fmt::format("no {} succeeded within {}; last answer: {}", what, to_text(system_.node.ready_limit),
+                             escape_controls(last.error)),
+                 0,
+                 is_silent ? "the client must answer each line of its input with one line, and flush it"
+                 : question.is_probe
+                     ? "check the client's access to the cluster; for a slow cluster, raise [node] ready.within"
+                     : "answer a read of a missing key with `ok` and null (for HTTP, set `absent`); for a slow "
+                       "cluster, raise [node] ready.within");
 }
 
 std::unique_ptr<live::Client> Clients::open(asio::any_io_executor executor, Process process, const NodeName& node) {
@@ -330,9 +330,9 @@ Result<void> Clients::tear_down() {
     last = desk.ask(channel(desk.executor(), options_.site(node, 0), 0), {.f = "teardown", .is_probe = true});
     if (last.is_ok()) return {};
   }
-  return Error::environment(fmt::format("what `setup` made for the run {} may stay in the cluster; `teardown`: {}",
-                                        options_.site(options_.nodes.front(), 0).values.at("run"),
-                                        escape_controls(last.error)));
+  return Error::environment(
+      fmt::format("the data that `setup` created for the run {} may remain in the cluster; `teardown`: {}",
+                  options_.site(options_.nodes.front(), 0).values.at("run"), escape_controls(last.error)));
 }
 
 Result<void> Clients::remove_keys() {
@@ -354,7 +354,7 @@ Result<void> Clients::remove_keys() {
     if (next == keys.end()) return {};
     if (last.is_unsupported()) break;
   }
-  return Error::environment(fmt::format("keys that begin with {} stay in the cluster; `delete`: {}",
+  return Error::environment(fmt::format("keys that begin with {} remain in the cluster; `delete`: {}",
                                         options_.key_prefix, escape_controls(last.error)));
 }
 

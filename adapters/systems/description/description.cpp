@@ -80,8 +80,8 @@ class DescriptionReader {
       for (const auto& entry : *node->as_table()) {
         const std::string name(entry.first.str());
         if (is_plain_name(name) && node_in(name).first == 0 && std::ranges::count(taken, name) == 1) continue;
-        reading_.complain(entry.first.source(),
-                          fmt::format("{}: '{}' is taken, or is not a lowercase word", table, escape_controls(name)));
+        reading_.complain(entry.first.source(), fmt::format("{}: '{}' is already in use, or is not a lowercase word",
+                                                            table, escape_controls(name)));
       }
     }
     top.find("when");  // is resolved already; an unknown key may be a misspelling of it
@@ -145,8 +145,8 @@ class DescriptionReader {
     const Allowed lists{"peers", "others", "nodes", "nodes.count"};
     for (const std::string& name : names) {
       if (std::ranges::count(with(of_node_, lists), name) > 0 || placeholders_in("{" + name + "}") != Allowed{name})
-        section.complain("ports",
-                         fmt::format("ports: '{}' is taken, or is not a lowercase word", escape_controls(name)));
+        section.complain(
+            "ports", fmt::format("ports: '{}' is already in use, or is not a lowercase word", escape_controls(name)));
       if (std::ranges::count(node.ports, name) == 0) node.ports.push_back(name);
     }
     for (const std::string& name : node.ports) of_node_ = with(of_node_, {name, name + ".port"});
@@ -235,7 +235,7 @@ class DescriptionReader {
     static_cast<Launch&>(node) = read_launch(section, {});
     read_templates(files, node);
     read_roles(section, files);
-    if (files && !starts) files.complain("start", "[files] is for a daemon: there is no [node] start");
+    if (files && !starts) files.complain("start", "[files] requires [node] start");
     node.has_one_port = section.flag("one-port");
     node.takes_proxy = section.flag("proxy", true);
     node.peers = section.text("peers", of_node_, node.peers);
@@ -256,16 +256,16 @@ class DescriptionReader {
       for (const unsigned port : client_ports.numbers(name, 1, UINT16_MAX))
         node.client_ports[name] = static_cast<std::uint16_t>(port);
     }
-    if (starts && client_ports) section.complain("client-ports", "client-ports is for containers, not for `start`");
+    if (starts && client_ports)
+      section.complain("client-ports", "client-ports applies only to containers, not to `start`");
     if (starts + !node.container.empty() + !node.compose.empty() > 1)
-      section.complain("start", "a node has one of `start`, `container` and `compose`");
+      section.complain("start", "give only one of `start`, `container` and `compose`");
     if (starts && !node.port_numbers.empty())
       section.complain(
           "ports",
           R"(the ports of a daemon are given to it, as {client.port}: name them alone, ports = ["client", "peer"])");
     for (const char* key : {"upgrade", "bootstrap", "restart", "environment", "user", "first", "before", "after"}) {
-      if (!starts && section.find(key) != nullptr)
-        section.complain(key, fmt::format("{} is for a daemon: there is no `start`", key));
+      if (!starts && section.find(key) != nullptr) section.complain(key, fmt::format("{} requires `start`", key));
     }
   }
 

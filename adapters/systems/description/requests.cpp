@@ -58,7 +58,7 @@ Mapping read_mapping(Section section, const std::string& f, const Texts& headers
   mapping.body = section.text("body", allowed);
   mapping.json = section.value("json", allowed);
   if (!mapping.json.is_null() && !mapping.body.empty())
-    section.complain("json", "a request has `body` or `json`, not both");
+    section.complain("json", "give a request either `body` or `json`, not both");
   mapping.value = section.text("value", {"key"}, mapping.value);
   if (mapping.value != "text" && mapping.value != "json" && !mapping.value.starts_with('/'))
     section.complain("value", R"(value is "text", "json" or a JSON pointer, as "/node/value")");
@@ -84,7 +84,7 @@ Probe read_probe(Section& section, const ProbeScope& scope) {
   if (section.find("http") != nullptr) probe.http = request_at(section, "http", scope.allowed);
   if (!probe.client.empty()) probe.value = section.value("value", scope.allowed);
   if (probe.http.has_value() + !probe.run.empty() + !probe.send.empty() + !probe.client.empty() > 1)
-    section.complain("run", "only one of `http`, `run`, `send` and `client` asks the node");
+    section.complain("run", "give only one of `http`, `run`, `send` and `client`");
   if (!probe.client.empty() && !(scope.has_program && is_plain_name(probe.client)))
     section.complain("client", R"(client names a request to the program of [client] run, as client = "status")");
   if (std::ranges::count(scope.ports, probe.port) == 0)

@@ -19,7 +19,7 @@ std::vector<Need> read_needs(Section section) {
               .modules = table.list("modules")};
     if (need.programs.empty() && need.files.empty()) need.programs = {need.modules.empty() ? name : "python3"};
     if (!need.programs.empty() && !need.files.empty())
-      table.complain("files", "a need has `programs` or `files`, not both");
+      table.complain("files", "give either `programs` or `files`, not both");
     if (table && need.package.empty())
       table.complain("package", fmt::format(R"({} needs the package that has it: package = "…")", name));
     needs.push_back(std::move(need));

@@ -67,7 +67,7 @@ Section Section::section(std::string_view key) {
 
 std::string Section::text_of(const toml::node& node, std::string_view key, const Allowed& allowed) {
   if (node.is_integer()) return std::to_string(**node.as_integer());
-  if (!node.is_string()) reading_.complain(node.source(), fmt::format("{}: text in quotes is expected", key));
+  if (!node.is_string()) reading_.complain(node.source(), fmt::format("{}: expected text in quotes", key));
   std::string text = partly_filled(node.value_or(std::string()), reading_.parameters);
   const auto is_allowed = [&allowed](const std::string& name) { return std::ranges::count(allowed, name) > 0; };
   for (const std::string& name : placeholders_in(text)) {
@@ -92,7 +92,7 @@ std::string Section::text(std::string_view key, const Allowed& allowed, std::str
 
 bool Section::flag(std::string_view key, bool otherwise) {
   const toml::node* node = find(key);
-  if (node != nullptr && !node->is_boolean()) complain(key, fmt::format("{} is true or false", key));
+  if (node != nullptr && !node->is_boolean()) complain(key, fmt::format("{} must be true or false", key));
   return node == nullptr ? otherwise : node->value_or(otherwise);
 }
 
@@ -113,7 +113,7 @@ Command Section::words_of(const toml::node& node, std::string_view key, const Al
   if (!node.is_array() || node.as_array()->empty()) {
     reading_.complain(
         node.source(),
-        fmt::format(R"({}: a list of words is expected, as ["a", "b"]; no shell takes a text apart)", key));
+        fmt::format(R"({}: expected a list of words, as in ["a", "b"]; commands are not run by a shell)", key));
     return {};
   }
   Command words;
@@ -182,7 +182,7 @@ std::set<unsigned> Section::numbers(std::string_view key, unsigned least, unsign
     if (number >= least && number <= most) {
       all.insert(static_cast<unsigned>(number));
     } else {
-      reading_.complain(node.source(), fmt::format("{}: a number from {} to {} is expected", key, least, most));
+      reading_.complain(node.source(), fmt::format("{}: expected a number from {} to {}", key, least, most));
     }
   };
   if (const toml::node* node = find(key))

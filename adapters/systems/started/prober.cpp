@@ -67,9 +67,12 @@ Result<std::string> Prober::answer_without_client(const Probe& probe, const live
   if (!probe.http)
     return exchange_text(port, filled(probe.send, values), probe.says.empty() ? "\n" : filled(probe.says, values),
                          limit);
-  auto reply = http::call({port}, request_of(*probe.http, {}, values).bytes(port.to_string()), limit);
+  const HttpRequest request = request_of(*probe.http, {}, values);
+  auto reply = http::call({port}, request.bytes(port.to_string()), limit);
   if (!reply) return reply.error();
-  if (reply.value().status / 100 != 2) return Error::environment(fmt::format("HTTP {}", reply.value().status));
+  if (reply.value().status / 100 != 2)
+    return Error::environment(fmt::format("HTTP {} for {} {}", reply.value().status, request.method,
+                                          escape_controls(request.path.substr(0, request.path.find('?')))));
   return std::move(reply.value().body);
 }
 
@@ -97,7 +100,8 @@ Result<void> Prober::repeat(const std::function<Result<void>()>& attempt, Durati
     Result<void> done = attempt();
     if (done || clients_.options().is_stopping()) return done;
     if (std::chrono::steady_clock::now() >= until)
-      return Error::environment(fmt::format("no success within {}; last: {}", to_text(limit), done.error().message));
+      return Error::environment(
+          fmt::format("no success within {}; last answer: {}", to_text(limit), done.error().message));
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
   }
 }

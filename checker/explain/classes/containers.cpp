@@ -72,7 +72,7 @@ std::optional<Naming> found_nothing(const Turnover& c, const Fact& removal) {
     const std::size_t taken = c.takers(value, removal);
     return misses(
         c.facts, removal, *insertion, "found nothing",
-        taken == 0 ? fmt::format(" and nobody had {} {}", c.words.removed, shown(value))
+        taken == 0 ? fmt::format(" and no client had {} {}", c.words.removed, shown(value))
                    : fmt::format(" and {} was {} more often than {}", shown(value), c.words.inserted, c.words.removed));
   }
   std::size_t inside = c.beginning.size(), taken = 0;
@@ -163,7 +163,7 @@ std::optional<Naming> classify_fifo_queue(const Facts& facts, const Value& initi
     for (const Value& older : c.beginning) {
       if (c.takers(older, *removal) >= c.at_first(older)) continue;
       return name(facts, "out-of-order", *removal, nullptr,
-                  fmt::format("{}, although {} was in the queue from the beginning and nobody had dequeued it yet.",
+                  fmt::format("{}, although {} was in the queue from the beginning and no client had dequeued it yet.",
                               start, shown(older)));
     }
     for (const Fact* older : c.insertions) {
@@ -171,9 +171,10 @@ std::optional<Naming> classify_fifo_queue(const Facts& facts, const Value& initi
       const bool ahead = std::all_of(sources.begin(), sources.end(),
                                      [&](const Fact* source) { return source != older && before(*older, *source); });
       if (!ahead || value == removal->call.output || c.takers(value, *removal) > 0) continue;
-      return name(facts, "out-of-order", *removal, older,
-                  fmt::format("{}, although {} had been enqueued earlier, by {} ({}), and nobody had dequeued it yet.",
-                              start, shown(value), facts.who(*older), facts.where(*older)));
+      return name(
+          facts, "out-of-order", *removal, older,
+          fmt::format("{}, although {} had been enqueued earlier, by {} ({}), and no client had dequeued it yet.",
+                      start, shown(value), facts.who(*older), facts.where(*older)));
     }
   }
   return std::nullopt;
@@ -193,10 +194,11 @@ std::optional<Naming> classify_stack(const Facts& facts, const Value& initial) {
         return before(*source, *above) || before(*pop, *source);
       });
       if (!on_top || c.takers(above->call.input, *pop) > 0) continue;
-      return name(facts, "out-of-order", *pop, above,
-                  fmt::format("{} returned {} from under {}, which {} had pushed later ({}) and nobody had popped yet.",
-                              capital(facts.act(*pop)), shown(pop->call.output), shown(above->call.input),
-                              facts.who(*above), facts.where(*above)));
+      return name(
+          facts, "out-of-order", *pop, above,
+          fmt::format("{} returned {} from under {}, which {} had pushed later ({}) and no client had popped yet.",
+                      capital(facts.act(*pop)), shown(pop->call.output), shown(above->call.input), facts.who(*above),
+                      facts.where(*above)));
     }
   }
   return std::nullopt;

@@ -71,11 +71,11 @@ class Leases {
     for (const Fact* other : core_) {
       if (Sighting::of(other->call.output).alive || !before(grant, *other) || !before(*other, fact)) continue;
       const std::int64_t gap = std::max<std::int64_t>(0, seen.from - Sighting::of(other->call.output).to);
-      return make(
-          "revived", fact, *other, gap,
-          fmt::format("{} found {} gone ({}); {}later {} {} ({}).", capital(facts_.who(*other)), key_,
-                      facts_.where(*other), gap == 0 ? "" : span_text(gap) + " ", facts_.who(fact),
-                      fact.call.f == "keep" ? "was told that it lives on" : "found it alive", facts_.where(fact)));
+      return make("revived", fact, *other, gap,
+                  fmt::format("{} found {} gone ({}); {}later {} {} ({}).", capital(facts_.who(*other)), key_,
+                              facts_.where(*other), gap == 0 ? "" : span_text(gap) + " ", facts_.who(fact),
+                              fact.call.f == "keep" ? "was told that it is still alive" : "found it alive",
+                              facts_.where(fact)));
     }
     return outlived(fact, seen);
   }

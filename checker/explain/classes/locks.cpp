@@ -66,7 +66,7 @@ std::optional<Naming> overdrawn(const Facts& facts, const FactList& releases, bo
     }
     if (acquired <= released + 1) continue;
     if (holder == nullptr) {
-      const std::string why = released == 0 ? "from the beginning, and nobody had released it"
+      const std::string why = released == 0 ? "from the beginning, and no client had released it"
                                             : fmt::format("still: by then it had been taken {} and released {} at most",
                                                           times(acquired), times(released));
       return name(facts, "two-holders", *second, nullptr,
@@ -98,8 +98,8 @@ std::optional<Naming> not_held(const Facts& facts, const FactList& releases, boo
     const bool since = other != nullptr && std::none_of(acquisitions.begin(), acquisitions.end(), [&](const Fact* a) {
                          return a->invoked > other->invoked && a->invoked < release->returned;
                        });
-    const std::string why = acquired == 0 ? "nobody had ever acquired it"
-                            : since       ? "nobody had acquired it since " + facts.act(*other)
+    const std::string why = acquired == 0 ? "no client had ever acquired it"
+                            : since       ? "no client had acquired it since " + facts.act(*other)
                                           : fmt::format("by then it had been released {}, and acquired {} at most",
                                                         times(released), times(acquired));
     return name(facts, "not-held", *release, other,
@@ -147,8 +147,9 @@ std::optional<Naming> unknown_token(const Facts& facts, const Fact& use, const V
         return (!acquire->certain() || acquire->call.output == token) && !before(use, *acquire);
       });
   if (given) return std::nullopt;
-  return name(facts, "unexpected", use, nullptr,
-              fmt::format("{} succeeded, but nobody had been given token {}.", capital(facts.act(use)), shown(token)));
+  return name(
+      facts, "unexpected", use, nullptr,
+      fmt::format("{} succeeded, but no client had been given token {}.", capital(facts.act(use)), shown(token)));
 }
 
 }  // namespace

@@ -166,7 +166,7 @@ std::optional<Naming> seen_though_removed(const Facts& facts, const Look& look, 
                                   [&](const Fact* add) { return before(*add, *removal) || before(look.fact, *add); });
     if (!gone) continue;
     return name(facts, "unexpected", look.fact, removal,
-                fmt::format("{} {}, although {} it began and nobody added it again.", capital(facts.act(look.fact)),
+                fmt::format("{} {}, although {} it began and no client added it again.", capital(facts.act(look.fact)),
                             look.claim(element), facts.had_completed_before(*removal, look.fact)));
   }
   return std::nullopt;

@@ -73,7 +73,7 @@ std::optional<Naming> unexpected(const Facts& facts, const Fact& observer, std::
                             shown(value)));
   }
   return name(facts, "unexpected", observer, nullptr,
-              fmt::format("{}, but nobody ever {} {}.", start, adding.past, shown(value)));
+              fmt::format("{}, but no client ever {} {}.", start, adding.past, shown(value)));
 }
 
 }  // namespace faultline::premises

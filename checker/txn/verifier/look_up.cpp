@@ -154,7 +154,7 @@ class LookUp {
         const Dependency &edge = cycle[i], &next = cycle[(i + 1) % cycle.size()];
         const bool to_beginning = edge.to == none && edge.kind == Dependency::known;
         if (edge.from == edge.to || !has_committed(edge.from) || (edge.to != next.from && !to_beginning))
-          return "the edges are no cycle of committed transactions";
+          return "the edges do not form a cycle of committed transactions";
         if (level_.rule != Level::serial && edge.kind == Dependency::rw && next.kind == Dependency::rw)
           return "the level allows two rw in a row";
         if (!is_shown(edge))

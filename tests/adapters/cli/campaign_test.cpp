@@ -123,8 +123,8 @@ network = "proxy"
       "power, crash, clock, disk, wipe, pressure, none (target 'a', simulated)\n"
       "x.toml:11:9: error: seeds = \"3..1\" ends before it begins\n"
       "x.toml:12:11: error: network = proxy: target 'a' is simulated, and simulated runs have no such option; "
-      "give it to others in a "
-      "[[matrix]] of its own");
+      "use a separate "
+      "[[matrix]] for the targets that have it");
 }
 
 TEST(CampaignPlan, ImpossibleMatricesAreRefused) {
@@ -134,11 +134,11 @@ TEST(CampaignPlan, ImpossibleMatricesAreRefused) {
             std::string::npos);
   EXPECT_NE(problems_of(head + "seeds = [1, 1]\n").find("in the campaign twice"), std::string::npos);
   EXPECT_NE(problems_of(head + "seeds = \"1..900000\"\n").find("more than 100000 runs"), std::string::npos);
-  EXPECT_NE(problems_of(head + "seeds = \"1..3\"\nseed = 7\n").find("decided by the campaign"), std::string::npos);
+  EXPECT_NE(problems_of(head + "seeds = \"1..3\"\nseed = 7\n").find("set by the campaign"), std::string::npos);
   EXPECT_NE(problems_of("name = \"x\"\n").find("the campaign has no runs"), std::string::npos);
   EXPECT_NE(problems_of("name = \n").find("x.toml:1:"), std::string::npos);
   EXPECT_NE(problems_of(head + "seeds = \"1..2\"\n[[canary]]\nname = \"c\"\ntarget = \"sim\"\nseeds = \"1..2\"\n")
-                .find("what has to be found"),
+                .find("expect is missing"),
             std::string::npos);
   EXPECT_NE(problems_of(
                 head + "seeds = \"1..2\"\n[[known]]\ntarget = \"simm\"\nclass = \"L\"\nuntil = \"soon\"\nwhy = \"x\"\n")
@@ -262,7 +262,7 @@ TEST(CampaignRecord, TheShapeIsOfTheSmallestScenario) {
       record, R"({"nodes":3,"concurrency":1,"one_minimal":true,"story":["1. a","2. b"]})",
       R"({"run":{"schedule":{"decisions":[{"fault":{"kind":"partition"}},{"fault":{"kind":"kill"}},{"fault":{"kind":"partition"}}]}}})");
   EXPECT_EQ(record.shape, "kill+partition");
-  EXPECT_EQ(record.shrunk, "3 decisions, 3 nodes, 1 client; nothing can be left out");
+  EXPECT_EQ(record.shrunk, "3 decisions, 3 nodes, 1 client; no smaller run fails");
   EXPECT_EQ(record.story, "1. a\n2. b\n");
   Record live;
   add_minimal(live,

@@ -250,7 +250,7 @@ TEST(Client, AnEndBeforeOrWithinTheReplyLeavesTheWriteOpen) {
           peer.request();
           peer.send(part);
         },
-        "the server closed the connection within its reply");
+        "the server closed the connection in the middle of its reply");
   }
 }
 

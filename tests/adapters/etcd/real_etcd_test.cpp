@@ -374,7 +374,7 @@ TEST(EndpointsTarget, TestsARunningClusterWithoutFaultsAndRemovesItsKeys) {
 
     const auto unavailable = target.unavailable_faults();
     for (const char* kind : {"partition", "kill", "pause", "membership", "clock"}) {
-      EXPECT_NE(unavailable.at(kind).find("not started here"), std::string::npos);
+      EXPECT_NE(unavailable.at(kind).find("faults are disabled with --endpoints"), std::string::npos);
       EXPECT_FALSE(target.faults().apply({.kind = kind, .nodes = {node}}).ok());
     }
     EXPECT_TRUE(target.faults().heal_all().ok());

@@ -37,7 +37,7 @@ TEST(Upgrades, NeverLeadBackToAnOlderMinorVersion) {
   EXPECT_TRUE(faults->apply(upgrade_to(2)).ok());
   const auto back = faults->apply(upgrade_to(1));
   ASSERT_FALSE(back.ok());
-  EXPECT_EQ(back.error().message, "fault 'upgrade': etcd does not go back from 3.5 to 3.4");
+  EXPECT_EQ(back.error().message, "fault 'upgrade': etcd cannot be downgraded from 3.5 to 3.4");
   EXPECT_TRUE(faults->apply({.kind = "kill", .nodes = {"n1"}}).ok());
   EXPECT_EQ(cluster.applied.size(), 4U);
 }

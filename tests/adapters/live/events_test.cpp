@@ -174,7 +174,7 @@ TEST(Events, WhatCannotBeSeenIsRefusedWithTheReason) {
   EXPECT_EQ(why(proxy.cluster, role("n1", 1)), "");
   EXPECT_EQ(why(proxy.cluster, {RoleTrigger{"candidate", "n1", 1}, {}}),
             "only the leader's role can be observed in this system, not 'candidate'");
-  EXPECT_NE(why(proxy.cluster, {CallTrigger{"fsync", "n1", "", 1, false}, {}}).find("supervised from their start"),
+  EXPECT_NE(why(proxy.cluster, {CallTrigger{"fsync", "n1", "", 1, false}, {}}).find("supervised from"),
             std::string::npos);
   EXPECT_EQ(why(proxy.cluster, {CallTrigger{"fdatasync", "n1", "", 1, false}, {}}), "there is no call 'fdatasync'");
   const WatchedCluster namespaces(NetworkKind::namespaces);

@@ -138,7 +138,7 @@ TEST(Leftovers, TheClocksOfAProcessThatLivesOnAreSetRight) {
   });
   const auto healed = heal();
   ASSERT_EQ(healed.done.size(), 1U);
-  EXPECT_EQ(healed.done[0], "set right the clocks of process " + std::to_string(daemon.pid) + " (n1) of run dead");
+  EXPECT_EQ(healed.done[0], "restored the clocks of process " + std::to_string(daemon.pid) + " (n1) of run dead");
   EXPECT_TRUE(is_alive(daemon.identity));
   EXPECT_TRUE(heal().done.empty()) << "a second heal changes nothing";
   EXPECT_TRUE(journals(folder).empty());

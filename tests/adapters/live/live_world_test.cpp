@@ -219,7 +219,7 @@ TEST(LiveWorld, AClientThatBreaksItsContractIsInfo) {
   completion = open.next();
   EXPECT_EQ(completion->type, EventType::info);
   EXPECT_EQ(completion->process, 1);
-  EXPECT_EQ(completion->error(), Value("the client answered for another operation"));
+  EXPECT_EQ(completion->error(), Value("the client answered a different operation"));
 }
 
 TEST(LiveWorld, AnInterruptEndsOneWaitAtOnce) {

@@ -49,7 +49,7 @@ TEST(ClockFaultOfACluster, WhatNoPatchedClockCanShowIsRefused) {
   const Folder folder;
   const LocalCluster cluster(test::gossip_options(folder / "run", NetworkKind::proxy));
   const std::vector<std::pair<std::vector<Value::Entry>, std::string>> wrong = {
-      {{{"clock", "wall"}, {"change", "jump"}, {"by", "100000h"}}, "10 years at most"},
+      {{{"clock", "wall"}, {"change", "jump"}, {"by", "100000h"}}, "at most 10 years"},
       {{{"clock", "wall"}, {"change", "strobe"}, {"by", "1s"}, {"period", "0s"}}, "at least 1 us"},
       {{{"clock", "wall"}, {"change", "jump"}}, "needs 'by'"}};
   for (const auto& [parameters, reason] : wrong) {

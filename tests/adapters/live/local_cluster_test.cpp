@@ -242,8 +242,8 @@ TEST(LocalCluster, WaitingForReadinessIsBoundedAndCanBeEnded) {
     const auto up = cluster.set_up();
     ASSERT_FALSE(up.ok());
     EXPECT_LT(std::chrono::steady_clock::now() - begin, test::patience);
-    const std::string expected = impatient ? "not ready when the run was ended; last: no leader yet"
-                                           : "not ready within 300 ms; last: no leader yet";
+    const std::string expected = impatient ? "not ready when the run was ended; last answer: no leader yet"
+                                           : "not ready within 300 ms; last answer: no leader yet";
     EXPECT_NE(up.error().message.find(expected), std::string::npos) << up.error().message;
   }
 }

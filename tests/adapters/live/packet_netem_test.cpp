@@ -156,7 +156,8 @@ struct Nodes {
 TEST(PacketNetem, TakesTheLinksItCanAndHandsThemOverWhenMoreIsAsked) {
   FL_SKIP_UNLESS(works());
   Nodes nodes(PacketMechanism::automatic);
-  EXPECT_NE(nodes.network->describe().find("by the kernel (netem)"), std::string::npos) << nodes.network->describe();
+  EXPECT_NE(nodes.network->describe().find("the kernel does both (netem)"), std::string::npos)
+      << nodes.network->describe();
   nodes.suffer({.delay = milliseconds(300)});
   EXPECT_EQ(nodes.netems(), 1U);
   EXPECT_GE(nodes.sound(20, milliseconds(1)).median, milliseconds(300));
@@ -277,7 +278,7 @@ TEST(PacketNetem, WhereItIsMissingItIsRefusedIfAskedForAndElseSaid) {
   EXPECT_NE(asked.error().to_string().find("modprobe"), std::string::npos) << asked.error().to_string();
   const auto chosen = make_network({.nodes = {"n1", "n2"}, .run_id = fresh_run_id(), .needs = {.packets = true}});
   ASSERT_TRUE(chosen.ok());
-  EXPECT_NE(chosen.value()->describe().find("netem takes no part: "), std::string::npos) << chosen.value()->describe();
+  EXPECT_NE(chosen.value()->describe().find("netem is not used: "), std::string::npos) << chosen.value()->describe();
 }
 
 TEST(PacketNetem, TheProxyHasNoChoiceOfMechanisms) {
@@ -287,7 +288,7 @@ TEST(PacketNetem, TheProxyHasNoChoiceOfMechanisms) {
                   NetworkNeeds{.packets = true, .frames = true, .mechanism = PacketMechanism::nfqueue})}) {
     const auto made = make_network({.nodes = {"n1", "n2"}, .run_id = "x", .kind = kind, .needs = needs});
     ASSERT_FALSE(made.ok());
-    EXPECT_NE(made.error().message.find("in namespaces"), std::string::npos) << made.error().to_string();
+    EXPECT_NE(made.error().message.find("require network namespaces"), std::string::npos) << made.error().to_string();
   }
 }
 

@@ -437,7 +437,8 @@ TEST_F(Faults, BitsFlipOnlyInFilesNobodyWritesToAndOnlyOnAMinority) {
   const Fault flip = fault("bit_flip", {"n1"}, {{"file", "log/1"}, {"bits", 1}});
   const auto open = apply(flip);
   ASSERT_FALSE(open);
-  EXPECT_NE(open.error().message.find("has no such file that is closed"), std::string::npos) << open.error().message;
+  EXPECT_NE(open.error().message.find("has no matching file that is closed"), std::string::npos)
+      << open.error().message;
   const Fault closed = fault("bit_flip", {"n1"}, {{"file", "log/*"}});
   EXPECT_EQ(apply(closed).value().get("files"), Value::map({{"n1", "log/0"}}));
   // Neither while it is down: what was being written when it ended may be torn, and is not told from rot.
@@ -557,10 +558,9 @@ TEST_F(Faults, WhatCannotBeDoneIsRefusedWithTheReason) {
             "loss of packet is not a probability from 0 to 1: 2\n  e.g. 0.1");
   EXPECT_EQ(refusal(fault("kill", {})), "fault 'kill' names no node\n  name its nodes, or a target");
   EXPECT_EQ(refusal(fault("kill", {}, {{"target", "primaries"}})), "supported");
-  EXPECT_EQ(
-      refusal(fault("clock", {"n1"}, {{"clock", "mono"}, {"change", "jump"}, {"by", "-1s"}})),
-      "a monotonic clock that steps back is beyond the model of a correct system\n  jump forward, or allow what is "
-      "beyond the model");
+  EXPECT_EQ(refusal(fault("clock", {"n1"}, {{"clock", "mono"}, {"change", "jump"}, {"by", "-1s"}})),
+            "a monotonic clock that steps back is outside the fault model\n  jump forward, or allow faults "
+            "outside the model");
   EXPECT_EQ(refusal(fault("membership", {}, {{"change", "grow"}})),
             "fault 'membership' is not available: this system's members cannot be changed while it runs\n  remove it");
   EXPECT_EQ(refusal(fault("partition", {}, {{"clients", Value::map({{"n1", Value::list({"x0"})}})}})),

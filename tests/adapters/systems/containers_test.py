@@ -123,10 +123,10 @@ class Containers(AsAUser):
         self.sh('truncate -s 64M scratch.img; mkfs.ext4 -q scratch.img; mkdir scratch; mount -o loop scratch.img scratch')
         self.addCleanup(self.sh, 'umount scratch')
         for change, reason in ((('b: {},', f'b: {{driver_opts: {{type: none, o: bind, device: {self.folder}/scratch}}}},'), 'it has driver options'),
-                               (('b: {},', 'b: {driver: remote},'), 'it has another driver'),
+                               (('b: {},', 'b: {driver: remote},'), 'its driver is not'),
                                (('"precious:/precious"', '"b:/backup:ro"'), 'the service bystander uses it'),
                                (('volumes: ["precious:/precious"]', 'volumes_from: [b]'), 'the service bystander uses it')):
-            self.expect(f'faultline run {self.project(change)} --nemesis power', 3, f'will not cut the power of the volume b of node b: {reason}')
+            self.expect(f'faultline run {self.project(change)} --nemesis power', 3, f'refusing a power fault on the volume b of node b: {reason}')
             self.assertEqual(self.things(), before)
         self.sh('touch scratch/still-works')
 

@@ -33,7 +33,7 @@ run = "python3 client.py"
 s.toml:3:1: error: unknown key 'redy'; did you mean 'ready'?
 s.toml:4:19: error: http is a method and a path: http = "GET /path"
 s.toml:4:33: error: there is no port 'admin': add it to [node] ports
-s.toml:6:7: error: run: a list of words is expected, as ["a", "b"]; no shell takes a text apart)");
+s.toml:6:7: error: run: expected a list of words, as in ["a", "b"]; commands are not run by a shell)");
   EXPECT_NE(problems_of("").find("s.toml:1:1: error: a client is either"), std::string::npos);
 }
 

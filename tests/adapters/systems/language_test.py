@@ -197,7 +197,7 @@ class Doctor(WithStandby):
     def test_doctor_finds_mistakes_of_transaction_clients(self):
         self.edit('system.toml', 'register = {}\n', '')
         self.assertIn('as a failure', self.states('--nodes 1 --check-client --set plant=commit-fails', 3)['txn retries']['enables'])
-        self.assertIn('done twice', self.states('--nodes 1 --check-client --set plant=retries', 3)['txn retries']['enables'])
+        self.assertIn('took effect twice', self.states('--nodes 1 --check-client --set plant=retries', 3)['txn retries']['enables'])
 
     @on_x86
     def test_doctor_says_that_mapped_files_need_images(self):

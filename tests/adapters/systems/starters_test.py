@@ -36,7 +36,7 @@ class Starters(AsAUser):
                    r'wrong cas-register cas \[1,3\] was answered `ok`')
 
     def test_cpp_that_does_not_wait(self):
-        self.works('c++', 'client.cc', '"type":"info","error":"no answer"', '"type":"ok"', "answered `ok` without the node's answer")
+        self.works('c++', 'client.cc', '"type":"info","error":"no answer"', '"type":"ok"', "answered `ok` before the node had replied")
 
     def test_shell_that_retries(self):
         self.works('shell', 'client.sh', '--silent', '--silent --retry 1 --retry-all-errors', 'wrong retries the client retries')

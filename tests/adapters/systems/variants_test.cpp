@@ -58,9 +58,9 @@ TEST(Parameters, AMistakeInAVariantIsReportedAtItsLineEvenIfItIsNotChosen) {
 TEST(Description, MistakesInTheTablesOfARunAreReported) {
   const std::string starts = "node.start = ['kv']\n";
   const std::pair<std::string, const char*> cases[] = {
-      {"parameters.host = 'a'", "'host' is taken"},
-      {"parameters.n1 = 'a'", "'n1' is taken"},
-      {"parameters.a = 1\nneeds.a.package = 'p'", "'a' is taken"},
+      {"parameters.host = 'a'", "'host' is already in use"},
+      {"parameters.n1 = 'a'", "'n1' is already in use"},
+      {"parameters.a = 1\nneeds.a.package = 'p'", "'a' is already in use"},
       {"parameters.a = { default = 3, values = [1, 2] }", "one of its `values`"},
       {"parameters = 3", "parameters is a table"},
       {"parameters.a = { default = 1, values = [1, 2] }\nwhen.a.3.durable = false", "a variant is a table"},
@@ -72,7 +72,7 @@ TEST(Description, MistakesInTheTablesOfARunAreReported) {
       {starts + "files.'/x' = ''", "not a file below {data}"},
       {starts + "files.'' = ''", "not a file below {data}"},
       {starts + "files.zoo.cfg = ''", "in quotes"},
-      {"files.a = ''", "there is no [node] start"},
+      {"files.a = ''", "requires [node] start"},
       {"node.n1.start = ['kv']", "itself needs `start`"},
       {starts + "node.n1.ready = {}", "unknown key 'ready'"},
       {"node.start = ['{n1.clint}']", "unknown placeholder {n1.clint}"},

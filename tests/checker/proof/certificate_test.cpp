@@ -142,7 +142,7 @@ TEST_F(Tampered, FailedOperationIsRefused) {
 
 TEST_F(Tampered, OperationOfAnotherKeyIsRefused) {
   x().push_back(write_7);
-  EXPECT_REFUSED("key \"x\": operation 2, the write by client 2 (event 7) is of key \"y\"");
+  EXPECT_REFUSED("key \"x\": operation 2, the write by client 2 (event 7) belongs to key \"y\"");
 }
 
 TEST_F(Tampered, OperationOutOfRangeIsRefused) {
@@ -157,7 +157,7 @@ TEST_F(Tampered, KeyListedTwiceIsRefused) {
 
 TEST_F(Tampered, KeyRenamedIsRefused) {
   key("x").key = Value("z");
-  EXPECT_REFUSED("is of key \"x\"");
+  EXPECT_REFUSED("belongs to key \"x\"");
 }
 
 TEST_F(Tampered, EmptyOrderIsRefused) {
@@ -195,7 +195,7 @@ TEST_F(Tampered, ModelOptionsAndKindArePartOfTheClaim) {
 
 TEST_F(Tampered, ModelThatDoesNotKnowTheOperationsIsRefusedEvenWithAFittingDigest) {
   certificate = make_certificate(history, "register", {}, VerdictKind::valid, certificate.keys);
-  EXPECT_REFUSED("the model register does not know the cas by client 1 (event 11)");
+  EXPECT_REFUSED("the model register does not support the cas by client 1 (event 11)");
 }
 
 TEST_F(Tampered, ModelNobodyKnowsIsAnError) {
@@ -306,7 +306,7 @@ TEST_F(TamperedProof, EmptyCoreIsRefused) {
 TEST_F(TamperedProof, OpenOperationInTheCoreIsRefused) {
   proof().core.push_back(1);
   proof().context.clear();
-  EXPECT_REFUSED("is of the core, but may never have happened");
+  EXPECT_REFUSED("is in the core, but may never have happened");
 }
 
 TEST_F(TamperedProof, OperationInCoreAndContextIsRefused) {
@@ -316,7 +316,7 @@ TEST_F(TamperedProof, OperationInCoreAndContextIsRefused) {
 
 TEST_F(TamperedProof, ForeignAndImpossibleOperationsAreRefused) {
   proof().core.push_back(4);
-  EXPECT_REFUSED("is of key \"y\"");
+  EXPECT_REFUSED("belongs to key \"y\"");
   proof().core.back() = 99;
   EXPECT_REFUSED("operation 99 is out of range");
 }
@@ -325,7 +325,7 @@ TEST_F(TamperedProof, StartThatSettlesNothingIsRefused) {
   proof().since = 2;
   EXPECT_REFUSED("operation 2, the read by client 1 (event 4) does not settle the state");
   proof().since = 1;
-  EXPECT_REFUSED("at which the core begins, is not of the core");
+  EXPECT_REFUSED("at which the core begins, is not in the core");
 }
 
 TEST_F(TamperedProof, StartThatIsNotBeforeTheRestIsRefused) {
@@ -343,7 +343,7 @@ TEST_F(TamperedProof, PrefixMustBeLegalAndTheLongest) {
   proof().order = {1, 2};
   EXPECT_REFUSED("had returned before the");
   proof().order = {0, 1, 4};
-  EXPECT_REFUSED("operation 4 of the prefix is neither of the core nor of the context");
+  EXPECT_REFUSED("operation 4 of the prefix is neither in the core nor in the context");
 }
 
 TEST_F(TamperedProof, WithoutAPrefixTheCoreIsStillAProof) {

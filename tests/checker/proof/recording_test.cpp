@@ -133,7 +133,7 @@ TEST(Recording, AnInitialValueThatNobodyNamedIsAskedFor) {
   h.ok(h.invoke(0, "read"), 0);
   h.ok(h.invoke(0, "write", 1));
   h.ok(h.invoke(1, "read"), 1);
-  EXPECT_TRUE(says(sentence_of(h, "register"), "say so with --initial 0: then the history has a legal order."));
+  EXPECT_TRUE(says(sentence_of(h, "register"), "pass --initial 0: then the history has a legal order."));
   h.ok(h.invoke(1, "read"), 9);
   EXPECT_FALSE(says(sentence_of(h, "register"), "--initial"));
 }

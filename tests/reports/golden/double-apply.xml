@@ -5,7 +5,7 @@
       <property name="seed" value="8817264"/>
       <property name="run" value="runs/register-partition/20261120T021406Z"/>
       <property name="target" value="etcd"/>
-      <property name="operations" value="3 succeeded, 0 failed, 0 open"/>
+      <property name="operations" value="3 succeeded, 0 failed, 0 indeterminate"/>
     </properties>
     <testcase classname="kv-append × partition+pause" name="linearizability" time="0.210">
       <failure type="double-apply" message="Process 1 issued append &quot;bread &quot; once; the get by process 2 shows it twice.">1 client 0 put &quot;milk &quot; : &quot;milk &quot;

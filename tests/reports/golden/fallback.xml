@@ -2,7 +2,7 @@
 <testsuites name="faultline" tests="1" failures="1" errors="0" skipped="0" time="0.210">
   <testsuite name="faultline" tests="1" failures="1" errors="0" skipped="0" time="0.210">
     <properties>
-      <property name="operations" value="5 succeeded, 1 failed, 1 open"/>
+      <property name="operations" value="5 succeeded, 1 failed, 1 indeterminate"/>
     </properties>
     <testcase classname="cas-register" name="linearizability" time="0.210">
       <failure type="no-legal-order" message="After the longest legal prefix (3 operations, the register = 2) none of the 2 operations that may come next is legal.">1 client 0 write 1 : 1

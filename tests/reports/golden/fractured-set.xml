@@ -5,7 +5,7 @@
       <property name="seed" value="8817264"/>
       <property name="run" value="runs/register-partition/20261120T021406Z"/>
       <property name="target" value="etcd"/>
-      <property name="operations" value="4 succeeded, 0 failed, 0 open"/>
+      <property name="operations" value="4 succeeded, 0 failed, 0 indeterminate"/>
     </properties>
     <testcase classname="set × partition" name="linearizability" time="0.000">
       <failure type="fractured-read" message="Read by client 3 (line 7) has 1 without 2, and read by client 4 (line 8) has 2 without 1, although nothing was removed.">1 client 1 add 1 : {1}

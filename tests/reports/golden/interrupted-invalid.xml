@@ -5,7 +5,7 @@
       <property name="seed" value="8817264"/>
       <property name="run" value="runs/register-partition/20261120T021406Z"/>
       <property name="target" value="etcd"/>
-      <property name="operations" value="2135 succeeded, 49 failed, 20 open"/>
+      <property name="operations" value="2135 succeeded, 49 failed, 20 indeterminate"/>
     </properties>
     <testcase classname="register × partition+pause" name="linearizability" time="0.210">
       <failure type="stale-read" message="Interrupted after 27 s; over the 2,204 recorded operations: not linearizable. Process 4 read r7 = 3 from n1, although write 5 by process 2 had completed 412 ms before the read began.">1 client 1 write 3 : 3

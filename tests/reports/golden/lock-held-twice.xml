@@ -5,7 +5,7 @@
       <property name="seed" value="8817264"/>
       <property name="run" value="runs/register-partition/20261120T021406Z"/>
       <property name="target" value="etcd"/>
-      <property name="operations" value="4 succeeded, 0 failed, 0 open"/>
+      <property name="operations" value="4 succeeded, 0 failed, 0 indeterminate"/>
     </properties>
     <testcase classname="mutex × clock" name="linearizability" time="0.000">
       <failure type="two-holders" message="Two clients held lock1 for 1.53 s: client 1 acquired it (line 6) while client 0 held it (line 2).">1 client 0 acquire : held

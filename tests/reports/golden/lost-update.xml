@@ -2,7 +2,7 @@
 <testsuites name="faultline" tests="1" failures="1" errors="0" skipped="0" time="0.210">
   <testsuite name="faultline" tests="1" failures="1" errors="0" skipped="0" time="0.210">
     <properties>
-      <property name="operations" value="3 succeeded, 0 failed, 0 open"/>
+      <property name="operations" value="3 succeeded, 0 failed, 0 indeterminate"/>
     </properties>
     <testcase classname="cas-register" name="linearizability" time="0.210">
       <failure type="lost-update" message="Processes 1 and 2 both succeeded in replacing the same account = 10.">1 client 0 write 10 : 10

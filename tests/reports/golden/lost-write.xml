@@ -5,7 +5,7 @@
       <property name="seed" value="8817264"/>
       <property name="run" value="runs/register-partition/20261120T021406Z"/>
       <property name="target" value="etcd"/>
-      <property name="operations" value="4 succeeded, 0 failed, 0 open"/>
+      <property name="operations" value="4 succeeded, 0 failed, 0 indeterminate"/>
     </properties>
     <testcase classname="register × power" name="linearizability" time="0.000">
       <failure type="lost-write" message="Acknowledged write 16 is gone after n1 lost power. Write 16 by client 1 (line 4) completed, yet no operation ever saw it: 1.6 s afterwards client 3 read x = 15 from n2 (line 12).">1 client 0 write 15 : 15

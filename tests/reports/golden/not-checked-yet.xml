@@ -5,7 +5,7 @@
       <property name="seed" value="8817264"/>
       <property name="run" value="runs/register-partition/20261120T021406Z"/>
       <property name="target" value="etcd"/>
-      <property name="operations" value="2131 succeeded, 49 failed, 20 open"/>
+      <property name="operations" value="2131 succeeded, 49 failed, 20 indeterminate"/>
     </properties>
     <testcase classname="register × partition+kill+pause" name="linearizability" time="0.000">
       <skipped message="The verdict is still open: 2,200 operations recorded so far, and they have not been checked yet."/>

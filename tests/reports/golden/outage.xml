@@ -5,7 +5,7 @@
       <property name="seed" value="8817264"/>
       <property name="run" value="runs/register-partition/20261120T021406Z"/>
       <property name="target" value="etcd"/>
-      <property name="operations" value="590 succeeded, 0 failed, 0 open"/>
+      <property name="operations" value="590 succeeded, 0 failed, 0 indeterminate"/>
     </properties>
     <testcase classname="register × partition" name="linearizability" time="0.000">
     </testcase>

@@ -5,7 +5,7 @@
       <property name="seed" value="8817264"/>
       <property name="run" value="runs/lock-pause/20261120T021406Z"/>
       <property name="target" value="etcd"/>
-      <property name="operations" value="4 succeeded, 0 failed, 1 open"/>
+      <property name="operations" value="4 succeeded, 0 failed, 1 indeterminate"/>
     </properties>
     <testcase classname="lock × partition+pause" name="linearizability" time="0.210">
       <failure type="two-holders" message="Processes 0 and 1 both held lock mylock for 1.43 s.">1 client 0 acquire : held by process 0

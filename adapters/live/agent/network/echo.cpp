@@ -35,7 +35,7 @@ Result<std::pair<Descriptor, sockaddr_in>> open_mailbox(const std::string& host)
   auto* bound = reinterpret_cast<sockaddr*>(&here);
   if (!socket || ::bind(socket.get(), bound, size) != 0 || ::getsockname(socket.get(), bound, &size) != 0)
     return Error::environment("cannot open a probe socket on " + host + ": " + errno_text(errno),
-                              "see that the node has its address in the inventory");
+                              "check that the node has its address in the inventory");
   return std::pair(std::move(socket), here);
 }
 
@@ -48,7 +48,7 @@ Result<std::unique_ptr<Echo>> Echo::start(const std::string& address, const std:
   echo->socket_ = std::move(box.value().first);
   echo->port_ = ntohs(box.value().second.sin_port);
   echo->bell_ = Descriptor(::eventfd(0, EFD_CLOEXEC));
-  if (!echo->bell_) return Error::environment("cannot make an eventfd: " + errno_text(errno));
+  if (!echo->bell_) return Error::environment("cannot create an eventfd: " + errno_text(errno));
   for (const std::string& each : from) {
     if (const auto known = address_of(each)) echo->from_.insert(known->s_addr);
   }
@@ -90,7 +90,7 @@ Result<Sounding> sound_echo(const std::string& address, const std::string& echo,
   there.sin_family = AF_INET;
   std::uint16_t port = 0;
   if (colon != std::string::npos) std::from_chars(echo.data() + colon + 1, echo.data() + echo.size(), port);
-  if (!host || port == 0) return Error::bad_input("no echo is at " + echo);
+  if (!host || port == 0) return Error::bad_input("no probe responder listens at " + echo);
   there.sin_addr = *host;
   there.sin_port = htons(port);
   auto box = open_mailbox(address);

@@ -280,7 +280,7 @@ Result<void> ClockFault::set(const ClockChange& change) {
     while (!is_over(due)) std::this_thread::sleep_for(margin);
     return {};
   }
-  return Error::environment("this program is too short of CPU time to change a clock", "run less at once");
+  return Error::environment("faultline gets too little CPU time to change a clock", "run fewer tests at once");
 }
 
 Result<ClockSkew> ClockFault::read_back() {

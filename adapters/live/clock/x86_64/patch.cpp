@@ -29,13 +29,13 @@ Result<std::vector<std::byte>> pristine_vdso() {
   const auto own = find_vdso(::getpid());
   if (!own) return own.error();
   const auto* bytes = reinterpret_cast<const std::byte*>(::getauxval(AT_SYSINFO_EHDR));
-  if (bytes == nullptr) return Error::environment("this program itself has no vDSO", "boot without vdso=0");
+  if (bytes == nullptr) return Error::environment("faultline itself has no vDSO", "boot without vdso=0");
   return std::vector<std::byte>(bytes, bytes + (own.value().end - own.value().begin));
 }
 
 Error foreign_patch(pid_t pid) {
   return Error::environment("another tool has patched the vDSO of process " + std::to_string(pid),
-                            "end that tool and restart the process");
+                            "stop that tool and restart the process");
 }
 
 // The original word of an entry. If it is not pristine, it may still be a jump of ours whose harness is gone.
@@ -59,7 +59,7 @@ Result<void> check_time_namespace(pid_t pid) {
   const std::string own = link_of("/proc/self/ns/time");
   const std::string its = link_of("/proc/" + std::to_string(pid) + "/ns/time");
   if (its.empty() || its == own) return {};
-  return Error::environment("process " + std::to_string(pid) + " lives in a time namespace of its own",
+  return Error::environment("process " + std::to_string(pid) + " runs in its own time namespace",
                             "start it without one");
 }
 
@@ -186,7 +186,7 @@ Result<Site> inspect(pid_t pid) {
   if (!pristine) return pristine.error();
   if (auto same = check_time_namespace(pid); !same) return same.error();
   if (pristine.value().size() != bytes->size())
-    return Error::environment("process " + std::to_string(pid) + " has another vDSO than this program");
+    return Error::environment("process " + std::to_string(pid) + " has a different vDSO than faultline");
   const auto clean = parse_vdso(pristine.value());
   if (!clean) return clean.error();
   const std::size_t tail = clean.value().tail;

@@ -88,7 +88,7 @@ Result<Stop> wait_for_stop(pid_t tid, Duration limit = stop_limit) {
     if (!seen) return gone(tid);
     if (*seen) return **seen;
   } while (patience.wait());
-  return Error::environment("thread " + std::to_string(tid) + " does not stop", "see whether it hangs in the kernel");
+  return Error::environment("thread " + std::to_string(tid) + " does not stop", "check whether it hangs in the kernel");
 }
 
 // Resumes it with `request` until it stops for what is `wanted`; other stops are passed on.
@@ -150,7 +150,7 @@ Error denied(pid_t pid, int error) {
   if (const std::string tracer = status_field(pid, "TracerPid"); !tracer.empty() && tracer != "0") {
     std::string name = read_text("/proc/" + tracer + "/comm");
     while (!name.empty() && name.back() == '\n') name.pop_back();
-    return Error::environment(who + " is traced by process " + tracer + " (" + name + ")", "end the debugger");
+    return Error::environment(who + " is traced by process " + tracer + " (" + name + ")", "stop the debugger");
   }
   const std::string scope = read_text("/proc/sys/kernel/yama/ptrace_scope");
   if (!scope.empty() && scope.front() != '0') {
@@ -413,7 +413,7 @@ Result<void> Halt::wait_for_all(pid_t pid, const Avoid& avoid) {
     ++looks;
     if (!patience.wait()) {
       return Error::environment("a thread of process " + std::to_string(pid) + " does not stop",
-                                "see whether it hangs in the kernel");
+                                "check whether it hangs in the kernel");
     }
   }
 }
@@ -471,7 +471,7 @@ Result<Halt> Halt::all_of(pid_t pid, const Avoid& avoid) {
     if (!found.value() && !driven.value()) break;
     if (Clock::now() - halt.since_ > limit) {
       return Error::environment(
-          "process " + std::to_string(pid) + " does not come to rest outside the clock entries of its vDSO",
+          "process " + std::to_string(pid) + " could not be stopped outside the clock functions of its vDSO",
           "try again when it is less busy");
     }
   }

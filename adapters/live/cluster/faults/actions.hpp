@@ -28,7 +28,7 @@ class Handler<action::Administer> final : public FaultHandler {
                                   ? "use etcd or raft on this machine, or remove it"
                                   : "add it under [actions] in a description, or remove it");
     if (asked_.name == "transfer" && cluster_.options.nodes.size() < 2)
-      return Error::bad_input("a leader transfer needs at least two nodes", "ask for more --nodes");
+      return Error::bad_input("a leader transfer needs at least two nodes", "raise --nodes");
     return {};
   }
 

@@ -23,7 +23,7 @@ class Handler<action::Kill> final : public FaultHandler {
     return Error::bad_input(
         "fault 'kill' with a torn or reordered disk is not available with images: a file system that is "
         "shut down loses what was not synced, and nothing else",
-        "use lose_unsynced, or supervised disks (leave mechanism=image out)");
+        "use lose_unsynced, or remove mechanism=image");
   }
 
   Result<Value> apply() override { return loss_ == DiskLoss::keep ? kill() : cut_power(); }
@@ -152,7 +152,7 @@ class Handler<action::Pressure> final : public FaultHandler {
     Fields slowed;
     for (const std::size_t at : aimed_at()) {
       if (cluster_.is_under("pressure", at)) {
-        skip(at, "is under pressure already");
+        skip(at, "already has a CPU limit");
       } else if (auto pressure = cluster_.machines->press(*node(at).daemon, speed_); !pressure) {
         skip(at, pressure.error().message);
       } else {

@@ -16,7 +16,7 @@ inline Result<void> disks_are_supervised(const Cluster& cluster, const Fault& fa
   if (auto can = cluster.machines->can(Ability::supervised_disks, fault.kind); !can) return can;
   if (cluster.options.disks.supervised) return {};
   return Error::bad_input(
-      "fault '" + fault.kind + "' needs nodes whose disks are supervised from their start, which these are not",
+      "fault '" + fault.kind + "' needs disks that are supervised from the start of the nodes, and these are not",
       "name it with --nemesis when the run is started");
 }
 

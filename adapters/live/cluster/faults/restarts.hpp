@@ -82,7 +82,7 @@ class Handler<action::Upgrade> final : public RoundHandler {
     if (auto can = machines_can(Ability::upgrades); !can) return can;
     const std::size_t versions = cluster_.options.versions;
     if (versions < 2) {
-      return Error::bad_input("fault 'upgrade' is not available: there is one version of the daemon",
+      return Error::bad_input("fault 'upgrade' is not available: there is only one version of the daemon",
                               "name others with --upgrade-to, or use rolling");
     }
     if (to_ <= versions) return {};
@@ -97,7 +97,7 @@ class Handler<action::Upgrade> final : public RoundHandler {
     for (const std::size_t at : taken_) {
       if (!takes_part(at)) continue;
       if (cluster_.places[at].version == cluster_.version) {
-        skip(at, "runs this version already");
+        skip(at, "already runs this version");
         continue;
       }
       if (auto back = restart(at, cluster_.version); !back) return back.error();

@@ -18,7 +18,7 @@ class RotHandler : public FaultHandler {
       }
       const auto file = node(at).files->pick(rot_.file, node(at).pid(), rng);
       if (!file) {
-        skip(at, "has no such file that is closed");
+        skip(at, "has no matching file that is closed");
         continue;
       }
       if (auto killed = node(at).daemon->kill(); !killed) return killed.error();

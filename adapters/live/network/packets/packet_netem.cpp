@@ -75,12 +75,13 @@ std::string_view text_of(const Value& value) { return value.is_string() ? value.
 // In a namespace without a name, which vanishes with the thread.
 Result<void> try_here() {
   if (::unshare(CLONE_NEWNET) != 0)
-    return Error::environment("cannot make a network namespace: " + errno_text(errno), "run as root");
+    return Error::environment("cannot create a network namespace: " + errno_text(errno), "run as root");
   const NetemPort port{{0, {.delay = std::chrono::milliseconds(1), .jitter = std::chrono::milliseconds(1), .loss = 1}}};
   if (auto loaded = load_batch(netem_batch("lo", {"10.99.0.1"}, {}, port), ""); !loaded) return loaded;
   const auto counts = read_counts("");
   if (!counts) return counts.error();
-  if (!counts.value().contains({"lo", 0})) return Error::environment("tc does not list the netem it has made");
+  if (!counts.value().contains({"lo", 0}))
+    return Error::environment("tc does not list the netem qdisc that it created");
   return {};
 }
 
@@ -163,7 +164,7 @@ Result<void> try_netem() {
     return Error::environment(std::string("cannot start a thread: ") + e.what());
   }
   if (tried) return {};
-  return Error::environment("the kernel cannot delay and lose packets by itself: " + tried.error().message,
+  return Error::environment("netem is not available: " + tried.error().message,
                             "modprobe -a sch_netem sch_prio cls_u32, or boot a kernel that has them (Debian's "
                             "linux-image-amd64 and linux-image-cloud-amd64 do)");
 }

@@ -25,7 +25,7 @@ namespace {
 // Loads a rule in a namespace without a name, which vanishes with the thread.
 Result<void> try_rules(FilterTool tool) {
   if (::unshare(CLONE_NEWNET) != 0) {
-    return Error::environment("cannot make a network namespace: " + errno_text(errno), "run as root");
+    return Error::environment("cannot create a network namespace: " + errno_text(errno), "run as root");
   }
   const FilterSpec plan{.name = "faultline_try", .harness = "10.99.0.254", .sources = {"10.99.0.1"}};
   auto loaded = tool == FilterTool::nft
@@ -117,7 +117,7 @@ class PacketQueue::Judge {
         judge->links_.push_back(std::make_unique<Way>(rng.fork(to).fork(from)));
     }
     judge->bell_ = Descriptor(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
-    if (!judge->bell_) return Error::environment("cannot make an eventfd: " + errno_text(errno));
+    if (!judge->bell_) return Error::environment("cannot create an eventfd: " + errno_text(errno));
     try {
       judge->thread_ = std::thread([j = judge.get()] { j->work(); });
     } catch (const std::system_error& e) {

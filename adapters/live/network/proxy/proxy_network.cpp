@@ -167,8 +167,9 @@ Result<void> ProxyNetwork::shape(const Traffic& traffic) {
 
 Result<void> ProxyNetwork::can_cut_clients() const {
   if (options_.needs.client_links) return {};
-  return Error::bad_input("the fault proxy stands between nodes only: clients of this run have no links of their own",
-                          "use --network namespaces as root, or --nemesis directed, which gives clients their own");
+  return Error::bad_input(
+      "the fault proxy carries only the traffic between nodes, not that of this run's clients",
+      "use --network namespaces as root, or --nemesis directed, which routes the clients through the proxy too");
 }
 
 Result<void> ProxyNetwork::cut_clients(const ClientCuts& cuts) {
@@ -184,7 +185,7 @@ Result<void> ProxyNetwork::cut_clients(const ClientCuts& cuts) {
 Result<void> ProxyNetwork::can_watch_frames() const {
   if (options_.framer) return {};
   return Error::bad_input("the fault proxy does not know the message framing of this system",
-                          "let the decision wait for a role, a call or a time");
+                          "use a trigger on a role or a call, or a fixed time");
 }
 
 Result<void> ProxyNetwork::watch(std::vector<FrameWatch> frames) {
@@ -294,7 +295,7 @@ Result<std::int64_t> ProxyNetwork::probe_shaped(Duration limit) {
       wrong = unlike_clear(sounding.value(), baseline_);
     } while (!wrong.empty() && Clock::now() < until);
     if (!wrong.empty())
-      return Error::environment(options_.nodes[from] + "->" + options_.nodes[to] + " is not as it was: " + wrong);
+      return Error::environment(options_.nodes[from] + "->" + options_.nodes[to] + " was not restored: " + wrong);
     ++links;
   }
   shaped_.clear();
@@ -350,15 +351,14 @@ Result<void> ProxyNetwork::tear_down() {
 
 std::string ProxyNetwork::describe() const {
   const std::string cuts = "nodes on loopback, peers through the fault proxy (" + reason_ +
-                           "): a cut holds bytes and delivers them when it heals; a connection opened during a cut "
-                           "connects, but hears nothing";
+                           "): a partition holds the traffic and delivers it when it heals; a connection opened "
+                           "meanwhile succeeds, but receives nothing";
   if (!options_.needs.packets) return cuts;
   return cuts +
          (options_.framer
-              ? "; whole frames between nodes are delayed, lost, duplicated, reordered, damaged, slowed down and held"
-              : "; streams between nodes are delayed, slowed down and held; of what is lost, damaged or reordered they "
-                "show "
-                "what TCP would: a piece comes 200 ms or a few ms later, and what follows waits");
+              ? "; whole frames between nodes are delayed, lost, duplicated, reordered, corrupted, slowed down and held"
+              : "; streams between nodes are delayed, slowed down and held; loss, corruption and reordering appear as "
+                "they do over TCP, as a stall of 200 ms or a few ms");
 }
 
 }  // namespace faultline::live

@@ -64,7 +64,7 @@ TEST(ClockFault, RefusesAProcessUnderADebuggerAndNamesIt) {
   ASSERT_EQ(::ptrace(PTRACE_SEIZE, target.pid(), nullptr, nullptr), 0);
   const std::string text = refusal(target.pid());
   EXPECT_NE(text.find("is traced by process " + std::to_string(::getpid())), std::string::npos) << text;
-  EXPECT_NE(text.find("end the debugger"), std::string::npos) << text;
+  EXPECT_NE(text.find("stop the debugger"), std::string::npos) << text;
   ASSERT_EQ(::ptrace(PTRACE_INTERRUPT, target.pid(), nullptr, nullptr), 0);
   ::waitpid(target.pid(), nullptr, __WALL);
   ASSERT_EQ(::ptrace(PTRACE_DETACH, target.pid(), nullptr, nullptr), 0);

@@ -102,7 +102,7 @@ TEST(RemoteClients, ClientsWithoutPortsOfTheirOwnAreNotCutOff) {
             .parameters = Value::map({{"clients", Value::map({{"n1", Value::list({"c0"})}})}})};
   const auto refused = cluster.supports(cut);
   ASSERT_FALSE(refused.ok());
-  EXPECT_NE(refused.error().message.find("no ports of their own"), std::string::npos) << refused.error().message;
+  EXPECT_NE(refused.error().message.find("no reserved source ports"), std::string::npos) << refused.error().message;
 }
 
 TEST(RemoteClients, PortsThatAreTranslatedOnTheWayAreNoticedBeforeTheRun) {
@@ -120,7 +120,7 @@ TEST(RemoteClients, PortsThatAreTranslatedOnTheWayAreNoticedBeforeTheRun) {
   LocalCluster cluster(std::move(options));
   const auto up = cluster.set_up();
   ASSERT_FALSE(up.ok());
-  EXPECT_NE(up.error().to_string().find("address translation"), std::string::npos) << up.error().to_string();
+  EXPECT_NE(up.error().to_string().find("NAT"), std::string::npos) << up.error().to_string();
   EXPECT_TRUE(is_ok(cluster.tear_down()));
   EXPECT_EQ(nodes.rules("n1"), "");
 }

@@ -210,7 +210,7 @@ void kill_amid_faults(bool keepers_too) {
     }
     const auto healed = nodes.faultline({"doctor", "--heal"});
     EXPECT_EQ(healed.status, 0) << healed.output << healed.errors;
-    EXPECT_NE(healed.output.find("node n3: put back what was changed in " + data + "/n3/"), std::string::npos)
+    EXPECT_NE(healed.output.find("node n3: restored the changed files in " + data + "/n3/"), std::string::npos)
         << healed.output;
   }
   for (const NodeName node : {"n1", "n2", "n3"}) {
@@ -231,7 +231,7 @@ void kill_amid_faults(bool keepers_too) {
   for (const auto& note : notes) all += note + "\n";
   EXPECT_NE(all.find("node n1: ended 1 faults of its disk"), std::string::npos) << all;
   EXPECT_NE(all.find("node n2: removed the daemon's CPU limit"), std::string::npos) << all;
-  EXPECT_NE(all.find("node n3: put back what was changed in "), std::string::npos) << all;
+  EXPECT_NE(all.find("node n3: restored the changed files in "), std::string::npos) << all;
   if (packets) {
     EXPECT_NE(all.find("node n1: removed the rules that held or changed packets"), std::string::npos) << all;
   }

@@ -177,7 +177,7 @@ class Neighbours(OnHosts):
         self.write('nodes.toml', '[nodes.n3]\naddress = "10.77.0.3"\n[targets.raft]\nupload = "raftd"\n')
         self.expect(doctor, 0, 'ok n3 daemon --target raft')
         self.edit('nodes.toml', '[targets', '[nodes.n2]\naddress = "fd77::2"\n[targets')
-        self.expect(doctor, 3, 'different families')
+        self.expect(doctor, 3, 'different address families')
 
     def test_a_partition_that_a_probe_crosses_is_no_effect(self):
         # The packets of n2 come from another address than the inventory has.

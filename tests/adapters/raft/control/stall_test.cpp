@@ -96,7 +96,7 @@ TEST(Stall, AnEndedLeaseOfALockIsNoSecondHolder) {
   ASSERT_TRUE(verdict.ok());
   EXPECT_EQ(verdict.value().kind, VerdictKind::valid) << verdict.value().reason;
   const auto doubted = count(history, [](const Event& event) {
-    return event.error().is_string() && event.error().as_text().find("this harness stalled") != std::string_view::npos;
+    return event.error().is_string() && event.error().as_text().find("faultline stalled") != std::string_view::npos;
   });
   EXPECT_GT(doubted, 0U) << "the stall ended no lease, so this shows nothing";
   const auto got =
