@@ -64,7 +64,7 @@ def move_to_next_night(shards):
 def github(bench):
     runner, workflow = runners.GitHub(bench), yaml_documents(bench.template('github-actions.yml'))[0]
     workflow['env']['PACKAGE'] = runner.archive
-    shard, morning = workflow['jobs']['shard'], workflow['jobs']['merge']
+    shard, morning = workflow['jobs']['shard'], workflow['jobs']['morning']
     numbers = shard['strategy']['matrix']['shard']
     assert (morning['needs'], morning['if']) == ('shard', 'always()')
 
@@ -113,9 +113,9 @@ def gitlab(bench):
         return runner.play(pipeline, 'campaign', {'CI_NODE_INDEX': str(index), 'CI_NODE_TOTAL': str(total)})
 
     assert not any(map(play_shard, range(1, total + 1))) and (bench.folder / 'own-build').exists()
-    whole, kept = bench.whole(), bench.folder / 'merge'
+    whole, kept = bench.whole(), bench.folder / 'morning'
     for night in (1, 2):
-        assert runner.play(pipeline, 'merge') == 1
+        assert runner.play(pipeline, 'morning') == 1
         assert (kept / 'night/campaign.json').read_bytes() == whole and (kept / pipeline['morning']['artifacts']['reports']['junit']).exists()
         assert len(list(bench.folder.glob('cache/nights/*'))) == night and ('new' in (kept / 'night/summary.md').read_text()) == (night == 1)
         move_to_next_night(bench.folder.glob('campaign/shards/*/results.jsonl'))

@@ -1,7 +1,7 @@
 # A nightly campaign of your system on GitHub Actions: four machines, one result. Copy to .github/workflows/campaign.yml and set `env`.
 #
-# A shard fails if it could not test; the job `merge` fails if something was found. Earlier results are kept in the branch `nights`,
-# which the first run creates.
+# A shard fails if it could not test; the job `morning` merges the shards, and fails if something was found. Earlier results are
+# kept in the branch `nights`, which the first run creates.
 name: campaign
 on:
   schedule:
@@ -44,7 +44,7 @@ jobs:
           name: shard-${{ matrix.shard }}
           path: shard
           overwrite: true
-  merge:
+  morning:
     needs: shard
     if: always()
     runs-on: ubuntu-24.04

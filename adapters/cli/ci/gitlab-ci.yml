@@ -7,8 +7,8 @@
 #
 # The jobs set no variables themselves, since those would take precedence over yours.
 #
-# A shard fails if it could not test; the job `merge` fails if something was found. The cache keeps earlier results, so the runners have
-# to share it.
+# A shard fails if it could not test; the job `morning` merges the shards, and fails if something was found. The cache keeps
+# earlier results, so the runners have to share it.
 .faultline:
   stage: test
   image: debian:12
@@ -38,7 +38,7 @@ campaign:
     when: always
     paths: [shards]
 
-merge:
+morning:
   extends: .faultline
   needs: [campaign]
   cache:
