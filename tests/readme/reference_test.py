@@ -109,6 +109,11 @@ class Reference(AsAUser):
                 if language not in ('sh', 'toml'):
                     self.assertNotRegex(block, r'^\s*(\$ |\w+=\S+ )?(\./)?(faultline|raftd|cmake|ninja|ctest|tests/|sudo|apt)', page)
 
+    def test_the_page_of_benchmarks_has_the_text_of_its_template(self):
+        texts = re.split(r'^\{\{.*\}\}$', (ROOT / 'tests/bench/page.md').read_text(), flags=re.M)
+        self.assertTrue(re.fullmatch(r'\|.*?'.join(map(re.escape, texts)), (ROOT / 'docs/benchmarks.md').read_text(), re.S),
+                        'docs/benchmarks.md differs from tests/bench/page.md')
+
     def test_every_link_and_path_of_the_manual_exists(self):
         self.assertEqual(problems(ROOT, is_source=True), [])
         (self.folder / 'docs').mkdir()
