@@ -26,7 +26,7 @@ class Misbehaving(AsAUser):
 
     def test_a_client_that_says_nothing(self):
         self.describe(client='sleep 100')
-        self.expect(RUN, 3, 'the client did not answer in time.*flushes')
+        self.expect(RUN, 3, 'the client did not answer in time.*flush it')
 
     def test_a_client_that_dies(self):
         self.describe(client='echo no such module >&2; exit 7')

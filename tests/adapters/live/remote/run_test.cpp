@@ -197,9 +197,9 @@ TEST(RemoteRun, DoctorSaysWhatEachNodeCanDo) {
   EXPECT_TRUE(mentions(done.output, "ok        n1 ssh      node root@10.99.0.1:22  -\n")) << done.output;
   EXPECT_TRUE(mentions(done.output, "ok        n1 filter ")) << done.output;
   EXPECT_TRUE(mentions(done.output, " ports       --nemesis directed")) << done.output;
-  EXPECT_TRUE(mentions(
-      done.output,
-      "degraded  n1 clocks   --nemesis clock, by setting the machine's  its clock must not be set: the harness itself"))
+  EXPECT_TRUE(mentions(done.output,
+                       "degraded  n1 clocks   --nemesis clock, by setting the machine's clock  its clock must not be "
+                       "set: the harness itself"))
       << done.output;
   const auto expect_line = [&](bool works, const std::string& ability) {
     EXPECT_TRUE(mentions(done.output, (works ? "ok        n1 " : "degraded  n1 ") + ability)) << done.output;
