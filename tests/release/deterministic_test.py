@@ -172,8 +172,12 @@ class Deterministic(AsAUser):
         self.sh('faultline init mykv --client http')
         self.edit('mykv/server.py', "def answer(line: str) -> str:\n", "def answer(line: str) -> str:\n    assert not restarted or os._exit(7)\n")
         self.edit('mykv/server.py', 'os.fsync(log.fileno())\n\n', 'restarted = bool(data)\n\n')
-        self.sh('faultline hunt --system mykv --deterministic --nemesis kill --time-limit 2s --recovery-time 200ms --recovers-within 2s '
-                '--parallel 1 --budget 30s --seed 1 --out hunt', 1)
+        for budget in ('30s', '150s'):  # on a busy machine the first may end before any fault
+            self.sh('faultline hunt --system mykv --deterministic --nemesis kill --time-limit 2s --recovery-time 200ms --recovers-within 2s '
+                    f'--parallel 1 --budget {budget} --seed 1 --out hunt', None)
+            if self.code != 2:
+                break
+        self.assertEqual(self.code, 1, self.said)
         found = next(iter(json.loads(self.read('hunt/hunt.json'))['findings'].values()))
         self.assertTrue((self.folder / 'hunt' / found['directory'] / 'landmarks.json').exists())
         self.expect(f'faultline replay hunt/{found["directory"]}', 1, SAME)
