@@ -40,7 +40,7 @@ void CampaignEngine::tell_failure(const Job& job) {
   if (is_known(matrix_, cell, job.record)) return;
   ++failed_;
   for (const Finding& failure : failures_of(job.record)) {
-    if (known_for(matrix_, cell, failure.detector, failure.signature) != nullptr) continue;
+    if (known_for(matrix_, cell, failure) != nullptr) continue;
     const std::string text = fmt::format("{}  {}", job.spec->id, harmless_line(clip(failure.sentence, 300)));
     const std::string kind = fmt::format("{}\n{}\n{}\n{}", matrix_.targets[cell.target].name, cell.workload,
                                          failure.detector, failure.signature);

@@ -166,13 +166,13 @@ std::vector<std::string> HuntPlanner::learn(const PlannedRun& run, const Record&
   for (const Finding& finding : failures_of(record)) {
     const std::string id = hunt_finding_id(matrix_, finding);
     if (!counted.insert(id).second) continue;
-    const auto [seen, is_new] = state_.findings.try_emplace(
-        id, HuntFinding{.finding = finding,
-                        .directory = record.measured.directory,
-                        .stage = run.stage,
-                        .cpu_seconds = state_.cpu_seconds,
-                        .common_groups = groups,
-                        .is_known = known_for(matrix_, cell, finding.detector, finding.signature) != nullptr});
+    const auto [seen, is_new] =
+        state_.findings.try_emplace(id, HuntFinding{.finding = finding,
+                                                    .directory = record.measured.directory,
+                                                    .stage = run.stage,
+                                                    .cpu_seconds = state_.cpu_seconds,
+                                                    .common_groups = groups,
+                                                    .is_known = known_for(matrix_, cell, finding) != nullptr});
     ++seen->second.runs;
     std::erase_if(seen->second.common_groups, [&](const std::string& group) { return !groups.contains(group); });
     if (is_new) new_ids.push_back(id);

@@ -58,6 +58,7 @@ inline constexpr ReferenceRow campaign_keys[] = {
     {"[[known]]", "target", "The target's name"},
     {"[[known]]", "class", "One finding class, or a list"},
     {"[[known]]", "signature", "Optional: a part of the signature of a finding of the nodes"},
+    {"[[known]]", "says", "Optional: a part of the sentence that explains the failure"},
     {"[[known]]", "workload", "Optional: only in runs of this workload"},
     {"[[known]]", "nemesis", "Optional: only in runs of this fault mix"},
     {"[[known]]", "until", "The last day on which the failure is accepted, as in `2027-03-01`"},

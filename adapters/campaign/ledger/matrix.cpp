@@ -294,17 +294,25 @@ RunSpec without_idle_keys(RunSpec run) {
   return run;
 }
 
-const Known* known_for(const Matrix& matrix, const Cell& cell, std::string_view anomaly, std::string_view signature) {
+bool Known::describes(const Finding& failure) const {
+  return failure.signature.find(signature) != std::string::npos && failure.sentence.find(says) != std::string::npos &&
+         std::ranges::any_of(classes, [&](const std::string& name) { return same_class(name, failure.detector); });
+}
+
+const Known* known_for(const Matrix& matrix, const Cell& cell, const Finding& failure) {
   for (const Known& known : matrix.known) {
-    if (signature.find(known.signature) == std::string_view::npos) continue;
     if (known.target != matrix.targets[cell.target].name) continue;
     if (!known.workload.empty() && known.workload != cell.workload) continue;
     if (!known.nemesis.empty() && known.nemesis != cell.nemesis) continue;
-    if (std::any_of(known.classes.begin(), known.classes.end(),
-                    [&](const std::string& c) { return same_class(c, anomaly); }))
-      return &known;
+    if (known.describes(failure)) return &known;
   }
   return nullptr;
+}
+
+std::string variant_of(const Matrix& matrix, const Finding& failure) {
+  const auto known =
+      std::ranges::find_if(matrix.known, [&](const Known& one) { return !one.says.empty() && one.describes(failure); });
+  return known == matrix.known.end() ? "" : known->says;
 }
 
 bool same_class(std::string_view a, std::string_view b) {

@@ -7,6 +7,7 @@
 // Pure. Every problem of the file is found at once, each with line and column; nothing here looks at the machine.
 #pragma once
 
+#include <faultline/finding.hpp>
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
 
@@ -56,6 +57,10 @@ struct Known {
   std::string until;  // "2027-03-01": the last day on which it is no failure
   std::string why;
   std::string signature = {};  // a part of the signature of a finding of the nodes; empty: any
+  std::string says = {};       // a part of the sentence that explains the failure; empty: any
+
+  // By class, signature and sentence, whatever the run.
+  [[nodiscard]] bool describes(const Finding& failure) const;
 };
 
 struct Budget {
@@ -119,8 +124,10 @@ std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run);
 RunSpec without_idle_keys(RunSpec run);
 
 // The known failure that covers this, whatever its date; nullptr: none.
-const Known* known_for(const Matrix& matrix, const Cell& cell, std::string_view anomaly,
-                       std::string_view signature = {});
+const Known* known_for(const Matrix& matrix, const Cell& cell, const Finding& failure);
+// The `says` of a known failure that describes this one, or empty. It is part of the id, so that others of the class are
+// reported, shrunk and bundled as a separate finding.
+std::string variant_of(const Matrix& matrix, const Finding& failure);
 // "H:stale-read" of the simulator is the same class as "stale-read".
 bool same_class(std::string_view a, std::string_view b);
 

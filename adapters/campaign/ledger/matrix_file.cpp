@@ -508,6 +508,7 @@ class Reader {
            : name == "workload"  ? known.workload
            : name == "nemesis"   ? known.nemesis
            : name == "signature" ? known.signature
+           : name == "says"      ? known.says
                                  : known.why) = *text;
         }
         if (name == "target") known_targets_.push_back({text.value_or(""), place_of(node.source())});

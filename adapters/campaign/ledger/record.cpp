@@ -184,9 +184,8 @@ bool shows(const Record& record, const Canary& canary) {
 }
 
 bool is_known(const Matrix& matrix, const Cell& cell, const Record& record) {
-  return std::ranges::all_of(failures_of(record), [&](const Finding& one) {
-    return known_for(matrix, cell, one.detector, one.signature) != nullptr;
-  });
+  return std::ranges::all_of(failures_of(record),
+                             [&](const Finding& one) { return known_for(matrix, cell, one) != nullptr; });
 }
 
 std::string to_line(const Record& record, bool with_measured) {
@@ -339,7 +338,7 @@ void add_scenario(Record& record, std::string_view printed, std::string_view sce
   std::vector<std::string> distinct = kinds;
   distinct.erase(std::unique(distinct.begin(), distinct.end()), distinct.end());
   record.shape = clip(distinct.empty() ? "no fault" : join(distinct, "+"), longest_shape);
-  record.shrunk = fmt::format("{} decision{}, {} nodes, {} client{}{}", kinds.size(), kinds.size() == 1 ? "" : "s",
+  record.shrunk = fmt::format("{} fault{}, {} nodes, {} client{}{}", kinds.size(), kinds.size() == 1 ? "" : "s",
                               number_in(object, "nodes"), number_in(object, "concurrency"),
                               number_in(object, "concurrency") == 1 ? "" : "s",
                               flag_in(object, "one_minimal") ? "; no smaller run fails" : "");

@@ -53,7 +53,8 @@ std::string signature_id(std::string_view target, std::string_view workload, std
 }
 
 std::string hunt_finding_id(const Matrix& matrix, const Finding& finding) {
-  return signature_id(matrix.targets[matrix.hunt->target].name, "", finding.detector, finding.signature);
+  return signature_id(matrix.targets[matrix.hunt->target].name, "", finding.detector,
+                      finding.signature + variant_of(matrix, finding));
 }
 
 Triage::Triage(const Matrix& matrix, const Shard& shard, std::string today, std::string folder)
@@ -161,9 +162,10 @@ bool Triage::add_finding(const Record& record, const RunSpec& run, const Finding
   const std::string shape = failure.is_of_nodes()  ? failure.signature
                             : record.shape.empty() ? "not shrunk"
                                                    : record.shape;
-  const std::string id = matrix_.hunt ? hunt_finding_id(matrix_, failure)
-                                      : signature_id(target.name, cell.workload, failure.detector, shape);
-  const Known* known = known_for(matrix_, cell, failure.detector, failure.signature);
+  const std::string id =
+      matrix_.hunt ? hunt_finding_id(matrix_, failure)
+                   : signature_id(target.name, cell.workload, failure.detector, shape + variant_of(matrix_, failure));
+  const Known* known = known_for(matrix_, cell, failure);
   const bool accepted = known != nullptr && today_ <= known->until;
   // A failure that is known under one mix of faults alone is another finding under the others.
   const auto [found, added] = findings_.try_emplace(id + (accepted ? "k" : ""));
@@ -223,9 +225,7 @@ CampaignReport Triage::report() const {
   for (const Known& known : matrix_.known) {
     const bool seen = std::any_of(report.findings.begin(), report.findings.end(), [&](const CampaignFinding& f) {
       return !f.why.empty() && f.target == known.target && (known.workload.empty() || f.workload == known.workload) &&
-             f.shape.find(known.signature) != std::string::npos &&
-             std::any_of(known.classes.begin(), known.classes.end(),
-                         [&](const std::string& c) { return same_class(c, f.anomaly); });
+             known.describes({.detector = f.anomaly, .sentence = f.sentence, .signature = f.shape});
     });
     if (!seen)
       report.known_unseen.push_back({known.target, known.workload, join(known.classes, ", "), known.until, known.why});

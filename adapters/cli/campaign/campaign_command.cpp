@@ -93,10 +93,16 @@ class CampaignVerb {
     for (campaign::Subject& target : matrix_.targets) locate_descriptions(file, target.options);
     for (RunSpec& run : matrix_.runs) locate_descriptions(file, run.options);
     if (settings_.given("parallel")) matrix_.budget.parallel = settings_.number("parallel");
+    if (settings_.given("budget")) {
+      matrix_.budget.total = settings_.duration("budget");
+      if (matrix_.budget.total <= Duration())
+        return fail(Error::bad_input("--budget must be more than 0s", "try --budget 10m"), console_);
+    }
     if (matrix_.hunt) return hunt(std::move(matrix_), toml.value(), settings_, console_);
     auto shard = shard_in(settings_);
     if (!shard) return fail(shard.error(), console_);
     shard_ = std::move(shard).value();
+    warn_of_expired_failures(matrix_, console_);
     if (auto checked = check_runs(file, matrix_, console_); !checked) return fail(checked.error(), console_);
     if (auto ready = prepare_guests(); !ready) return fail(ready.error(), console_);
     history_ = settings_.given("history") ? settings_.text("history") : matrix_.history;

@@ -146,6 +146,7 @@ Result<campaign::HuntState> state_in(const fs::path& directory, const campaign::
 int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& settings, Console& console) {
   if (settings.given("parallel")) matrix.budget.parallel = settings.number("parallel");
   if (settings.flag("deterministic")) matrix.targets[matrix.hunt->target].options["deterministic"] = "true";
+  warn_of_expired_failures(matrix, console);
   const auto shard = shard_in(settings);
   const auto offer = shard ? offer_of(matrix, console) : shard.error();
   if (!offer) return fail(offer.error(), console);

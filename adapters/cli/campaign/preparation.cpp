@@ -1,11 +1,13 @@
 #include "preparation.hpp"
 
 #include <faultline/live/programs.hpp>
+#include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
 #include <cstdlib>
 
+#include "adapters/platform/system.hpp"
 #include "adapters/runner/run_plan.hpp"
 #include "adapters/runner/schedule_file.hpp"
 #include "options/password.hpp"
@@ -52,6 +54,15 @@ Result<void> possible(const Matrix& matrix, const RunSpec& run, Console& console
     return Error::environment(fmt::format("there is no {} in PATH", facts.program), found.error().remedy);
   const auto plan = runner::plan_run(config.value());
   return plan ? Result<void>() : plan.error();
+}
+
+void warn_of_expired_failures(const Matrix& matrix, Console& console) {
+  const std::string today = utc_text().substr(0, 10);
+  for (const campaign::Known& known : matrix.known) {
+    if (known.until >= today) continue;
+    console.note(fmt::format("warning: the known failure {} of target {} expired on {}, and counts as a failure again",
+                             escape_controls(join(known.classes, ", ")), known.target, known.until));
+  }
 }
 
 Result<campaign::Shard> shard_in(const Settings& settings) {

@@ -11,6 +11,8 @@ namespace faultline::cli {
 Result<Settings> settings_of(const campaign::Matrix& matrix, const campaign::RunSpec& run);
 // What `run` or `sim` would say to it.
 Result<void> possible(const campaign::Matrix& matrix, const campaign::RunSpec& run, Console& console);
+// Warns of each [[known]] table whose date has passed.
+void warn_of_expired_failures(const campaign::Matrix& matrix, Console& console);
 // By --shard, or by the environment.
 Result<campaign::Shard> shard_in(const Settings& settings);
 

@@ -287,6 +287,8 @@ std::vector<OptionSpec> campaign_options() {
       {"shard", text, "I/N", "", "run shard I of N (default: from the CI's environment variables, or all runs)", ""},
       {"history", text, "DIR", "",
        "directory that keeps a small file per campaign, for trends (default: from the campaign file)", ""},
+      {"budget", duration, "DURATION", "",
+       "time after which no run starts (default: budget.total of the campaign file)", ""},
       {"parallel", number, "N", "", "number of parallel runs (default: from the campaign file, or one per core)", ""},
       deterministic_option(),
       {"dry-run", flag, "", "", "print the plan, its time and its disk use, and run nothing", ""},
@@ -353,7 +355,7 @@ std::vector<OptionSpec> serve_options() {
   return {
       {"port", number, "PORT", "", "port to listen on; 0 takes any free port (default: 7117, or a free one)", ""},
       {"bind", text, "ADDRESS", "127.0.0.1",
-       "address to listen on; there is no password, so others than the loopback expose all runs", ""},
+       "address to listen on; there is no password, so any address but the loopback exposes all runs", ""},
   };
 }
 

@@ -262,7 +262,7 @@ TEST(CampaignRecord, TheShapeIsOfTheSmallestScenario) {
       record, R"({"nodes":3,"concurrency":1,"one_minimal":true,"story":["1. a","2. b"]})",
       R"({"run":{"schedule":{"decisions":[{"fault":{"kind":"partition"}},{"fault":{"kind":"kill"}},{"fault":{"kind":"partition"}}]}}})");
   EXPECT_EQ(record.shape, "kill+partition");
-  EXPECT_EQ(record.shrunk, "3 decisions, 3 nodes, 1 client; no smaller run fails");
+  EXPECT_EQ(record.shrunk, "3 faults, 3 nodes, 1 client; no smaller run fails");
   EXPECT_EQ(record.story, "1. a\n2. b\n");
   Record live;
   add_minimal(live,
@@ -359,6 +359,25 @@ TEST(CampaignTriage, TheSameSignatureIsOneFindingAndAnotherShapeIsAnother) {
   EXPECT_EQ(report.cells[matrix.runs[p].cell].violated, 3U);
   EXPECT_FALSE(report.findings[0].flaky);
   EXPECT_EQ(campaign_exit_code(report), 1);
+}
+
+TEST(CampaignTriage, AKnownFailureWithSaysAcceptsOnlyThatCauseOfItsClass) {
+  std::string file = triaged;
+  const Matrix matrix = matrix_of(file.insert(file.find("why = "), "says = \"after a power loss\"\n"));
+  const std::size_t k = first_of(matrix, "kill");
+  Record accepted = failure(matrix, k, "stale-read", "kill"), other = failure(matrix, k + 1, "stale-read", "kill");
+  accepted.sentence = "The write is gone after a power loss on n1.";
+  other.sentence = "The write is gone after a kill of n1.";
+  EXPECT_EQ(campaign_counts(triage_all(matrix, {{k, accepted}}, "2026-11-20")).violated, 0U);
+  const CampaignReport both = triage_all(matrix, {{k, accepted}, {k + 1, other}}, "2026-11-20");
+  EXPECT_EQ(campaign_exit_code(both), 1);
+  ASSERT_EQ(both.findings.size(), 2U);
+  EXPECT_EQ(both.findings[0].sentence, other.sentence);
+  EXPECT_EQ(both.findings[0].state, FindingState::fresh);
+  EXPECT_EQ(both.findings[1].state, FindingState::known);
+  EXPECT_NE(both.findings[0].id, both.findings[1].id);
+  EXPECT_TRUE(both.known_unseen.empty());
+  EXPECT_EQ(triage_all(matrix, {{k + 1, other}}, "2026-11-20").known_unseen.size(), 1U);
 }
 
 TEST(CampaignTriage, ALiveFailureThatDoesNotAlwaysComeIsFlaky) {

@@ -69,7 +69,7 @@ class Triggers(WithStore):
         schedule = self.decisions({'on': {'log': r'rewriting .* \d+ keys', 'nth': 2}, **kill}, {'on': {'log': 'never printed'}, **kill})
         self.valid(f'--system . --set rewrite-every=20 {schedule}', 3)
         self.assertEqual([note['decision'] for note in self.notes('start-kill')], [1])
-        self.assertIn('decision 2 was not performed', self.said)
+        self.assertIn('scheduled fault 2 was not injected', self.said)
         self.assertGreaterEqual(self.read('runs/latest/nodes/n1/daemon.log').split('starting')[1].count('rewriting'), 2)
         self.expect('faultline run --system . ' + self.decisions({'on': {'log': '('}, **kill}), 64, 'not a regular expression')
 
@@ -193,6 +193,17 @@ time-limit = "1s"
         self.sh(f'faultline hunt {self.SHORT} --budget 1s --known known.toml --json', None)
         self.assertIn(self.code, (0, 2), self.said)
         self.assertIn('known ', self.said)
+        self.write('known.toml', self.read('known.toml') + 'says = "another cause"\n')
+        self.write('hunt.toml', self.read('hunt.toml') + self.read('known.toml'))
+        self.sh('faultline campaign hunt.toml --out other', 1)
+
+    def test_a_campaign_takes_its_budget_from_the_command_line_and_warns_of_expired_failures(self):
+        known = 'known = [{ target = "s", class = "crashed", until = 2020-01-02, why = "filed" }]\n'
+        for plan in ('matrix = { target = "s", nemesis = "kill", seeds = "1..1" }', 'hunt = { target = "s" }'):
+            self.write('c.toml', f'name = "c"\ntargets.s = {{ system = "system.toml" }}\n{plan}\n{known}')
+            self.expect('faultline campaign c.toml --dry-run --budget 7m', 0, 'crashed of target s expired on 2020-01-02')
+        self.assertIn('a hunt of 420 s', self.said)
+        self.expect('faultline campaign c.toml --budget 0s', 64, '--budget must be more than 0s')
 
     def test_a_hunt_that_has_injected_no_fault_is_not_clean_and_one_that_cannot_start_stops(self):
         self.expect('faultline hunt --system . --time-limit 1s --parallel 1 --budget 300ms', 2, 'Too few runs with faults')
