@@ -281,8 +281,8 @@ Result<EventIndex> History::append(Event event) {
   Client& who = client(event.process);
   if (completes) return end(who, row);
   if (who.retired != none) {
-    warn(fmt::format("process {} invokes again after its info at {}: the old operation stays open", client_text(event),
-                     place(who.retired)));
+    warn(fmt::format("process {} invokes again after its info at {}: the old operation remains indeterminate",
+                     client_text(event), place(who.retired)));
   }
   return begin(who, row);
 }

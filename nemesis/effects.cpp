@@ -15,6 +15,15 @@ namespace faultline {
 
 namespace {
 
+// "2 daemons killed", "1 daemon killed". The noun is the first word of `text` that ends in "s".
+std::string counted_evidence(std::uint64_t count, std::string_view text) {
+  std::string words = fmt::format("{} {} ", count, text);
+  if (const std::size_t last = words.find("s "); count == 1 && last != std::string::npos)
+    words.find("ies ") + 2 == last ? words.replace(last - 2, 3, "y") : words.erase(last, 1);
+  words.pop_back();
+  return words;
+}
+
 // The first rises and changes that completions tell of, one event after the other.
 class Leadership {
  public:
@@ -156,7 +165,7 @@ class Collector {
     if (const Kind* kind = find_kind(mine.kind); kind != nullptr) {
       for (const Evidence& evidence : kind->evidence) {
         const auto found = mine.counters.find(std::string(evidence.counter));
-        if (found != mine.counters.end()) append(fmt::format("{} {}", found->second, evidence.text));
+        if (found != mine.counters.end()) append(counted_evidence(found->second, evidence.text));
       }
     } else {
       for (const auto& [name, n] : mine.counters) append(fmt::format("{} {}", n, name));

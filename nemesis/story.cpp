@@ -281,7 +281,7 @@ std::string healed(const Fault& fault, Duration began) {
   if (kind == "clog" || kind == "swizzle_clog")
     return fmt::format("the links that were held back at {} are released", to_text(began));
   if (kind == "clock") return fmt::format("the clock of {} is restored", whom(fault));
-  if (kind == "pause") return fmt::format("{} {} resumed", whom(fault), is_or_are(fault));
+  if (kind == "pause") return fmt::format("the pause of {} ends", whom(fault));
   if (kind == "pressure") return fmt::format("{} {} at full speed again", whom(fault), is_or_are(fault));
   if (kind == "io_error" || kind == "fsync_error" || kind == "enospc" || kind == "slow_disk")
     return fmt::format("the disk of {} works again", whom(fault));
@@ -354,7 +354,7 @@ std::string sentence_when(const Decision& decision) {
     text = fmt::format("the {} log line{} that matches {}", ordinal(log->nth),
                        log->node.empty() ? "" : " of " + log->node, in_quotes(log->pattern));
   } else if (const auto* earlier = std::get_if<HealTrigger>(&trigger.what)) {
-    text = fmt::format("the {} of decision {}", earlier->at_start ? "start" : "end", earlier->decision);
+    text = fmt::format("the {} of scheduled fault {}", earlier->at_start ? "start" : "end", earlier->decision);
   } else {
     text = "the cluster's recovery";
   }

@@ -79,7 +79,7 @@ Result<std::string> parse_token(const Reply& reply) {
   const auto text = token ? as_text(*token) : std::nullopt;
   // It becomes a header.
   if (text && !text->empty() && text->find_first_of("\r\n") == text->npos) return std::string(*text);
-  return Error::environment("no token: " + (text ? "an odd one" : describe(reply)));
+  return Error::environment("no token: " + (text ? "it is empty or contains a line break" : describe(reply)));
 }
 
 std::shared_ptr<Login> make_login(std::string user, std::string password) {

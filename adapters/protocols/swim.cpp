@@ -41,7 +41,7 @@ class Node final : public Replica {
   void merge(NodeIndex node, Member news) {
     if (news <= members_[node]) return;
     if (node == self()) news = {news.first + 1, alive};
-    if (news.second == dead && members_[node].second != dead) tell("", "takes ", name(node), " to be dead");
+    if (news.second == dead && members_[node].second != dead) tell("", "declares ", name(node), " dead");
     members_[node] = news;
     periods_unchanged_[node] = 0;
   }
@@ -66,8 +66,8 @@ class Node final : public Replica {
     periods_down_[node] = group.replicas()[node] == nullptr ? periods_down_[node] + 1 : 0;
     if (members_[node].second != dead && std::min(periods_down_[node], periods_unchanged_[node]) > 5 * size())
       violate("completeness", "",
-              text_of(name(self()), " has not given up ", name(node), ", which has been down for ", periods_down_[node],
-                      " periods"));
+              text_of(name(self()), " has not declared ", name(node), " dead, although it has been down for ",
+                      periods_down_[node], " periods"));
   }
 
   std::vector<Member> members_;

@@ -51,7 +51,7 @@ class Node final : public Participant {
     tell(text_of(asked.txn), "votes for ", asked.txn);
     after(3 * timeout * (self() + 1), [this, txn = asked.txn] {
       if (decision_of(txn)) return;
-      tell(text_of(txn), "takes all before it to be dead, and finishes ", txn);
+      tell(text_of(txn), "assumes that all nodes before it are dead, and finishes ", txn);
       finish({txn, is_prepared_[txn]}, {});
     });
     after(3 * timeout * (size() + 1), [this, txn = asked.txn] {

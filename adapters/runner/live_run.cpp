@@ -68,7 +68,7 @@ class LiveRun {
     if (auto noted = note_last_events(result, live, journal.value()); !noted && !result.failure)
       result.failure = noted.error();
     for (const std::uint64_t missed : plan_.events ? plan_.events->missed() : std::vector<std::uint64_t>())
-      console_.note(fmt::format("decision {} was not performed: its trigger did not occur", missed));
+      console_.note(fmt::format("scheduled fault {} was not injected: its trigger did not occur", missed));
     if (auto flushed = journal.value().flush(live.now()); !flushed && !result.failure) result.failure = flushed.error();
     if (!lost_) lost_ = target_.lost();
     if (lost_) result.failure = lost_;

@@ -85,7 +85,7 @@ Result<void> refuse_unseen(live::Target& target, const live::EventBoard& events)
                                  : Error::bad_input("this target cannot observe trigger events", "use a fixed time");
     if (can) continue;
     return Error::bad_input(
-        fmt::format("the trigger of decision {} cannot be observed: {}", decision, can.error().message),
+        fmt::format("the trigger of scheduled fault {} cannot be observed: {}", decision, can.error().message),
         can.error().remedy);
   }
   return {};

@@ -35,7 +35,7 @@ void Engine::advance_members_at(Ticks time) {
 }
 
 void Engine::give_up_tasks() {
-  while (!tasks.empty()) end_task(Error::environment("the change of members was given up"));
+  while (!tasks.empty()) end_task(Error::environment("the membership change was abandoned"));
 }
 
 void Engine::end_task(const Result<Value>& result) {

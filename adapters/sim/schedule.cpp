@@ -163,7 +163,7 @@ void Engine::begin_decision(std::size_t index) {
   const auto done = resolved ? apply(mine.resolved) : Result<Value>(resolved.error());
   // Also what no node took may be there, to be healed: a kill of nodes that are down keeps them so.
   if (last_active != last && find_active(last_active) != nullptr) mine.fault = last_active;
-  if (!done) happen(Happening::Kind::note, no_node, "decision not performed: " + done.error().message);
+  if (!done) happen(Happening::Kind::note, no_node, "scheduled fault not injected: " + done.error().message);
   deciding = outer;
   note_decision(mine, "start-", done);
   if (tasks.size() > before) {

@@ -18,7 +18,7 @@ namespace {
 bool inserts(const Call& call) { return call.f == "enqueue" || call.f == "push"; }
 
 std::string refusal(bool was_full, std::uint64_t capacity, const std::string& state) {
-  if (was_full) return fmt::format("found no room, but the queue holds {} and has room for {}", state, capacity);
+  if (was_full) return fmt::format("was refused, but the queue holds {} and its capacity is {}", state, capacity);
   return fmt::format("succeeded, but the queue is full: {}", state);
 }
 

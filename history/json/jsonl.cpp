@@ -92,7 +92,7 @@ Result<void> read_jsonl(ChunkReader& input, Recorder& recorder) {
       if (line.complete || !scan_json(line.text)) return lines.error(*complaint);
       recorder.remark_total("torn-line",
                             fmt::format("the last line is cut short: its {} bytes are ignored, and the operation that "
-                                        "they would complete stays open",
+                                        "they would complete is indeterminate",
                                         line.text.size()),
                             line.text.size());
       continue;

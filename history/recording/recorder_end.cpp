@@ -186,8 +186,8 @@ void Recorder::settle_remarks() {
   if (!unread.empty()) {
     const std::uint64_t count = unread_->names().size();
     remark_total("unread-fields",
-                 fmt::format("{} {} carried along, but {} nothing to the verdict", clip(unread, 200),
-                             count == 1 ? "is" : "are", count == 1 ? "says" : "say"),
+                 fmt::format("{} {} kept, but {} not affect the verdict", clip(unread, 200), count == 1 ? "is" : "are",
+                             count == 1 ? "does" : "do"),
                  count);
   }
 }

@@ -93,9 +93,9 @@ class Rewriter {
       }
     }
     FL_ASSERT(!copy_.refusal());
-    if (drains_ == 0) return {copy_.take(), fmt::format("a drain is the {}s recorded while it went on", take_)};
+    if (drains_ == 0) return {copy_.take(), fmt::format("a drain is the {}s recorded while it ran", take_)};
     return {copy_.take(),
-            fmt::format("{} as {}s that happened while it went on{}",
+            fmt::format("{} as {}s that happened while it ran{}",
                         drains_ == 1 ? "a drain is taken" : fmt::format("{} drains are taken", drains_), take_,
                         emptied_ ? ", and one that found nothing" : ""),
             drains_};

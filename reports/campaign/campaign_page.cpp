@@ -166,7 +166,7 @@ void write_known_tables(HtmlWriter& html, const CampaignReport& report) {
   html.element(
       "p", {},
       "Add its table to the campaign file, and fill in the last two lines. A table without a signature accepts "
-      "every anomaly of its class.");
+      "every anomaly of its class; add `says`, with a part of the explanation, to accept only one cause.");
   html.open("pre");
   for (const std::string& text : lines) html.text(text).line_break();
   html.close("pre").close("details").line_break();

@@ -157,7 +157,7 @@ void write_legend(HtmlWriter& html, const History& history, const Anomaly& anoma
   entry("✓", "ok");
   if (open) entry("?", "outcome unknown: may take effect later, or never");
   if (failed) entry("–", "failed: no effect");
-  entry("✗", "fits nowhere");
+  entry("✗", "cannot be linearized");
   if (!anomaly.context.empty())
     entry("dimmed", "context, not counted: checked as if it might have happened at any time after it began");
   html.close("ul");

@@ -187,7 +187,7 @@ await claim('the table mirrors the canvas: every operation in the window, as rec
     await page.locator('.mirror-details summary').click();
     await settle(page);
     const rows = (await page.locator('.mirror tbody tr').allInnerTexts()).map(text => text.split('\t').slice(0, 4).join(' | '));
-    assert.deepEqual(rows, ['write 1 | x | 1 | ✓ ok', 'write 2 | x | 2 | ✓ ok', 'read → 1 | x | 3 | ✓ ok ✗ fits nowhere',
+    assert.deepEqual(rows, ['write 1 | x | 1 | ✓ ok', 'write 2 | x | 2 | ✓ ok', 'read → 1 | x | 3 | ✓ ok ✗ cannot be linearized',
       'write 3 | x | 4 | ? unknown', 'read → 2 | x | 2 | ✓ ok']);
   });
 });

@@ -26,7 +26,7 @@ TEST(Jsonl, ReadsTheFourTypesAndCarriesExtrasUntouched) {
   EXPECT_EQ(h.operation_key_id(1), h.key_id(0));
   EXPECT_EQ(h.functions()[h.operation_function(1)], "cas");
   ASSERT_EQ(read.remarks.size(), 1U);
-  EXPECT_TRUE(begins_with(read.remarks[0].text, "\"odd\" is carried along"));
+  EXPECT_TRUE(begins_with(read.remarks[0].text, "\"odd\" is kept, but does not affect"));
   EXPECT_EQ(read.format, Format::jsonl);
 }
 

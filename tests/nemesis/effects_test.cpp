@@ -66,6 +66,16 @@ TEST(Effects, SumsWhatTheNotesTell) {
   EXPECT_EQ(effects[1].text, "2 daemons killed");
 }
 
+TEST(Effects, ACountOfOneHasASingularNoun) {
+  Script script;
+  script.note("start-kill", done("killed", 1));
+  script.note("stop-kill", done("undone_entries", 1));
+  script.note("start-clock", done("clock_reads", 1));
+  const std::vector<KindEffect> effects = fault_effects(script.history);
+  EXPECT_EQ(of_kind(effects, "kill").text, "1 daemon killed, 1 unsynced directory entry lost");
+  EXPECT_EQ(of_kind(effects, "clock").text, "1 read of a skewed clock");
+}
+
 TEST(Effects, RulesAloneAreNoEffect) {
   Script script;
   script.note("start-partition", done("dropped_pairs", 4));

@@ -63,7 +63,7 @@ TEST(Story, TriggersAreConditions) {
   EXPECT_EQ(when(FrameTrigger{"AppendEntries", "n2", "n3", 3}), "at the third AppendEntries from n2 to n3");
   EXPECT_EQ(when(CallTrigger{"fsync", "n1", "wal/*", 12, true}), "right after the 12th fsync of n1 on wal/*");
   EXPECT_EQ(when(RoleTrigger{"leader", "", 22}, 20ms), "20 ms after the 22nd time a node becomes leader");
-  EXPECT_EQ(when(HealTrigger{4}), "at the end of decision 4");
+  EXPECT_EQ(when(HealTrigger{4}), "at the end of scheduled fault 4");
 }
 
 TEST(Story, DecisionsAndMomentsAreToldInOrderOfTime) {

@@ -96,7 +96,7 @@ class Shrinking {
 
   bool fails(const Scenario& candidate) {
     ++runs_;
-    console_.progress(fmt::format("{} runs  {} decisions left", runs_, candidate.schedule.decisions.size()));
+    console_.progress(fmt::format("{} runs  {} faults left", runs_, candidate.schedule.decisions.size()));
     return run_simulation(run_of(original_, candidate)).signature() == signature_;
   }
 
@@ -111,7 +111,7 @@ class Shrinking {
       }
     }
     runs_ += wave.size();
-    console_.progress(fmt::format("{} runs  {} decisions left", runs_, wave.front().schedule.decisions.size()));
+    console_.progress(fmt::format("{} runs  {} faults left", runs_, wave.front().schedule.decisions.size()));
     return {fails.begin(), fails.end()};
   }
 

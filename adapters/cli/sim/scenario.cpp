@@ -136,7 +136,7 @@ std::optional<Moment> moment_of(const sim::TraceLine& line) {
     if (moment.kind == "step" || moment.kind == "elected" || moment.kind == "commit" || moment.kind == "log") {
       moment.text = told;
     } else if (moment.kind == "config") {
-      moment.text = fmt::format("{} acts under the members {}", line.node, told);
+      moment.text = fmt::format("{} uses the configuration {}", line.node, told);
     } else if (moment.kind == "snapshot") {
       moment.text = fmt::format("{}: a snapshot is {}", line.node, told);
     } else {

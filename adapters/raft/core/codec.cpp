@@ -61,7 +61,7 @@ class Reader {
   }
   bool flag() {
     const auto value = integer<std::uint8_t>();
-    if (value > 1) fail("a flag is 0 or 1");
+    if (value > 1) fail("a flag is neither 0 nor 1");
     return value == 1;
   }
   std::string bytes() {
@@ -78,7 +78,7 @@ class Reader {
   // How many elements follow, each of at least `least` bytes: never more than can be there.
   std::size_t count(std::size_t least) {
     const auto n = integer<std::uint32_t>();
-    if (n > left_.size() / least) fail("more elements announced than bytes are left");
+    if (n > left_.size() / least) fail("the number of elements exceeds the remaining bytes");
     return failed() ? 0 : n;
   }
 
@@ -88,17 +88,17 @@ class Reader {
   }
   [[nodiscard]] bool failed() const { return !error_.empty(); }
   void end() {
-    if (!left_.empty()) fail("nothing more was expected");
+    if (!left_.empty()) fail("unexpected bytes follow the end");
   }
   [[nodiscard]] Error error(std::string_view what) const {
-    return Error::bad_input(std::string(what) + ", " + error_, "Do all nodes run the same version?");
+    return Error::bad_input(std::string(what) + ", " + error_, "check that all nodes run the same version");
   }
 
  private:
   // Nothing is left behind a failure.
   bool has(std::size_t n, const char* what) {
     if (left_.size() >= n) return true;
-    fail("ends inside " + std::string(what));
+    fail("the data ends inside " + std::string(what));
     return false;
   }
   std::size_t all_;
@@ -117,7 +117,7 @@ void read(Reader& r, Entry& e) {
   e.term = r.number<Term>();
   e.index = r.number<LogIndex>();
   const auto kind = r.integer<std::uint8_t>();
-  if (kind > static_cast<std::uint8_t>(EntryKind::config)) r.fail("no such kind of entry");
+  if (kind > static_cast<std::uint8_t>(EntryKind::config)) r.fail("the kind of entry is unknown");
   e.kind = static_cast<EntryKind>(kind);
   e.data = r.bytes();
 }
@@ -143,7 +143,7 @@ void read(Reader& r, Config& c) {
       part->push_back({id, stay, r.bytes()});
     }
   }
-  if (!r.failed() && !well_formed(c)) r.fail("no configuration can be so");
+  if (!r.failed() && !well_formed(c)) r.fail("the configuration is malformed");
 }
 
 void write(Writer& w, const Snapshot& s) {
@@ -194,7 +194,7 @@ void write(Writer& w, const Hello& m) {
 
 void read(Reader& r, Hello& m) {
   const auto founding = r.integer<std::uint8_t>();
-  if (founding > static_cast<std::uint8_t>(Founding::seasoned)) r.fail("no such state of founding");
+  if (founding > static_cast<std::uint8_t>(Founding::seasoned)) r.fail("the bootstrap state is unknown");
   m.founding = static_cast<Founding>(founding);
   m.reply = r.flag();
   m.boot = r.integer<std::uint64_t>();
@@ -334,7 +334,7 @@ void read(Reader& r, JoinReply& m) {
 template <std::size_t I = 0>
 void read_body(Reader& r, Body& body, std::uint8_t kind) {
   if constexpr (I == std::variant_size_v<Body>) {
-    r.fail("no such kind of message");
+    r.fail("the kind of message is unknown");
   } else if (kind == I) {
     read(r, body.emplace<I>());
   } else {

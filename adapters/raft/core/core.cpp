@@ -34,28 +34,31 @@ Result<void> validate(const Options& options) {
   const auto bad = [](std::string what, std::string remedy) {
     return Error::bad_input(std::move(what), std::move(remedy));
   };
-  if (!options.id) return bad("a node's id must not be 0", "Number the nodes from 1.");
+  if (!options.id) return bad("a node's id must not be 0", "number the nodes from 1");
   std::set<NodeId> ids;
   for (const Member& member : options.initial) {
     if (!member.id || !ids.insert(member.id).second)
-      return bad("an initial member is named twice, or 0", "Name each once.");
+      return bad("an initial member is named twice, or has the id 0", "name each member once");
   }
-  if (ids.size() > members_max) return bad("too many initial members", "At most " + std::to_string(members_max) + ".");
+  if (ids.size() > members_max)
+    return bad("there are too many initial members", "name at most " + std::to_string(members_max));
   if (!ids.empty() && !ids.contains(options.id)) {
-    return bad("this node is not among the initial members", "Name it, or none to join a running group.");
+    return bad("this node is not among the initial members",
+               "add it, or name no initial members to join a running cluster");
   }
   if (options.heartbeat <= Duration::zero() || options.election_timeout <= options.heartbeat) {
-    return bad("the election timeout must be longer than a heartbeat", "Ten heartbeats are usual.");
+    return bad("the election timeout must be longer than a heartbeat", "use about ten heartbeats");
   }
   if (options.max_clock_drift && !(*options.max_clock_drift >= 0 && *options.max_clock_drift < 1)) {
-    return bad("the clock drift must be in [0, 1)", "0.01 allows one per cent.");
+    return bad("the clock drift must be in [0, 1)", "use 0.01 to allow 1 %");
   }
   if (options.lease_reads && !(options.check_quorum && options.max_clock_drift)) {
-    return bad("lease reads need quorum checks and a bound of the clock drift", "Give the bound, or read by index.");
+    return bad("lease reads require CheckQuorum and a bound on the clock drift",
+               "set the bound, or use ReadIndex reads");
   }
   if (options.batch_bytes == 0 || options.window_messages == 0 || options.window_bytes == 0 ||
       options.snapshot_chunk_bytes == 0 || options.committed_bytes == 0) {
-    return bad("batches, windows and chunks must hold something", "Leave their sizes as they are.");
+    return bad("the sizes of batches, windows and chunks must be above 0", "use their default sizes");
   }
   return {};
 }

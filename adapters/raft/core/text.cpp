@@ -100,9 +100,11 @@ std::string to_text(const Message& message) {
 
 std::string_view to_text(Outcome outcome) {
   constexpr std::array<std::string_view, 13> names{
-      "accepted",    "not leader",     "no leader",        "transferring",  "too many requests",
-      "too large",   "lease disabled", "change in flight", "no own commit", "not caught up",
-      "not a voter", "invalid change", "unchanged"};
+      "accepted",       "not leader",        "no leader",
+      "transferring",   "too many requests", "too large",
+      "lease disabled", "change in flight",  "leader has not committed in its term",
+      "not caught up",  "not a voter",       "invalid change",
+      "unchanged"};
   return names.at(static_cast<std::size_t>(outcome));
 }
 

@@ -210,7 +210,7 @@ class Peers::Guest : public std::enable_shared_from_this<Guest> {
     const NodeId to{get(bytes.substr(24, 8))};
     if (!bytes.starts_with(magic) || cluster != shared_->options.cluster || to != shared_->options.self) {
       shared_->options.event(
-          fmt::format("a peer was refused: it is of another cluster, or looks for another node ({})", to.value));
+          fmt::format("a peer was refused: it belongs to another cluster, or expects another node ({})", to.value));
       return close();
     }
     if (const auto old = shared_->guests[from_].lock()) old->close();

@@ -189,12 +189,10 @@ class Raftd {
   void turn(Host& host, std::vector<Answer> answers) {
     events_.set_term(host.raft().term());
     if (const auto refusal = host.raft().refusal()) {
-      give_up("refused",
-              Error::environment(
-                  fmt::format(
-                      "node {} is empty, but node {} knows it from before: its disk was wiped, and its vote with it",
-                      settings_.id.value, refusal->witness.value),
-                  "remove the node from the cluster, start it with --join and add it again"));
+      give_up("refused", Error::environment(fmt::format("node {} has no data, but node {} knows an earlier incarnation "
+                                                        "of it: its disk was wiped, and its vote is lost",
+                                                        settings_.id.value, refusal->witness.value),
+                                            "remove the node from the cluster, start it with --join and add it again"));
     }
     service_.turn(host, std::move(answers));
     if (std::exchange(config_changed_, false)) note_addresses(host.raft().config());

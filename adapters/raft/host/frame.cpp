@@ -135,14 +135,14 @@ std::string encode(const Frame& frame, std::string room) {
 }
 
 Result<void> decode_frame(std::string_view bytes, Frame& frame) {
-  if (bytes.size() < 1 + checksum_bytes) return Error::bad_input("the frame is cut");
+  if (bytes.size() < 1 + checksum_bytes) return Error::bad_input("the frame is truncated");
   Reader reader(bytes.substr(0, bytes.size() - checksum_bytes));
   const auto version = reader.number<std::uint8_t>();
   if (version != frame_version)
     return Error::bad_input(fmt::format("frame version {}, expected {}", version, frame_version));
   const auto checksum = load_little<std::uint32_t>(bytes.data() + bytes.size() - checksum_bytes);
   if (checksum != crc32c(bytes.substr(0, bytes.size() - checksum_bytes))) {
-    return Error::bad_input("the frame was damaged on its way: its checksum is wrong");
+    return Error::bad_input("the frame was corrupted in transit: its checksum is wrong");
   }
   const auto kind = reader.number<std::uint8_t>();
   frame.from = {reader.u64()};
@@ -184,7 +184,8 @@ Result<void> decode_frame(std::string_view bytes, Frame& frame) {
     }
     default: return Error::bad_input(fmt::format("unknown kind of frame {}", kind));
   }
-  if (!reader.done()) return Error::bad_input(fmt::format("the frame is cut or too long, at byte {}", reader.at()));
+  if (!reader.done())
+    return Error::bad_input(fmt::format("the frame is truncated or too long, at byte {}", reader.at()));
   return {};
 }
 

@@ -32,10 +32,10 @@ std::string describe(const Entry& entry) {
     return config ? to_text(config.value()) : "ERROR " + config.error().message;
   }
   const auto origin = origin_of(entry.data);
-  if (!origin) return "ERROR the entry is too short to say who asked for it";
+  if (!origin) return "ERROR the entry is too short to identify its request";
   const auto command = kv::decode_command(std::string_view(entry.data).substr(origin_bytes));
   if (!command) return "ERROR " + command.error().message;
-  return fmt::format("{} (asked of node {})", kv::to_text(command.value()), origin->node.value);
+  return fmt::format("{} (received by node {})", kv::to_text(command.value()), origin->node.value);
 }
 
 // --- Inputs -------------------------------------------------------------------------------------------------------------------------

@@ -55,7 +55,7 @@ Result<Loaded> load(const storage::SnapshotPlace& place, Mark mark) {
 }
 
 Error no_space_for_the_log() {
-  return Error::environment("no space is left for the log", "make room on the disk of --data and start again");
+  return Error::environment("no space is left for the log", "free space on the disk of --data, and start again");
 }
 
 }  // namespace
@@ -170,7 +170,7 @@ Result<void> Keeper::receive(const SnapshotChunk& chunk) {
   auto added = part_->add(std::string_view(chunk.bytes).substr(part_->wanted() - chunk.offset));
   if (!added) return added.error();
   if (added.value() == Space::exhausted) {
-    return Error::environment("no space is left for a snapshot", "make room on the disk of --data and start again");
+    return Error::environment("no space is left for a snapshot", "free space on the disk of --data, and start again");
   }
   return {};
 }

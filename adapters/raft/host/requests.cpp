@@ -341,7 +341,7 @@ void Host::begin_change(RequestId id, const ChangeMembers& change) {
   if (outcome == Outcome::not_caught_up) {
     return fail(id, {9, "etcdserver: can only promote a learner member which is in sync with leader"});
   }
-  fail(id, {9, "raftd: the change of members was refused: " + std::string(to_text(outcome))});
+  fail(id, {9, "raftd: the membership change was refused: " + std::string(to_text(outcome))});
 }
 
 void Host::settle_members() {

@@ -338,8 +338,9 @@ decltype(Reply::response) read_response(Reader& in) {
 template <class T>
 Result<T> checked(const Reader& in, T value, std::string_view what) {
   if (!in.failed() && in.left() == 0) return value;
-  return Error::bad_input("not an encoded " + std::string(what) + ": " + (in.failed() ? "does not fit" : "goes on") +
-                          " at byte " + std::to_string(in.at()));
+  return Error::bad_input("not an encoded " + std::string(what) + ": " +
+                          (in.failed() ? "it is malformed" : "unexpected bytes follow") + " at byte " +
+                          std::to_string(in.at()));
 }
 
 }  // namespace

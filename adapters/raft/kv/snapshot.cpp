@@ -167,7 +167,7 @@ struct Importer::Progress {
     if (sessions > 0) return read_session(in);
     if (records > 0) return read_record(in);
     if (!done) return read_tail(in);
-    if (in.left() > 0) wrong(in, "goes on after its end");
+    if (in.left() > 0) wrong(in, "unexpected bytes follow its end");
     return false;
   }
   bool wrong(const Reader& in, std::string_view what) {
@@ -179,8 +179,8 @@ struct Importer::Progress {
 
 bool Importer::Progress::read_head(Reader& in) {
   if (in.left() < head_bytes) return false;
-  if (in.raw(magic.size()) != magic) return wrong(in, "not one: the magic bytes are missing");
-  if (in.number<std::uint32_t>() != snapshot_version) return wrong(in, "of a version that is not known");
+  if (in.raw(magic.size()) != magic) return wrong(in, "the magic bytes are missing");
+  if (in.number<std::uint32_t>() != snapshot_version) return wrong(in, "its version is unknown");
   state->applied = {in.number<std::uint64_t>()};
   state->revision = in.number<Revision>();
   state->compacted = in.number<Revision>();
@@ -192,7 +192,7 @@ bool Importer::Progress::read_head(Reader& in) {
   records = in.number<std::uint64_t>();
   const bool ordered = state->revision >= 1 && state->compacted >= -1 && state->compacted <= state->revision &&
                        state->sweep.main >= 0 && state->sweep.main <= state->compacted + 1 && sub <= ~std::uint32_t{0};
-  if (!ordered || sessions > sessions_max) return wrong(in, "an impossible head");
+  if (!ordered || sessions > sessions_max) return wrong(in, "its header is invalid");
   head_read = true;
   return true;
 }
@@ -203,7 +203,7 @@ bool Importer::Progress::read_lease(Reader& in) {
   lease.id = static_cast<LeaseId>(in.number<std::int64_t>());
   lease.ttl = in.number<std::int64_t>();
   lease.renewal = in.number<std::uint64_t>();
-  if (!state->leases.empty() && lease.id <= state->leases.rbegin()->first) return wrong(in, "a lease out of order");
+  if (!state->leases.empty() && lease.id <= state->leases.rbegin()->first) return wrong(in, "a lease is out of order");
   add(state->sum, hash_of(lease));
   state->leases.emplace_hint(state->leases.end(), lease.id, LeaseState{.lease = lease});
   --leases;
@@ -218,10 +218,11 @@ bool Importer::Progress::read_session(Reader& in) {
   std::string reply = in.bytes();
   if (in.failed()) return false;
   if (!state->sessions.empty() && session.id <= state->sessions.rbegin()->first) {
-    return wrong(in, "a session out of order");
+    return wrong(in, "a session is out of order");
   }
-  if (reply.empty() != (session.sequence == 0)) return wrong(in, "a session whose reply does not fit its sequence");
-  if (!reply.empty() && !decode_reply(reply).ok()) return wrong(in, "a session with a damaged reply");
+  if (reply.empty() != (session.sequence == 0))
+    return wrong(in, "a session's reply does not match its sequence number");
+  if (!reply.empty() && !decode_reply(reply).ok()) return wrong(in, "a session's reply is corrupt");
   add(state->sum, hash_of(session, reply));
   SessionState restored{.session = session};
   if (!reply.empty()) restored.reply = std::make_shared<const std::string>(std::move(reply));
@@ -245,8 +246,8 @@ bool Importer::Progress::read_record(Reader& in) {
   if (in.failed()) return false;
   record.tombstone = tombstone != 0;
   const Moment moment{record.main, record.sub};
-  if (tombstone > 1 || record.key.empty()) return wrong(in, "an impossible record");
-  if (moment <= last || record.main > state->revision) return wrong(in, "a record out of order");
+  if (tombstone > 1 || record.key.empty()) return wrong(in, "a record is invalid");
+  if (moment <= last || record.main > state->revision) return wrong(in, "a record is out of order");
   last = moment;
   Chain& chain = state->keys.try_emplace(record.key).first->second;
   const LeaseId before = chain.size() == 0 ? no_lease : chain.newest().lease;
@@ -292,7 +293,7 @@ Result<void> Importer::feed(std::string_view bytes) {
 Result<Store> Importer::finish() {
   if (progress_->error) return *progress_->error;
   if (!progress_->done) {
-    return Error::bad_input("snapshot of the store: ends early, at byte " +
+    return Error::bad_input("snapshot of the store: it ends early, at byte " +
                             std::to_string(progress_->offset + progress_->pending.size()));
   }
   return Store(std::move(progress_->state));

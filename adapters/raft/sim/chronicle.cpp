@@ -35,7 +35,7 @@ std::vector<std::string> Chronicle::booted(NodeId id, const Stored& stored) {
   std::vector<std::string> notes;
   if (const auto lost = node.log.upper_bound(last); lost != node.log.end())
     notes.push_back(
-        fmt::format("log: {} is back without {}, which its disk has lost", name(id), from_to(node.log, lost)));
+        fmt::format("log: {} restarts without {}, which its disk has lost", name(id), from_to(node.log, lost)));
   node = {.log = std::move(log), .commit = {}, .led = {}};
   return notes;
 }
@@ -92,8 +92,8 @@ void Chronicle::note_commit(NodeId id, Node& node, const Raft& raft, std::vector
   const std::string what =
       entry == node.log.end() ? std::to_string(raft.commit().value) : at(entry->first, entry->second);
   notes.push_back(fmt::format(
-      "commit: {}, leader of term {}, takes {}{} for committed{}", name(id), node.led.value, what,
-      is_older ? ", an entry of an earlier term," : "",
+      "commit: {}, leader of term {}, commits {}{}{}", name(id), node.led.value, what,
+      is_older ? ", an entry of an earlier term" : "",
       others.empty() ? "" : fmt::format("; {} {} it, too", listed(others), others.size() == 1 ? "has" : "have")));
 }
 

@@ -113,7 +113,8 @@ void RaftDaemon::finish_turn(Instant now) {
   if (ended_) return;
   if (const auto refusal = host_->raft().refusal()) {
     setting_.probes->hit(Probe::amnesia_refused);
-    return give_up(fmt::format("refused: its disk is empty, but n{} knows of a past", refusal->witness.value));
+    return give_up(
+        fmt::format("refused: its disk is empty, but n{} knows an earlier incarnation of it", refusal->witness.value));
   }
   compact_history(now);
   const Instant next = host_->next_tick();

@@ -109,7 +109,7 @@ Result<void> RaftDaemon::run_file(FileTask task) {
     if (written.value()) {
       disk_tasks_.emplace_back(Mark{std::move(*written.value())});
     } else {
-      surroundings_.note("no space is left for a snapshot: the log goes on growing");
+      surroundings_.note("no space is left for a snapshot: the log keeps growing");
       turn([](Host& host, Instant) { host.exported(std::nullopt); });
     }
     return {};

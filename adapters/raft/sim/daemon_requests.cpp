@@ -83,7 +83,7 @@ void RaftDaemon::ask(Connection from, Instant now, gateway::Request request) {
     refused = kv::check(kv::Command{.client = {}, .request = txn->txn});
     serializable = txn->serializable;
   } else {
-    refused = kv::Failure{12, "raftd: not offered here"};
+    refused = kv::Failure{12, "raftd: the simulator does not support this request"};
   }
   if (refused) return reply(from, gateway::error_reply(request.call, *refused));
   Waiting waiting{.connection = from, .request = std::move(request)};

@@ -44,20 +44,20 @@ Result<void> check(const SimRun& run) {
   const auto refuse = [](std::string message) { return Error::bad_input(std::move(message)); };
   constexpr std::array<std::string_view, 3> reads{"index", "lease", "local"};
   if (std::find(reads.begin(), reads.end(), run.own.at("reads").word()) == reads.end()) {
-    return refuse(
-        fmt::format("reads: index, lease or local, not '{}'", escape_controls(clip(run.own.at("reads").word(), 80))));
+    return refuse(fmt::format("reads: expected index, lease or local, found '{}'",
+                              escape_controls(clip(run.own.at("reads").word(), 80))));
   }
   if (!(run.own.at("max_clock_drift").real() >= 0 && run.own.at("max_clock_drift").real() < 1))
-    return refuse("max_clock_drift: at least 0, below 1");
+    return refuse("max_clock_drift: must be at least 0 and below 1");
   if (run.own.at("heartbeat").duration() <= Duration::zero() ||
       run.own.at("election_timeout").duration() <= run.own.at("heartbeat").duration()) {
-    return refuse("election_timeout: longer than the heartbeat, and that longer than 0");
+    return refuse("election_timeout: must be longer than the heartbeat, which must be longer than 0");
   }
   if (run.own.at("segment_bytes").number() < 4096 || run.own.at("segment_bytes").number() > (1U << 30))
-    return refuse("segment_bytes: 4096 to 2^30");
+    return refuse("segment_bytes: must be from 4096 to 2^30");
   if (run.own.at("chunk_bytes").number() == 0 || run.own.at("batch_bytes").number() == 0 ||
       run.own.at("window_messages").number() == 0) {
-    return refuse("chunk_bytes, batch_bytes, window_messages: at least 1");
+    return refuse("chunk_bytes, batch_bytes, window_messages: each must be at least 1");
   }
   return {};
 }

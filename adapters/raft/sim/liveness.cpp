@@ -42,11 +42,11 @@ class LivenessPhase {
   Liveness go() {
     Liveness liveness;
     if (!run_.own.at("pre_vote").flag() || run_.own.at("reads").word() == "local") {
-      return excused(liveness, "without pre-vote and CheckQuorum a node outside may depose leaders for ever");
+      return excused(liveness, "without pre-vote and CheckQuorum, a node outside the core may keep deposing leaders");
     }
     if (!run_.own.at("fsync").flag())
-      return excused(liveness, "without fsync a restart may have lost what others count on");
-    if (!draw_core()) return excused(liveness, "no quorum is left of members whose disks are clean");
+      return excused(liveness, "without fsync, a restart may lose writes that other nodes rely on");
+    if (!draw_core()) return excused(liveness, "the members with intact disks do not form a quorum");
     for (const NodeIndex node : core_) liveness.core.push_back(world_.name(node));
     const Instant begun = world_.now();
     if (auto healed = world_.heal_core(core_); !healed) return excused(liveness, healed.error().message);
@@ -149,11 +149,12 @@ class LivenessPhase {
       if (daemon == nullptr) {
         if (world_.is_running(node)) continue;
         // It refuses to start, or the administrator was just taking it out of the group.
-        return fmt::format("{} does not run: {}", world_.name(node), world_.end_of(node));
+        return fmt::format("{} is not running: {}", world_.name(node), world_.end_of(node));
       }
       const Config& config = daemon->host().raft().config();
       if (is_quorum(core_, config)) continue;
-      return fmt::format("{} works with {}, of which the core is no quorum", world_.name(node), to_text(config));
+      return fmt::format("{} uses the configuration {}, in which the core is not a quorum", world_.name(node),
+                         to_text(config));
     }
     return {};
   }
@@ -188,15 +189,14 @@ class LivenessPhase {
   [[nodiscard]] std::string outside_excuse() const {
     if (hasty_ && world_.now() < hasty_->at + 2 * run_.own.at("election_timeout").duration()) {
       return fmt::format(
-          "{}, outside the core, whose clock runs too fast, stands for election again and again with the consent of a "
-          "quorum",
+          "{} is outside the core, has a fast clock, and keeps starting elections that a quorum supports",
           world_.name(hasty_->node));
     }
     if (const auto leader = leader_outside()) {
-      return fmt::format("{}, outside the core, leads with the consent of a quorum, under the faults frozen there",
+      return fmt::format("{} is outside the core, where faults remain active, and leads with the support of a quorum",
                          world_.name(*leader));
     }
-    return is_founded() ? "" : "the group was never founded: each founder must have heard all others once";
+    return is_founded() ? "" : "the cluster was never bootstrapped: each initial member must hear from all others once";
   }
 
   // Whether some node has more than the configuration that each founder begins with.

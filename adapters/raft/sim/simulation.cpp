@@ -53,7 +53,7 @@ class SimulatedCluster final : public Cluster {
 
   [[nodiscard]] std::string excuse() const override {
     if (invariants() == nullptr || invariants()->lost_last_sync().empty()) return {};
-    return "rot in what was synced last looks like a torn write: " + invariants()->lost_last_sync();
+    return "corruption of the last synced write looks like a torn write: " + invariants()->lost_last_sync();
   }
   Liveness converge(SimWorld& world) override {
     return check_liveness(world, *this, run_, Rng(run_.seed).fork("liveness"));

@@ -59,7 +59,7 @@ std::string Dump::text_of(const Record& record) const {
     }
     case RecordType::hard_state: {
       const HardState state = hard_state_of(record.payload);
-      return fmt::format("hard state: term {}, vote {}, commit {}, stay {}", state.term.value, state.vote.value,
+      return fmt::format("hard state: term {}, vote {}, commit {}, incarnation {}", state.term.value, state.vote.value,
                          state.commit.value, state.stay.value);
     }
     case RecordType::mark: {
@@ -93,8 +93,8 @@ Result<std::uint64_t> Dump::segment(std::uint64_t sequence) {
     line(at, fmt::format("crc {:08x} durable {}+{:08x} {}", record.crc, sequence_of(record.durable),
                          offset_of(record.durable), text_of(record)));
     if (previous && *previous != record.previous) {
-      error(at, fmt::format("it does not follow the record before; crc {:08x} stored, {:08x} computed", record.previous,
-                            *previous));
+      error(at, fmt::format("it does not follow the previous record; crc {:08x} stored, {:08x} computed",
+                            record.previous, *previous));
     }
     previous = record.crc;
     at = record.next_offset;
@@ -134,10 +134,10 @@ Result<void> Dump::chunks(const SnapshotHead& head) {
   if (end.value().size() < chunk_head_bytes) {
     error(at, "the file ends before its checksum");
   } else if (get_u32(end.value(), 0) != 0 || get_u32(end.value(), 4) != checksum) {
-    error(at, fmt::format("the checksum of the whole is wrong; crc {:08x} stored, {:08x} computed",
+    error(at, fmt::format("the checksum of the whole file is wrong; crc {:08x} stored, {:08x} computed",
                           get_u32(end.value(), 4), checksum));
   } else {
-    line(at, fmt::format("crc {:08x} of the whole", checksum));
+    line(at, fmt::format("crc {:08x} of the whole file", checksum));
   }
   return {};
 }

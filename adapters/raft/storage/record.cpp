@@ -26,20 +26,20 @@ std::string_view payload_fault(RecordType type, std::string_view payload) {
   };
   switch (type) {
     case RecordType::segment:
-      if (payload.size() != segment_payload_bytes) return "a segment record of the wrong length";
-      if (get_u32(payload, 0) != wal_version) return "a segment of a version that is not known";
+      if (payload.size() != segment_payload_bytes) return "a segment record has the wrong length";
+      if (get_u32(payload, 0) != wal_version) return "the segment's version is unknown";
       return {};
     case RecordType::entry:
-      if (payload.size() < entry_payload_head_bytes) return "an entry that is too short";
-      if (static_cast<std::uint8_t>(payload[16]) > 2) return "an entry of a kind that is not known";
-      if (!zeros(17, 7)) return "an entry with stray bytes";
-      if (get_u64(payload, 8) == 0) return "an entry without an index";
+      if (payload.size() < entry_payload_head_bytes) return "an entry is too short";
+      if (static_cast<std::uint8_t>(payload[16]) > 2) return "an entry's kind is unknown";
+      if (!zeros(17, 7)) return "an entry has stray bytes";
+      if (get_u64(payload, 8) == 0) return "an entry has no index";
       return {};
     case RecordType::hard_state:
-      return payload.size() == hard_state_payload_bytes ? "" : "a hard state of the wrong length";
-    case RecordType::mark: return payload.size() == mark_payload_bytes ? "" : "a snapshot mark of the wrong length";
+      return payload.size() == hard_state_payload_bytes ? "" : "a hard state has the wrong length";
+    case RecordType::mark: return payload.size() == mark_payload_bytes ? "" : "a snapshot mark has the wrong length";
   }
-  return "a type that is not known";
+  return "the record's type is unknown";
 }
 
 // Words of 64 bits, little-endian.
@@ -139,7 +139,7 @@ Record read_record_at(std::string_view rest, std::uint64_t position) {
   };
   if (rest.size() < 4 || get_u32(rest, 0) == 0) {
     if (all_zero(rest)) return record;
-    return bad("bytes behind the end of the log");
+    return bad("bytes follow the end of the log");
   }
   if (rest.size() < record_head_bytes) return bad("the file ends within the record");
   const std::uint64_t length = get_u32(rest, 0);
@@ -147,13 +147,13 @@ Record read_record_at(std::string_view rest, std::uint64_t position) {
   record.durable = get_u64(rest, 8);
   record.previous = get_u32(rest, 16);
   record.crc = get_u32(rest, 20);
-  if (length > payload_bytes_max) return bad(fmt::format("a record of {} bytes", length));
+  if (length > payload_bytes_max) return bad(fmt::format("a record has the invalid length of {} bytes", length));
   if (record_bytes(length) > rest.size()) return bad("the file ends within the record");
   record.computed = record_crc(position, rest, rest.substr(record_head_bytes, padded(length)));
   if (record.crc != record.computed) return bad("its checksum is wrong");
-  if (!plausible(rest)) return bad("a type that is not known");
+  if (!plausible(rest)) return bad("the record's type is unknown");
   // No record can know more than what was written before it.
-  if (record.durable > position) return bad("it claims the future is durable");
+  if (record.durable > position) return bad("its durable position is beyond the record itself");
   const std::string_view payload = rest.substr(record_head_bytes, length);
   if (const std::string_view fault = payload_fault(record.type, payload); !fault.empty()) return bad(fault);
   record.state = Record::State::good;

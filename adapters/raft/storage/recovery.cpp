@@ -124,7 +124,7 @@ Result<void> Recovery::replay(std::size_t number) {
       return {};
     }
     if (record.previous != wal_.crc_) {
-      damaged(number, offset_, with_crcs("it does not follow the record before", record.previous, wal_.crc_));
+      damaged(number, offset_, with_crcs("it does not follow the previous record", record.previous, wal_.crc_));
       return {};
     }
     if (auto applied = apply(segment, record); !applied) return applied;
@@ -142,10 +142,10 @@ Result<void> Recovery::begin_segment(std::size_t number, std::string_view bytes,
     return Error::environment(
         fmt::format("{}: the log is of cluster {:016x}, node {}; this is cluster {:016x}, node {}", segment.path,
                     head.identity.cluster, head.identity.node.value, wal_.identity_.cluster, wal_.identity_.node.value),
-        "give the node its own data directory, or the identity the directory was made with");
+        "give the node its own data directory, or the id and cluster name with which this one was created");
   }
   if (head.sequence != segment.sequence || head.first != segment.first) {
-    return refusal(segment, 0, "the file was renamed: its first record bears another number");
+    return refusal(segment, 0, "the file was renamed: its first record has another number");
   }
   if (number == 0) wal_.first_ = head.first;
   if (head.first > wal_.last_index() + 1) return refusal(segment, 0, "entries are missing before it");
@@ -163,7 +163,7 @@ Result<void> Recovery::begin_segment(std::size_t number, std::string_view bytes,
 
 Result<void> Recovery::apply(const Wal::Segment& segment, const Record& record) {
   switch (record.type) {
-    case RecordType::segment: return refusal(segment, offset_, "a segment record in the middle");
+    case RecordType::segment: return refusal(segment, offset_, "a segment record is not the first record");
     case RecordType::entry: {
       Entry entry = entry_of(record.payload);
       if (entry.index > wal_.last_index() + 1) {
@@ -178,14 +178,14 @@ Result<void> Recovery::apply(const Wal::Segment& segment, const Record& record) 
     case RecordType::hard_state: {
       const HardState state = hard_state_of(record.payload);
       if (state.term < wal_.hard_state_.term || state.commit < wal_.hard_state_.commit) {
-        return refusal(segment, offset_, "term or commit fall");
+        return refusal(segment, offset_, "the term or the commit index decreases");
       }
       wal_.hard_state_ = state;
       return {};
     }
     case RecordType::mark: {
       const Mark mark = mark_of(record.payload);
-      if (mark.index < wal_.mark_.index) return refusal(segment, offset_, "the snapshot mark falls");
+      if (mark.index < wal_.mark_.index) return refusal(segment, offset_, "the snapshot mark decreases");
       wal_.note_mark(mark);
       entries_.resize(wal_.places_.size());
       return {};
@@ -230,7 +230,7 @@ Result<void> Recovery::handle_damage() {
   if (!behind) return behind.error();
   const std::uint64_t durable = std::max(durable_, behind.value());
   if (damage_->offset == 0 && (damage_->segment == 0 || durable > 0)) {
-    return refusal(segment, 0, damage_->reason + "; a segment bears its name only once this record is on the disk");
+    return refusal(segment, 0, damage_->reason + "; a segment is only given its name once this record is durable");
   }
   if (position(segment.sequence, damage_->offset) < durable) {
     return refusal(segment, damage_->offset,

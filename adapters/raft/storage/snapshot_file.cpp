@@ -48,10 +48,10 @@ Result<SnapshotHead> read_snapshot_header(File& file) {
   if (!head) return head.error();
   const std::string_view start = head.value();
   if (start.size() < snapshot_head_bytes || start.substr(0, 8) != snapshot_magic) {
-    return Error::environment("not a snapshot: it begins otherwise");
+    return Error::environment("not a snapshot: the magic bytes are missing");
   }
   if (get_u32(start, 8) != snapshot_version) {
-    return Error::environment(fmt::format("a snapshot of version {}, which is not known", get_u32(start, 8)));
+    return Error::environment(fmt::format("the snapshot's version {} is unknown", get_u32(start, 8)));
   }
   const std::uint64_t body = padded(snapshot_head_bytes + get_u32(start, 12));
   auto whole = file.read(0, body + 8);
@@ -105,7 +105,7 @@ Result<Chunk> read_chunk(File& file, std::uint64_t header_bytes, std::uint64_t n
   chunk.stored = get_u32(bytes, 4);
   chunk.computed = chunk_crc(number, std::string_view(bytes).substr(chunk_head_bytes));
   if (get_u32(bytes, 0) != length) {
-    chunk.fault = fmt::format("a chunk of {} bytes where {} belong", get_u32(bytes, 0), length);
+    chunk.fault = fmt::format("a chunk has {} bytes instead of {}", get_u32(bytes, 0), length);
   } else if (chunk.stored != chunk.computed) {
     chunk.fault = "the chunk's checksum is wrong";
   }

@@ -201,7 +201,8 @@ Result<SnapshotReader> SnapshotReader::open(SnapshotPlace place, Mark label) {
     return damaged(whole->path, fmt::format("the snapshot is of cluster {:016x}, this is cluster {:016x}",
                                             head.value().cluster, place.identity.cluster));
   }
-  if (head.value().info.label != label) return damaged(whole->path, "the file was renamed: it bears another label");
+  if (head.value().info.label != label)
+    return damaged(whole->path, "the file was renamed: its header has another index or term");
   whole->info = std::move(head.value().info);
   whole->header_bytes = head.value().bytes;
   if (auto end = whole->read_end(); !end) return end.error();
@@ -213,7 +214,7 @@ Result<void> SnapshotReader::Whole::read_end() {
   if (!size) return size.error();
   const std::uint64_t at = header_bytes + chunks_of(info.size) * chunk_head_bytes + info.size;
   if (size.value() != at + chunk_head_bytes) {
-    return damaged(path, fmt::format("the file has {} bytes where {} belong", size.value(), at + chunk_head_bytes));
+    return damaged(path, fmt::format("the file has {} bytes instead of {}", size.value(), at + chunk_head_bytes));
   }
   auto end = file->read(at, chunk_head_bytes);
   if (!end) return end.error();
@@ -236,7 +237,7 @@ Result<void> SnapshotReader::Whole::load(std::uint64_t wanted) {
   if (wanted != chunks_in_order) return {};
   checksum = crc32c(chunk, checksum);
   if (++chunks_in_order < chunks_of(info.size) || checksum == info.checksum) return {};
-  return damaged(path, fmt::format("the checksum of the whole is wrong; crc {:08x} stored, {:08x} computed",
+  return damaged(path, fmt::format("the checksum of the whole file is wrong; crc {:08x} stored, {:08x} computed",
                                    info.checksum, checksum));
 }
 

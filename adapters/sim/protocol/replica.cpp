@@ -145,11 +145,12 @@ void Replica::stop_unless(const Result<void>& done) {
 void Replica::claim(const std::string& invariant, const std::string& subject, const std::string& what) {
   if (has_stopped_) return;
   const auto [first, is_new] = group.claims_.try_emplace({invariant, subject}, self(), what);
-  if (is_new) tell(subject, "takes ", subject, " to be ", what);
+  if (is_new) tell(subject, "considers ", subject, " to be ", what);
   const auto& [who, said] = first->second;
   if (said != what)
     violate(invariant, subject,
-            text_of(name(self()), " takes ", subject, " to be ", what, ", but ", name(who), " took it to be ", said));
+            text_of(name(self()), " considers ", subject, " to be ", what, ", but ", name(who), " considered it to be ",
+                    said));
 }
 
 void Replica::violate(const std::string& invariant, const std::string& subject, const std::string& sentence) {

@@ -40,7 +40,7 @@ function build(section: HTMLElement, d: Data): Place {
   side.setAttribute('aria-label', 'Keys and pinned operations');
   const overview = element('canvas', 'overview', charts);
   overview.setAttribute('role', 'img');
-  overview.setAttribute('aria-label', 'The whole history, the shown window framed');
+  overview.setAttribute('aria-label', 'The whole history, with a frame around the visible window');
   const focus = element('div', 'lanes', charts);
   focus.tabIndex = 0;
   focus.setAttribute('role', 'application');
@@ -171,7 +171,7 @@ class Page {
       ${button('all', 'show all (0)', () => this.view.showAll())}
       ${h.anomalies.length > 0 && button('✗ contradiction', 'show the contradiction', () => this.showAnomaly())}
       ${h.faults.length > 0 && html`${button('[', 'previous fault ([)', () => this.fault(-1))}${button(']', 'next fault (])', () => this.fault(1))}`}
-      ${button('?', 'keys of the keyboard (?)', () => this.help())}
+      ${button('?', 'keyboard shortcuts (?)', () => this.help())}
       <span class="soft">${this.lanes.windowText()} · ${counted(this.lanes.inSight(), 'operation')}${h.stride > 1
         ? ` · of ${counted(h.total, 'operation')} the page carries all of the failed keys and around contradictions and faults, of the rest every ${h.stride}th` : ''}</span>`,
       this.place.tools);

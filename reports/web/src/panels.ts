@@ -34,7 +34,7 @@ export class KeyPanel {
             <bdi>${verdict[0]}</bdi><span class=${verdictClasses[verdict[1]]}>${verdictWords[verdict[1]]}</span><span>${grouped(verdict[2])}</span></button></li>`)}
       </ul>
       <p class="soft" role="status">${found.length > most_keys ? `${grouped(found.length - most_keys)} more: search for them`
-        : this.wanted && found.length === 0 ? 'No key is called so' : ''}</p>`, this.box);
+        : this.wanted && found.length === 0 ? 'No key has that name' : ''}</p>`, this.box);
   }
 }
 
@@ -96,7 +96,7 @@ export class WindowTable {
       <tbody>${list.map(o => html`<tr key=${o} data-position=${o} class=${d.mark[o]! >= SHOWN_CORE ? 'stuck' : ''}>
         <td><button type="button" class="link op-text" onClick=${() => this.view.pin(o)}><bdi>${operationText(d, o)}</bdi></button></td>
         <td><bdi>${keyName(d, o)}</bdi></td><td>${d.process[o]}</td>
-        <td>${glyphs[d.outcome[o]!]} ${outcomes[d.outcome[o]!]}${d.mark[o] === UNPLACEABLE ? ' ✗ fits nowhere' : ''}</td>
+        <td>${glyphs[d.outcome[o]!]} ${outcomes[d.outcome[o]!]}${d.mark[o] === UNPLACEABLE ? ' ✗ cannot be linearized' : ''}</td>
         <td>${moment(d, d.begin[o]!)}</td><td>${d.outcome[o]! < 3 ? span(d, d.end[o]! - d.begin[o]!) : ''}</td></tr>`)}</tbody></table></div>
       <p class="soft">${more > 0 ? `${grouped(more)} more in this window: zoom in` : `${counted(list.length, 'operation')} in this window`}</p>`,
       this.box.querySelector('.mirror-box')!);

@@ -75,7 +75,7 @@ export function enhance(evidence: HTMLElement, name: string, changed: () => void
   };
   button('«', 'to the initial state', () => stepper.go(0));
   button('‹', 'one step back', () => stepper.move(-1));
-  button('›', 'one step on', () => stepper.move(1));
+  button('›', 'one step forward', () => stepper.move(1));
   button('»', 'to the end of the prefix', () => stepper.go(stepper.last));
   bar.append(said);
   section.querySelector('h2,h3')!.after(bar);
@@ -85,8 +85,8 @@ export function enhance(evidence: HTMLElement, name: string, changed: () => void
     element.addEventListener('pointerenter', () => highlight(element.dataset['op']!));
     if (link) element.addEventListener('click', () => link(Number(element.dataset['op'])));
   }
-  for (const [place, label] of [[figure, 'Timeline: arrows step the prefix, j and k choose an operation'],
-    [section.querySelector<HTMLElement>('.table')!, 'Longest legal prefix: arrows step it']] as const) {
+  for (const [place, label] of [[figure, 'Timeline: the arrow keys step through the prefix, j and k choose an operation'],
+    [section.querySelector<HTMLElement>('.table')!, 'Longest legal prefix: the arrow keys step through it']] as const) {
     place.tabIndex = 0;
     place.setAttribute('role', 'group');
     place.setAttribute('aria-label', label);

@@ -83,7 +83,7 @@ export function details(d: Data, o: number): Detail[] {
     add('role', `step ${place + 1} of the longest legal prefix`);
   } else if (d.mark[o] === UNPLACEABLE) {
     add('state before', anomaly.prefix.length > 0 ? anomaly.prefix[anomaly.prefix.length - 1]![1] : 'initial');
-    add('role', 'fits nowhere in a legal order');
+    add('role', 'cannot be linearized');
   } else {
     add('role', d.mark[o] === CONTEXT ? 'context of the counterexample' : 'part of the counterexample');
   }

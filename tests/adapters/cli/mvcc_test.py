@@ -119,11 +119,11 @@ class Etcd(AsAUser):
 
     def test_real_actions_and_slow_syncs_take_effect(self):
         run = f'--target etcd {MVCC} {KNOWN} --mvcc deletes=off,range-deletes=off,leases=off,kubernetes=off,fault-interval=300ms'
-        for fault, effect in {'compact': 'compactions', 'defragment': 'defragmentations', 'transfer': 'leader transfers', 'slow-sync': 'daemons killed'}.items():
+        for fault, effect in {'compact': 'compaction', 'defragment': 'defragmentation', 'transfer': 'leader transfer', 'slow-sync': ' killed'}.items():
             interrupt = '' if fault == 'slow-sync' else f'--set nemesis.{fault}.interrupt=yes'
             result = self.valid(f'{run} --nemesis {fault} {interrupt}', 4)
             self.assertIn(effect, result['faults'][0]['effect'])
-            self.assertIn('daemons killed', result['faults'][0]['effect'])
+            self.assertRegex(result['faults'][0]['effect'], 'daemons? killed')
         self.assertEqual(result['versions']['protocol'], 'gRPC')
         self.assertIn('HashKV: 3 of 3 members agree', result['versions']['member comparison'])
 

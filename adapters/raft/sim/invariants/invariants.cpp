@@ -71,12 +71,12 @@ void Invariants::emitted(NodeId id, const NodeState& state, const DiskJob& job) 
     if (!n.jobs.empty()) probes_.hit(Probe::snapshot_installed_with_jobs_outstanding);
     const auto* committed = ghost_.committed(snapshot.index);
     if (snapshot.index <= n.applied) {
-      found("MON", fmt::format("{} installs a snapshot at {}, having applied {}", name(id),
+      found("MON", fmt::format("{} installs a snapshot at {}, although it has applied {}", name(id),
                                at(snapshot.index, snapshot.term), n.applied.value));
     }
     if (committed == nullptr || committed->term != snapshot.term) {
       found("SMS", fmt::format("{} installs a snapshot at {}, which {}", name(id), at(snapshot.index, snapshot.term),
-                               committed == nullptr ? "nobody knows to be committed"
+                               committed == nullptr ? "no node knows to be committed"
                                                     : "is not the committed " + at(snapshot.index, committed->term)));
     }
     const Slot* held = n.log.at(snapshot.index);
@@ -87,8 +87,9 @@ void Invariants::emitted(NodeId id, const NodeState& state, const DiskJob& job) 
                .configs = {}};
       promise.cut_from = snapshot.index + 1;
     } else if (n.log.last() > snapshot.index) {  // Raft §7, Figure 13, rule 6: what follows there stays
-      found("MON", fmt::format("{} drops {} and what is before it for a snapshot at {}, an entry that it holds",
-                               name(id), n.log.last().value, at(snapshot.index, snapshot.term)));
+      found("MON",
+            fmt::format("{} discards its log, which ends at {}, for a snapshot at {}, although the log has that entry",
+                        name(id), n.log.last().value, at(snapshot.index, snapshot.term)));
     }
   }
   if (!job.entries.empty()) {
@@ -130,21 +131,21 @@ void Invariants::note_entries(NodeId id, Node& n, const NodeState& state, const 
       found("LA", fmt::format("{}, leader of term {}, writes index {} again", name(id), n.term.value, first.value));
     }
     if (first <= n.commit) {
-      found("MON", fmt::format("{} cuts its log from {} on, having known {} to be committed", name(id), first.value,
-                               n.commit.value));
+      found("MON", fmt::format("{} truncates its log from index {}, although it knew {} to be committed", name(id),
+                               first.value, n.commit.value));
     }
     n.new_members = n.new_members || (!n.log.configs.empty() && n.log.configs.back() >= first);
     n.log.cut(first);
   }
   if (first != n.log.last() + 1) {
-    found("LM", fmt::format("{} writes index {} behind {}", name(id), first.value, n.log.last().value));
+    found("LM", fmt::format("{} writes index {} directly after {}", name(id), first.value, n.log.last().value));
     return;
   }
   for (const Entry& entry : entries) {
     const Slot* before = n.log.at(entry.index - 1);
     const GhostLog::Noted noted = ghost_.note(entry, before == nullptr ? 0 : before->chain);
     if (noted.differs) {
-      found("LM", fmt::format("{} has another past or content at {} than others: {}", name(id),
+      found("LM", fmt::format("{} differs from other nodes in entry {} or in the entries before it: {}", name(id),
                               at(entry.index, entry.term), describe(entry)));
       // From here on it is told apart by what the others have, so that one fault is one finding.
     }
@@ -162,13 +163,13 @@ void Invariants::check_members(NodeId id, const Node& n, const NodeState& state)
   const Slot* slot = n.log.at(where);
   const auto last = slot == nullptr ? configs_.end() : configs_.find({where, slot->term});
   if (last == configs_.end() || last->second == *state.config) return;
-  found("CFG", fmt::format("{} acts under the members {}, and the last configuration of its log, at {}, says {}",
-                           name(id), to_text(*state.config), at(where, slot->term), to_text(last->second)));
+  found("CFG", fmt::format("{} uses the configuration {}, but the last one in its log, at {}, is {}", name(id),
+                           to_text(*state.config), at(where, slot->term), to_text(last->second)));
 }
 
 void Invariants::check_config(NodeId id, const Node& n, const NodeState& state, const Entry& entry) {
   const auto config = decode_config(entry.data);
-  if (!config) return found("CFG", fmt::format("{} is no configuration", at(entry.index, entry.term)));
+  if (!config) return found("CFG", fmt::format("{} is not a valid configuration", at(entry.index, entry.term)));
   configs_[{entry.index, entry.term}] = config.value();
   if (config.value().joint()) probes_.hit(Probe::joint_configuration);
   if (n.log.configs.empty()) return;
@@ -177,16 +178,16 @@ void Invariants::check_config(NodeId id, const Node& n, const NodeState& state, 
   if (slot == nullptr) return;
   const auto before = configs_.find({where, slot->term});
   if (before != configs_.end() && !quorums_meet(before->second, config.value())) {
-    found("CFG", fmt::format("{} appends {}: its quorums ({}) need not meet those before ({})", name(id),
+    found("CFG", fmt::format("{} appends {}: its quorums ({}) need not intersect the previous ones ({})", name(id),
                              at(entry.index, entry.term), to_text(config.value()), to_text(before->second)));
   }
   if (where > state.commit) {
-    found("CFG", fmt::format("{} appends a change of members at {} before the one at {} is committed", name(id),
+    found("CFG", fmt::format("{} appends a membership change at {} before the one at {} is committed", name(id),
                              at(entry.index, entry.term), where.value));
   }
   const auto* committed = ghost_.committed(state.commit);
   if (committed != nullptr && committed->term != entry.term) {
-    found("CFG", fmt::format("{} appends a change of members at {}, its first commit of that term still to come",
+    found("CFG", fmt::format("{} appends a membership change at {} before it has committed an entry of that term",
                              name(id), at(entry.index, entry.term)));
   }
 }
@@ -228,11 +229,11 @@ void Invariants::stepped(NodeId id, const NodeState& state, const kv::Store& sto
   }
   if (commit != n.commit && commit > n.log.last()) {
     found("MON",
-          fmt::format("{} has committed {}, and its log ends at {}", name(id), commit.value, n.log.last().value));
+          fmt::format("{} has committed {}, but its log ends at {}", name(id), commit.value, n.log.last().value));
   }
   if (commit > n.commit) check_commit(id, n, commit, term);
   if (applied > commit) {
-    found("MON", fmt::format("{} has applied {}, and committed only {}", name(id), applied.value, commit.value));
+    found("MON", fmt::format("{} has applied {}, but has committed only {}", name(id), applied.value, commit.value));
   }
   if (applied < n.applied) {
     found("MON", fmt::format("the applied index of {} falls from {} to {}", name(id), n.applied.value, applied.value));
@@ -330,22 +331,22 @@ void Invariants::sent(const Message& message) {
 void Invariants::check_promise(const Message& message) {
   const Promise& durable = node(message.from).synced.back();
   if (message.term > durable.term) {
-    return found("MON", fmt::format("{} speaks in term {}, its disk is at {}: {}", name(message.from),
-                                    message.term.value, durable.term.value, to_text(message)));
+    return found("MON", fmt::format("{} sends a message in term {}, but has persisted only term {}: {}",
+                                    name(message.from), message.term.value, durable.term.value, to_text(message)));
   }
   if (durable.term > message.term) return;  // overtaken; it was durable when it was composed
   const bool votes =
       std::holds_alternative<VoteReply>(message.body) || std::holds_alternative<VoteRequest>(message.body);
   const NodeId choice = std::holds_alternative<VoteReply>(message.body) ? message.to : message.from;
   if (votes && durable.vote != choice) {
-    found("MON", fmt::format("{} votes for {} in term {} before its disk has it", name(message.from), name(choice),
+    found("MON", fmt::format("{} votes for {} in term {} before the vote is durable", name(message.from), name(choice),
                              message.term.value));
   }
   const auto* reply = std::get_if<AppendReply>(&message.body);
   if (reply != nullptr && reply->accepted && reply->match > durable.last) {
-    found("MON", fmt::format("{} acknowledges {} to {}, leader of term {}, before its disk has it: that ends at {}",
-                             name(message.from), reply->match.value, name(message.to), message.term.value,
-                             durable.last.value));
+    found("MON",
+          fmt::format("{} acknowledges {} to {}, leader of term {}, but its durable log ends at {}", name(message.from),
+                      reply->match.value, name(message.to), message.term.value, durable.last.value));
   }
 }
 
@@ -357,12 +358,12 @@ void Invariants::check_commit(NodeId id, Node& n, LogIndex commit, Term term) {
     const Slot* slot = n.log.at(index);
     if (slot == nullptr) continue;  // in the snapshot, which was compared
     if (index > ghost_.commit() + 1) {
-      return found("SMS", fmt::format("{} takes {} for committed, and nobody knows its predecessor to be", name(id),
+      return found("SMS", fmt::format("{} commits {}, but no node has committed the entry before it", name(id),
                                       at(index, slot->term)));
     }
     if (!ghost_.commit(index, slot->term, slot->chain, term, id)) {
       const auto* known = ghost_.committed(index);
-      return found("SMS", fmt::format("{} takes {} for committed where {} had {}", name(id), at(index, slot->term),
+      return found("SMS", fmt::format("{} commits {}, but {} had committed {}", name(id), at(index, slot->term),
                                       name(known->known_by), at(index, known->term)));
     }
     older = older || slot->term < term;
@@ -380,9 +381,8 @@ void Invariants::check_quorum(NodeId id, const Node& n, const NodeState& state) 
         (config->outgoing.empty() || on_majority(config->outgoing, state.commit, *slot)))
       return;
   }
-  found("CQ",
-        fmt::format("{}, leader of term {}, takes {} for committed, which is not on the disks of a majority of {}",
-                    name(id), state.term.value, at(state.commit, slot->term), to_text(*state.config)));
+  found("CQ", fmt::format("{}, leader of term {}, commits {}, which is not on the disks of a majority of {}", name(id),
+                          state.term.value, at(state.commit, slot->term), to_text(*state.config)));
 }
 
 // In doubt a node has it: one whose disk was damaged, or does not sync, may have had it when it said so.
@@ -400,8 +400,8 @@ bool Invariants::on_majority(const std::vector<Member>& voters, LogIndex index, 
 void Invariants::check_state(NodeId id, const kv::Store& store, const char* when) {
   const auto expected = ghost_.state_hash(store.applied());
   if (!expected || *expected == store.hash()) return;
-  found("D", fmt::format("{} has {} {} and is in another state than the committed log leads to", name(id), when,
-                         store.applied().value));
+  found("D", fmt::format("{} has {} {}, but its state differs from the one that the committed log produces", name(id),
+                         when, store.applied().value));
 }
 
 void Invariants::mix(faultline::sim::Hash& hash) const {

@@ -81,7 +81,7 @@ void Invariants::revive_log(NodeId id, Node& n, const Stored& stored) {
   const auto chain = ghost_.chain(first.index, first.term);
   if (!chain) {
     return found("LM",
-                 fmt::format("{} comes back with {}, which nobody ever wrote", name(id), at(first.index, first.term)));
+                 fmt::format("{} restarts with {}, which no node ever wrote", name(id), at(first.index, first.term)));
   }
   // Entries that the snapshot covers are never cut, so what comes before them is not asked for.
   if (first.index <= log.base) log.at_base = {};
@@ -94,7 +94,7 @@ void Invariants::revive_log(NodeId id, Node& n, const Stored& stored) {
     const Entry& entry = stored.entries[i];
     const GhostLog::Noted noted = ghost_.note(entry, log.slots.back().chain);
     if (noted.first || noted.differs) {
-      return found("LM", fmt::format("{} comes back with another {} than was written: {}", name(id),
+      return found("LM", fmt::format("{} restarts with an entry {} that differs from the one written: {}", name(id),
                                      at(entry.index, entry.term), describe(entry)));
     }
     log.slots.push_back({entry.term, noted.chain});
@@ -132,8 +132,8 @@ void Invariants::check_revival(NodeId id, const Node& n, const Stored& stored, c
   }
   const Promise& promise = n.synced[newest];
   const std::string what = fmt::format(
-      "{} comes back at term {} with vote n{} and a log up to {}; it had made term {}, vote n{} and {} durable",
-      name(id), stored.hard_state.term.value, stored.hard_state.vote.value, last_of(stored).value, promise.term.value,
+      "{} restarts in term {} with vote n{} and a log up to {}; it had made term {}, vote n{} and {} durable", name(id),
+      stored.hard_state.term.value, stored.hard_state.vote.value, last_of(stored).value, promise.term.value,
       promise.vote.value, at(promise.last, promise.at_last.term));
   if (birth.rotten && came_back(0)) {
     if (lost_last_sync_.empty()) lost_last_sync_ = what;
@@ -168,8 +168,9 @@ void Invariants::hear(const Entry& entry, const kv::Command* command, const kv::
       probes_.hit(Probe::session_command_repeated);
       const bool gone = std::holds_alternative<kv::Failure>(reply.response);
       if (!gone && reply != known->second.second) {
-        found("AP", fmt::format("{} repeats command {} of session {} and acts again: {}", at(entry.index, entry.term),
-                                command->client->sequence, session, kv::to_text(*command)));
+        found("AP",
+              fmt::format("{} repeats command {} of session {}, and is applied again: {}", at(entry.index, entry.term),
+                          command->client->sequence, session, kv::to_text(*command)));
       }
     } else if (known == sessions_.end() || known->second.first < command->client->sequence) {
       sessions_[session] = {command->client->sequence, reply};
@@ -181,7 +182,7 @@ void Invariants::hear(const Entry& entry, const kv::Command* command, const kv::
   const auto found_asked = n.asked.find(hash_of(std::string_view(entry.data).substr(origin_bytes)));
   if (found_asked == n.asked.end()) {
     if (is_a_clients(*command)) {
-      found("AP", fmt::format("{} is a command that nobody asked of {}: {}", at(entry.index, entry.term),
+      found("AP", fmt::format("{} is a command that no client sent to {}: {}", at(entry.index, entry.term),
                               name(origin->node), kv::to_text(*command)));
     }
     return;
@@ -193,7 +194,7 @@ void Invariants::answered(NodeId id, const kv::Command& command, const kv::Reply
   Node& n = node(id);
   const auto asked = n.asked.find(hash_of(kv::encode(command)));
   if (asked == n.asked.end()) {
-    return found("AP", fmt::format("{} answers what nobody asked: {}", name(id), kv::to_text(command)));
+    return found("AP", fmt::format("{} answers a request that no client sent: {}", name(id), kv::to_text(command)));
   }
   std::vector<kv::Reply>& replies = asked->second.replies;
   const auto same = std::find(replies.begin(), replies.end(), reply);

@@ -228,7 +228,7 @@ std::map<std::string, int> expect_bites(const Nodes& nodes, std::vector<std::str
     faults = faults_of(done);
   }
   EXPECT_EQ(done.status, 0) << done.output << done.errors;
-  EXPECT_EQ(done.errors.find("was not performed"), std::string::npos) << done.errors;
+  EXPECT_EQ(done.errors.find("was not injected"), std::string::npos) << done.errors;
   std::map<std::string, int> applied;
   for (const auto& fault : faults) {
     applied[fault["kind"]] = fault["count"];

@@ -111,7 +111,7 @@ TEST(Codec, HugeCountsAreRefusedBeforeAnythingIsAllocated) {
   bytes.replace(bytes.size() - 4, 4, "\xff\xff\xff\xff");
   const auto refused = decode_message(bytes);
   ASSERT_FALSE(refused.ok());
-  EXPECT_NE(refused.error().message.find("more elements announced"), std::string::npos);
+  EXPECT_NE(refused.error().message.find("exceeds the remaining bytes"), std::string::npos);
 }
 
 TEST(Codec, ConfigurationsThatCannotBeAreRefused) {

@@ -67,9 +67,9 @@ class Log(unittest.TestCase):
         self.assertRegex(texts[0], r'^segment 1 of cluster [0-9a-f]{16}, node 1: 67108864 bytes, from entry 1$')
         self.assertEqual(texts[1], 'entry 1/1 config: voters 1')
         self.assertEqual([t for t in texts if 'command' in t],
-                         [f'entry {3 + i}/2 command: put "k{i % 3}" "v{i}" (asked of node 1)' for i in range(20)])
+                         [f'entry {3 + i}/2 command: put "k{i % 3}" "v{i}" (received by node 1)' for i in range(20)])
         # How far the commit index on disk trails depends on what was written together.
-        self.assertTrue(any(re.fullmatch(r'hard state: term 2, vote 1, commit \d+, stay \d+', text) for text in texts), texts)
+        self.assertTrue(any(re.fullmatch(r'hard state: term 2, vote 1, commit \d+, incarnation \d+', text) for text in texts), texts)
         self.assertRegex(texts[-1], r'^end of the log; \d+ bytes free$')
 
     def test_dump_of_a_damaged_log_marks_the_record_and_goes_on(self):

@@ -52,9 +52,9 @@ TEST(Chronicle, ALeaderIsToldWithItsVotersItsLogAndItsFirstCommit) {
       << elected[0];
   const auto commits = notes(result, "commit: ");
   ASSERT_EQ(commits.size(), 1U);
-  EXPECT_TRUE(std::regex_match(
-      commits[0], std::regex("commit: n[123], leader of term 2, takes [0-9]+/2 for committed; n[123]( and n[123])? "
-                             "(has|have) it, too")))
+  EXPECT_TRUE(std::regex_match(commits[0],
+                               std::regex("commit: n[123], leader of term 2, commits [0-9]+/2; n[123]( and n[123])? "
+                                          "(has|have) it, too")))
       << commits[0];
   EXPECT_TRUE(notes(result, "log: n1 overwrites").empty());
 }

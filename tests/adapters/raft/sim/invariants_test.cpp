@@ -166,7 +166,7 @@ TEST_F(InvariantsTest, TwoCommittedEntriesOfAnIndexBreakStateMachineSafety) {
   be(n1, 1, 1, false);
   be(n2, 2, 1, false);
   ASSERT_EQ(fired(), "SMS");
-  EXPECT_EQ(invariants.findings()[0].sentence, "n2 takes 1/2 for committed where n1 had 1/1");
+  EXPECT_EQ(invariants.findings()[0].sentence, "n2 commits 1/2, but n1 had committed 1/1");
 }
 
 TEST_F(InvariantsTest, WithinALifeNothingFalls) {
@@ -188,8 +188,8 @@ TEST_F(InvariantsTest, AppliedBeyondCommitAndCommitBeyondTheLogAreNoticed) {
   applied.skip({3});
   be(n1, 1, 2, false, applied);
   ASSERT_EQ(invariants.findings().size(), 2U);
-  EXPECT_EQ(invariants.findings()[0].sentence, "n1 has committed 2, and its log ends at 1");
-  EXPECT_EQ(invariants.findings()[1].sentence, "n1 has applied 3, and committed only 2");
+  EXPECT_EQ(invariants.findings()[0].sentence, "n1 has committed 2, but its log ends at 1");
+  EXPECT_EQ(invariants.findings()[1].sentence, "n1 has applied 3, but has committed only 2");
 }
 
 TEST_F(InvariantsTest, AVoteBeforeTheDiskHasItIsNoticed) {
@@ -249,7 +249,7 @@ TEST_F(InvariantsTest, AnAcknowledgementBeforeTheDiskHasItIsNoticed) {
   invariants.sent(ack);
   ASSERT_EQ(fired(), "MON");
   EXPECT_EQ(invariants.findings()[0].sentence,
-            "n1 acknowledges 2 to n2, leader of term 1, before its disk has it: that ends at 1");
+            "n1 acknowledges 2 to n2, leader of term 1, but its durable log ends at 1");
 }
 
 TEST_F(InvariantsTest, WhatWasSyncedMustBeBackAndWhatWasNotNeedNot) {

@@ -204,11 +204,11 @@ TEST(WalDump, ShowsEveryRecordAndMarksWhatIsWrong) {
       dumped(sample.disk, file, 0),
       R"(00000000 crc 818e5e1e durable 1+00000000 segment 1 of cluster 0000000000000007, node 1: 1024 bytes, from entry 1
 00000040 crc 151658ba durable 1+00000040 entry 1/1 command: 5 bytes: 66 69 72 73 74
-00000078 crc b09d0d7a durable 1+00000040 hard state: term 1, vote 2, commit 0, stay 0
+00000078 crc b09d0d7a durable 1+00000040 hard state: term 1, vote 2, commit 0, incarnation 0
 000000b0 crc d474b60d durable 1+000000b0 snapshot mark 1/1
 000000d8 crc 584d99a4 durable 1+000000b0 entry 2/1 command: 6 bytes: 73 65 63 6f 6e 64
 00000110 crc ad1884b0 durable 1+00000110 entry 3/2 command: 25 bytes: 74 68 69 72 64 2c 20 6c 6f 6e 67 65 72 20 74 68 ...
-00000160 crc 4815e877 durable 1+00000110 hard state: term 2, vote 0, commit 2, stay 7
+00000160 crc 4815e877 durable 1+00000110 hard state: term 2, vote 0, commit 2, incarnation 7
 00000198 end of the log; 616 bytes free
 )");
   sample.disk.bytes(file)[192] ^= 1;
@@ -216,11 +216,11 @@ TEST(WalDump, ShowsEveryRecordAndMarksWhatIsWrong) {
       dumped(sample.disk, file, 1),
       R"(00000000 crc 818e5e1e durable 1+00000000 segment 1 of cluster 0000000000000007, node 1: 1024 bytes, from entry 1
 00000040 crc 151658ba durable 1+00000040 entry 1/1 command: 5 bytes: 66 69 72 73 74
-00000078 crc b09d0d7a durable 1+00000040 hard state: term 1, vote 2, commit 0, stay 0
+00000078 crc b09d0d7a durable 1+00000040 hard state: term 1, vote 2, commit 0, incarnation 0
 000000b0 ERROR its checksum is wrong; crc d474b60d stored, e33741b0 computed
 000000d8 crc 584d99a4 durable 1+000000b0 entry 2/1 command: 6 bytes: 73 65 63 6f 6e 64
 00000110 crc ad1884b0 durable 1+00000110 entry 3/2 command: 25 bytes: 74 68 69 72 64 2c 20 6c 6f 6e 67 65 72 20 74 68 ...
-00000160 crc 4815e877 durable 1+00000110 hard state: term 2, vote 0, commit 2, stay 7
+00000160 crc 4815e877 durable 1+00000110 hard state: term 2, vote 0, commit 2, incarnation 7
 00000198 end of the log; 616 bytes free
 )");
 }
