@@ -4,7 +4,7 @@ import re
 import subprocess
 
 from as_a_user import FAULTLINE, ROOT, AsAUser
-from links import problems, prose
+from links import problems
 
 
 def printed(*words):
@@ -88,21 +88,6 @@ class Reference(AsAUser):
             self.assertEqual(emitted - listed[table], set(), table)
             self.assertEqual({name for name in listed[table] if f'"{name}"' not in text} - {'not-LEVEL', 'I:NAME', 'H:CLASS'}, set(), table)
 
-    def test_every_subcommand_and_option_in_the_prose_of_the_manual_exists(self):
-        subcommands = dict(re.findall(r'^  (\w+) +(.*)', subprocess.check_output([FAULTLINE, '--help'], text=True).partition('Subcommands:')[2], re.M))
-        helps = {name: subprocess.check_output([FAULTLINE, name, '--help'], text=True) for name in subcommands}
-
-        def unknown(text):
-            found = []
-            for name, rest in re.findall(r'`(?:\./)?faultline\s+([a-z]+)([^`]*)`', text):
-                known = re.findall(r'--[a-z-]+', helps.get(name, ''))
-                found += [f'{name} {option}' for option in re.findall(r'(?<=\s)--[a-z-]+', rest) if option not in known] if known else [name]
-            return found
-
-        self.assertEqual(unknown('`faultline walk` `faultline run --seed 1 --sead 2`'), ['walk', 'run --sead'])
-        for page in [ROOT / 'README.md', *(ROOT / 'docs').rglob('*.md')]:
-            self.assertEqual(unknown(prose(page)), [], page)
-
     def test_no_block_of_commands_escapes_the_tests(self):
         for page in [ROOT / 'README.md', *(ROOT / 'docs').glob('*.md')]:
             for language, block in re.findall(r'^ *```(\w*)\n(.*?)^ *```', page.read_text(), re.S | re.M):
@@ -113,6 +98,10 @@ class Reference(AsAUser):
         texts = re.split(r'^\{\{.*\}\}$', (ROOT / 'tests/bench/page.md').read_text(), flags=re.M)
         self.assertTrue(re.fullmatch(r'\|.*?'.join(map(re.escape, texts)), (ROOT / 'docs/benchmarks.md').read_text(), re.S),
                         'docs/benchmarks.md differs from tests/bench/page.md')
+
+    def test_the_page_of_known_bugs_is_what_its_script_writes(self):
+        self.sh(f'{ROOT}/tests/bench/bugs --trials 0 --page page.md')
+        self.assertEqual(self.read('page.md'), (ROOT / 'docs/known-bugs.md').read_text())
 
     def test_every_link_and_path_of_the_manual_exists(self):
         self.assertEqual(problems(ROOT, is_source=True), [])

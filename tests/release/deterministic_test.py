@@ -90,6 +90,10 @@ class Deterministic(AsAUser):
         self.sh('mkdir -p far/deeper; mv one far/deeper/two')
         self.replay_elsewhere('--system deeper/two/mykv')
 
+    def test_a_run_replays_with_a_server_that_has_moved(self):
+        self.sh(f'mkdir one; cp $(type -P raftd) one; {RUN} --binary one/raftd --nemesis none --seed 1 --time-limit 1s; mv one two')
+        self.expect('faultline replay runs/latest --binary two/raftd', 0, SAME)
+
     def test_a_changed_program_is_named(self):
         self.sh(f'cp $(type -P raftd) .; {RUN} --binary ./raftd --nemesis none --seed 1 --time-limit 1s')
         self.edit('runs/latest/run.toml', 'seed = 1', 'seed = 2')

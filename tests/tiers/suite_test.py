@@ -1,9 +1,10 @@
 """tests/run on a tiny project of the same shape, with the real cmake, ctest and git."""
 import os
 import re
+import runpy
 import shutil
 
-from as_a_user import ROOT, AsAUser
+from as_a_user import ROOT, AsAUser, needs_root
 
 PROJECT = r'''
 cmake_minimum_required(VERSION 3.25)
@@ -68,6 +69,27 @@ class Suite(AsAUser):
                    + 'add_custom_target(nemesis_test COMMAND touch ran-nemesis_test WORKING_DIRECTORY ${CMAKE_SOURCE_DIR}/build)')
         self.assertEqual(self.ran(f'cmake --preset dev && {ROOT}/tests/readme/commands.py {ROOT}/docs/testing.md'),
                          ['nemesis.one', 'nemesis_test', 'readme.reference.one'])
+
+    def test_the_inline_commands_of_the_manual_select_tests_and_measure_the_tiers(self):
+        self.write('CMakeLists.txt', PROJECT.replace('quick.one', 'history.one quick.one'))
+        self.assertEqual(self.ran("tests/run -R '^history'"), ['history.one'])
+        self.sh(f'install -D {ROOT}/tests/bench/build tests/bench/build')
+        self.expect('tests/bench/build ci all', 0, r'building \| \d+ \| \d+ .* testing \| \d+ .* tests/run --all, .* \| \d+ \|$')
+        self.sh('echo false >body; git commit -qam Break; tests/bench/build ci', 1)
+
+    @needs_root
+    def test_the_page_of_benchmarks_is_written_only_if_every_benchmark_passes(self):
+        targets = runpy.run_path(ROOT / 'tests/bench/page')['TARGETS']
+        self.write('CMakeLists.txt', PROJECT.replace('NONE', 'CXX') + ''.join(f'add_custom_target({name})\n' for name in targets.split()))
+        self.write('tests/bench/page.md', '{{machine}}\n{{table}}\n')
+        self.write('table', '#!/bin/sh\necho "| row |"\n')
+        self.sh(f'mkdir docs; chmod +x table; cp {ROOT}/tests/bench/page tests/bench/page')
+        self.expect('tests/bench/page', 1, 'Commit or stash')
+        self.sh('git add .; git commit -qm Benchmarks; tests/bench/page')
+        page = self.read('docs/benchmarks.md')
+        self.assertRegex(page, r'(?s)\| commit \| %s \|.*\| row \|\n$' % self.sh('git rev-parse --short=8 HEAD').strip())
+        self.expect('echo exit 1 >>table; git commit -qam Break; tests/bench/page', 1, 'is unchanged')
+        self.assertEqual(self.read('docs/benchmarks.md'), page)
 
     def test_bad_usage_is_refused_before_anything_is_built(self):
         self.expect('tests/run --changed nowhere', 64, 'nowhere is not a commit')

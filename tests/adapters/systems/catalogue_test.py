@@ -1,8 +1,9 @@
 """The catalogue. A system that is not installed is skipped; programs from conda-forge are found in the caller's PATH."""
 import json
 import os
+import re
 
-from as_a_user import ROOT, AsAUser
+from as_a_user import HAS_NAMESPACES, ROOT, AsAUser, needs_root
 
 NAMES = sorted(path.parent.name for path in ROOT.glob('adapters/catalogue/*/system.toml'))
 
@@ -32,13 +33,31 @@ class Catalogue(AsAUser):
             problems += self.said.splitlines() if self.code != 0 else []
         self.assertEqual([line for line in problems if 'not installed' not in line and 'bypass the fault proxy' not in line], [])
 
-    def survives(self, name, options=''):
+    @needs_root
+    def test_real_campaigns_of_findings_start_their_runs(self):
+        self.sh(f'ln -s {ROOT}/tests tests')
+        for command in ('faultline campaign tests/campaigns/observed.toml', 'faultline campaign tests/campaigns/findings.toml'):
+            self.sh(f'{command} --budget 3s --parallel 1 --json', None)
+            if 'not installed' in self.said:
+                self.skipTest('a system is not installed: ' + self.said.splitlines()[0])
+            result = json.loads(self.said[self.said.index('{\n'):])
+            self.assertEqual((result['done'] > 0, result['broken']), (True, 0), self.said[-6000:])
+
+    def survives(self, name, options='', runs_manual=True):
         """The run is valid. The machine is busy, so recovery gets more time."""
         entry = json.loads(self.sh(f'faultline targets {name} --json'))['targets'][0]
         if not entry['installed']:
             self.skipTest(f'{name} is not installed: {entry["remedy"]}')
         self.sh(f'faultline run --target {name} --time-limit 20s --recovers-within 3m {options}')
         self.assertIn(f'target = "{name}"', self.read('runs/latest/run.toml'))
+        if runs_manual and HAS_NAMESPACES:
+            self.run_commands_of_the_manual(name)
+
+    def run_commands_of_the_manual(self, name):
+        """Each ends with a verdict. Most show a race, so tests/campaigns/findings.toml checks the findings, over several seeds."""
+        for command in re.findall(rf'`(faultline run --target {name}\s[^`]*)`', (ROOT / 'docs/catalogue.md').read_text()):
+            self.sh(' '.join(command.split()), None)
+            self.assertIn(self.code, (0, 1, 2), f'{command}\n{self.said[-6000:]}')
 
     def test_real_consul(self):
         self.survives('consul', '--workload cas-register')
@@ -63,7 +82,7 @@ class Catalogue(AsAUser):
 
     def test_real_postgres_promotion(self):
         options = '--nodes 2 --schedule promote-behind-a-partition.json --time-limit 8s'
-        self.survives('postgres', options)
+        self.survives('postgres', options, runs_manual=False)
         self.sh(f'faultline run --target postgres {options} --set replication=asynchronous', 1)
 
     def test_real_pysyncobj(self):
