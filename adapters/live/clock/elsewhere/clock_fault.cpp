@@ -24,5 +24,7 @@ Result<void> ClockFault::reattach(const Intend&) { return clock_faults_work(); }
 Result<ClockSkew> ClockFault::read_back() { return clock_faults_work().error(); }
 ClockReads ClockFault::reads() const { return {}; }
 Duration ClockFault::settles_in() const { return {}; }
+pid_t ClockFault::pid() const { return 0; }
+Duration ClockFault::stop_time() const { return {}; }
 
 }  // namespace faultline::live
