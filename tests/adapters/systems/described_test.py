@@ -73,7 +73,7 @@ class Described(AsAUser):
         self.edit('kv/system.toml', '"server.py"', '"server.py", "--cache"')
         self.sh('faultline run --system kv --nemesis kill --keys 1 --rate 100/s --time-limit 3s', 1)
         self.expect('cd runs; faultline replay latest --tries 3', 1, 'recurred')
-        self.expect('cd runs; faultline shrink latest --faults --candidates 2', 1, '0 of . decisions? remain')
+        self.expect('cd runs; faultline shrink latest --faults --candidates 2', 1, '0 of . faults? remain')
         self.sh('rm -r kv; faultline report runs/latest', 1)
 
     def test_what_it_cannot_have_is_refused_with_the_line_that_adds_it(self):
