@@ -172,7 +172,7 @@ Result<Generator> replay(const Schedule& schedule, HasHappened happened, const N
     const Decision& decision = schedule.decisions[i];
     if (nodes.empty() && victims_in(decision) != HealTrigger::Victims::own)
       return Error::bad_input(
-          fmt::format("decision {} has relative victims, and the nodes are not known", decision.id));
+          fmt::format("scheduled fault {} has relative victims, and the nodes are not known", decision.id));
     if (const auto* at = std::get_if<Duration>(&decision.when)) {
       start.due.push_back({Instant(*at), i});
       if (decision.lasts && *decision.lasts < Duration::max() - *at)
@@ -186,7 +186,7 @@ Result<Generator> replay(const Schedule& schedule, HasHappened happened, const N
   }
   if (!script->happened && !unseen.empty()) {
     return Error::bad_input(fmt::format("this target cannot observe these trigger events: {}", unseen),
-                            "give these decisions an \"at\" instead of their \"on\"");
+                            "give these faults an \"at\" instead of their \"on\"");
   }
   std::stable_sort(start.due.begin(), start.due.end(), is_before);
   std::ranges::reverse(start.paced);

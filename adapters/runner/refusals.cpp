@@ -65,7 +65,7 @@ Result<void> refuse_decisions(const SystemConfig& system, live::Target& target, 
   std::optional<Error> reason;
   for (const Decision& decision : schedule.decisions) {
     if (system.nodes == 1 && is_between_nodes(decision.fault))
-      return one_node(fmt::format("decision {} ({})", decision.id, decision.fault.kind));
+      return one_node(fmt::format("scheduled fault {} ({})", decision.id, decision.fault.kind));
     const auto supported = target.faults().supports(decision.fault);
     if (supported || supported.error().kind != ErrorKind::bad_input) continue;
     if (!reason) reason = supported.error();

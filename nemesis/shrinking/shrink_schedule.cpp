@@ -56,8 +56,9 @@ class Shrinker {
     ShrinkOutcome outcome{.scenario = best_, .candidates = candidates_};
     outcome.removed = before - best_.schedule.decisions.size();
     outcome.minimal = !exhausted_;
-    outcome.text = fmt::format("{} of {} fault{} remain{} after {} runs{}", best_.schedule.decisions.size(), before,
+    outcome.text = fmt::format("{} of {} fault{} remain{} after {} run{}{}", best_.schedule.decisions.size(), before,
                                before == 1 ? "" : "s", best_.schedule.decisions.size() == 1 ? "s" : "", candidates_,
+                               candidates_ == 1 ? "" : "s",
                                exhausted_ ? "; the budget ran out" : "; without any one of them the failure is gone");
     return outcome;
   }

@@ -92,7 +92,7 @@ class LiveShrinking {
     constexpr std::size_t measured = 3;
     std::vector<std::string> classes;
     for (const Finding& finding : outcome_.findings) classes.push_back(finding.detector);
-    console_.phase("shrink", fmt::format("{}  {} decisions", join(classes, ", "), start.schedule.decisions.size()));
+    console_.phase("shrink", fmt::format("{}  {} faults", join(classes, ", "), start.schedule.decisions.size()));
     const bool is_exact = run_->flag("deterministic");
     while ((is_exact ? failed_ == 0 && runs_ < 10 : runs_ < measured) && !over()) {
       // A run that was live, or whose programs have changed, may need another seed.
@@ -123,7 +123,7 @@ class LiveShrinking {
 
   // Runs it; a run that fails is moved to `shrunk` in the run directory, or below --out.
   bool fails_once(const Schedule& schedule) {
-    console_.progress(fmt::format("{} runs  {} decisions", runs_, schedule.decisions.size()));
+    console_.progress(fmt::format("{} runs  {} faults left", runs_, schedule.decisions.size()));
     const fs::path folder = work_ / "candidate";
     std::error_code ignored;
     (void)live::remove_tree(folder).ok();

@@ -80,7 +80,7 @@ class Shrinking {
     }
     original_ = run;
     original_.explain = signature_.starts_with("H:");
-    console_.phase("shrink", fmt::format("{}  {} decisions", signature_, run.schedule->decisions.size()));
+    console_.phase("shrink", fmt::format("{}  {} faults", signature_, run.schedule->decisions.size()));
     const Scenario start = starting_point(first);
     const ShrinkOutcome outcome =
         shrink_schedule(start, [this](const Scenario& candidate) { return fails(candidate); },
