@@ -84,6 +84,9 @@ struct Anomaly {
   std::optional<std::pair<EventIndex, EventIndex>> overlap =
       {};                                      // of two holders: from when to when both held the lock
   std::optional<RevisionView> revisions = {};  // of the model `mvcc`, with `excerpt`
+  // The effect and circumstance that the nodes' roles and terms show, such as "deposed-leader". Empty if the class is
+  // all that is known.
+  std::string cause = {};
 };
 
 // How often a run reached a situation that some bugs need: "watches cancelled", 0.

@@ -50,14 +50,17 @@ struct SystemEvent {
   // inconclusive: why, as a sentence. lost_writes: how many, as a clause. diverged, invariant, revision: which rule.
   // asserted, declared, reached: the name of the property.
   std::string what = {};
-  std::string line = {};              // the fatal or error line of the log; stalled: the last error of a probe
-  std::vector<std::string> log = {};  // the log around that line, or its end; stalled: the last answer of each node
-  std::string excuse = {};            // not empty: why this is no finding, as "its disk was made to fail"
-  bool while_starting = false;        // exited: it had not become ready since its start
-  bool whole_cluster = false;         // stalled: no node served
-  Duration waited = {};               // stalled, diverged
-  NodeStatus status = {};             // status
-  std::int64_t start = 0, wipes = 0;  // status: how often the node had been started, and its data emptied
+  std::string line = {};                // the fatal or error line of the log; stalled: the last error of a probe
+  std::vector<std::string> log = {};    // the log around that line, or its end; stalled: the last answer of each node
+  std::string excuse = {};              // not empty: why this is no finding, as "its disk was made to fail"
+  bool while_starting = false;          // exited: it had not become ready since its start
+  bool whole_cluster = false;           // stalled: no node served
+  Duration waited = {};                 // stalled, diverged
+  NodeStatus status = {};               // status
+  std::int64_t start = 0, wipes = 0;    // status: how often the node had been started, and its data emptied
+  std::string cause = {};               // see Finding::cause; empty if the other fields are all that is known
+  std::string detail = {};              // a further sentence for the report, such as why there is no stack
+  std::vector<std::string> stack = {};  // of the crash, or of the stalled nodes, line by line
 
   [[nodiscard]] bool is_observation() const { return kind >= Kind::status; }
   [[nodiscard]] bool is_finding() const { return excuse.empty() && kind != Kind::inconclusive && !is_observation(); }

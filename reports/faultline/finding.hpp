@@ -2,6 +2,7 @@
 // cannot restart and a cluster that does not recover are others. Any finding makes a run invalid. Pure.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,10 +14,17 @@
 
 namespace faultline {
 
+// What detected a finding.
+enum class Origin : std::uint8_t {
+  history,   // the checker, in the clients' operations
+  nodes,     // a live run, in the exits, logs and status of the nodes
+  simulator  // a detector inside a simulated run
+};
+
 struct Finding {
   std::string detector;  // its class: "stale-read", "crashed"; of the simulator "I:SMS", "L"
   std::string sentence;
-  std::size_t count = 1;  // how many of this class and signature there were
+  std::size_t count = 1;  // how many of this cause there were
 
   // Of the history.
   Value key = {};
@@ -30,7 +38,15 @@ struct Finding {
   std::vector<std::string> evidence = {};
   std::string key_line = {};  // the line of the evidence that matters most
 
-  [[nodiscard]] bool is_of_nodes() const { return !signature.empty(); }
+  Origin origin = Origin::history;
+  // The identity of the finding: a short text that is the same in every run of one bug, whatever the class, and holds
+  // no line number or address. Empty in what version 0.1 stored. See identity.hpp.
+  std::string cause = {};
+  std::vector<std::string> stack = {};         // of a crash, or of the nodes of a stalled cluster, line by line
+  std::vector<std::string> consequences = {};  // a sentence for each failure that followed from this one
+
+  // Programs written for version 0.1 mark such a finding by its signature alone.
+  [[nodiscard]] bool is_of_nodes() const { return origin == Origin::nodes || !signature.empty(); }
 };
 
 // The findings in the SystemEvents of a history, the earliest first, with the invariants that its status samples
@@ -43,7 +59,7 @@ std::vector<Finding> observed_findings(const History& history, const std::vector
 // A log line with its numbers, addresses, ids, dates and paths masked.
 std::string log_template(std::string_view line);
 
-// Class, signature and sentence of the findings in a verdict.json of any version, or in what `--json` printed.
+// Class, cause, signature and sentence of the findings in a verdict.json of any version, or in what `--json` printed.
 std::vector<Finding> read_findings(std::string_view verdict_json);
 
 }  // namespace faultline

@@ -179,6 +179,8 @@ struct ReportInput {
   std::string folder;
   SpaceTime space_time = {};  // the end of the story as a picture
   std::string expected = {};  // not empty: why theory predicts this violation
+  // The cause of the finding that every format leads with. Empty, or not among the findings: the most telling one.
+  std::string focus = {};
 };
 
 // Calls lost what is lost: a write that is missed after a crash, or by the final reads, and that nobody has seen since. Such anomalies become `lost-write`, name
