@@ -94,6 +94,7 @@ std::string roles_before(const History& history, Instant time) {
 std::vector<Fact> node_facts(const ReportInput& input, const Finding& finding) {
   std::vector<Fact> list;
   add(list, "class", outside(finding.detector) + (finding.count > 1 ? ", " + counted(finding.count, "time") : ""));
+  add(list, "cause", cause_beyond_class(finding));
   add(list, finding.nodes.size() > 1 ? "nodes" : "node", outside(joined(finding.nodes, ", ")));
   add(list, "when", moment_text(input, finding.time));
   add(list, "fault before",
@@ -115,6 +116,7 @@ std::vector<Fact> facts(const ReportInput& input) {
   const Anomaly* anomaly = found.empty() ? nullptr : found.front().anomaly;
   if (!found.empty()) {
     add(list, "class", went_unnoticed(input) ? "" : class_text(found.front().detector));
+    add(list, "cause", cause_beyond_class(found.front()));
     add(list, "key", found.front().key.is_null() ? "" : show_key(found.front().key, 40));
   }
   add(list, "operations", operations_text(input, anomaly));

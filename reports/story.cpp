@@ -208,9 +208,9 @@ bool went_unnoticed(const ReportInput& input) {
   return (input.run && is_wrong(input) && !is_invalid(input)) || leading_node_finding(input) != nullptr;
 }
 
-const Finding* leading_node_finding(const ReportInput& input) {
-  return is_wrong(input) && !is_invalid(input) && input.observed.front().is_of_nodes() ? &input.observed.front()
-                                                                                       : nullptr;
+std::string headline_of(const ReportInput& input, const Finding& finding) {
+  if (finding.is_of_nodes()) return node_headline(finding);
+  return leading_node_finding(input) == nullptr ? headline(input) : "✗ " + promise(input, false);
 }
 
 std::string node_headline(const Finding& finding) {
@@ -306,8 +306,8 @@ std::string property(const ReportInput& input) {
   if (leading_node_finding(input) != nullptr) return "nodes";
   if (!is_invalid(input) && is_wrong(input))
     return input.observed.front().detector == "L" ? "convergence" : "invariant";
-  const bool converges = is_invalid(input) && !input.verdict->anomalies.empty() &&
-                         input.verdict->anomalies.front().name == "no-convergence";
+  const Anomaly* anomaly = leading_anomaly(input);
+  const bool converges = anomaly != nullptr && anomaly->name == "no-convergence";
   return converges                                                              ? "convergence"
          : isolation_of(input) != nullptr                                       ? "isolation"
          : input.verdict && (input.verdict->consistency || input.verdict->mvcc) ? "consistency"
@@ -327,44 +327,6 @@ KeyCounts key_counts(const ReportInput& input) {
   }
   counts.total = std::max(input.verdict->keys, input.verdict->by_key.size());
   return counts;
-}
-
-std::vector<Finding> findings(const ReportInput& input) {
-  std::vector<Finding> found;
-  const auto add_observed = [&] {
-    // Members that differ after a fork of the log are that finding once more.
-    const Anomaly* first = found.empty() ? nullptr : found.front().anomaly;
-    const bool has_forked = first != nullptr && first->revisions && first->revisions->forks_the_log;
-    for (const Finding& seen : input.observed) {
-      if (!has_forked || seen.detector != "diverged") found.emplace_back(seen).sentence = spoken(seen.sentence);
-    }
-  };
-  if (!is_invalid(input)) {
-    if (is_wrong(input)) add_observed();
-    return found;
-  }
-  for (const Anomaly& anomaly : input.verdict->anomalies) {
-    const auto same =
-        std::find_if(found.begin(), found.end(), [&](const Finding& f) { return f.detector == anomaly.name; });
-    if (same == found.end()) {
-      found.push_back(
-          {.detector = anomaly.name, .sentence = spoken(anomaly.sentence), .key = anomaly.key, .anomaly = &anomaly});
-    } else {
-      ++same->count;
-    }
-  }
-  if (found.empty()) {
-    const auto& keys = input.verdict->by_key;
-    const auto invalid = static_cast<std::size_t>(
-        std::count_if(keys.begin(), keys.end(), [](const KeyVerdict& k) { return k.kind == VerdictKind::invalid; }));
-    const Value key = invalid > 0 && keys.front().kind == VerdictKind::invalid ? keys.front().key : Value();
-    found.push_back({.detector = "no-legal-order",
-                     .sentence = spoken(input.verdict->reason),
-                     .count = std::max<std::size_t>(invalid, 1),
-                     .key = key});
-  }
-  add_observed();
-  return found;
 }
 
 namespace {
@@ -461,7 +423,7 @@ std::vector<Command> commands(const ReportInput& input) {
   const std::string model =
       input.verdict && !input.verdict->model.empty() ? " --model " + shell_quoted(input.verdict->model) : std::string();
   const std::string options = input.model_options.empty() ? std::string() : " " + spoken(input.model_options);
-  const bool shrunk = is_invalid(input) && !input.verdict->anomalies.empty() && !minimal_file(input).empty();
+  const bool shrunk = leading_anomaly(input) != nullptr && !minimal_file(input).empty();
   if (shrunk) {
     list.push_back({on("check", minimal_file(input)) + model + options, "exit 1"});
   } else if (leading_node_finding(input) != nullptr) {

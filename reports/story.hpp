@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include <faultline/causes.hpp>
 #include <faultline/report.hpp>
 
 namespace faultline::reports {
@@ -17,12 +18,14 @@ Tone tone(const ReportInput& input);
 std::string_view glyph(Tone tone);
 std::string_view tone_class(Tone tone);  // also its colour in the palette
 
-// Something went wrong inside the system, and the history does not show it.
+// The report is about something that went wrong inside the system, and not about the history.
 bool went_unnoticed(const ReportInput& input);
 // The finding of the nodes that the report is about; null if it is about something else.
 const Finding* leading_node_finding(const ReportInput& input);
 // "✗ Node crashed". REQUIRES: it is of the nodes.
 std::string node_headline(const Finding& finding);
+// The headline of any of findings(), whichever of them leads.
+std::string headline_of(const ReportInput& input, const Finding& finding);
 // "Log of n2". REQUIRES: it is of the nodes.
 std::string evidence_title(const Finding& finding);
 // What the check of the history alone says: "linearizable", "undecided".
@@ -51,8 +54,18 @@ struct KeyCounts {
 };
 KeyCounts key_counts(const ReportInput& input);
 
-// One for each class of anomalies, the most telling first, then those that were observed. Empty unless the verdict is invalid.
+// One finding for each cause of anomalies, then those that were observed; but ReportInput::focus comes first. Each has
+// its origin and a cause that is not empty. The list is empty unless the verdict is invalid.
 std::vector<Finding> findings(const ReportInput& input);
+// All anomalies of the verdict, with the leading one first.
+std::vector<const Anomaly*> ordered_anomalies(const ReportInput& input);
+// The cause that findings() gives. Where none is known it is the class, or "CLASS: SIGNATURE".
+std::string reported_cause(const Anomaly& anomaly);
+std::string reported_cause(const Finding& finding);
+// The cause, escaped. It is empty if it only repeats the class.
+std::string cause_beyond_class(const Finding& finding);
+// The first lines of the stack, escaped, and one that counts the rest.
+std::vector<std::string> top_of_stack(const Finding& finding, std::size_t most_lines);
 
 // How much of the history says something about the system under faults.
 struct Coverage {

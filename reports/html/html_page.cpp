@@ -39,7 +39,7 @@ std::string page_title(const ReportInput& input) {
 
 void write_body(HtmlWriter& html, const ReportInput& input) {
   const Tone t = tone(input);
-  const bool invalid = effective_verdict(input) == VerdictKind::invalid && !input.verdict->anomalies.empty();
+  const bool invalid = effective_verdict(input) == VerdictKind::invalid && leading_anomaly(input) != nullptr;
   html.open("body").open("div", {{"class", "page"}}).line_break();
   html.open("header", {{"class", "verdict " + std::string(tone_class(t))}}).element("h1", {}, headline(input));
   html.value_element("p", {}, scope(input)).close("header").line_break();
@@ -48,7 +48,7 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   if (!caveat(input).empty()) html.element("p", {{"class", "caveat"}}, caveat(input));
   write_facts(html, input);
   if (invalid) {
-    write_evidence(html, *input.history, input.verdict->anomalies.front(), "main", true);
+    write_evidence(html, *input.history, *leading_anomaly(input), "main", true);
   } else if (!went_unnoticed(input)) {
     html.open("div", {{"class", "first"}});
     write_coverage(html, input);

@@ -170,8 +170,8 @@ void write_reproduce(HtmlWriter& html, const ReportInput& input) {
 }
 
 void write_minimal(HtmlWriter& html, const ReportInput& input) {
-  if (effective_verdict(input) != VerdictKind::invalid || input.verdict->anomalies.empty()) return;
-  const std::string lines = render_minimal_jsonl(*input.history, input.verdict->anomalies.front());
+  if (effective_verdict(input) != VerdictKind::invalid || leading_anomaly(input) == nullptr) return;
+  const std::string lines = render_minimal_jsonl(*input.history, *leading_anomaly(input));
   html.open("details").element("summary", {}, "The counterexample as a history of its own (minimal.jsonl)").open("pre");
   std::string_view left(lines);
   std::size_t bytes = 0;
@@ -204,24 +204,28 @@ void write_primer(HtmlWriter& html) {
 }
 
 void write_others(HtmlWriter& html, const ReportInput& input) {
-  if (effective_verdict(input) != VerdictKind::invalid || input.verdict->anomalies.size() < 2) return;
-  const std::vector<Anomaly>& all = input.verdict->anomalies;
+  std::vector<const Anomaly*> others = ordered_anomalies(input);
+  std::erase(others, leading_anomaly(input));
+  if (effective_verdict(input) != VerdictKind::invalid || others.empty()) return;
   html.open("section", {{"aria-labelledby", "others"}});
-  html.element("h2", {{"id", "others"}}, "Other contradictions").open("ul", {{"class", "others"}});
-  for (std::size_t i = 1; i < std::min(all.size(), max_others + 1); ++i) {
+  html.element("h2", {{"id", "others"}},
+               leading_anomaly(input) != nullptr ? "Other contradictions" : "Contradictions in the history");
+  html.open("ul", {{"class", "others"}});
+  for (std::size_t i = 0; i < std::min(others.size(), max_others); ++i) {
+    const Anomaly& anomaly = *others[i];
     html.open("li").open("span", {{"class", "what"}}).text("✗ ");
-    if (!all[i].key.is_null()) html.text("key ").value(show_key(all[i].key)).text(" · ");
-    html.value(outside(all[i].name)).close("span").text(" " + spoken(all[i].sentence));
-    if (i <= max_others_drawn) {
+    if (!anomaly.key.is_null()) html.text("key ").value(show_key(anomaly.key)).text(" · ");
+    html.value(outside(reported_cause(anomaly))).close("span").text(" " + spoken(anomaly.sentence));
+    if (i < max_others_drawn) {
       html.open("details").element("summary", {}, "Timeline and prefix");
-      write_evidence(html, *input.history, all[i], fmt::format("other-{}", i), false);
+      write_evidence(html, *input.history, anomaly, fmt::format("other-{}", i + 1), false);
       html.close("details");
     }
     html.close("li");
   }
   html.close("ul");
-  if (all.size() > max_others + 1)
-    html.element("p", {}, fmt::format("and {} more, all in verdict.json", all.size() - max_others - 1));
+  if (others.size() > max_others)
+    html.element("p", {}, fmt::format("and {} more, all in verdict.json", others.size() - max_others));
   html.close("section").line_break();
 }
 

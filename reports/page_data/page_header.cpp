@@ -128,9 +128,10 @@ void write_operations(JsonWriter& json, std::string_view name, const std::vector
 
 void write_anomalies(JsonWriter& json, const ReportInput& input, const Carried& carried) {
   json.key("anomalies").open_list();
-  const std::size_t count = input.verdict ? std::min(max_anomalies, input.verdict->anomalies.size()) : 0;
+  const std::vector<const Anomaly*> anomalies = ordered_anomalies(input);
+  const std::size_t count = std::min(max_anomalies, anomalies.size());
   for (std::size_t i = 0; i < count; ++i) {
-    const Anomaly& anomaly = input.verdict->anomalies[i];
+    const Anomaly& anomaly = *anomalies[i];
     json.open_object().key("key").string(anomaly.key.is_null() ? "" : show_key(anomaly.key, 80));
     json.key("name").string(outside(anomaly.name, 40)).key("sentence").string(spoken(anomaly.sentence));
     for (const auto& [name, operation] :
@@ -199,8 +200,10 @@ std::string as_read(const std::string& line) {
 
 void write_logs(JsonWriter& json, const ReportInput& input, const PageClock& clock) {
   std::optional<Duration> centre;
-  if (input.verdict && !input.verdict->anomalies.empty()) {
-    const OperationIndex culprit = input.verdict->anomalies.front().culprit;
+  if (const Finding* finding = leading_node_finding(input); finding != nullptr && finding->time != no_time)
+    centre = finding->time.time_since_epoch();
+  if (const Anomaly* anomaly = leading_anomaly(input)) {
+    const OperationIndex culprit = anomaly->culprit;
     if (culprit < input.history->operation_count())
       centre = input.history->time(input.history->invoked(culprit)).time_since_epoch();
   }

@@ -234,8 +234,8 @@ class Overview {
   }
 
   void draw_contradiction(HtmlWriter& html, double top, double base) const {
-    if (effective_verdict(input_) != VerdictKind::invalid || input_.verdict->anomalies.empty()) return;
-    const OperationIndex culprit = input_.verdict->anomalies.front().culprit;
+    if (effective_verdict(input_) != VerdictKind::invalid || leading_anomaly(input_) == nullptr) return;
+    const OperationIndex culprit = leading_anomaly(input_)->culprit;
     if (culprit == none || culprit >= history_.operation_count()) return;
     const double here = x(at(history_.invoked(culprit)));
     html.empty("line", {{"class", "gap"},

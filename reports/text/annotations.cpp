@@ -2,6 +2,7 @@
 // begin a line: line breaks are spelled out before, and the percent escapes of the command syntax come last.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -28,24 +29,19 @@ std::string render_annotations(const ReportInput& input) {
   std::vector<Finding> found =
       effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
   if (found.empty()) return line(headline(input), contradiction(input));
-  // One line per anomaly, not per class: each is another key.
   std::vector<std::string> lines;
-  const auto& anomalies = input.verdict->anomalies;
-  const std::size_t of_history =
-      leading_node_finding(input) != nullptr ? 0 : std::max<std::size_t>(anomalies.size(), 1);
-  for (std::size_t i = 0; i < std::min(of_history, max_annotations); ++i) {
-    const std::string name = anomalies.empty() ? found.front().detector : anomalies[i].name;
-    const Value key = anomalies.empty() ? found.front().key : anomalies[i].key;
-    const std::string sentence = i == 0 ? contradiction(input) : spoken(anomalies[i].sentence);
-    lines.push_back(
-        line(headline(input) + (key.is_null() ? "" : " " + show_key(key, 80)) + " " + outside(name), sentence));
+  const auto add_line = [&](const Finding& finding) {
+    const std::string key = finding.key.is_null() ? "" : " " + show_key(finding.key, 80);
+    const std::string sentence = lines.empty() ? contradiction(input) : finding.sentence;
+    lines.push_back(line(headline_of(input, finding) + key + " " + outside(finding.detector), sentence));
+  };
+  for (const Finding& finding : found) add_line(finding);
+  // The other anomalies repeat these causes on other keys.
+  for (const Anomaly& anomaly : input.verdict->anomalies) {
+    if (std::ranges::find(found, &anomaly, &Finding::anomaly) != found.end()) continue;
+    add_line({.detector = anomaly.name, .sentence = spoken(anomaly.sentence), .key = anomaly.key});
   }
-  std::size_t total = of_history;
-  for (const Finding& finding : found) {
-    if (!finding.is_of_nodes()) continue;
-    lines.push_back(line(node_headline(finding) + " " + outside(finding.detector), finding.sentence));
-    ++total;
-  }
+  const std::size_t total = lines.size();
   const std::size_t shown = total > max_annotations ? max_annotations - 1 : total;
   std::string text;
   for (std::size_t i = 0; i < shown; ++i) text += lines[i];

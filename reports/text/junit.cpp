@@ -1,8 +1,9 @@
-// junit.xml: one testcase per workload, nemesis and property. A violation is a failure, an unknown verdict is skipped
-// with its reason and never passes, a broken harness is an error. Everything is escaped; what XML 1.0 forbids never
-// gets here, for it is spelled out.
+// junit.xml: one testcase for the verdict, and one for each further finding. A violation is a failure, an unknown
+// verdict is skipped with its reason and never passes, a broken harness is an error. Everything is escaped; what XML 1.0
+// forbids never gets here, for it is spelled out.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 #include <vector>
@@ -56,10 +57,29 @@ std::string xml_lines(std::string_view text) {
   return out;
 }
 
+std::string command_lines(const ReportInput& input) {
+  std::string lines;
+  for (const Command& command : commands(input)) lines += command.line + "\n";
+  return lines;
+}
+
+std::string failure_element(const ReportInput& input, const Finding& finding, const std::string& message,
+                            const std::string& last_lines) {
+  constexpr std::size_t most_frames = 40;
+  std::string body;
+  if (const std::string cause = cause_beyond_class(finding); !cause.empty()) body += "cause: " + cause + "\n";
+  if (finding.anomaly != nullptr) body += prefix_lines(input, *finding.anomaly);
+  for (const std::string& line : finding.evidence) body += "| " + outside(line, 500) + "\n";
+  if (!finding.stack.empty()) body += "stack:\n";
+  for (const std::string& line : top_of_stack(finding, most_frames)) body += "| " + line + "\n";
+  for (const std::string& sentence : finding.consequences) body += "consequence: " + spoken(sentence) + "\n";
+  return fmt::format("      <failure type=\"{}\" message=\"{}\">{}</failure>\n", xml(outside(finding.detector)),
+                     xml(message), xml_lines(body + last_lines));
+}
+
 std::string result_element(const ReportInput& input) {
   const std::string message = xml(contradiction(input));
-  std::string body;
-  for (const Command& command : commands(input)) body += command.line + "\n";
+  const std::string body = command_lines(input);
   switch (tone(input)) {
     case Tone::good: return {};
     case Tone::broken:
@@ -67,15 +87,7 @@ std::string result_element(const ReportInput& input) {
     case Tone::unknown: return fmt::format("      <skipped message=\"{}\"/>\n", message);
     case Tone::bad: break;
   }
-  const std::vector<Finding> found = findings(input);
-  const Finding& finding = found.front();
-  std::string prefix = finding.anomaly != nullptr ? prefix_lines(input, *finding.anomaly) : std::string();
-  for (const Finding& one : found) {
-    if (one.is_of_nodes() && &one != &finding) prefix += outside(one.detector) + ": " + one.sentence + "\n";
-    for (const std::string& line : one.evidence) prefix += "| " + outside(line, 500) + "\n";
-  }
-  return fmt::format("      <failure type=\"{}\" message=\"{}\">{}</failure>\n", xml(outside(finding.detector)),
-                     message, xml_lines(prefix + body));
+  return failure_element(input, findings(input).front(), contradiction(input), body);
 }
 
 }  // namespace
@@ -84,8 +96,10 @@ std::string render_junit(const ReportInput& input) {
   const Tone t = tone(input);
   const auto one_if = [&](Tone wanted) { return t == wanted ? 1 : 0; };
   const double time = input.verdict ? std::chrono::duration<double>(input.verdict->cost.time).count() : 0;
-  const std::string counts = fmt::format("tests=\"1\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" time=\"{:.3f}\"",
-                                         one_if(Tone::bad), one_if(Tone::broken), one_if(Tone::unknown), time);
+  const std::vector<Finding> found = t == Tone::bad ? findings(input) : std::vector<Finding>();
+  const std::string counts = fmt::format("tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" time=\"{:.3f}\"",
+                                         std::max<std::size_t>(found.size(), 1), found.size(), one_if(Tone::broken),
+                                         one_if(Tone::unknown), time);
   std::string text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n";
   text += fmt::format("<testsuites name=\"faultline\" {}>\n  <testsuite name=\"faultline\" {}>\n", counts, counts);
   const auto add_property = [&text](std::string_view name, std::string_view value) {
@@ -101,8 +115,13 @@ std::string render_junit(const ReportInput& input) {
   text += "    </properties>\n";
   text += fmt::format("    <testcase classname=\"{}\" name=\"{}\" time=\"{:.3f}\">\n", xml(class_name(input)),
                       property(input), time);
-  text += result_element(input);
-  return text + "    </testcase>\n  </testsuite>\n</testsuites>\n";
+  text += result_element(input) + "    </testcase>\n";
+  for (std::size_t i = 1; i < found.size(); ++i) {
+    text += fmt::format("    <testcase classname=\"{}\" name=\"{}\" time=\"0.000\">\n", xml(class_name(input)),
+                        xml(outside(found[i].cause, 500)));
+    text += failure_element(input, found[i], found[i].sentence, "") + "    </testcase>\n";
+  }
+  return text + "  </testsuite>\n</testsuites>\n";
 }
 
 }  // namespace faultline

@@ -64,10 +64,16 @@ std::string edge_list(const Anomaly& anomaly) {
 
 std::string other_findings(const std::vector<Finding>& found) {
   if (found.size() < 2) return {};
-  std::string text = found.back().is_of_nodes() ? "\n### Other findings\n\n" : "\n### Other contradictions\n\n";
+  std::string text =
+      std::ranges::any_of(found, &Finding::is_of_nodes) ? "\n### Other findings\n\n" : "\n### Other contradictions\n\n";
   for (std::size_t i = 1; i < std::min(found.size(), max_findings); ++i) {
     text += "- **" + prose(outside(found[i].detector)) + "** " +
             (found[i].key.is_null() ? "" : code(show_key(found[i].key)) + " ") + prose(found[i].sentence) + "\n";
+    if (const std::string cause = cause_beyond_class(found[i]); !cause.empty())
+      text += "  - cause: " + code(cause) + "\n";
+    for (const std::string& line : top_of_stack(found[i], 3)) text += "  - " + code(line) + "\n";
+    for (const std::string& sentence : found[i].consequences)
+      text += "  - consequence: " + prose(spoken(sentence)) + "\n";
   }
   if (found.size() > max_findings) text += fmt::format("- and {} more\n", found.size() - max_findings);
   return text;
@@ -78,6 +84,18 @@ std::string evidence_block(const Finding& finding) {
   std::string lines;
   for (const std::string& line : finding.evidence) lines += outside(line, 500) + "\n";
   return "\n### " + prose(evidence_title(finding)) + "\n\n" + block(lines);
+}
+
+std::string stack_block(const Finding& finding) {
+  std::string lines;
+  for (const std::string& line : top_of_stack(finding, max_rows)) lines += line + "\n";
+  return lines.empty() ? lines : "\n### Stack\n\n" + block(lines);
+}
+
+std::string consequence_list(const Finding& finding) {
+  std::string items;
+  for (const std::string& sentence : finding.consequences) items += "- " + prose(spoken(sentence)) + "\n";
+  return items.empty() ? items : "\n### Consequences\n\n" + items;
 }
 
 std::string story_list(const ReportInput& input) {
@@ -125,7 +143,11 @@ std::string render_markdown(const ReportInput& input) {
                         ? "\n### Longest legal prefix\n\n" + prefix_table(*input.history, anomaly)
                         : edge_list(anomaly));
   }
-  if (!found.empty()) parts.push_back(evidence_block(found.front()));
+  if (!found.empty()) {
+    parts.push_back(evidence_block(found.front()));
+    parts.push_back(stack_block(found.front()));
+    parts.push_back(consequence_list(found.front()));
+  }
   parts.push_back(other_findings(found));
   parts.push_back(story_list(input));
   if (input.run) parts.push_back(faults_table(*input.run));

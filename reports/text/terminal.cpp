@@ -63,10 +63,21 @@ std::string about(const Finding& finding, const ReportInput& input) {
   if (!finding.key.is_null()) text += "  key " + show_key(finding.key);
   std::string nodes;
   for (const std::string& node : finding.nodes) nodes += (nodes.empty() ? "  " : " ") + node;
-  text += outside(nodes, 80);
+  if (finding.is_of_nodes()) text += outside(nodes, 80);
   if (finding.is_of_nodes() && finding.count > 1) text += "  " + counted(finding.count, "time");
   if (finding.count > 1 && !finding.key.is_null()) text += fmt::format(" and {} more", finding.count - 1);
   return with_seed(text + "  " + outside(finding.detector), input);
+}
+
+std::string cause_lines(const Finding& finding, const Painter& paint) {
+  constexpr std::size_t most_frames = 5;
+  std::string text;
+  if (const std::string cause = cause_beyond_class(finding); !cause.empty())
+    text += paint.dim("cause:") + " " + cause + "\n";
+  for (const std::string& line : top_of_stack(finding, most_frames)) text += paint.dim("  |") + " " + line + "\n";
+  for (const std::string& sentence : finding.consequences)
+    text += paint.dim("consequence:") + " " + spoken(sentence) + "\n";
+  return text;
 }
 
 }  // namespace
@@ -77,9 +88,10 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
       effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
   std::string text = paint.bold(headline(input)) + (found.empty() ? about(input) : about(found.front(), input)) + "\n";
   text += contradiction(input) + "\n";
+  if (!found.empty()) text += cause_lines(found.front(), paint);
   for (std::size_t i = 1; i < std::min(found.size(), max_blocks); ++i) {
-    text += paint.bold(found[i].is_of_nodes() ? node_headline(found[i]) : headline(input)) + about(found[i], input) +
-            "\n" + found[i].sentence + "\n";
+    text += paint.bold(headline_of(input, found[i])) + about(found[i], input) + "\n" + found[i].sentence + "\n" +
+            cause_lines(found[i], paint);
   }
   if (found.size() > max_blocks) text += fmt::format("and {} more\n", found.size() - max_blocks);
   if (const Isolation* isolation = isolation_of(input); isolation != nullptr && !untested(*input.verdict)) {

@@ -19,8 +19,9 @@
 //   unwritten       files that were asked for and could not be written, with the reason
 //
 // Every way in which the system failed:
-//   findings        {class, sentence, count, [key]} for each class of anomalies, then what was observed; a finding of the
-//                   nodes has {signature, nodes, [time], [fault_before], evidence}. Any of them makes `verdict` invalid.
+//   findings        {class, cause, origin, sentence, count, [key], [nodes], [time], [stack], [consequences]} for each cause,
+//                   the leading one first; a finding of the nodes also has {signature, [fault_before], evidence}. Any of
+//                   them makes `verdict` invalid.
 //   history_verdict what the check of the history alone says; null if there was none
 //   excused         sentences on nodes that ended or did not restart, and why that is no finding
 //
@@ -93,6 +94,7 @@ void write_candidates(JsonWriter& json, const std::vector<Candidate>& candidates
 void write_anomaly(JsonWriter& json, const History& history, const Anomaly& anomaly) {
   json.open_object().key("class").string(anomaly.name).key("key");
   write_key_value(json, anomaly.key).key("sentence").string(spoken(anomaly.sentence));
+  if (!anomaly.cause.empty()) json.key("cause").string(anomaly.cause);
   if (anomaly.culprit != none) json.key("culprit").number(anomaly.culprit);
   if (anomaly.contradicted != none) json.key("contradicted").number(anomaly.contradicted);
   if (anomaly.gap) json.key("gap_ns").integer(anomaly.gap->count());
@@ -248,9 +250,10 @@ void write_totals(JsonWriter& json, const ReportInput& input) {
 void write_details(JsonWriter& json, const ReportInput& input) {
   const Verdict none_yet;
   const Verdict& verdict = input.verdict ? *input.verdict : none_yet;
+  const std::vector<const Anomaly*> anomalies = ordered_anomalies(input);
   json.key("anomalies").open_list();
   for (std::size_t i = 0; i < std::min(verdict.anomalies.size(), max_anomalies); ++i) {
-    write_anomaly(json, *input.history, verdict.anomalies[i]);
+    write_anomaly(json, *input.history, *anomalies[i]);
   }
   json.close();
   json.key("anomalies_left_out").number(verdict.anomalies.size() - std::min(verdict.anomalies.size(), max_anomalies));
@@ -290,6 +293,15 @@ void write_consistency(JsonWriter& json, const ReportInput& input) {
   json.close();
 }
 
+std::string_view origin_field(Origin origin) {
+  switch (origin) {
+    case Origin::history: return "history";
+    case Origin::nodes: return "nodes";
+    case Origin::simulator: return "simulator";
+  }
+  FL_ASSERT(false && "unknown origin");
+}
+
 void write_findings(JsonWriter& json, const ReportInput& input) {
   const auto write_texts = [&json](std::string_view name, const std::vector<std::string>& texts) {
     json.key(name).open_list();
@@ -299,16 +311,19 @@ void write_findings(JsonWriter& json, const ReportInput& input) {
   json.key("history_verdict").text_or_null(input.verdict ? to_string(input.verdict->kind) : "");
   json.key("findings").open_list();
   for (const Finding& finding : findings(input)) {
-    json.open_object().key("class").string(finding.detector).key("sentence").string(finding.sentence);
+    json.open_object().key("class").string(finding.detector).key("cause").string(finding.cause);
+    json.key("origin").string(origin_field(finding.origin)).key("sentence").string(finding.sentence);
     json.key("count").number(finding.count);
     if (!finding.key.is_null()) write_key_value(json.key("key"), finding.key);
+    if (finding.is_of_nodes() || !finding.nodes.empty()) write_texts("nodes", finding.nodes);
+    if (finding.time != no_time) json.key("time").integer(finding.time.time_since_epoch().count());
     if (finding.is_of_nodes()) {
       json.key("signature").string(finding.signature);
-      write_texts("nodes", finding.nodes);
-      if (finding.time != no_time) json.key("time").integer(finding.time.time_since_epoch().count());
       if (!finding.fault_before.empty()) json.key("fault_before").string(finding.fault_before);
       write_texts("evidence", finding.evidence);
     }
+    if (!finding.stack.empty()) write_texts("stack", finding.stack);
+    if (!finding.consequences.empty()) write_texts("consequences", finding.consequences);
     json.close();
   }
   json.close();

@@ -2,6 +2,8 @@
 
 #include <fstream>
 
+#include <faultline/causes.hpp>
+
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/sha256.hpp"
@@ -61,9 +63,7 @@ Result<void> write_run_files(const std::filesystem::path& directory, ReportInput
     if (!written && first_problem.ok()) first_problem = std::move(written);
   };
   std::optional<std::string> minimal;
-  if (input.verdict && !input.verdict->anomalies.empty()) {
-    minimal = render_minimal_jsonl(*input.history, input.verdict->anomalies.front());
-  }
+  if (const Anomaly* anomaly = leading_anomaly(input)) minimal = render_minimal_jsonl(*input.history, *anomaly);
   keep(write_or_remove(directory / "minimal.jsonl", minimal));
   keep(write_or_remove(directory / "certificate.json",
                        certificate ? std::optional(to_json(*certificate)) : std::nullopt));

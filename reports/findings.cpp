@@ -1,0 +1,137 @@
+// The findings of a report: one for each cause, and which of them leads.
+#include <algorithm>
+
+#include <faultline/causes.hpp>
+
+#include "story.hpp"
+#include "words.hpp"
+
+namespace faultline {
+namespace reports {
+namespace {
+
+bool has_invalid_history(const ReportInput& input) {
+  return input.verdict && input.verdict->kind == VerdictKind::invalid;
+}
+
+// Moves the finding's time and node to the wrong answer of this anomaly, if that came earlier.
+void note_wrong_answer(Finding& finding, const History& history, const Anomaly& anomaly) {
+  OperationIndex answer = anomaly.culprit;
+  if (answer >= history.operation_count()) return;
+  // A cycle of transactions has no single wrong answer. It is wrong once its last transaction has completed.
+  if (!anomaly.level.empty()) {
+    for (const OperationIndex other : anomaly.core) {
+      if (other >= history.operation_count() || history.completed(other) == none) continue;
+      if (history.completed(answer) == none || history.completed(other) > history.completed(answer)) answer = other;
+    }
+  }
+  if (history.completed(answer) == none) return;
+  const Instant time = history.time(history.completed(answer));
+  const bool is_earlier = time != no_time && (finding.time == no_time || time < finding.time);
+  if (finding.anomaly != &anomaly && !is_earlier) return;
+  finding.time = time;
+  finding.nodes.clear();
+  if (std::string node = node_text(history, answer); !node.empty()) finding.nodes.push_back(std::move(node));
+}
+
+Finding unexplained_violation(const Verdict& verdict) {
+  const auto invalid = std::ranges::count(verdict.by_key, VerdictKind::invalid, &KeyVerdict::kind);
+  const bool names_key = invalid > 0 && verdict.by_key.front().kind == VerdictKind::invalid;
+  return {.detector = "no-legal-order",
+          .sentence = spoken(verdict.reason),
+          .count = std::max<std::size_t>(static_cast<std::size_t>(invalid), 1),
+          .key = names_key ? verdict.by_key.front().key : Value(),
+          .cause = "no-legal-order"};
+}
+
+std::vector<Finding> findings_of_history(const ReportInput& input) {
+  if (!has_invalid_history(input)) return {};
+  if (input.verdict->anomalies.empty()) return {unexplained_violation(*input.verdict)};
+  std::vector<Finding> found;
+  for (const Anomaly& anomaly : input.verdict->anomalies) {
+    auto same = std::ranges::find(found, reported_cause(anomaly), &Finding::cause);
+    if (same == found.end()) {
+      same = found.insert(same, {.detector = anomaly.name,
+                                 .sentence = spoken(anomaly.sentence),
+                                 .count = 0,
+                                 .key = anomaly.key,
+                                 .anomaly = &anomaly,
+                                 .cause = reported_cause(anomaly)});
+    }
+    ++same->count;
+    note_wrong_answer(*same, *input.history, anomaly);
+  }
+  return found;
+}
+
+}  // namespace
+
+std::string reported_cause(const Anomaly& anomaly) { return anomaly.cause.empty() ? anomaly.name : anomaly.cause; }
+
+std::string reported_cause(const Finding& finding) {
+  if (!finding.cause.empty()) return finding.cause;
+  return finding.signature.empty() ? finding.detector : finding.detector + ": " + finding.signature;
+}
+
+const Finding* leading_node_finding(const ReportInput& input) {
+  if (!input.verdict || input.observed.empty()) return nullptr;
+  for (const Finding& finding : input.observed) {
+    if (finding.is_of_nodes() && reported_cause(finding) == input.focus) return &finding;
+  }
+  const Finding& first = input.observed.front();
+  return first.is_of_nodes() && !has_invalid_history(input) ? &first : nullptr;
+}
+
+std::vector<const Anomaly*> ordered_anomalies(const ReportInput& input) {
+  if (!input.verdict) return {};
+  std::vector<const Anomaly*> ordered;
+  ordered.reserve(input.verdict->anomalies.size());
+  for (const Anomaly& anomaly : input.verdict->anomalies) ordered.push_back(&anomaly);
+  const auto leading = std::ranges::find(ordered, leading_anomaly(input));
+  if (leading != ordered.end()) std::rotate(ordered.begin(), leading, leading + 1);
+  return ordered;
+}
+
+std::vector<Finding> findings(const ReportInput& input) {
+  if (!input.verdict) return {};
+  std::vector<Finding> found = findings_of_history(input);
+  // Members that differ after a fork of the log are that finding once more.
+  const Anomaly* first = found.empty() ? nullptr : found.front().anomaly;
+  const bool has_forked = first != nullptr && first->revisions && first->revisions->forks_the_log;
+  for (const Finding& seen : input.observed) {
+    if (has_forked && seen.detector == "diverged" && reported_cause(seen) != input.focus) continue;
+    Finding& finding = found.emplace_back(seen);
+    finding.sentence = spoken(seen.sentence);
+    finding.origin = seen.is_of_nodes() ? Origin::nodes : Origin::simulator;
+    finding.cause = reported_cause(seen);
+  }
+  const auto focused = std::ranges::find(found, input.focus, &Finding::cause);
+  if (focused != found.end() && focused->origin != Origin::simulator) std::rotate(found.begin(), focused, focused + 1);
+  return found;
+}
+
+std::string cause_beyond_class(const Finding& finding) {
+  const std::string cause = reported_cause(finding);
+  return cause == finding.detector ? std::string() : outside(cause, 500);
+}
+
+std::vector<std::string> top_of_stack(const Finding& finding, std::size_t most_lines) {
+  const std::size_t shown = std::min(finding.stack.size(), most_lines);
+  std::vector<std::string> lines;
+  for (const std::string& line : std::span(finding.stack).first(shown)) lines.push_back(outside(line));
+  if (shown < finding.stack.size()) lines.push_back("… " + counted(finding.stack.size() - shown, "more line"));
+  return lines;
+}
+
+}  // namespace reports
+
+const Anomaly* leading_anomaly(const ReportInput& input) {
+  if (!reports::has_invalid_history(input) || input.verdict->anomalies.empty()) return nullptr;
+  if (reports::leading_node_finding(input) != nullptr) return nullptr;
+  for (const Anomaly& anomaly : input.verdict->anomalies) {
+    if (reports::reported_cause(anomaly) == input.focus) return &anomaly;
+  }
+  return &input.verdict->anomalies.front();
+}
+
+}  // namespace faultline
