@@ -125,7 +125,7 @@ function(faultline_tests name)
   else()
     faultline_optimise(${target} g tests)
   endif()
-  gtest_discover_tests(${target} TEST_PREFIX "${name}." DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60
+  gtest_discover_tests(${target} TEST_PREFIX "${name}." DISCOVERY_MODE PRE_TEST DISCOVERY_TIMEOUT 60 NO_PRETTY_VALUES
                        PROPERTIES TIMEOUT ${TESTS_TIMEOUT} PROCESSORS ${slots} ${TESTS_PROPERTIES})
 endfunction()
 

@@ -4,8 +4,9 @@ add_test(NAME tidy.finds_what_it_should COMMAND Python3::Interpreter ${CMAKE_CUR
 add_test(NAME tidy.format COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/format.sh ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.top_level COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/top_level.sh ${PROJECT_SOURCE_DIR})
 set_tests_properties(tidy.top_level PROPERTIES SKIP_RETURN_CODE 77)
+# --build=DIR is one word, since a test that names the build directory gets all of it built (tests/tiers/needs.py).
 foreach(language cpp shell python typescript)
-  add_test(NAME lint.${language} COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tests/lint --build ${CMAKE_BINARY_DIR} ${language})
+  add_test(NAME lint.${language} COMMAND Python3::Interpreter ${PROJECT_SOURCE_DIR}/tests/lint --build=${CMAKE_BINARY_DIR} ${language})
   set_tests_properties(lint.${language} PROPERTIES PROCESSORS 2 SKIP_RETURN_CODE 77)
 endforeach()
 add_test(NAME lint.finds_what_it_should COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/lint_test.py)

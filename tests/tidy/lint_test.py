@@ -1,11 +1,13 @@
 #!/usr/bin/env python3
 """tests/lint finds a planted fault in each language, and in C++ only where something has changed."""
 import json
+import os
 import shutil
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from unittest import mock
 
 ROOT = Path(__file__).resolve().parents[2]
 HALF = 'double half(int n) { return 1.0 * (n / 2); }\n'
@@ -48,6 +50,25 @@ class Lint(unittest.TestCase):
         self.assertIn('bugprone-integer-division', self.lint('cpp', since='0123abc').stdout)
         shutil.rmtree(self.root / '.git')
         self.assertEqual(self.lint('cpp').returncode, 1)
+
+    def test_by_default_only_what_differs_from_the_upstream_branch_is_checked(self):
+        def status(script):
+            return subprocess.run(f'unset FL_LINT_SINCE; {script} tests/lint cpp', shell=True, cwd=self.root, capture_output=True).returncode
+
+        self.assertEqual(status('git checkout --track -b topic &&'), 0)
+        self.write('history/a.hpp', '// Changed.\n' + HALF)
+        self.assertEqual(status('git -c user.name=test -c user.email=test@localhost commit -am Change;'), 1)
+        self.assertEqual(status('FL_LINT_SINCE=HEAD'), 0)
+        self.assertEqual(status('rm -rf .git;'), 77)
+
+    def test_a_pass_is_remembered_until_an_included_file_changes(self):
+        self.write('history/a.hpp', 'int one();\n')
+        self.assertEqual(self.lint('cpp').returncode, 0)
+        self.write('bin/clang-tidy-19', '#!/bin/sh\nexit 1\n').chmod(0o755)
+        with mock.patch.dict(os.environ, PATH=f'{self.root}/bin:{os.environ["PATH"]}'):
+            self.assertEqual(self.lint('cpp').returncode, 0)
+            self.write('history/a.hpp', 'int two();\n')
+            self.assertEqual([self.lint('cpp').returncode for _ in range(2)], [1, 1])
 
     def test_files_that_the_build_does_not_compile_are_checked(self):
         for name in ('tests/bench/speed.cpp', 'history/unused.hpp', 'adapters/starter.cc'):

@@ -1,1 +1,1 @@
-faultline_user_tests(tiers suite)
+faultline_user_tests(tiers suite PROGRAM /bin/false)

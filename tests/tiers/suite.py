@@ -7,17 +7,25 @@ import os
 import re
 import subprocess
 import sys
+import time
 import tomllib
 import xml.etree.ElementTree as ElementTree
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import NoReturn
 
+from needs import EVERYTHING, needed_targets
+
 ROOT = Path(__file__).resolve().parents[2]
 TABLE = 'tests/tiers/tiers.toml'
 FAILED, BROKEN, USAGE = 1, 3, 64
 # How GoogleTest, unittest and the scripts print why they skip.
 SKIP_REASON = re.compile(r": Skipped\n(.+)|\bskipped ['\"](.+)['\"]$|^skipped: (.+)", re.M)
+NINJA_STEP = re.compile(r'\[(\d+)/(\d+)\] ')
+CTEST_RESULT = re.compile(r' *(\d+)/(\d+) Test +#\d+: ')
+SECONDS_BETWEEN_PROGRESS = 30
+# With these options of ctest, its own output is what the user asks for.
+VERBOSE = {'-V', '-VV', '--verbose', '--extra-verbose', '-N', '--show-only', '--print-labels'}
 
 
 @dataclass
@@ -68,12 +76,40 @@ def touches(changed: list[str], paths: list[str]) -> bool:
     return any(Path(name).is_relative_to(path) for name in changed for path in paths)
 
 
-def build(preset: str, packages: set[str]) -> None:
-    jobs = subprocess.run(['.ci/jobs'], cwd=ROOT, capture_output=True, text=True, check=True).stdout.strip()
-    for command in (['.ci/install', 'test', *sorted(packages)], ['cmake', '--preset', preset],
-                    ['cmake', '--build', '--preset', preset, '--parallel', jobs]):
-        if subprocess.run(command, cwd=ROOT, check=False).returncode != 0:
-            stop(BROKEN, f'`{" ".join(command)}` failed')
+def run_quietly(command: list[str], step: re.Pattern[str], activity: str) -> tuple[int, str]:
+    """Shows the lines that match `step` as progress, and a failed test at once. Returns the status and the other lines."""
+    others = []
+    shown = time.monotonic()
+    with subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors='replace') as child:
+        assert child.stdout is not None
+        for line in child.stdout:
+            counted = step.match(line)
+            if not counted:
+                others.append(line)
+            elif '***' in line and '***Skipped' not in line:
+                print(re.sub(r'\.{3,}', '', line.strip()), flush=True)
+            elif time.monotonic() - shown >= SECONDS_BETWEEN_PROGRESS:
+                shown = time.monotonic()
+                print(f'tests/run: {activity}, {counted[1]} of {counted[2]}', flush=True)
+    return child.returncode, ''.join(others)
+
+
+def run_cmake(*words: str) -> None:
+    code, output = run_quietly(['cmake', *words], NINJA_STEP, 'building')
+    if code != 0:
+        print(output, flush=True)
+        stop(BROKEN, f'`cmake {" ".join(words)}` failed')
+
+
+def build(preset: str, packages: set[str], pattern: re.Pattern[str] | None) -> None:
+    if subprocess.run(['.ci/install', 'test', *sorted(packages)], cwd=ROOT, check=False).returncode != 0:
+        stop(BROKEN, 'the packages could not be installed')
+    run_cmake('--preset', preset)
+    targets = sorted(needed_targets(ROOT, ROOT / 'build' / preset, pattern)) if pattern else [EVERYTHING]
+    if targets:
+        jobs = subprocess.run(['.ci/jobs'], cwd=ROOT, capture_output=True, text=True, check=True).stdout.strip()
+        print(f'tests/run: building {", ".join(Path(target).name for target in targets)} in build/{preset}', flush=True)
+        run_cmake('--build', '--preset', preset, '--parallel', jobs, '--target', *targets)
 
 
 def read_results(junit: Path) -> list[Result]:
@@ -96,7 +132,7 @@ def report(results: list[Result], accepted: list[dict[str, str]], strict: bool) 
             print(f'{"UNEXPECTED SKIP" if strict and not expected else "skipped"} {result.name}: {result.skip_reason}')
     for result in results:
         if result.status == 'failed':
-            print(f'FAILED {result.name}', *result.output.splitlines()[-40:], sep='\n  ')
+            print(f'FAILED {result.name}', *result.output.splitlines()[-100:], sep='\n  ')
     passed, skipped, failed = (sum(result.status == status for result in results) for status in ('passed', 'skipped', 'failed'))
     print(f'{passed} passed, {skipped} skipped, {failed} failed')
     if unexpected:
@@ -118,10 +154,16 @@ def main() -> int:
     tier.add_argument('--all', action='store_true')
     tier.add_argument('--changed', nargs='?', const='')
     parser.add_argument('-E', '--exclude-regex', action='append', default=[])  # ctest keeps only one
+    parser.add_argument('-R', '--tests-regex', type=re.compile)
+    parser.add_argument('--lint-since')
     try:
         arguments, for_ctest = parser.parse_known_args()
-    except argparse.ArgumentError as error:
+    except (argparse.ArgumentError, re.error) as error:
         stop(USAGE, f'{error}; see tests/run --help')
+    if arguments.tests_regex:
+        for_ctest += ['-R', arguments.tests_regex.pattern]
+    if since := arguments.lint_since or arguments.changed:
+        os.environ['FL_LINT_SINCE'] = since
 
     table = tomllib.loads((ROOT / TABLE).read_text())
     groups = {name: Group(**group) for name, group in table['slow'].items()}
@@ -130,10 +172,10 @@ def main() -> int:
     if arguments.changed is not None:
         print(f'tests/run: {len(changed)} files changed; slow groups: {", ".join(chosen) or "none"}', flush=True)
     preset = 'sanitized' if arguments.all else 'dev'
-    build(preset, {package for name in chosen for package in groups[name].packages})
+    build(preset, {package for name in chosen for package in groups[name].packages}, arguments.tests_regex)
 
     strict = os.geteuid() == 0 and os.environ.get('CI', '').lower() not in ('', '0', 'false')
-    if strict and (stale := stale_entries(list(groups.values()), preset)):
+    if strict and not arguments.tests_regex and (stale := stale_entries(list(groups.values()), preset)):
         stop(FAILED, f'{TABLE} names tests or paths that do not exist: {", ".join(stale)}')
     excluded = [regex(group.tests) for name, group in groups.items() if name not in chosen] + arguments.exclude_regex
     junit = ROOT / 'build' / preset / 'junit.xml'
@@ -141,10 +183,17 @@ def main() -> int:
     # Two slots for each core: a test that computes takes two of them (see .cmake/FaultlineRoom.cmake).
     ctest = ['ctest', '--preset', preset, '--parallel', str(2 * len(os.sched_getaffinity(0))), '--no-tests=error',
              '--output-junit', str(junit), *(['-E', '|'.join(excluded)] if excluded else []), *for_ctest]
-    code = subprocess.run(ctest, cwd=ROOT, check=False).returncode
-    if not junit.exists():  # ctest only listed the tests, or refused its arguments
+    if VERBOSE.isdisjoint(word.partition('=')[0] for word in for_ctest):
+        code, output = run_quietly(ctest, CTEST_RESULT, 'testing')
+    else:
+        code, output = subprocess.run(ctest, cwd=ROOT, check=False).returncode, ''
+    results = read_results(junit) if junit.exists() else []
+    if not results:  # ctest only listed the tests, found none, or refused its arguments
+        print(output, end='')
         return FAILED if code else 0
-    return 0 if report(read_results(junit), table['accepted-skip'], strict) and code == 0 else FAILED
+    if code != 0:
+        print(f'tests/run: the whole output is in build/{preset}/Testing/Temporary/LastTest.log')
+    return 0 if report(results, table['accepted-skip'], strict) and code == 0 else FAILED
 
 
 if __name__ == '__main__':

@@ -31,7 +31,7 @@ class Suite(AsAUser):
                            '.ci/install': '#!/bin/sh\nmkdir -p build; echo "$@" >build/installed\n',
                            'live/remote/a': '', 'live/remote2/a': '', 'web/a': '', 'support/a': ''}.items():
             self.write(name, text)
-        for name in ('tests/run', 'tests/tiers/suite.py', '.ci/run', '.ci/jobs', 'CMakePresets.json'):
+        for name in ('tests/run', 'tests/tiers/suite.py', 'tests/tiers/needs.py', '.ci/run', '.ci/jobs', 'CMakePresets.json'):
             shutil.copy(ROOT / name, self.folder / name)
         self.sh('chmod +x .ci/install; git init -q; git config user.name test; git config user.email test@localhost; '
                 'git add .; git commit -qm Begin')
@@ -90,6 +90,36 @@ class Suite(AsAUser):
         self.assertRegex(page, r'(?s)\| commit \| %s \|.*\| row \|\n$' % self.sh('git rev-parse --short=8 HEAD').strip())
         self.expect('echo exit 1 >>table; git commit -qam Break; tests/bench/page', 1, 'is unchanged')
         self.assertEqual(self.read('docs/benchmarks.md'), page)
+
+    def test_a_pattern_builds_only_what_its_tests_need(self):
+        self.write('main.cpp', 'int main() {}')
+        self.write('unit/a.cpp', '#include <gtest/gtest.h>\nTEST(Sum, Adds) { EXPECT_EQ(1 + 1, 2); }\n')
+        self.write('unit/CMakeLists.txt', 'add_executable(unit_test a.cpp)\ntarget_link_libraries(unit_test GTest::gtest_main)\n'
+                                          'gtest_discover_tests(unit_test TEST_PREFIX unit. DISCOVERY_MODE PRE_TEST)')
+        self.write('CMakeLists.txt', PROJECT.replace('NONE', 'CXX') + """
+            find_package(GTest REQUIRED)
+            include(GoogleTest)
+            add_subdirectory(unit)
+            add_executable(tool main.cpp)
+            add_executable(unused main.cpp)
+            add_test(NAME script COMMAND env $<TARGET_FILE:tool>)""")
+        programs = ['tool', 'unit/unit_test', 'unused']
+        for count, pattern in enumerate(('quick.one', 'script', 'Sum.Add')):
+            self.expect(f'tests/run -R {pattern}', 0, '1 passed, 0 skipped, 0 failed$')
+            self.assertEqual([name for name in programs if (self.folder / 'build/dev' / name).exists()], programs[:count])
+        self.edit('unit/a.cpp', '1 + 1', '1 + 2')
+        self.expect('tests/run -R ^unit', 1, 'FAILED unit.Sum.Adds')
+        self.expect('echo nonsense >main.cpp; tests/run -R script', 3, 'main.cpp:1.* error')
+
+    def test_a_passing_run_does_not_name_its_tests(self):
+        self.assertNotIn('quick', self.sh('tests/run'))
+        self.assertIn('quick.one', self.sh('tests/run -V'))
+
+    def test_ci_lints_since_the_last_release(self):
+        self.write('body', f'echo "$FL_LINT_SINCE" >{self.folder}/build/since')
+        for command, since in (('tests/run', ''), ('tests/run --changed HEAD', 'HEAD'), ('.ci/run', '[0-9a-f]{8}')):
+            self.sh(f'unset FL_LINT_SINCE; {command}')
+            self.assertRegex(self.read('build/since'), f'^{since}$')
 
     def test_bad_usage_is_refused_before_anything_is_built(self):
         self.expect('tests/run --changed nowhere', 64, 'nowhere is not a commit')
