@@ -1,5 +1,6 @@
 // The schedule that a run performed, from its history.
 #include <faultline/action.hpp>
+#include <faultline/fault_timeline.hpp>
 #include <faultline/grudge.hpp>
 #include <faultline/nemesis.hpp>
 #include <faultline/schedule.hpp>
@@ -51,7 +52,12 @@ Fault aimed_again(const Fault& resolved) {
   return open;
 }
 
-Schedule read_notes(const History& history, std::uint64_t seed, bool keeps_roles) {
+struct Performed {
+  Schedule schedule;
+  std::vector<InjectedFault> injected;  // one for each decision
+};
+
+Performed read_notes(const History& history, std::uint64_t seed, bool keeps_roles) {
   struct Begun {
     std::size_t decision;
     Duration at;
@@ -59,6 +65,7 @@ Schedule read_notes(const History& history, std::uint64_t seed, bool keeps_roles
   };
   Schedule schedule{.seed = seed, .decisions = {}};
   std::vector<Begun> active;  // oldest first
+  std::vector<InjectedFault> injected;
   Instant asked{};
   std::optional<Fault> wanted;
   for (const EventIndex note : history.notes()) {
@@ -77,24 +84,31 @@ Schedule read_notes(const History& history, std::uint64_t seed, bool keeps_roles
       active.push_back({schedule.decisions.size(), at, fault.value()});
       Decision decision{.id = id_of(event, schedule), .when = at, .lasts = {}, .fault = wanted.value_or(fault.value())};
       if (auto on = event_of(event, schedule)) decision.when = std::move(*on);
+      const Duration applied = std::max(at, event.time.time_since_epoch());
+      injected.push_back({decision, at, applied, event.value.get("done")});
       schedule.decisions.push_back(std::move(decision));
     } else if (event.f == "stop-" + fault.value().kind) {
       const auto ended =
           std::find_if(active.begin(), active.end(), [&](const Begun& begun) { return begun.fault == fault.value(); });
       if (ended == active.end()) continue;
       schedule.decisions[ended->decision].lasts = std::max(Duration::zero(), at - ended->at);
+      injected[ended->decision].decision.lasts = schedule.decisions[ended->decision].lasts;
       active.erase(ended);
     }
   }
-  return schedule;
+  return {std::move(schedule), std::move(injected)};
 }
 
 }  // namespace
 
-Schedule schedule_from_history(const History& history, std::uint64_t seed) { return read_notes(history, seed, false); }
+Schedule schedule_from_history(const History& history, std::uint64_t seed) {
+  return read_notes(history, seed, false).schedule;
+}
+
+std::vector<InjectedFault> injected_faults(const History& history) { return read_notes(history, 0, false).injected; }
 
 Schedule schedule_to_repeat(const History& history, std::uint64_t seed) {
-  Schedule schedule = read_notes(history, seed, true);
+  Schedule schedule = read_notes(history, seed, true).schedule;
   for (Decision& decision : schedule.decisions) decision.fault = action::with_defaults(std::move(decision.fault));
   return schedule;
 }

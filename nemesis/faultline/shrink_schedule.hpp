@@ -47,6 +47,8 @@ struct ShrinkOptions {
   // found, and how many candidates count, does not depend on it.
   std::function<std::vector<bool>(const std::vector<Scenario>&)> failing_many;
   std::size_t at_once = 1;
+  // Where a candidate is costly and fails only by chance, these steps make the failure rarer and explain little.
+  bool simplifies_faults = true, simplifies_times = true;
 };
 
 struct ShrinkOutcome {

@@ -50,8 +50,8 @@ class Shrinker {
       remove_decisions();
       again |= shrink_sizes();
       again |= remove_nodes();
-      again |= simplify(simpler_faults);
-      again |= simplify(simpler_times);
+      again |= options_.simplifies_faults && simplify(simpler_faults);
+      again |= options_.simplifies_times && simplify(simpler_times);
     }
     ShrinkOutcome outcome{.scenario = best_, .candidates = candidates_};
     outcome.removed = before - best_.schedule.decisions.size();
