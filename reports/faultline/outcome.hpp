@@ -31,14 +31,14 @@ int exit_code(const RunOutcome& outcome);
 
 // Its findings point to no anomaly, so it outlives the input.
 RunOutcome outcome_of(const ReportInput& input);
-// From a verdict.json of any version, or from what `--json` printed. Findings have class, signature and sentence. Text that
+// From a verdict.json of any version, or from what `--json` printed. Findings lack their evidence. Text that
 // is no such object gives a harness error.
 RunOutcome read_outcome(std::string_view verdict_json);
 
-// Keeps the findings with this class, or with this CLASS:SIGNATURE. Bad input if there is none; it names those that there are.
+// Keeps the findings with this cause, class or CLASS:SIGNATURE. Bad input if there is none; it names those that there are.
 Result<void> keep_findings_named(RunOutcome& outcome, std::string_view name);
 
-// Whether a finding of one is also in the other: the same class and signature.
+// Whether a finding of one is also in the other, by same_finding().
 bool share_a_finding(const RunOutcome& a, const RunOutcome& b);
 
 }  // namespace faultline

@@ -2,9 +2,11 @@
 #include <algorithm>
 
 #include <faultline/formats.hpp>
+#include <faultline/identity.hpp>
 #include <faultline/outcome.hpp>
 
 #include "story.hpp"
+#include "words.hpp"
 
 namespace faultline {
 namespace {
@@ -13,23 +15,38 @@ std::string text_field_of(const Value& object, std::string_view field) {
   return object.get(field).is_string() ? std::string(object.get(field).as_text()) : std::string();
 }
 
+std::span<const Value> list_field_of(const Value& object, std::string_view field) {
+  return object.get(field).is_list() ? object.get(field).as_list() : std::span<const Value>();
+}
+
+Finding stored_finding(const Value& entry, std::string_view class_field) {
+  Finding finding{.detector = text_field_of(entry, class_field),
+                  .sentence = text_field_of(entry, "sentence"),
+                  .signature = text_field_of(entry, "signature"),
+                  .cause = text_field_of(entry, "cause")};
+  if (!finding.signature.empty()) finding.origin = Origin::nodes;
+  if (text_field_of(entry, "origin") == "simulator") finding.origin = Origin::simulator;
+  if (entry.get("time").is_integer()) finding.time = Instant(Duration(entry.get("time").as_integer()));
+  for (const Value& node : list_field_of(entry, "nodes")) {
+    if (node.is_string()) finding.nodes.emplace_back(node.as_text());
+  }
+  return finding;
+}
+
 std::vector<Finding> stored_findings(const Value& verdict) {
   std::vector<Finding> found;
   const auto read = [&](std::string_view list, std::string_view class_field) {
-    const Value& entries = verdict.get(list);
-    for (const Value& entry : entries.is_list() ? entries.as_list() : std::span<const Value>()) {
-      Finding finding{.detector = text_field_of(entry, class_field),
-                      .sentence = text_field_of(entry, "sentence"),
-                      .signature = text_field_of(entry, "signature")};
-      const bool is_new = std::ranges::none_of(found, [&](const Finding& earlier) {
-        return earlier.detector == finding.detector && earlier.signature == finding.signature;
-      });
+    for (const Value& entry : list_field_of(verdict, list)) {
+      Finding finding = stored_finding(entry, class_field);
+      const bool is_new = std::ranges::count(found, finding_name(finding), finding_name) == 0;
       if (is_new && !finding.detector.empty()) found.push_back(std::move(finding));
     }
   };
-  // `findings` is missing in what earlier versions wrote. The anomalies come first in both.
+  read("findings", "class");
+  if (!found.empty()) return found;
+  // The earliest versions wrote no `findings`.
   read("anomalies", "class");
-  verdict.get("findings").is_list() ? read("findings", "class") : read("observed", "detector");
+  read("observed", "detector");
   return found;
 }
 
@@ -94,24 +111,24 @@ RunOutcome read_outcome(std::string_view verdict_json) {
 std::vector<Finding> read_findings(std::string_view verdict_json) { return read_outcome(verdict_json).findings; }
 
 Result<void> keep_findings_named(RunOutcome& outcome, std::string_view name) {
-  std::string classes;
-  for (const Finding& finding : outcome.findings) classes += (classes.empty() ? "" : ", ") + finding.detector;
-  std::erase_if(outcome.findings, [name](const Finding& finding) {
+  std::string names;
+  for (const Finding& finding : outcome.findings)
+    names += (names.empty() ? "" : ", ") + reports::shell_quoted(reports::harmless(finding_name(finding)));
+  // A class can be the cause of one finding and the class of others.
+  const bool is_cause = std::ranges::count(outcome.findings, name, &Finding::cause) > 0;
+  std::erase_if(outcome.findings, [&](const Finding& finding) {
+    if (is_cause) return finding.cause != name;
     // Campaigns have an older name for a violation that could not be explained.
     const bool is_unexplained = name == "not-linearizable" && finding.detector == "no-legal-order";
     return finding.detector != name && finding.detector + ":" + finding.signature != name && !is_unexplained;
   });
   if (!outcome.findings.empty()) return {};
   return Error::bad_input("--finding " + std::string(name) + ": the run has no such finding",
-                          "it has: " + (classes.empty() ? "none" : classes));
+                          "it has: " + (names.empty() ? "none" : names));
 }
 
 bool share_a_finding(const RunOutcome& a, const RunOutcome& b) {
-  // Whether a missed write is known to be lost depends on who happens to read afterwards.
-  const auto kind = [](const Finding& one) {
-    return std::pair(one.detector == "lost-write" ? "stale-read" : one.detector, one.signature);
-  };
-  return std::ranges::find_first_of(a.findings, b.findings, {}, kind, kind) != a.findings.end();
+  return std::ranges::find_first_of(a.findings, b.findings, same_finding) != a.findings.end();
 }
 
 }  // namespace faultline

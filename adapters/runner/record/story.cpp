@@ -1,6 +1,8 @@
 // What happened in a run until one of its findings, as numbered sentences.
 #include <fmt/format.h>
 #include <faultline/client_names.hpp>
+#include <faultline/fault_timeline.hpp>
+#include <faultline/identity.hpp>
 #include <faultline/story.hpp>
 #include <faultline/system_event.hpp>
 #include <faultline/text.hpp>
@@ -52,29 +54,42 @@ std::vector<Moment> elections_in(const History& history) {
   return moments;
 }
 
-// Each at the time when it was injected, whatever it had waited for.
-Schedule faults_in(const History& history) {
-  std::map<Value, Duration> times;
-  for (const EventIndex note : history.notes()) {
-    if (const Value& id = history.extra(note).get("decision"); id.is_integer())
-      times.emplace(id, history.time(note).time_since_epoch());
+// The system's reason for refusing a member change or an action; empty if it did not.
+std::string refusal_in(const Value& done) {
+  Value reason = done.get("refused");
+  if (reason.is_map() && !reason.as_map().empty()) reason = Value(reason.as_map().front().second);
+  return reason.is_string() ? clip(reason.as_text(), 120) : "";
+}
+
+// The sentence for a fault that was refused, or that waited for a node. Empty if the usual one says it all.
+std::string special_step(const InjectedFault& injected) {
+  const Decision& decision = injected.decision;
+  const Fault& fault = decision.fault;
+  if (const std::string refusal = refusal_in(injected.done); !refusal.empty()) {
+    if (fault.kind != "membership") return fmt::format("{}, which returns an error: {}", sentence(fault), refusal);
+    if (fault.parameters.get("change") == Value("grow")) return "the cluster refuses a new member: " + refusal;
+    return fmt::format("the cluster refuses to remove {}: {}", join(fault.nodes, ", "), refusal);
   }
-  Schedule faults = schedule_from_history(history, 0);
-  for (Decision& decision : faults.decisions) {
-    if (std::holds_alternative<EventTrigger>(decision.when))
-      decision.when = times[static_cast<std::int64_t>(decision.id)];
-  }
-  return faults;
+  const auto* trigger = std::get_if<EventTrigger>(&decision.when);
+  if (trigger == nullptr || !needs_watching(*trigger)) return {};
+  const std::string lasts = decision.lasts ? ", for " + to_text(*decision.lasts) : "";
+  return fmt::format("{}{}, {}", sentence(fault), lasts, sentence_when(decision));
 }
 
 std::vector<std::string> story_until(const History& history, std::vector<Moment> moments, Instant end) {
   for (Moment& election : elections_in(history)) {
     if (election.time <= end) moments.push_back(std::move(election));
   }
+  Schedule faults;
+  for (const InjectedFault& injected : injected_faults(history)) {
+    if (Instant(injected.asked) > end) break;
+    if (std::string text = special_step(injected); !text.empty()) {
+      moments.push_back({Instant(injected.asked), {}, "step", std::move(text)});
+    } else {
+      faults.decisions.emplace_back(injected.decision).when = injected.asked;
+    }
+  }
   std::ranges::stable_sort(moments, {}, &Moment::time);
-  Schedule faults = faults_in(history);
-  std::erase_if(faults.decisions,
-                [&](const Decision& decision) { return Instant(std::get<Duration>(decision.when)) > end; });
   return story(faults, moments);
 }
 
@@ -84,13 +99,14 @@ std::vector<std::string> story_of_finding(const History& history, const std::opt
                                           const Finding& finding) {
   std::vector<Moment> moments;
   if (verdict && !finding.is_of_nodes()) {
-    const auto anomaly = std::ranges::find(verdict->anomalies, finding.detector, &Anomaly::name);
+    const auto anomaly = std::ranges::find_if(verdict->anomalies, [&](const Anomaly& one) {
+      return finding.cause == (one.cause.empty() ? one.name : one.cause);
+    });
     if (anomaly != verdict->anomalies.end()) moments = operations_in(history, *anomaly);
   }
   const Instant last = history.size() == 0 ? Instant() : history.time(static_cast<EventIndex>(history.size() - 1));
-  const Instant end = !moments.empty()          ? std::ranges::max(moments, {}, &Moment::time).time
-                      : finding.time != no_time ? finding.time
-                                                : last;
+  Instant end = std::min(evident_at(finding), last);
+  if (!moments.empty()) end = std::ranges::max(moments, {}, &Moment::time).time;
   moments.push_back({end, {}, "violation", finding.sentence});
   return story_until(history, std::move(moments), end);
 }
