@@ -1,6 +1,6 @@
 // The engine of a campaign: starts runs, as many at once as the budget says, looks after them, and writes down what each showed.
 //
-// Every run is a child process in a folder of its own (process.hpp), and goes through the same steps: the run, again if the harness
+// Every run is a job of a JobPool, in a folder of its own, and goes through the same steps: the run, again if the harness
 // could not finish it (a violation is never tried again), shrinking if it failed, the search for the first failing version if there are
 // several; then its line in results.jsonl. A failure is told when it is proved, before all that makes it smaller, which takes at most half
 // of the campaign (ledger/improving.hpp). Order of starting: as in the matrix, live runs first, since they take longest. Nothing is kept in
@@ -26,7 +26,8 @@
 #include "ledger/matrix.hpp"
 #include "ledger/record.hpp"
 #include "ledger/shard.hpp"
-#include "timed_child.hpp"
+#include "ledger/tally.hpp"
+#include "run_job.hpp"
 
 namespace faultline::campaign {
 
@@ -63,11 +64,8 @@ class CampaignEngine {
   CampaignEngine(const Matrix& matrix, const Shard& shard, CampaignFolder& folder, const Pace& pace, Progress& console,
                  Publish publish);
 
-  struct End {
-    bool interrupted = false;
-    std::string stopped;           // why not all runs were done
-    std::optional<Error> failure;  // of the harness itself: a full disk
-    std::vector<Record> proved;    // failures that were still being made smaller, in order of the matrix
+  struct End : PoolEnd {
+    std::vector<Record> proved;  // failures that were still being made smaller, in order of the matrix
   };
   End run();
 
@@ -76,9 +74,7 @@ class CampaignEngine {
   struct Job {
     const RunSpec* spec = nullptr;
     Step step = Step::run;
-    std::size_t attempt = 1;
-    std::filesystem::path folder;  // of this attempt
-    std::optional<TimedChild> child;
+    std::filesystem::path folder;  // of the last attempt
     Duration began{};
     Duration allowed{};  // to improve a failure, in this step
     Record record;
@@ -95,22 +91,19 @@ class CampaignEngine {
   };
 
   void begin_runs();
-  bool is_full(const RunSpec& spec);
-  bool begin(const RunSpec& spec);
-  bool start(Job& job, const std::string& program, std::vector<std::string> words, const std::string& path_first,
-             Duration limit);
-  bool start_run(Job& job);
-  // What comes after a step; true if the job goes on.
-  bool go_on(Job& job, const ChildEnd& end);
-  bool after_run(Job& job, const ChildEnd& end);
-  bool after_shrink(Job& job);
-  bool after_faults(Job& job);
-  bool try_again(Job& job);
+  void begin(const RunSpec& spec);
+  // Starts the job's current step, which improves its failure. This and the following return whether the job continues.
+  bool start(Job& job, ChildCommand command, Duration limit);
+  bool after_run(Job& job, EndedRun ended);
+  bool after_step(Job& job, const EndedJob& ended);
+  bool after_shrink(Job& job, const std::string& printed);
+  bool after_faults(Job& job, const std::string& printed);
   bool begin_shrink(Job& job);
   bool begin_faults(Job& job);
   bool begin_version(Job& job);
   bool start_version(Job& job);
-  bool after_version(Job& job, const ChildEnd& end);
+  bool after_version(Job& job, const EndedJob& ended);
+  // Records and removes the job. After the pool has stopped it stays, to be done anew when the campaign resumes.
   void finish(Job& job);
   void keep(Job& job);
   // A live failure may never come again: it is on the disk before it is made smaller, and a campaign that goes on begins with that.
@@ -122,9 +115,7 @@ class CampaignEngine {
   void publish();
   // What making failures smaller may still take.
   [[nodiscard]] Duration time_to_improve() const;
-  void fail_with(Error error);
   void tell();
-  void stop_children();
   [[nodiscard]] bool room() const;
 
   const Matrix& matrix_;
@@ -140,14 +131,17 @@ class CampaignEngine {
   Mean mean_live_, mean_simulated_;
   Pace pace_;
   std::uint64_t kept_bytes_ = 0, working_bytes_ = 0;
-  std::string program_;
-  int told_interrupts_ = 0;
-  std::set<std::string> told_;  // kinds of failures
+  FindingTally tally_;
+  std::set<std::string> told_;  // the ids of the findings that were printed
   bool has_news_ = false;       // that are not on the page
   Duration page_written_{}, next_page_{};
-  End end_;
+  std::string out_of_time_;  // says so, once the total budget has run out
+  JobPool pool_;
 };
 
 inline double seconds_of(Duration duration) { return std::chrono::duration<double>(duration).count(); }
+inline Duration from_seconds(double seconds) {
+  return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
+}
 
 }  // namespace faultline::campaign

@@ -19,10 +19,6 @@ namespace fs = std::filesystem;
 
 constexpr Duration worthwhile = std::chrono::seconds(1);
 
-Duration as_duration(double seconds) {
-  return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
-}
-
 std::string duration_words(Duration d) {
   return fmt::format("{}ms", std::chrono::duration_cast<std::chrono::milliseconds>(d).count());
 }
@@ -36,15 +32,16 @@ fs::path proved_file(const CampaignFolder& folder, const RunSpec& run) {
 // Of each kind the first; the page has all.
 void CampaignEngine::tell_failure(const Job& job) {
   has_news_ = true;
-  const Cell& cell = matrix_.cells[job.spec->cell];
-  if (is_known(matrix_, cell, job.record)) return;
+  if (tally_.is_known(job.record)) return;
   ++failed_;
-  for (const Finding& failure : failures_of(job.record)) {
-    if (known_for(matrix_, cell, failure) != nullptr) continue;
-    const std::string text = fmt::format("{}  {}", job.spec->id, harmless_line(clip(failure.sentence, 300)));
-    const std::string kind = fmt::format("{}\n{}\n{}\n{}", matrix_.targets[cell.target].name, cell.workload,
-                                         failure.detector, failure.signature);
-    told_.insert(kind).second ? console_.note("✗ " + text) : console_.log(text);
+  for (const Sighting& seen : tally_.identify(job.record)) {
+    if (seen.known.is_accepted) continue;
+    const std::string text = fmt::format("{}  {}", job.spec->id, harmless_line(clip(seen.finding.sentence, 300)));
+    if (told_.insert(seen.id).second) {
+      console_.note("✗ " + text);
+    } else {
+      console_.log(text);
+    }
   }
 }
 
@@ -62,7 +59,6 @@ bool CampaignEngine::recall(Job& job) {
   auto record = line ? record_from(line.value()) : Result<Record>(line.error());
   if (!record || record.value().index != job.spec->index || record.value().run != job.spec->id) return false;
   job.record = std::move(record).value();
-  job.attempt = job.record.measured.attempts;
   job.directory = (folder_.path() / std::exchange(job.record.measured.directory, "")).string();
   const fs::path base = folder_.path() / "runs" / job.spec->id;
   const fs::path inside = fs::path(job.directory).lexically_relative(base);
@@ -81,19 +77,18 @@ void CampaignEngine::forget(const Job& job) {
 bool CampaignEngine::begin_shrink(Job& job) {
   job.allowed = std::min(matrix_.budget.shrink, time_to_improve());
   if (job.directory.empty() || job.allowed < worthwhile) return begin_version(job);
-  std::vector<std::string> words{"shrink",  job.directory,  "--json",
-                                 "--quiet", "--time-limit", duration_words(job.allowed)};
+  std::vector<std::string> words{"shrink", job.directory, "--time-limit", duration_words(job.allowed)};
   if (matrix_.simulated(*job.spec))
     words.insert(words.end(), {"--candidates", std::to_string(matrix_.budget.candidates)});
   job.step = Step::shrink;
-  return start(job, program_, std::move(words), "", job.allowed * 2 + std::chrono::seconds(30));
+  return start(job, own_command(std::move(words)), job.allowed * 2 + std::chrono::seconds(30));
 }
 
-bool CampaignEngine::after_shrink(Job& job) {
+bool CampaignEngine::after_shrink(Job& job, const std::string& printed) {
   const fs::path directory = job.directory;
   if (matrix_.simulated(*job.spec)) {
     if (const auto scenario = read_file(directory / "scenario.json"))
-      add_scenario(job.record, job.child->printed(), scenario.value());
+      add_scenario(job.record, printed, scenario.value());
   } else if (const auto minimal = read_file(directory / "minimal.jsonl")) {
     add_minimal(job.record, minimal.value());
   }
@@ -103,18 +98,19 @@ bool CampaignEngine::after_shrink(Job& job) {
 // Runs it again and again with fewer faults: minutes, which a failure that everybody knows is not worth.
 bool CampaignEngine::begin_faults(Job& job) {
   const RunSpec& spec = *job.spec;
-  const bool known = is_known(matrix_, matrix_.cells[spec.cell], job.record);
+  const bool known = tally_.is_known(job.record);
   job.allowed = std::min(matrix_.budget.shrink_live, time_to_improve());
   if (matrix_.simulated(spec) || known || job.allowed < worthwhile) return begin_version(job);
   job.step = Step::faults;
-  std::vector<std::string> words{"shrink", job.directory, "--faults", "--json", "--quiet"};
+  std::vector<std::string> words{"shrink", job.directory, "--faults", "--parallel", "1"};
+  words.insert(words.end(), {"--finding", finding_name(tally_.leading_finding(job.record))});
   words.insert(words.end(), {"--time-limit", duration_words(job.allowed), "--candidates",
                              std::to_string(matrix_.budget.candidates)});
-  return start(job, program_, std::move(words), "", job.allowed + std::chrono::minutes(1));
+  return start(job, own_command(std::move(words)), job.allowed + std::chrono::minutes(1));
 }
 
-bool CampaignEngine::after_faults(Job& job) {
-  add_faults(job.record, job.child->printed());
+bool CampaignEngine::after_faults(Job& job, const std::string& printed) {
+  add_faults(job.record, printed);
   return begin_version(job);
 }
 
@@ -134,7 +130,7 @@ bool CampaignEngine::start_version(Job& job) {
   std::error_code ignored;
   const auto& versions = matrix_.targets[job.spec->target].versions;
   job.allowed = {};
-  const Duration needed = as_duration(estimate_of(matrix_, *job.spec, pace_).seconds);
+  const Duration needed = from_seconds(estimate_of(matrix_, *job.spec, pace_).seconds);
   if (time_to_improve() < needed) {
     if (job.high < versions.size()) job.record.first_failing = versions[job.high].name + " or earlier";
     return false;
@@ -143,14 +139,20 @@ bool CampaignEngine::start_version(Job& job) {
   const std::string& path = versions[job.probe].path;
   const bool searched = fs::is_directory(path, ignored);
   std::vector<std::string> words = command_of(matrix_, without_idle_keys(*job.spec));
-  words.insert(words.end(), {"--json", "--quiet", "--out", (job.folder / "versions").string()});
-  return start(job, searched ? program_ : path, std::move(words), searched ? path : "", matrix_.budget.run);
+  words.insert(words.end(), {"--out", (job.folder / "versions").string()});
+  ChildCommand command = own_command(std::move(words));
+  if (searched) {
+    command.path_first = path;
+  } else {
+    command.program = path;
+  }
+  return start(job, std::move(command), matrix_.budget.run);
 }
 
-bool CampaignEngine::after_version(Job& job, const ChildEnd& end) {
+bool CampaignEngine::after_version(Job& job, const EndedJob& ended) {
   const auto& versions = matrix_.targets[job.spec->target].versions;
-  const Record seen = read_outcome(matrix_, *job.spec, end.exit_code, job.child->printed());
-  const bool fails = seen.outcome == Outcome::invalid && same_class(seen.anomaly(), job.record.anomaly());
+  const Record seen = read_outcome(matrix_, *job.spec, ended.end.exit_code, ended.child.printed());
+  const bool fails = find_same(seen.findings, tally_.leading_finding(job.record)) != nullptr;
   if (job.high == versions.size()) {
     if (!fails) {
       job.record.first_failing = fmt::format("later than {}", versions.back().name);
@@ -182,7 +184,7 @@ Duration CampaignEngine::time_to_improve() const {
     to_run += job.step == Step::run ? estimate_of(matrix_, *job.spec, pace_).seconds : 0;
   }
   const double until_end = std::max(0.0, seconds_of(matrix_.budget.total - watch_.elapsed()));
-  return improving_.left(as_duration(std::min(to_run, until_end * static_cast<double>(parallel_.all))), promised);
+  return improving_.left(from_seconds(std::min(to_run, until_end * static_cast<double>(parallel_.all))), promised);
 }
 
 }  // namespace faultline::campaign

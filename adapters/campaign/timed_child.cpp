@@ -1,10 +1,8 @@
 #include "timed_child.hpp"
 
-#include <faultline/text.hpp>
-
-#include <fmt/format.h>
-
 #include <signal.h>
+
+#include <array>
 
 #include "adapters/platform/read_file.hpp"
 
@@ -35,34 +33,9 @@ std::string TimedChild::printed() const {
   return text ? text.value() : "";
 }
 
-Record TimedChild::record(const Matrix& matrix, const RunSpec& run, const ChildEnd& end) const {
-  Record record = read_outcome(matrix, run, end.exit_code, printed());
-  record.measured.seconds = std::chrono::duration<double>(elapsed()).count();
-  if (was_late()) {
-    record.outcome = Outcome::broken;
-    record.classes.clear();
-    record.of_nodes.clear();
-    record.of_history.clear();
-    record.sentence = fmt::format("it took longer than {} (budget.run)", to_text(limit_));
-  } else if (end.signal != 0) {
-    record.outcome = Outcome::broken;
-    record.sentence = fmt::format("it was killed by signal {}", end.signal);
-  } else if (record.printed_nothing) {
-    if (const auto said = read_file(directory_ / "said.txt"); said && !said.value().empty())
-      record.sentence += ": " + clip(said.value(), 400);
-  }
-  return record;
-}
-
-std::vector<std::string> child_words(const Matrix& matrix, const RunSpec& run, const std::filesystem::path& out,
-                                     std::size_t at_once) {
-  std::vector<std::string> words = command_of(matrix, without_idle_keys(run));
-  words.insert(words.end(), {"--json", "--quiet", "--out", out.string()});
-  if (!matrix.simulated(run) && !run.options.contains("memory-limit")) {
-    const std::uint64_t mebibytes = std::max<std::uint64_t>(64, (default_memory_limit() / at_once) >> 20);
-    words.insert(words.end(), {"--memory-limit", fmt::format("{}MiB", mebibytes)});
-  }
-  return words;
+std::string TimedChild::errors() const {
+  const auto text = read_file(directory_ / "said.txt");
+  return text ? text.value() : "";
 }
 
 std::uint64_t now_ms() {

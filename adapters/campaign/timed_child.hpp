@@ -3,7 +3,6 @@
 
 #include "adapters/platform/process/process.hpp"
 #include "adapters/platform/system.hpp"
-#include "ledger/record.hpp"
 
 namespace faultline::campaign {
 
@@ -21,8 +20,7 @@ class TimedChild {
   [[nodiscard]] Duration elapsed() const { return watch_.elapsed(); }
   [[nodiscard]] bool was_late() const { return warnings_ > 0; }
   [[nodiscard]] std::string printed() const;
-  // The record of a run that has ended so.
-  [[nodiscard]] Record record(const Matrix& matrix, const RunSpec& run, const ChildEnd& end) const;
+  [[nodiscard]] std::string errors() const;
 
  private:
   TimedChild(Child child, std::filesystem::path directory, Duration limit, bool ends_at_once)
@@ -35,10 +33,6 @@ class TimedChild {
   Stopwatch watch_;
   std::size_t warnings_ = 0;  // signals sent since the limit
 };
-
-// The words of one run of `at_once`, which writes its directory below `out`.
-std::vector<std::string> child_words(const Matrix& matrix, const RunSpec& run, const std::filesystem::path& out,
-                                     std::size_t at_once);
 
 // Since 1970.
 std::uint64_t now_ms();

@@ -29,7 +29,7 @@ faultline_room(cli_run WAITS SOURCES_FROM run targets
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 # The other verbs: campaigns, and those that take a recorded run of either world.
-faultline_room(cli WAITS SOURCES_FROM recorded campaign reference DEPENDS cli_run campaign sim raft_sim protocols serve
+faultline_room(cli WAITS SOURCES_FROM recorded reproduce campaign reference DEPENDS cli_run campaign sim raft_sim protocols serve
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP}

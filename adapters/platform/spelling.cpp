@@ -46,6 +46,14 @@ std::string whole_path(const std::filesystem::path& file) {
   return shell_word((error ? file : whole).string());
 }
 
+std::string path_from_here(const std::filesystem::path& file) {
+  std::error_code error;
+  const std::filesystem::path whole = std::filesystem::absolute(file, error).lexically_normal();
+  const std::filesystem::path relative = whole.lexically_relative(std::filesystem::current_path(error));
+  const bool is_below = !relative.empty() && *relative.begin() != "..";
+  return (is_below ? relative : whole).string();
+}
+
 std::string command_on(std::string_view verb, const std::filesystem::path& file) {
   return called_as() + " " + std::string(verb) + " " + whole_path(file);
 }

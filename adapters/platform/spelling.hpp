@@ -16,6 +16,8 @@ std::string called_as();
 
 // As a word of the shell. Not through runs/latest, which means another run tomorrow.
 std::string whole_path(const std::filesystem::path& file);
+// Relative if the file is below the working directory, so that it means the same in another checkout; else absolute.
+std::string path_from_here(const std::filesystem::path& file);
 // "./faultline replay /home/ann/runs/latest"
 std::string command_on(std::string_view verb, const std::filesystem::path& file);
 

@@ -3,11 +3,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <sstream>
 #include <string>
 
-#include <faultline/formats.hpp>
-
+#include "campaign_parts.hpp"
 #include "campaign_words.hpp"
 #include "html/html_parts.hpp"
 #include "html/style_sheet.hpp"
@@ -20,7 +18,7 @@ using namespace reports;
 
 namespace {
 
-constexpr std::size_t most_drawn_findings = 200, most_drawn_campaigns = 60, most_probes = 100;
+constexpr std::size_t most_drawn_campaigns = 60, most_probes = 100;
 
 constexpr const char* campaign_rules = R"css(
 .matrix td,.matrix th{border:1px solid var(--line);padding:4px 8px;white-space:nowrap}
@@ -33,6 +31,8 @@ constexpr const char* campaign_rules = R"css(
 .cell.broken{color:var(--broken);font-weight:650}
 .cell.planted{color:var(--fault)}
 .state{font-weight:650;white-space:nowrap}
+.overview td,.overview th{vertical-align:top;white-space:normal}
+.overview tbody th{overflow-wrap:anywhere;min-width:14em}
 .finding{border-top:1px solid var(--line);padding:10px 0}
 .finding h3{margin:0 0 4px}
 .finding p{margin:2px 0;max-width:80em;overflow-wrap:anywhere}
@@ -44,21 +44,6 @@ svg.trend{width:100%;max-width:760px;height:auto;display:block}
 .trend line{stroke:var(--line)}
 @media (forced-colors:active){.trend rect{forced-color-adjust:none}}
 )css";
-
-void heads(HtmlWriter& html, std::initializer_list<std::string_view> names) {
-  html.open("thead").open("tr");
-  for (const std::string_view name : names) html.element("th", {{"scope", "col"}}, name);
-  html.close("tr").close("thead");
-}
-
-void open_section(HtmlWriter& html, std::string_view title) { html.open("section").element("h2", {}, title); }
-
-void open_table(HtmlWriter& html, std::string_view kind = {}) {
-  html.open("div", {{"class", "table"}, {"tabindex", "0"}});
-  kind.empty() ? html.open("table") : html.open("table", {{"class", std::string(kind)}});
-}
-
-void close_table(HtmlWriter& html) { html.close("tbody").close("table").close("div"); }
 
 void fact(HtmlWriter& html, std::string_view label, std::string_view value) {
   html.open("div").element("dt", {}, label).value_element("dd", {}, value).close("div");
@@ -83,93 +68,6 @@ void write_facts(HtmlWriter& html, const CampaignReport& report) {
     if (name != "compiler") fact(html, "faultline " + name, outside(text));
   }
   html.close("dl").line_break();
-}
-
-void write_finding(HtmlWriter& html, const CampaignFinding& f) {
-  html.open("div", {{"class", "finding"}}).open("h3");
-  html.element("span", {{"class", "state " + std::string(state_word(f.state))}}, state_text(f)).text(" · ");
-  html.value(class_text(f.anomaly))
-      .text(" · ")
-      .value(outside(f.target))
-      .text(" × ")
-      .value(outside(f.workload))
-      .close("h3");
-  html.open("p").value(spoken(f.sentence)).close("p");
-  std::string mixes;
-  for (const std::string& mix : f.mixes) mixes += (mixes.empty() ? "" : "; ") + mix;
-  html.open("p", {{"class", "soft"}})
-      .text(rate_text(f))
-      .text(" · under ")
-      .value(spoken(mixes))
-      .text(f.is_of_nodes ? " · signature: " : " · smallest scenario: ");
-  html.value(spoken(f.shape + (f.shrunk.empty() ? "" : " (" + f.shrunk + ")"))).text(" · id ").value(f.id).close("p");
-  if (!f.since.empty() && f.state != FindingState::again)
-    html.open("p", {{"class", "soft"}}).text("First seen ").value(outside(f.since)).close("p");
-  if (!f.why.empty()) {
-    html.open("p", {{"class", "soft"}})
-        .text(f.state == FindingState::overdue ? "Was accepted until " : "Accepted until ");
-    html.value(f.until).text(": ").value(spoken(f.why)).close("p");
-  }
-  if (!f.first_failing.empty())
-    html.open("p").text("First failing version: ").value(outside(f.first_failing)).close("p");
-  html.open("ol", {{"class", "commands"}})
-      .open("li")
-      .open("code", {{"class", "cmd"}})
-      .value(spoken(f.repro))
-      .close("code");
-  if (!f.page.empty() && f.page.find(':') == std::string::npos && !f.page.starts_with('/'))
-    html.element("a", {{"href", f.page}}, "its report");
-  html.close("li").close("ol");
-  if (!f.story.empty()) {
-    std::vector<std::string> sentences;
-    std::istringstream lines(f.story);
-    for (std::string line; std::getline(lines, line);) sentences.push_back(line);
-    html.open("details").element("summary", {}, "What happened");
-    write_sentences(html, sentences, 1);
-    html.close("details");
-  }
-  if (f.run_ids.size() > 1) {
-    html.open("details").element("summary", {}, fmt::format("{} of its runs", f.run_ids.size())).open("p");
-    for (const std::string& id : f.run_ids) html.open("code").value(outside(id)).close("code").text(" ");
-    html.close("p").close("details");
-  }
-  html.close("div").line_break();
-}
-
-void write_findings(HtmlWriter& html, const CampaignReport& report, bool known) {
-  std::size_t count = 0;
-  for (const CampaignFinding& f : report.findings) count += (f.state == FindingState::known) == known ? 1 : 0;
-  if (count == 0) return;
-  open_section(html, fmt::format("{} ({})", known ? "Known failures" : "Failures", count));
-  std::size_t shown = 0;
-  for (const CampaignFinding& f : report.findings) {
-    if ((f.state == FindingState::known) == known && shown++ < most_drawn_findings) write_finding(html, f);
-  }
-  if (count > most_drawn_findings)
-    html.element("p", {}, fmt::format("and {} more in campaign.json", count - most_drawn_findings));
-  html.close("section").line_break();
-}
-
-// A string in JSON is one in TOML too.
-void write_known_tables(HtmlWriter& html, const CampaignReport& report) {
-  const auto line = [](const char* key, const std::string& text) { return key + (" = " + to_json(Value(text))); };
-  std::vector<std::string> lines;
-  std::size_t count = 0;
-  for (const CampaignFinding& f : report.findings) {
-    if (!f.why.empty() || ++count > most_drawn_findings) continue;
-    lines.insert(lines.end(), {"[[known]]", line("target", f.target), line("class", f.anomaly)});
-    if (f.is_of_nodes) lines.push_back(line("signature", f.shape));
-    lines.insert(lines.end(), {"until = YYYY-MM-DD", line("why", ""), ""});
-  }
-  if (lines.empty()) return;
-  html.open("details").element("summary", {}, "Accept a failure as known");
-  html.element(
-      "p", {},
-      "Add its table to the campaign file, and fill in the last two lines. A table without a signature accepts "
-      "every anomaly of its class; add `says`, with a part of the explanation, to accept only one cause.");
-  html.open("pre");
-  for (const std::string& text : lines) html.text(text).line_break();
-  html.close("pre").close("details").line_break();
 }
 
 void write_canaries(HtmlWriter& html, const CampaignReport& report) {
@@ -220,7 +118,7 @@ void write_matrix(HtmlWriter& html, const CampaignReport& report) {
       .open("tr")
       .element("th", {{"scope", "col"}}, "target")
       .element("th", {{"scope", "col"}}, "workload");
-  for (const std::string& mix : mixes) html.value_element("th", {{"scope", "col"}}, outside(mix, 60));
+  for (const std::string& mix : mixes) html.value_element("th", {{"scope", "col"}}, outside(mix_text(report, mix), 60));
   html.close("tr").close("thead").open("tbody");
   for (const auto& [target, workload] : rows) {
     html.open("tr")
@@ -252,17 +150,17 @@ void write_matrix(HtmlWriter& html, const CampaignReport& report) {
 
 void write_gone(HtmlWriter& html, const CampaignReport& report) {
   if (report.gone.empty() && report.known_unseen.empty()) return;
-  open_section(html, "No longer seen");
+  open_section(html, "Not seen this time");
   html.open("ul", {{"class", "others"}});
   for (const CampaignGone& g : report.gone) {
     html.open("li")
         .open("span", {{"class", "what"}})
-        .value(class_text(g.anomaly) + " ")
+        .value(cause_text(g.cause, g.anomaly) + " ")
         .close("span")
         .value(outside(g.target))
         .text(" × ")
         .value(outside(g.workload));
-    html.text(" · last seen ").value(outside(g.last_seen)).close("li");
+    html.text(" · not seen in " + counted(g.runs, "run") + " · last seen ").value(outside(g.last_seen)).close("li");
   }
   for (const CampaignKnownUnseen& k : report.known_unseen) {
     html.open("li")
@@ -416,10 +314,6 @@ void write_coverage(HtmlWriter& html, const CampaignReport& report) {
   html.close("section").line_break();
 }
 
-std::string with_commas(const std::vector<std::string>& words) {
-  return outside(fmt::format("{}", fmt::join(words, ", ")));
-}
-
 void write_landmarks(HtmlWriter& html, const HuntSummary& hunt) {
   constexpr std::size_t most_rows = 300;
   open_section(html, "Situations that were reached, and never reached");
@@ -427,12 +321,12 @@ void write_landmarks(HtmlWriter& html, const HuntSummary& hunt) {
     html.open("p").text("These faults were never injected; the system or this machine may not offer them: ");
     html.value(with_commas(hunt.groups_never_injected)).close("p");
   }
-  html.element(
-      "p", {},
-      "A landmark is something that a node did in at least two runs. A cell is one fault, victim and delay at a "
-      "landmark; it is covered once that fault was injected there. The rarest landmarks come first.");
+  html.element("p", {},
+               "The hunt times some faults to an event of the nodes, such as a log line, a file call or an election. "
+               "It varies the "
+               "fault, its victim and its delay. These events occurred in at least two runs; the rarest come first.");
   open_table(html, "long");
-  heads(html, {"landmark", "runs that reached it", "cells covered", "tried", "never injected there"});
+  heads(html, {"event", "runs that reached it", "variants injected", "tried", "never injected there"});
   html.open("tbody");
   for (std::size_t i = 0; i < std::min(hunt.landmarks.size(), most_rows); ++i) {
     const HuntLandmark& one = hunt.landmarks[i];
@@ -482,12 +376,13 @@ std::string render_campaign_html(const CampaignReport& report) {
       .line_break()
       .open("main", {{"data-folder", outside(report.folder, 1000)}});
   html.open("p", {{"class", "sentence"}}).text(campaign_sentence(report)).close("p").line_break();
+  if (report.hunt) write_findings_overview(html, report);
   write_facts(html, report);
-  write_findings(html, report, false);
+  write_campaign_findings(html, report, false);
   write_canaries(html, report);
   write_notes(html, "Broken runs", report.broken, "why", "took");
   write_matrix(html, report);
-  write_findings(html, report, true);
+  write_campaign_findings(html, report, true);
   write_known_tables(html, report);
   write_gone(html, report);
   write_notes(html, "Undecided runs", report.unknowns, "why", "took");

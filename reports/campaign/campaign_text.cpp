@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 #include <string>
 
 #include "campaign_words.hpp"
@@ -28,7 +29,7 @@ std::string annotation(std::string_view level, std::string_view title, std::stri
 }
 
 std::string title_of(const CampaignFinding& f) {
-  return fmt::format("{} on {} × {}", class_text(f.anomaly), f.target, f.workload);
+  return fmt::format("{} on {} × {}", cause_text(f.cause, f.anomaly), f.target, f.workload);
 }
 
 const CampaignFinding* finding_of(const CampaignReport& report, const CampaignCell& cell) {
@@ -39,14 +40,22 @@ const CampaignFinding* finding_of(const CampaignReport& report, const CampaignCe
   return nullptr;
 }
 
+std::string failure_element(const CampaignFinding& f) {
+  return fmt::format("      <failure type=\"{}\" message=\"{}\">{}\n{}</failure>\n", as_xml(f.anomaly),
+                     as_xml(f.sentence), as_xml(rate_text(f)), as_xml(f.repro));
+}
+
+std::string test_case(std::string_view group, std::string_view name, std::string_view result) {
+  return fmt::format("    <testcase classname=\"{}\" name=\"{}\">\n{}    </testcase>\n", as_xml(group), as_xml(name),
+                     result);
+}
+
 std::string case_result(const CampaignReport& report, const CampaignCell& cell) {
   if (cell.canary) return {};
   if (cell.violated > 0) {
     const CampaignFinding* f = finding_of(report, cell);
-    return f == nullptr ? fmt::format("      <failure type=\"violation\" message=\"{} of {} runs\"/>\n", cell.violated,
-                                      cell.runs)
-                        : fmt::format("      <failure type=\"{}\" message=\"{}\">{}\n{}</failure>\n",
-                                      as_xml(f->anomaly), as_xml(f->sentence), as_xml(rate_text(*f)), as_xml(f->repro));
+    if (f != nullptr) return failure_element(*f);
+    return fmt::format("      <failure type=\"violation\" message=\"{} of {} runs\"/>\n", cell.violated, cell.runs);
   }
   if (cell.broken > 0)
     return fmt::format("      <error type=\"harness\" message=\"{} of {} runs broke\"/>\n", cell.broken, cell.runs);
@@ -69,13 +78,13 @@ std::string notes_text(std::string_view title, const std::vector<CampaignRunNote
 std::string findings_text(const CampaignReport& report) {
   if (report.findings.empty()) return {};
   std::string text =
-      "\n### Failures\n\n| | class | target × workload | seen | what | repeat |\n|---|---|---|---|---|---|\n";
+      "\n### Failures\n\n| | cause | target × workload | seen | what | repeat |\n|---|---|---|---|---|---|\n";
   for (std::size_t i = 0; i < std::min(report.findings.size(), most_summarised); ++i) {
     const CampaignFinding& f = report.findings[i];
     std::string state = state_text(f);
     if (f.state == FindingState::overdue || f.state == FindingState::known) state += " until " + f.until;
     text +=
-        fmt::format("| {} | {} | {} | {} | {}{} | {} |\n", as_prose(state), as_code(class_text(f.anomaly)),
+        fmt::format("| {} | {} | {} | {} | {}{} | {} |\n", as_prose(state), as_code(cause_text(f.cause, f.anomaly)),
                     as_prose(f.target + " × " + f.workload), rate_text(f), as_prose(cut(f.sentence, 200)),
                     f.first_failing.empty() ? "" : as_prose(" First failing: " + f.first_failing), as_code(f.repro));
   }
@@ -98,15 +107,16 @@ std::string render_campaign_markdown(const CampaignReport& report) {
     parts.push_back(canaries);
   }
   if (!report.gone.empty()) {
-    std::string gone = "\n### Not seen any more\n\n";
+    std::string gone = "\n### Not seen this time\n\n";
     for (const CampaignGone& g : report.gone)
-      gone += fmt::format("- {} {}\n", as_code(class_text(g.anomaly)), as_prose(g.target + " × " + g.workload));
+      gone += fmt::format("- {} {}: not seen in {}\n", as_code(cause_text(g.cause, g.anomaly)),
+                          as_prose(g.target + " × " + g.workload), counted(g.runs, "run"));
     parts.push_back(gone);
   }
   std::string cells = "\n### Matrix\n\n| target | workload | faults | runs |\n|---|---|---|---|\n";
   for (const CampaignCell& c : report.cells)
-    cells += fmt::format("| {} | {} | {} | {} |\n", as_code(c.target), as_code(c.workload), as_code(c.nemesis),
-                         cell_text(c));
+    cells += fmt::format("| {} | {} | {} | {} |\n", as_code(c.target), as_code(c.workload),
+                         as_code(mix_text(report, c.nemesis)), cell_text(c));
   parts.push_back(cells +
                   "\n✓ valid, ✗ violated, k known failure, ? undecided, ! broken, ○ faults had no effect, – not run\n");
   parts.push_back(notes_text("Broken runs", report.broken));
@@ -122,14 +132,23 @@ std::string render_campaign_markdown(const CampaignReport& report) {
 
 std::string render_campaign_junit(const CampaignReport& report) {
   std::size_t failures = 0, errors = 0, skipped = 0;
+  std::size_t tests = report.cells.size() + report.canaries.size();
+  std::set<const CampaignFinding*> reported;
   std::string cases;
   for (const CampaignCell& cell : report.cells) {
     const std::string result = case_result(report, cell);
     failures += result.find("<failure") != std::string::npos ? 1 : 0;
     errors += result.find("<error") != std::string::npos ? 1 : 0;
     skipped += result.find("<skipped") != std::string::npos ? 1 : 0;
-    cases += fmt::format("    <testcase classname=\"{}\" name=\"{}\">\n{}    </testcase>\n",
-                         as_xml(cell.target + " × " + cell.workload), as_xml(cell.nemesis), result);
+    cases += test_case(cell.target + " × " + cell.workload, cell.nemesis, result);
+    if (cell.violated > 0 && !cell.canary) reported.insert(finding_of(report, cell));
+  }
+  // A test case has one failure, and a cell may have several findings.
+  for (const CampaignFinding& f : report.findings) {
+    if (f.state == FindingState::known || reported.contains(&f)) continue;
+    ++tests;
+    ++failures;
+    cases += test_case(f.target + " × " + f.workload, cause_text(f.cause, f.anomaly), failure_element(f));
   }
   for (const CampaignCanary& c : report.canaries) {
     const bool missed = c.found == 0 && report.shard.empty();
@@ -139,9 +158,8 @@ std::string render_campaign_junit(const CampaignReport& report) {
                                               as_xml(c.name), canary_word(c), as_xml(c.expected))
                                 : "");
   }
-  const std::string counts =
-      fmt::format("tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" time=\"{:.3f}\"",
-                  report.cells.size() + report.canaries.size(), failures, errors, skipped, report.seconds);
+  const std::string counts = fmt::format("tests=\"{}\" failures=\"{}\" errors=\"{}\" skipped=\"{}\" time=\"{:.3f}\"",
+                                         tests, failures, errors, skipped, report.seconds);
   return fmt::format(
       "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"faultline\" {}>\n  <testsuite name=\"{}\" "
       "{}>\n{}  "
@@ -183,6 +201,7 @@ std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
     if (f.state == FindingState::known || ++blocks > most_blocks) continue;
     text += fmt::format("{}  {}  {}  {}\n  {}\n  {}\n", state_text(f), f.id, outside(title_of(f)), rate_text(f),
                         spoken(f.sentence), spoken(f.repro));
+    if (!f.schedule.empty()) text += fmt::format("  smallest schedule: {}\n", spoken(f.schedule));
     if (!f.first_failing.empty()) text += fmt::format("  first failing version: {}\n", outside(f.first_failing));
   }
   if (blocks > most_blocks) text += fmt::format("and {} more\n", blocks - most_blocks);

@@ -4,7 +4,7 @@
 
 #include <faultline/outcome.hpp>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -31,6 +31,18 @@ std::string state_text(const CampaignFinding& finding) {
                                               : std::string(state_word(finding.state));
 }
 
+std::string cause_text(const std::string& cause, const std::string& anomaly) {
+  return cause.empty() || cause == anomaly ? class_text(anomaly) : outside(cause, 300);
+}
+
+std::string with_commas(const std::vector<std::string>& words) {
+  return spoken(fmt::to_string(fmt::join(words, ", ")));
+}
+
+std::string mix_text(const CampaignReport& report, const std::string& mix) {
+  return report.hunt ? stage_text(mix) : mix;
+}
+
 std::string classes_text(std::string_view names) {
   std::string text;
   for (std::size_t end = 0; (end = names.find(", ")) != std::string_view::npos; names.remove_prefix(end + 2))
@@ -41,6 +53,7 @@ std::string classes_text(std::string_view names) {
 std::string rate_text(const CampaignFinding& finding) {
   std::string text =
       fmt::format("{}{} of {}", finding.flaky ? "intermittent: " : "", finding.failed, counted(finding.runs, "run"));
+  if (!finding.common_faults.empty()) text += " with " + with_commas(finding.common_faults);
   if (finding.nights > 0)
     text += fmt::format(", {} of {}", finding.nights_seen, counted(finding.nights, "earlier campaign"));
   return text;
@@ -87,6 +100,12 @@ std::string_view verdict_tone(const CampaignReport& report) {
 }
 
 }  // namespace reports
+
+std::string stage_text(const std::string& stage) {
+  if (stage == "sampled") return "random faults";
+  if (stage == "aimed") return "faults at an event";
+  return stage == "shrinking" ? "shrinking another finding" : stage;
+}
 
 CampaignCounts campaign_counts(const CampaignReport& report) {
   CampaignCounts counts;
@@ -191,13 +210,12 @@ std::string campaign_sentence(const CampaignReport& report) {
                                                report.canaries.size() == 1 ? "finding was" : "findings were")
                                  : "; the merged result shows whether the expected findings were found";
   }
-  if (report.hunt && !report.hunt->landmarks.empty()) {
-    const auto& landmarks = report.hunt->landmarks;
-    const auto hit = std::ranges::count_if(landmarks, [](const HuntLandmark& one) { return one.covered > 0; });
-    text += fmt::format("; faults were aimed at {} of {}", hit, counted(landmarks.size(), "landmark"));
+  if (report.hunt && !report.hunt->workloads_never_run.empty()) {
+    const std::vector<std::string>& missing = report.hunt->workloads_never_run;
+    text += fmt::format(". {} never ran: {}", counted(missing.size(), "workload"), with_commas(missing));
   }
   if (!report.gone.empty())
-    text += ". " + counted(report.gone.size(), "earlier failure is", "earlier failures are") + " gone";
+    text += ". " + counted(report.gone.size(), "earlier failure was", "earlier failures were") + " not seen";
   return text + "." + (report.stopped.empty() ? "" : " " + spoken(report.stopped));
 }
 

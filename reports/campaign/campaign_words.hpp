@@ -22,6 +22,11 @@ std::string_view verdict_tone(const CampaignReport& report);  // good, bad, unkn
 
 // "new", "still failing since 2026-11-01"
 std::string state_text(const CampaignFinding& finding);
+// What a finding is called: its cause, or else its class.
+std::string cause_text(const std::string& cause, const std::string& anomaly);
+// The faults of a cell; for a hunt, its stage.
+std::string mix_text(const CampaignReport& report, const std::string& mix);
+std::string with_commas(const std::vector<std::string>& words);
 // class_text() of each in "I:RD, H:stale-read".
 std::string classes_text(std::string_view names);
 

@@ -33,23 +33,34 @@ enum class FindingState : std::uint8_t {
   overdue  // listed as known until a date that has passed
 };
 
-// All failing runs that failed in the same way: the same target, workload, class of anomaly and shape of the smallest scenario.
+// All failing runs of one target that have the same cause.
 struct CampaignFinding {
   std::string id;  // short, the same every time
   std::string target, workload, anomaly, shape;
   FindingState state = FindingState::fresh;
   bool flaky = false;                // of a live target, and not in every run: a simulated run fails always or never
-  std::size_t failed = 0, runs = 0;  // failing runs, of all runs of the cells it was seen in
-  std::size_t nights_seen = 0, nights = 0;  // of the earlier campaigns
-  std::string since;                        // the first campaign it was seen in, if that is an earlier one
-  std::vector<std::string> mixes;           // the faults under which it was seen
-  std::string why, until;                   // of a known one
-  std::string sentence, story, repro;       // of its smallest run; story: one numbered sentence a line
-  std::string shrunk;                       // "1 decision, 3 nodes"; empty if it was not
-  std::string page;                         // relative path of its smallest run's report; empty if not kept
-  std::string first_failing;                // the first version that fails; empty if none were named
-  std::vector<std::string> run_ids;         // in order, at most 20
-  bool is_of_nodes = false;                 // its shape is the signature of a Finding
+  std::size_t failed = 0, runs = 0;  // failing runs, of all runs that could have shown it
+  std::size_t nights_seen = 0, nights = 0;            // of the earlier campaigns
+  std::string since;                                  // the first campaign it was seen in, if that is an earlier one
+  std::vector<std::string> mixes;                     // the faults under which it was seen
+  std::string why, until;                             // of a known one
+  std::string sentence, story, repro;                 // of its smallest run; story: one numbered sentence a line
+  std::string shrunk;                                 // "1 decision, 3 nodes"; empty if it was not
+  std::string page;                                   // relative path of its smallest run's report; empty if not kept
+  std::string first_failing;                          // the first version that fails; empty if none were named
+  std::vector<std::string> run_ids;                   // in order, at most 20
+  bool is_of_nodes = false;                           // its shape is the signature of a Finding
+  std::string cause = {};                             // empty if only runs of version 0.1 showed it
+  std::vector<std::string> classes = {};              // all that it appeared as
+  std::vector<std::string> former_ids = {};           // see identity.hpp
+  std::map<std::string, std::string> run_pages = {};  // the relative paths of the reports that were kept, by run
+  std::string system_option = {};  // " --system FILE", which makes a replay test the user's current system
+
+  // Only a hunt fills these in.
+  std::vector<std::string> common_faults = {};    // the kinds that all its runs had; `runs` counts runs with them
+  std::vector<std::string> common_settings = {};  // the sampled NAME=VALUE that all its runs had
+  std::optional<std::size_t> faults = {};         // how many came before it in its smallest run
+  std::string schedule = {};                      // its smallest schedule in words
 };
 
 struct CampaignCanary {
@@ -70,6 +81,8 @@ std::string render_behaviours(const std::vector<CampaignBehaviour>& behaviours);
 // What was known, was seen last time or is listed, and is not seen any more although its cells ran.
 struct CampaignGone {
   std::string id, target, workload, anomaly, last_seen;
+  std::string cause = {};
+  std::size_t runs = 0;  // in which it was not seen
 };
 struct CampaignKnownUnseen {
   std::string target, workload, anomaly, until, why;
@@ -109,7 +122,10 @@ struct HuntSummary {
   double cpu_seconds = 0, recovery_seconds = 0;  // the latter is 0 if it was not measured
   std::vector<HuntLandmark> landmarks;           // in the order in which it aims at them
   std::vector<std::string> groups_never_injected;
+  std::vector<std::string> workloads_never_run = {};
 };
+// The stage of a hunt's run, such as "sampled", in words that need no manual.
+std::string stage_text(const std::string& stage);
 
 struct CampaignReport {
   std::string name, utc, shard;  // shard: "2/4"; empty: the whole campaign
@@ -146,7 +162,7 @@ std::string campaign_sentence(const CampaignReport& report);  // what was done, 
 std::string render_campaign_html(const CampaignReport& report);
 std::string render_campaign_badge(const CampaignReport& report);  // SVG
 std::string render_campaign_markdown(const CampaignReport& report);
-// One testcase per cell, and one per canary.
+// One testcase per cell, one per finding that no cell reports, and one per canary.
 std::string render_campaign_junit(const CampaignReport& report);
 // Workflow commands of GitHub Actions, at most 10 lines; empty for a clean campaign.
 std::string render_campaign_annotations(const CampaignReport& report);

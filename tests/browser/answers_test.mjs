@@ -29,7 +29,7 @@ const answers = {
   unknown: [/time limit/],
   outage: [/No violation in/, /No write succeeded for 2.1 s after n1 was cut off/, /into the run/],
   'sized-100000': [/no operation ever wrote -1/, /into the run/],
-  campaign: [/new/, /[Kk]nown failures/, /1 earlier failure is gone/, /intermittent/, /since 2026-11-18/],
+  campaign: [/new/, /[Kk]nown failures/, /1 earlier failure was not seen/, /intermittent/, /since 2026-11-18/],
 };
 
 const run = words => spawnSync(faultline, words.split(' '), {cwd: pages, encoding: 'utf8'});

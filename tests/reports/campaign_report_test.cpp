@@ -63,7 +63,7 @@ TEST(Samples, AMorningWithANewAKnownAFlakyAndAFixedFailure) {
   known.why = "reads are local on purpose";
   known.until = "2026-12-01";
   report.findings.insert(report.findings.end(), {flaky, known});
-  report.gone = {{"d2", "raft", "set", "lost-element", "2026-11-19 02:10:00 UTC"}};
+  report.gone = {{"d2", "raft", "set", "lost-element", "2026-11-19 02:10:00 UTC", "", 9}};
   for (const char* utc : {"2026-11-18 02:10:00 UTC", "2026-11-19 02:10:00 UTC"})
     report.nights.push_back({.utc = utc, .verdict = "violated", .runs = 10, .valid = 8, .findings = 2});
   const std::string page = render_campaign_html(report);
@@ -168,7 +168,7 @@ CampaignReport hostile_night() {
   f.page = "javascript:alert(1)";
   report.cells[0].target = report.cells[0].workload = report.cells[0].nemesis = evil;
   report.canaries = {{.name = evil, .expected = evil, .runs = 1, .done = 1, .found = 0, .otherwise = evil}};
-  report.gone = {{evil, evil, evil, evil, evil}};
+  report.gone = {{evil, evil, evil, evil, evil, evil + "."}};
   report.known_unseen = {{evil, evil, evil, evil, evil}};
   report.nights = {{.utc = evil, .verdict = evil, .runs = 1}};
   report.coverage.faults[evil] = {.runs = 1, .bit = 0};

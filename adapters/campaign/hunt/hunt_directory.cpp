@@ -60,8 +60,8 @@ Result<std::optional<HuntState>> read_hunt_state(const fs::path& directory) {
   return std::optional(std::move(state).value());
 }
 
-Result<void> write_hunt_state(const fs::path& directory, const HuntState& state) {
-  return write_file(directory / "hunt.json", to_json(state));
+Result<void> write_hunt_state(const fs::path& directory, const HuntState& state, const FindingTally& tally) {
+  return write_file(directory / "hunt.json", to_json(state, tally));
 }
 
 std::optional<fs::path> unfinished_hunt_in(const fs::path& parent, const Matrix& matrix, const Shard& shard) {
@@ -90,6 +90,7 @@ Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& sh
   HuntState merged{.is_finished = true};
   std::set<fs::path> taken;
   std::string began, lines;
+  std::vector<Record> all_records;
   for (const fs::path shard : shards) {
     const auto header = header_in(shard, matrix);
     if (!header) return header.error();
@@ -98,6 +99,7 @@ Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& sh
     const auto records = add_recorded_runs(matrix, shard);
     if (!records) return records.error();
     for (const Record& record : records.value()) lines += to_line(record, true);
+    std::ranges::copy(records.value(), std::back_inserter(all_records));
     const auto state = read_hunt_state(shard);
     if (!state) return state.error();
     const HuntState theirs = state.value().value_or(HuntState());
@@ -114,7 +116,9 @@ Result<HuntState> merge_hunts(Matrix& matrix, const std::vector<std::string>& sh
   if (auto written = write_file(out / "results.jsonl", results_header({matrix.hash, "", began}, matrix.name) + lines);
       !written)
     return written.error();
-  if (auto written = write_hunt_state(out, merged); !written) return written.error();
+  FindingTally tally(matrix, began.substr(0, 10), out.string());
+  for (const Record& record : all_records) tally.add(record);
+  if (auto written = write_hunt_state(out, merged, tally); !written) return written.error();
   return merged;
 }
 

@@ -2,8 +2,8 @@
 // also says how the run was planned, so the matrix follows from the results.
 #pragma once
 
+#include "adapters/campaign/pages.hpp"
 #include "hunt_state.hpp"
-#include "pages.hpp"
 
 namespace faultline::campaign {
 
@@ -12,7 +12,8 @@ Result<std::vector<Record>> add_recorded_runs(Matrix& matrix, const std::filesys
 
 // Nothing if the directory has none.
 Result<std::optional<HuntState>> read_hunt_state(const std::filesystem::path& directory);
-Result<void> write_hunt_state(const std::filesystem::path& directory, const HuntState& state);
+Result<void> write_hunt_state(const std::filesystem::path& directory, const HuntState& state,
+                              const FindingTally& tally);
 
 // The newest hunt below `parent` that has this plan and shard, and has not used up its budget.
 std::optional<std::filesystem::path> unfinished_hunt_in(const std::filesystem::path& parent, const Matrix& matrix,

@@ -8,7 +8,7 @@
 
 namespace faultline::campaign {
 
-// Of two shards' examples of a finding, one that was shrunk is better.
+// Of two shards' examples of a finding, one that has recurred is better, and then the smaller one.
 void HuntState::merge(const HuntState& shard) {
   runs_begun += shard.runs_begun;
   seconds = std::max(seconds, shard.seconds);
@@ -16,13 +16,13 @@ void HuntState::merge(const HuntState& shard) {
   shrinking_seconds += shard.shrinking_seconds;
   recovery_time = std::max(recovery_time, shard.recovery_time);
   coverage.merge(shard.coverage);
+  if (workloads.empty()) workloads = shard.workloads;
+  const auto rank = [](const HuntFinding& one) {
+    return std::tuple(!one.is_bundled, !one.has_recurred, one.faults.value_or(none), !one.was_shrunk);
+  };
   for (const auto& [id, theirs] : shard.findings) {
-    const auto [mine, is_new] = findings.emplace(id, theirs);
-    if (is_new) continue;
-    const std::uint64_t runs = mine->second.runs + theirs.runs;
-    if (std::pair(theirs.is_bundled, theirs.was_shrunk) > std::pair(mine->second.is_bundled, mine->second.was_shrunk))
-      mine->second = theirs;
-    mine->second.runs = runs;
+    HuntFinding& mine = findings.emplace(id, theirs).first->second;
+    if (rank(theirs) < rank(mine)) mine = theirs;
   }
 }
 
@@ -36,6 +36,10 @@ void HuntState::amend(CampaignReport& report, const std::string& directory) cons
     if (group != "directed" && !coverage.injected_groups().contains(std::string(group)))
       hunt.groups_never_injected.emplace_back(group);
   }
+  for (const std::string& workload : workloads) {
+    if (std::ranges::count(report.cells, workload, &CampaignCell::workload) == 0)
+      hunt.workloads_never_run.push_back(workload);
+  }
   report.seconds = seconds;
   for (CampaignFinding& shown : report.findings) {
     const auto found = findings.find(shown.id);
@@ -46,23 +50,30 @@ void HuntState::amend(CampaignReport& report, const std::string& directory) cons
     if (!known.is_bundled) continue;
     shown.sentence = known.finding.sentence;
     shown.story = known.steps;
+    shown.schedule = known.schedule;
+    shown.faults = known.faults;
     shown.page = "findings/" + shown.id + "/report.html";
-    shown.repro = command_on("replay", directory + "/findings/" + shown.id) + " --tries 5";
+    shown.repro = command_on("replay", directory + "/findings/" + shown.id) + shown.system_option + " --confirm";
   }
 }
 
-std::string to_json(const HuntState& state) {
+std::string to_json(const HuntState& state, const FindingTally& tally) {
   std::vector<Value::Entry> findings;
   for (const auto& [id, one] : state.findings) {
     findings.emplace_back(id, Value::map({{"class", one.finding.detector},
+                                          {"cause", one.finding.cause},
                                           {"signature", one.finding.signature},
                                           {"sentence", one.finding.sentence},
                                           {"directory", one.directory},
                                           {"stage", one.stage},
                                           {"cpu_seconds", one.cpu_seconds},
-                                          {"runs", count_value(one.runs)},
+                                          {"runs", count_value(tally.runs_with(id))},
                                           {"common_groups", list_of_strings(one.common_groups)},
-                                          {"known", one.is_known},
+                                          {"known", tally.is_accepted(id)},
+                                          {"faults", one.faults ? count_value(*one.faults) : Value()},
+                                          {"outdated", one.is_outdated},
+                                          {"recurred", one.has_recurred},
+                                          {"schedule", one.schedule},
                                           {"bundled", one.is_bundled},
                                           {"was_shrunk", one.was_shrunk},
                                           {"shrunk", one.shrunk},
@@ -76,6 +87,7 @@ std::string to_json(const HuntState& state) {
                                         {"shrinking_seconds", state.shrinking_seconds},
                                         {"finished", state.is_finished},
                                         {"recovery_ms", state.recovery_time / std::chrono::milliseconds(1)},
+                                        {"workloads", list_of_strings(state.workloads)},
                                         {"coverage", state.coverage.to_value()},
                                         {"findings", Value::map(std::move(findings))}})) +
          "\n";
@@ -94,24 +106,28 @@ Result<HuntState> hunt_state_from(std::string_view json) {
                   .shrinking_seconds = as_seconds(stored.get("shrinking_seconds")),
                   .is_finished = stored.get("finished") == Value(true),
                   .recovery_time = std::chrono::milliseconds(as_count(stored.get("recovery_ms"))),
-                  .coverage = Coverage::from_value(stored.get("coverage"))};
+                  .coverage = Coverage::from_value(stored.get("coverage")),
+                  .workloads = strings_in<std::vector<std::string>>(stored.get("workloads"))};
   for (const auto& [key, one] : entries_in(stored.get("findings"))) {
     // An id names a directory.
     const std::string id = as_string(key);
     if (id.empty() || id.find_first_not_of("0123456789abcdef") != std::string::npos) continue;
     state.findings[id] = {.finding = {.detector = as_string(one.get("class")),
                                       .sentence = as_string(one.get("sentence")),
-                                      .signature = as_string(one.get("signature"))},
+                                      .signature = as_string(one.get("signature")),
+                                      .cause = as_string(one.get("cause"))},
                           .directory = as_string(one.get("directory")),
                           .stage = as_string(one.get("stage")),
                           .cpu_seconds = as_seconds(one.get("cpu_seconds")),
-                          .runs = as_count(one.get("runs")),
                           .common_groups = strings_in<std::set<std::string>>(one.get("common_groups")),
-                          .is_known = one.get("known") == Value(true),
                           .is_bundled = one.get("bundled") == Value(true),
+                          .is_outdated = one.get("outdated") == Value(true),
                           .was_shrunk = one.get("was_shrunk") == Value(true),
+                          .has_recurred = one.get("recurred") == Value(true),
                           .shrunk = as_string(one.get("shrunk")),
-                          .steps = as_string(one.get("steps"))};
+                          .steps = as_string(one.get("steps")),
+                          .schedule = as_string(one.get("schedule"))};
+    if (one.get("faults").is_integer()) state.findings[id].faults = as_count(one.get("faults"));
   }
   return state;
 }

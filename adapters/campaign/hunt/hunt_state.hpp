@@ -5,19 +5,25 @@
 #include <faultline/finding.hpp>
 
 #include "coverage.hpp"
+#include "ledger/tally.hpp"
 
 namespace faultline::campaign {
 
+// The work that a hunt has done on one finding. How often it was seen, and whether it is known, is the tally's to say.
 struct HuntFinding {
-  Finding finding;         // class, signature and sentence
-  std::string directory;   // of the first run that showed it, relative to the hunt's
-  std::string stage;       // of that run
-  double cpu_seconds = 0;  // that the hunt had used when that run ended
-  std::uint64_t runs = 0;
-  std::set<std::string> common_groups = {};  // the faults that all those runs had
-  bool is_known = false, is_bundled = false, was_shrunk = false;
-  std::string shrunk = {};  // "2 of 9 faults needed (kill); fails in 2 of 3 runs"
-  std::string steps = {};   // one numbered sentence a line
+  Finding finding;
+  std::string directory;                     // of the run to bundle, relative to the hunt's
+  std::string stage;                         // of the hunt's run that it comes from
+  double cpu_seconds = 0;                    // that the hunt had used when it was first seen
+  std::set<std::string> common_groups = {};  // the faults that all its runs had, which later runs may avoid
+  std::optional<std::size_t> faults = {};    // how many came before the finding in the run to bundle
+  bool is_bundled = false;                   // findings/ID exists
+  bool is_outdated = false;                  // findings/ID is of an earlier, larger run
+  bool was_shrunk = false;
+  bool has_recurred = false;  // during shrinking
+  std::string shrunk = {};    // "2 of 9 faults needed (kill); fails in 2 of 3 runs"
+  std::string steps = {};     // one numbered sentence a line
+  std::string schedule = {};  // the faults of the bundle, in words
 };
 
 struct HuntState {
@@ -29,13 +35,14 @@ struct HuntState {
   Duration recovery_time{};      // zero: not measured
   Coverage coverage = {};
   std::map<std::string, HuntFinding> findings = {};  // by id
+  std::vector<std::string> workloads = {};           // that the system offers
 
   void merge(const HuntState& shard);
   // Adds the landmarks, and each finding's directory, steps and smallest schedule. `directory` is the hunt's.
   void amend(CampaignReport& report, const std::string& directory) const;
 };
 
-std::string to_json(const HuntState& state);
+std::string to_json(const HuntState& state, const FindingTally& tally);
 Result<HuntState> hunt_state_from(std::string_view json);
 
 }  // namespace faultline::campaign

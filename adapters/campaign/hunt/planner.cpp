@@ -7,7 +7,6 @@
 
 #include "fields.hpp"
 #include "history/base/phrases.hpp"
-#include "ledger/triage.hpp"
 
 namespace faultline::campaign {
 namespace {
@@ -15,7 +14,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr const char *sampled_stage = "sampled", *aimed_stage = "aimed", *recovery_stage = "one kill";
+constexpr const char* recovery_stage = "one kill";
 constexpr std::size_t runs_before_aiming = 20;
 
 std::string in_milliseconds(Duration time) { return fmt::format("{}ms", time / milliseconds(1)); }
@@ -45,8 +44,8 @@ Options fixed_run(const Matrix& matrix, const std::string& workload, const Optio
 
 }  // namespace
 
-HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, HuntOffer offer)
-    : matrix_(matrix), state_(state), offer_(std::move(offer)) {
+HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTally& tally, HuntOffer offer)
+    : matrix_(matrix), state_(state), tally_(tally), offer_(std::move(offer)) {
   const std::string& main = offer_.workloads.front();
   const Options& given = matrix.targets[matrix.hunt->target].options;
   const auto names = [&](const char* option, const std::string& group) {
@@ -55,6 +54,7 @@ HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, HuntOffer offer
   const auto allows = [&](const std::string& group) {
     return (!given.contains("nemesis") || names("nemesis", group)) && !names("without", group);
   };
+  for (const auto& [name, options] : offer_.regressions) first_runs_.emplace_back("regression " + name, options);
   first_runs_.emplace_back("no faults", fixed_run(matrix, main, {{"nemesis", "none"}}));
   // The workload mvcc samples its own election timeout.
   const auto measured = std::ranges::find_if(offer_.workloads, [](const std::string& name) { return name != "mvcc"; });
@@ -99,14 +99,15 @@ void HuntPlanner::avoid_frequent_findings(Options& options, Rng& rng) const {
   };
   for (const auto& entry : state_.findings) {
     const HuntFinding& seen = entry.second;
-    if (seen.runs < 3) continue;
+    const std::size_t runs = tally_.runs_with(entry.first);
+    if (runs < 3) continue;
     const auto avoidable = std::ranges::find(avoidable_findings(), seen.finding.detector, &AvoidableFinding::name);
     if (avoidable != avoidable_findings().end()) {
       // The user's own settings of the workload could contradict it.
       const bool is_pinned =
           std::ranges::any_of(options, [](const auto& option) { return option.first.starts_with("mvcc"); });
       if (options.at("workload") == "mvcc" && !is_pinned && rng.chance(0.5)) add("avoid", avoidable->name);
-    } else if (seen.runs * 4 >= sampled_done_ && !seen.common_groups.empty() && !options.contains("nemesis") &&
+    } else if (runs * 4 >= sampled_done_ && !seen.common_groups.empty() && !options.contains("nemesis") &&
                !options.contains("without") && rng.chance(0.25)) {
       add("without",
           *std::next(seen.common_groups.begin(), static_cast<std::ptrdiff_t>(rng.below(seen.common_groups.size()))));
@@ -148,7 +149,7 @@ PlannedRun HuntPlanner::next() {
   return run;
 }
 
-std::vector<std::string> HuntPlanner::learn(const PlannedRun& run, const Record& record, const Value& landmarks) {
+void HuntPlanner::learn(const PlannedRun& run, const Record& record, const Value& landmarks) {
   const bool is_sampled = run.stage == sampled_stage;
   sampled_done_ += is_sampled ? 1 : 0;
   state_.coverage.add_run(landmarks, record.run, record.measured.cpu_seconds,
@@ -158,26 +159,6 @@ std::vector<std::string> HuntPlanner::learn(const PlannedRun& run, const Record&
   if (const Value& measured = landmarks.get("recovery_ms"); run.stage == recovery_stage && measured.is_integer())
     state_.recovery_time =
         std::clamp<Duration>(milliseconds(as_count(measured) / 100 * 100), milliseconds(700), seconds(5));
-  if (record.outcome != Outcome::invalid) return {};
-  const auto groups = strings_in<std::set<std::string>>(landmarks.get("groups"));
-  const Cell& cell = matrix_.cells[matrix_.runs[record.index].cell];
-  std::vector<std::string> new_ids;
-  std::set<std::string> counted;
-  for (const Finding& finding : failures_of(record)) {
-    const std::string id = hunt_finding_id(matrix_, finding);
-    if (!counted.insert(id).second) continue;
-    const auto [seen, is_new] =
-        state_.findings.try_emplace(id, HuntFinding{.finding = finding,
-                                                    .directory = record.measured.directory,
-                                                    .stage = run.stage,
-                                                    .cpu_seconds = state_.cpu_seconds,
-                                                    .common_groups = groups,
-                                                    .is_known = known_for(matrix_, cell, finding) != nullptr});
-    ++seen->second.runs;
-    std::erase_if(seen->second.common_groups, [&](const std::string& group) { return !groups.contains(group); });
-    if (is_new) new_ids.push_back(id);
-  }
-  return new_ids;
 }
 
 }  // namespace faultline::campaign

@@ -1,7 +1,7 @@
 // HuntPlanner: chooses each next run of a hunt from what the earlier ones showed. Pure.
 //
-// First a run without faults, one that measures the recovery time, and one with each action. Then runs with the preset
-// `hunt`; after twenty of them, every other run repeats one with a fault aimed at a landmark.
+// First the regression tests, a run without faults, one that measures the recovery time, and one with each action.
+// Then runs with the preset `hunt`; after twenty of them, every other run repeats one with a fault aimed at a landmark.
 #pragma once
 
 #include "hunt_state.hpp"
@@ -9,11 +9,14 @@
 
 namespace faultline::campaign {
 
+inline constexpr const char *sampled_stage = "sampled", *aimed_stage = "aimed";
+
 // What the system under test offers.
 struct HuntOffer {
   std::vector<std::string> workloads;  // the main one first; never empty
   std::vector<Options> actions = {};   // for each action, the options of a run that performs it
   std::size_t most_at_once = none;     // runs, as its hosts or containers allow
+  std::vector<std::pair<std::string, Options>> regressions = {};  // the name and options of each run of a saved finding
 };
 
 struct PlannedRun {
@@ -24,12 +27,12 @@ struct PlannedRun {
 
 class HuntPlanner {
  public:
-  // Both outlive it. The matrix has the runs that are done.
-  HuntPlanner(const Matrix& matrix, HuntState& state, HuntOffer offer);
+  // The references outlive it. The matrix has the runs that are done.
+  HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTally& tally, HuntOffer offer);
 
   PlannedRun next();
-  // Returns the ids of the findings that are new. `landmarks`: the run's landmarks.json, or null.
-  std::vector<std::string> learn(const PlannedRun& run, const Record& record, const Value& landmarks);
+  // `landmarks`: the run's landmarks.json, or null.
+  void learn(const PlannedRun& run, const Record& record, const Value& landmarks);
 
   // The options of a run with the preset, before anything is known.
   static Options sampled_options(const Matrix& matrix, const std::string& workload);
@@ -41,6 +44,7 @@ class HuntPlanner {
 
   const Matrix& matrix_;
   HuntState& state_;
+  const FindingTally& tally_;
   const HuntOffer offer_;
   std::deque<std::pair<std::string, Options>> first_runs_;  // by stage; those that are not begun
   std::size_t sampled_done_ = 0;

@@ -1,5 +1,7 @@
 #include "earlier.hpp"
 
+#include <faultline/identity.hpp>
+
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
@@ -15,11 +17,24 @@ constexpr std::size_t most_remembered = 90;
 
 std::string cell_name(const CampaignCell& cell) { return cell.target + " × " + cell.workload + " × " + cell.nemesis; }
 
-const PastFinding* find(const PastCampaign& record, const std::string& id) {
-  for (const PastFinding& finding : record.findings) {
-    if (finding.id == id) return &finding;
+// The files of version 0.1 have neither causes nor signatures, but the id of a finding of the nodes covers its signature.
+bool is_same(const PastFinding& past, const CampaignFinding& finding) {
+  if (past.id == finding.id) return true;
+  if (past.target != finding.target) return false;
+  if (past.cause.empty() && finding.is_of_nodes) return std::ranges::count(finding.former_ids, past.id) > 0;
+  return std::ranges::any_of(finding.classes, [&](const std::string& name) {
+    return same_finding({.detector = past.anomaly, .cause = past.cause}, {.detector = name, .cause = finding.cause});
+  });
+}
+
+// The runs of this campaign that were of the finding's target and workload, and had a verdict.
+std::size_t runs_that_missed(const PastFinding& past, const CampaignReport& report) {
+  std::size_t runs = 0;
+  for (const CampaignCell& cell : report.cells) {
+    if (cell.target == past.target && cell.workload == past.workload && !cell.canary)
+      runs += cell.valid + cell.violated + cell.known;
   }
-  return nullptr;
+  return runs;
 }
 
 }  // namespace
@@ -41,6 +56,7 @@ std::string to_json(const PastCampaign& record) {
                                   {"target", f.target},
                                   {"workload", f.workload},
                                   {"class", f.anomaly},
+                                  {"cause", f.cause},
                                   {"known", f.known},
                                   {"failed", f.failed},
                                   {"runs", f.runs}});
@@ -72,7 +88,8 @@ Result<PastCampaign> past_from(std::string_view json) try {
                                .anomaly = f.at("class").get<std::string>(),
                                .known = f.at("known").get<bool>(),
                                .failed = f.at("failed").get<std::size_t>(),
-                               .runs = f.at("runs").get<std::size_t>()});
+                               .runs = f.at("runs").get<std::size_t>(),
+                               .cause = f.value("cause", "")});
   }
   record.cells = object.at("cells").get<std::vector<std::string>>();
   c.findings = record.findings.size();
@@ -101,7 +118,8 @@ PastCampaign past_of(const CampaignReport& report) {
                                .anomaly = f.anomaly,
                                .known = f.state == FindingState::known,
                                .failed = f.failed,
-                               .runs = f.runs});
+                               .runs = f.runs,
+                               .cause = f.cause});
   }
   for (const CampaignCell& cell : report.cells) {
     if (cell.runs > cell.not_run) record.cells.push_back(cell_name(cell));
@@ -113,7 +131,8 @@ void compare(CampaignReport& report, const std::vector<PastCampaign>& earlier) {
   for (CampaignFinding& finding : report.findings) {
     finding.nights = earlier.size();
     for (const PastCampaign& record : earlier) {
-      if (find(record, finding.id) == nullptr) continue;
+      if (std::ranges::none_of(record.findings, [&](const PastFinding& past) { return is_same(past, finding); }))
+        continue;
       if (finding.nights_seen++ == 0) finding.since = record.counts.utc;
     }
     if (finding.nights_seen > 0 && finding.state == FindingState::fresh) finding.state = FindingState::again;
@@ -121,12 +140,11 @@ void compare(CampaignReport& report, const std::vector<PastCampaign>& earlier) {
   if (!earlier.empty()) {
     for (const PastFinding& past : earlier.back().findings) {
       const bool still = std::any_of(report.findings.begin(), report.findings.end(),
-                                     [&](const CampaignFinding& f) { return f.id == past.id; });
-      const bool ran = std::any_of(report.cells.begin(), report.cells.end(), [&](const CampaignCell& cell) {
-        return cell.target == past.target && cell.workload == past.workload && !cell.canary && cell.runs > cell.not_run;
-      });
-      if (!still && ran)
-        report.gone.push_back({past.id, past.target, past.workload, past.anomaly, earlier.back().counts.utc});
+                                     [&](const CampaignFinding& f) { return is_same(past, f); });
+      const std::size_t runs = runs_that_missed(past, report);
+      if (!still && runs > 0)
+        report.gone.push_back(
+            {past.id, past.target, past.workload, past.anomaly, earlier.back().counts.utc, past.cause, runs});
     }
   }
   const std::size_t first = earlier.size() > most_remembered ? earlier.size() - most_remembered : 0;

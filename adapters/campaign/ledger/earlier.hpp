@@ -19,6 +19,7 @@ struct PastFinding {
   std::string id, target, workload, anomaly;
   bool known = false;
   std::size_t failed = 0, runs = 0;
+  std::string cause = {};  // empty in the files of version 0.1
 };
 
 struct PastCampaign {
@@ -34,7 +35,7 @@ std::string to_json(const PastCampaign& past);
 // What this campaign leaves for the next ones.
 PastCampaign past_of(const CampaignReport& report);
 
-// Marks what is new or seen before, adds the trend and what is gone. `earlier` is oldest first and all of this campaign.
+// Marks what is new or seen before, adds the trend and what was not seen again. `earlier` is oldest first and all of this campaign.
 void compare(CampaignReport& report, const std::vector<PastCampaign>& earlier);
 
 }  // namespace faultline::campaign

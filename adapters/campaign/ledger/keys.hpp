@@ -56,7 +56,8 @@ inline constexpr ReferenceRow campaign_keys[] = {
     {"[[finding]]", "source", "Where that is stated"},
     {"[[finding]]", "control", "The keys that differ in the runs that must pass"},
     {"[[known]]", "target", "The target's name"},
-    {"[[known]]", "class", "One finding class, or a list"},
+    {"[[known]]", "cause", "The whole cause of a finding, as its report gives it, or a list"},
+    {"[[known]]", "class", "One finding class, or a list. Without `cause`, it accepts every cause of that class"},
     {"[[known]]", "signature", "Optional: a part of the signature of a finding of the nodes"},
     {"[[known]]", "says", "Optional: a part of the sentence that explains the failure"},
     {"[[known]]", "workload", "Optional: only in runs of this workload"},
@@ -65,6 +66,8 @@ inline constexpr ReferenceRow campaign_keys[] = {
     {"[[known]]", "why", "The reason, for the report"},
     {"[hunt]", "target", "The system to hunt, named as in a matrix"},
     {"[hunt]", "workloads", "Optional: the workloads, the main one first"},
+    {"[hunt]", "regressions",
+     "Optional: a directory of regression tests to run first. Default: `regressions` beside the description"},
     {"[hunt]", "seed", "Optional: the seed from which the seeds of the runs are derived"},
 };
 

@@ -294,32 +294,4 @@ RunSpec without_idle_keys(RunSpec run) {
   return run;
 }
 
-bool Known::describes(const Finding& failure) const {
-  return failure.signature.find(signature) != std::string::npos && failure.sentence.find(says) != std::string::npos &&
-         std::ranges::any_of(classes, [&](const std::string& name) { return same_class(name, failure.detector); });
-}
-
-const Known* known_for(const Matrix& matrix, const Cell& cell, const Finding& failure) {
-  for (const Known& known : matrix.known) {
-    if (known.target != matrix.targets[cell.target].name) continue;
-    if (!known.workload.empty() && known.workload != cell.workload) continue;
-    if (!known.nemesis.empty() && known.nemesis != cell.nemesis) continue;
-    if (known.describes(failure)) return &known;
-  }
-  return nullptr;
-}
-
-std::string variant_of(const Matrix& matrix, const Finding& failure) {
-  const auto known =
-      std::ranges::find_if(matrix.known, [&](const Known& one) { return !one.says.empty() && one.describes(failure); });
-  return known == matrix.known.end() ? "" : known->says;
-}
-
-bool same_class(std::string_view a, std::string_view b) {
-  for (std::string_view* text : {&a, &b}) {
-    if (text->starts_with("H:")) text->remove_prefix(2);
-  }
-  return a == b;
-}
-
 }  // namespace faultline::campaign

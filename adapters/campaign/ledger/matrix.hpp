@@ -7,7 +7,7 @@
 // Pure. Every problem of the file is found at once, each with line and column; nothing here looks at the machine.
 #pragma once
 
-#include <faultline/finding.hpp>
+#include <faultline/identity.hpp>
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
 
@@ -51,18 +51,6 @@ struct Canary {
   std::string what = {}, status = {}, source = {};
 };
 
-struct Known {
-  std::string target, workload, nemesis;  // empty: any
-  std::vector<std::string> classes;
-  std::string until;  // "2027-03-01": the last day on which it is no failure
-  std::string why;
-  std::string signature = {};  // a part of the signature of a finding of the nodes; empty: any
-  std::string says = {};       // a part of the sentence that explains the failure; empty: any
-
-  // By class, signature and sentence, whatever the run.
-  [[nodiscard]] bool describes(const Finding& failure) const;
-};
-
 struct Budget {
   Duration run = std::chrono::minutes(5);  // one run with everything; more is a failure of the harness
   Duration total = Duration::max();        // no run begins after that
@@ -98,6 +86,7 @@ struct Hunt {
   std::size_t target = 0;
   std::optional<std::uint64_t> seed = {};   // default: random
   std::vector<std::string> workloads = {};  // default: those of the system
+  std::string regressions = {};  // a directory of regression tests; default: `regressions` beside the description
 };
 
 struct Matrix {
@@ -105,7 +94,7 @@ struct Matrix {
   Budget budget;
   std::vector<Subject> targets;
   std::vector<Canary> canaries;
-  std::vector<Known> known;
+  std::vector<KnownFinding> known;
   std::vector<Cell> cells;
   std::deque<RunSpec> runs;
   std::optional<Hunt> hunt = {};
@@ -122,14 +111,6 @@ std::vector<std::string> command_of(const Matrix& matrix, const RunSpec& run);
 
 // A key of `set` holds for all runs of a matrix, but `run` refuses one for a fault that it does not have.
 RunSpec without_idle_keys(RunSpec run);
-
-// The known failure that covers this, whatever its date; nullptr: none.
-const Known* known_for(const Matrix& matrix, const Cell& cell, const Finding& failure);
-// The `says` of a known failure that describes this one, or empty. It is part of the id, so that others of the class are
-// reported, shrunk and bundled as a separate finding.
-std::string variant_of(const Matrix& matrix, const Finding& failure);
-// "H:stale-read" of the simulator is the same class as "stale-read".
-bool same_class(std::string_view a, std::string_view b);
 
 inline bool is_deterministic(const RunSpec& run) {
   return run.options.contains("deterministic") && run.options.at("deterministic") == "true";

@@ -159,6 +159,8 @@ class Reader {
       const Place place = place_of(node.source());
       if (key == "target") {
         file_.hunted = {string_of(node, "target").value_or(""), place};
+      } else if (key == "regressions") {
+        hunt.regressions = string_of(node, "regressions").value_or("");
       } else if (key == "workloads") {
         for (Item& item : texts_of(node, "workloads")) {
           if (const std::string why = why_not_for({}, "workload", item.text); !why.empty()) problem(item.place, why);
@@ -489,7 +491,13 @@ class Reader {
   }
 
   void read_known(const toml::table& table) {
-    Known known;
+    KnownFinding known;
+    const std::map<std::string, std::string*> texts{{"target", &known.scope.target},
+                                                    {"workload", &known.scope.workload},
+                                                    {"nemesis", &known.scope.nemesis},
+                                                    {"signature", &known.signature},
+                                                    {"says", &known.says},
+                                                    {"why", &known.why}};
     for (const auto& [key, node] : table) {
       const std::string name(key.str());
       if (name == "until") {
@@ -501,26 +509,24 @@ class Reader {
         }
       } else if (name == "class") {
         for (Item& item : texts_of(node, name)) known.classes.push_back(std::move(item.text));
-      } else if (std::ranges::count(keys_in("[[known]]"), name) > 0) {
+      } else if (name == "cause") {
+        for (Item& item : texts_of(node, name)) known.causes.push_back(std::move(item.text));
+      } else if (texts.contains(name)) {
         const auto text = string_of(node, name);
-        if (text) {
-          (name == "target"      ? known.target
-           : name == "workload"  ? known.workload
-           : name == "nemesis"   ? known.nemesis
-           : name == "signature" ? known.signature
-           : name == "says"      ? known.says
-                                 : known.why) = *text;
-        }
+        if (text) *texts.at(name) = *text;
         if (name == "target") known_targets_.push_back({text.value_or(""), place_of(node.source())});
       } else {
         problem(place_of(key.source()),
                 fmt::format("unknown key 'known.{}'{}", name, near_text(name, keys_in("[[known]]"))));
       }
     }
-    for (const char* needed : {"target", "class", "until", "why"}) {
-      if (!table.contains(needed))
-        problem(place_of(table.source()),
-                fmt::format("known: {} is missing: a known failure needs target, class, why and until", needed));
+    const bool names_a_finding = !known.causes.empty() || !known.classes.empty();
+    for (const std::string_view needed : {"target", "cause", "until", "why"}) {
+      const bool is_given = needed == "cause" ? names_a_finding : table.contains(needed);
+      if (!is_given)
+        problem(
+            place_of(table.source()),
+            fmt::format("known: {} is missing: a known failure needs target, cause or class, why and until", needed));
     }
     file_.matrix.known.push_back(std::move(known));
   }

@@ -61,6 +61,7 @@ Json measured_json(const Measured& m) {
   object["ended_ms"] = m.ended_ms;
   if (m.cpu_seconds > 0) object["cpu_seconds"] = rounded(m.cpu_seconds);
   if (!m.directory.empty()) object["directory"] = m.directory;
+  if (!m.system.empty()) object["system"] = m.system;
   if (!m.earlier.empty()) object["earlier"] = m.earlier;
   return object;
 }
@@ -74,7 +75,65 @@ Measured measured_from(const Json& object) {
           .earlier = text_in(object, "earlier"),
           .began_ms = number_in(object, "began_ms"),
           .ended_ms = number_in(object, "ended_ms"),
-          .cpu_seconds = real_in(object, "cpu_seconds")};
+          .cpu_seconds = real_in(object, "cpu_seconds"),
+          .system = text_in(object, "system")};
+}
+
+std::vector<std::string> texts_in(const Json& object, const char* name) {
+  std::vector<std::string> texts;
+  for (const Json& item : list_in(object, name)) {
+    if (item.is_string()) texts.push_back(item.get<std::string>());
+  }
+  return texts;
+}
+
+Options options_in(const Json& object, const char* name) {
+  const Json& stored = object_in(object, name);
+  Options options;
+  for (const auto& option : stored.items()) options[option.key()] = text_in(stored, option.key().c_str());
+  return options;
+}
+
+// The detector that fires first is the nearest to the bug, and the others see its consequences.
+std::vector<Finding> simulated_findings(const std::vector<std::string>& detectors, const std::string& sentence) {
+  std::vector<Finding> findings;
+  for (const std::string& detector : detectors)
+    findings.push_back(
+        {.detector = detector, .sentence = sentence, .origin = Origin::simulator, .cause = detectors.front()});
+  return findings;
+}
+
+Json finding_json(const Finding& finding) {
+  Json object{{"class", finding.detector}};
+  if (!finding.cause.empty()) object["cause"] = finding.cause;
+  if (finding.is_of_nodes()) object["signature"] = finding.signature;
+  object["sentence"] = finding.sentence;
+  return object;
+}
+
+Finding finding_from(const Json& object) {
+  const std::string signature = text_in(object, "signature");
+  return {.detector = text_in(object, "class"),
+          .sentence = text_in(object, "sentence"),
+          .signature = signature,
+          .origin = signature.empty() ? Origin::history : Origin::nodes,
+          .cause = text_in(object, "cause")};
+}
+
+std::vector<Finding> findings_in_line(const Json& line) {
+  const std::vector<std::string> classes = texts_in(line, "classes");
+  if (line.contains("hash")) return simulated_findings(classes, text_in(line, "sentence"));
+  std::vector<Finding> listed;
+  for (const char* list : {"of_history", "of_nodes"})
+    std::ranges::transform(list_in(line, list), std::back_inserter(listed), finding_from);
+  // Campaigns of version 0.1 stored only the classes of anomalies.
+  std::vector<Finding> findings;
+  for (const std::string& name : classes) {
+    if (std::ranges::count(listed, name, &Finding::detector) == 0)
+      findings.push_back({.detector = name, .sentence = text_in(line, "sentence")});
+  }
+  std::ranges::move(listed, std::back_inserter(findings));
+  return findings;
 }
 
 // It takes the place of the packages that were asked for and draw its kind. One that drew nothing stays, as asked for in vain.
@@ -108,13 +167,11 @@ void read_simulated(Record& record, const Json& object) {
   }
   for (const Json& failure : list_in(object, "failures")) {
     record.sentence = clip(text_in(failure, failure.contains("sentence") ? "sentence" : "reason"), longest_sentence);
-    for (const Json& detector : list_in(failure, "detectors")) {
-      if (detector.is_string()) record.classes.push_back(detector.get<std::string>());
-    }
+    record.findings = simulated_findings(texts_in(failure, "detectors"), record.sentence);
   }
 }
 
-void read_live(Record& record, const Json& object, std::string_view printed, bool keeps_each_class) {
+void read_live(Record& record, const Json& object, std::string_view printed, bool is_of_hunt) {
   const Json& coverage = object_in(object, "coverage");
   record.operations = number_in(coverage, "operations");
   record.ok = number_in(coverage, "ok");
@@ -133,6 +190,9 @@ void read_live(Record& record, const Json& object, std::string_view printed, boo
   record.measured.peak_rss_bytes = number_in(object, "peak_rss_bytes");
   for (const Json& fault : list_in(object, "faults"))
     add_seen(record, {text_in(fault, "kind"), number_in(fault, "count"), flag_in(fault, "bit")});
+  // A group, such as `compact`, is listed only by a run that ended before it; other runs count it under its kind, so it
+  // would seem never to take effect. A hunt has its own list of the groups that it never injected.
+  if (is_of_hunt) std::erase_if(record.faults, [](const FaultSeen& fault) { return find_kind(fault.kind) == nullptr; });
   for (const Json& assertion : list_in(object, "assertions"))
     record.probes["assertion: " + text_in(assertion, "name")] = flag_in(assertion, "reached") ? 1 : 0;
   if (record.outcome != Outcome::valid) record.sentence = clip(text_in(object, "reason"), longest_sentence);
@@ -140,10 +200,15 @@ void read_live(Record& record, const Json& object, std::string_view printed, boo
     // The class of a violation that could not be explained, as stored signatures have it.
     if (finding.detector == "no-legal-order" && list_in(object, "anomalies").empty())
       finding.detector = "not-linearizable";
-    if (std::ranges::count(record.classes, finding.detector) == 0) record.classes.push_back(finding.detector);
     finding.sentence = clip(finding.sentence, longest_sentence);
-    if (finding.is_of_nodes() || keeps_each_class)
-      (finding.is_of_nodes() ? record.of_nodes : record.of_history).push_back(std::move(finding));
+    record.findings.push_back(std::move(finding));
+  }
+  // One cause may show as several classes, and a canary may expect any of them.
+  for (const Json& anomaly : list_in(object, "anomalies")) {
+    Finding symptom = finding_from(anomaly);
+    symptom.sentence = clip(symptom.sentence, longest_sentence);
+    if (std::ranges::count(record.findings, symptom.detector, &Finding::detector) == 0)
+      record.findings.push_back(std::move(symptom));
   }
 }
 
@@ -169,35 +234,33 @@ std::string_view to_string(Outcome outcome) {
   FL_ASSERT(false && "unknown outcome");
 }
 
-std::vector<Finding> failures_of(const Record& record) {
-  std::vector<Finding> failures = record.of_history;
-  failures.insert(failures.end(), record.of_nodes.begin(), record.of_nodes.end());
-  if (failures.empty() || (record.of_history.empty() && failures.front().detector != record.anomaly()))
-    failures.insert(failures.begin(), {.detector = record.anomaly(), .sentence = record.sentence});
-  return failures;
+std::vector<std::string> Record::classes() const {
+  std::vector<std::string> names;
+  for (const Finding& finding : findings) {
+    if (std::ranges::count(names, finding.detector) == 0) names.push_back(finding.detector);
+  }
+  return names;
 }
 
 bool shows(const Record& record, const Canary& canary) {
-  return std::ranges::any_of(record.classes, [&](const std::string& seen) {
-    return std::ranges::any_of(canary.expect, [&](const std::string& wanted) { return same_class(seen, wanted); });
-  });
-}
-
-bool is_known(const Matrix& matrix, const Cell& cell, const Record& record) {
-  return std::ranges::all_of(failures_of(record),
-                             [&](const Finding& one) { return known_for(matrix, cell, one) != nullptr; });
+  const auto is_expected = [](const Finding& seen, const std::string& wanted) {
+    return same_class(seen.detector, wanted) || seen.cause == wanted;
+  };
+  return std::ranges::find_first_of(record.findings, canary.expect, is_expected) != record.findings.end();
 }
 
 std::string to_line(const Record& record, bool with_measured) {
   Json object{{"index", record.index}, {"run", record.run}, {"outcome", to_string(record.outcome)}};
-  if (!record.classes.empty()) object["classes"] = record.classes;
+  if (!record.findings.empty()) object["classes"] = record.classes();
   if (!record.sentence.empty()) object["sentence"] = record.sentence;
-  for (const Finding& one : record.of_nodes)
-    object["of_nodes"].push_back({{"class", one.detector}, {"signature", one.signature}, {"sentence", one.sentence}});
-  for (const Finding& one : record.of_history)
-    object["of_history"].push_back({{"class", one.detector}, {"sentence", one.sentence}});
-  if (const auto& planned = record.planned)
+  for (const Finding& finding : record.findings) {
+    if (finding.origin != Origin::simulator)
+      object[finding.is_of_nodes() ? "of_nodes" : "of_history"].push_back(finding_json(finding));
+  }
+  if (const auto& planned = record.planned) {
     object["planned"] = {{"seed", planned->seed}, {"stage", planned->stage}, {"options", planned->options}};
+    if (!planned->sampled.empty()) object["planned"]["sampled"] = planned->sampled;
+  }
   if (record.vacuous) object["vacuous"] = true;
   object["operations"] = record.operations;
   object["ok"] = record.ok;
@@ -229,22 +292,11 @@ Result<Record> record_from(std::string_view line) {
   for (const Outcome o : {Outcome::valid, Outcome::invalid, Outcome::unknown}) {
     if (outcome == to_string(o)) record.outcome = o;
   }
-  for (const Json& name : list_in(object, "classes")) {
-    if (name.is_string()) record.classes.push_back(name.get<std::string>());
-  }
+  record.findings = findings_in_line(object);
   record.sentence = text_in(object, "sentence");
-  for (const Json& one : list_in(object, "of_nodes"))
-    record.of_nodes.push_back({.detector = text_in(one, "class"),
-                               .sentence = text_in(one, "sentence"),
-                               .signature = text_in(one, "signature")});
-  for (const Json& one : list_in(object, "of_history"))
-    record.of_history.push_back({.detector = text_in(one, "class"), .sentence = text_in(one, "sentence")});
-  if (const Json& planned = object_in(object, "planned"); !planned.empty()) {
-    record.planned = {number_in(planned, "seed"), text_in(planned, "stage"), {}};
-    const Json& options = object_in(planned, "options");
-    for (const auto& option : options.items())
-      record.planned->options[option.key()] = text_in(options, option.key().c_str());
-  }
+  if (const Json& planned = object_in(object, "planned"); !planned.empty())
+    record.planned = {number_in(planned, "seed"), text_in(planned, "stage"), options_in(planned, "options"),
+                      options_in(planned, "sampled")};
   record.vacuous = flag_in(object, "vacuous");
   record.operations = number_in(object, "operations");
   record.ok = number_in(object, "ok");
@@ -293,12 +345,9 @@ Record read_outcome(const Matrix& matrix, const RunSpec& run, int exit_code, std
     return record;
   }
   matrix.simulated(run) ? read_simulated(record, object) : read_live(record, object, printed, matrix.hunt.has_value());
-  if (record.outcome == Outcome::invalid && record.classes.empty()) record.classes.push_back("not-linearizable");
-  if (record.outcome != Outcome::invalid) {
-    record.classes.clear();
-    record.of_nodes.clear();
-    record.of_history.clear();
-  }
+  if (record.outcome == Outcome::invalid && record.findings.empty())
+    record.findings.push_back({.detector = "not-linearizable", .sentence = record.sentence});
+  if (record.outcome != Outcome::invalid) record.findings.clear();
   return record;
 }
 
@@ -369,20 +418,24 @@ void add_minimal(Record& record, std::string_view history) {
 
 void add_faults(Record& record, std::string_view printed) {
   const Json object = Json::parse(printed, nullptr, false);
-  if (!object.is_object() || number_in(object, "measured") == 0) return;
+  if (!object.is_object()) return;
+  for (const Json& other : list_in(object, "other_findings")) {
+    Finding& finding = record.findings.emplace_back(finding_from(other));
+    finding.sentence = fmt::format("{} It appeared with fewer faults, in {}.", clip(finding.sentence, longest_sentence),
+                                   text_in(other, "run"));
+  }
+  if (number_in(object, "measured") == 0) return;
   std::string text = record.shrunk.empty() ? "" : record.shrunk + "; ";
   const std::uint64_t left = number_in(object, "decisions"), removed = number_in(object, "removed");
   if (number_in(object, "exit_code") == 1) {
-    std::vector<std::string> kinds;
-    for (const Json& kind : list_in(object, "kinds")) {
-      if (kind.is_string()) kinds.push_back(kind.get<std::string>());
-    }
+    const std::vector<std::string> kinds = texts_in(object, "kinds");
     text += fmt::format("{} of {} fault{} {} ({})", left, left + removed, left + removed == 1 ? "" : "s",
                         object.value("one_minimal", Json()) == false ? "left when the time ran out" : "needed",
                         kinds.empty() ? "none" : join(kinds, ", "));
     const std::string repro = text_in(object, "repro");
     if (!repro.empty()) record.story = clip("With the fewest faults: " + repro + "\n", longest_story);
     text += fmt::format("; fails in {} of {} runs", number_in(object, "failed"), number_in(object, "measured"));
+    if (const auto needed = texts_in(object, "parameters"); !needed.empty()) text += "; needs " + join(needed, ", ");
   } else {
     const std::uint64_t runs = number_in(object, "measured");
     text += fmt::format("its faults are not shrunk: it did not recur in {} run{}", runs, runs == 1 ? "" : "s");

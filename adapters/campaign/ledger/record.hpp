@@ -4,9 +4,8 @@
 // is of a process that was killed while it wrote; it does not count. What depends on the machine and the hour stands apart, in
 // `measured`: of a simulated run everything else is the same wherever and whenever it runs.
 //
-// The shape of a failure, the last part of its signature, is of the smallest scenario: of a simulated run the kinds of faults, the nodes
-// and the clients that the shrunk schedule still has; of a live one the operations of the minimal history in order of invocation. A
-// finding of the nodes has its signature for a shape.
+// The shape of a failure describes its smallest scenario: for a simulated run the kinds of faults that the shrunk
+// schedule still has, and for a live one the operations of the minimal history in order of invocation.
 #pragma once
 
 #include <faultline/finding.hpp>
@@ -39,7 +38,8 @@ struct Measured {
   std::string directory;                     // of the run, relative to the campaign's; empty: not kept
   std::string earlier;                       // why an earlier attempt broke
   std::uint64_t began_ms = 0, ended_ms = 0;  // since 1970
-  double cpu_seconds = 0;                    // of all its processes; measured by a hunt
+  double cpu_seconds = 0;                    // of all its processes
+  std::string system = {};  // the description of a failed run, as it is named from the working directory
 };
 
 // How a hunt planned a run: all that its matrix needs to know.
@@ -47,15 +47,18 @@ struct Planned {
   std::uint64_t seed = 0;
   std::string stage;  // "no faults", "sampled", "aimed", …
   Options options;
+  Options sampled = {};  // the settings of the system that the run's seed chose
 };
 
 struct Record {
   std::size_t index = none;
   std::string run;  // its id
   Outcome outcome = Outcome::broken;
-  std::vector<std::string> classes;  // of what was violated, the one that counts first
-  std::string sentence;              // the reason, if not valid
-  bool vacuous = false;              // valid, but no fault had an effect; the outcome is unknown
+  // The most telling first. A cause is listed with each class that it showed as, and its first entry stands for it. All
+  // detectors of a simulated run have the first one as their cause.
+  std::vector<Finding> findings;
+  std::string sentence;  // the reason, if not valid
+  bool vacuous = false;  // valid, but no fault had an effect; the outcome is unknown
   std::uint64_t operations = 0, ok = 0, info = 0, under_fault = 0, leader_changes = 0;
   std::vector<FaultSeen> faults;
   std::map<std::string, std::uint64_t> probes;  // those that were hit
@@ -63,21 +66,16 @@ struct Record {
   std::string shape, shrunk, story;             // of a failure
   std::string first_failing;                    // version
   Measured measured;
-  std::string version;                   // of a live system, as it says itself
-  std::vector<Finding> of_nodes = {};    // class, signature and sentence; their classes are among `classes`
-  std::vector<Finding> of_history = {};  // the same, of a hunt: each class of anomaly
-  std::optional<Planned> planned = {};   // of a hunt
-  bool printed_nothing = false;          // of a broken run; not stored
+  std::string version;                  // of a live system, as it says itself
+  std::optional<Planned> planned = {};  // of a hunt
+  bool printed_nothing = false;         // of a broken run; not stored
 
-  [[nodiscard]] std::string anomaly() const { return classes.empty() ? "" : classes.front(); }
+  // The classes of its findings, each once.
+  [[nodiscard]] std::vector<std::string> classes() const;
 };
 
-// What a failed run counts for: its anomaly, if it has one, with an empty signature (in a hunt, each class); then each finding of the nodes.
-std::vector<Finding> failures_of(const Record& record);
 // Whether the run has one of the classes that the canary expects.
 bool shows(const Record& record, const Canary& canary);
-// Whether [[known]] names every one of them.
-bool is_known(const Matrix& matrix, const Cell& cell, const Record& record);
 
 // One line, with its end. Without `measured` the line of a simulated run is reproducible.
 std::string to_line(const Record& record, bool with_measured);
@@ -96,6 +94,7 @@ void add_planned_run(Matrix& matrix, Record& record);
 void add_scenario(Record& record, std::string_view printed, std::string_view scenario);
 void add_minimal(Record& record, std::string_view history);
 // From what `faultline shrink --faults` printed of a live run. The shape stays that of the history: which faults are left is partly luck.
+// Findings with other causes that the smaller schedules showed are added to the record.
 void add_faults(Record& record, std::string_view printed);
 
 }  // namespace faultline::campaign

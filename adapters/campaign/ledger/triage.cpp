@@ -1,6 +1,5 @@
 #include "triage.hpp"
 
-#include <faultline/rng.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -9,58 +8,19 @@
 #include <algorithm>
 #include <utility>
 
-#include "adapters/platform/spelling.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {
 
 namespace {
 
-constexpr std::size_t most_ids = 20, most_notes = 200, most_slow = 10;
-
-void remember(std::vector<std::string>& list, const std::string& text, std::size_t most) {
-  if (list.size() < most && std::find(list.begin(), list.end(), text) == list.end()) list.push_back(text);
-}
-
-// The earlier of two versions, in the order of the target's list.
-std::string earlier_version(const Subject& target, const std::string& a, const std::string& b) {
-  for (const Version& version : target.versions) {
-    if (version.name == a || version.name == b) return version.name;
-  }
-  return a.empty() ? b : a;
-}
-
-int rank(FindingState state) {
-  switch (state) {
-    case FindingState::fresh: return 0;
-    case FindingState::again: return 1;
-    case FindingState::overdue: return 2;
-    case FindingState::known: return 3;
-  }
-  FL_ASSERT(false && "unknown state");
-}
+constexpr std::size_t most_notes = 200, most_slow = 10;
 
 }  // namespace
 
-std::string signature_id(std::string_view target, std::string_view workload, std::string_view anomaly,
-                         std::string_view shape) {
-  std::uint64_t h = 0xcbf29ce484222325ULL;
-  for (const std::string_view part : {target, workload, anomaly, shape}) {
-    for (const char c : part) h = (h ^ static_cast<unsigned char>(c)) * 0x100000001b3ULL;
-    h = (h ^ 0xff) * 0x100000001b3ULL;
-  }
-  return fmt::format("{:08x}", mix64(h) >> 32);
-}
-
-std::string hunt_finding_id(const Matrix& matrix, const Finding& finding) {
-  return signature_id(matrix.targets[matrix.hunt->target].name, "", finding.detector,
-                      finding.signature + variant_of(matrix, finding));
-}
-
 Triage::Triage(const Matrix& matrix, const Shard& shard, std::string today, std::string folder)
     : matrix_(matrix),
-      today_(std::move(today)),
-      folder_(std::move(folder)),
+      tally_(matrix, std::move(today), std::move(folder)),
       done_(matrix.cells.size(), 0),
       shard_whole_(shard.whole()) {
   for (const Cell& cell : matrix.cells) {
@@ -120,6 +80,7 @@ void Triage::add(const Record& record) {
   ++done_[run.cell];
   add_coverage(record, matrix_.simulated(run));
   add_slow(record);
+  tally_.add(record);
   if (!record.version.empty()) report_.versions[cell.target] = record.version;
   if (record.measured.attempts > 1) add_note(report_.retried, record, record.measured.earlier);
   switch (record.outcome) {
@@ -137,7 +98,7 @@ void Triage::add(const Record& record) {
       add_note(report_.broken, record, record.sentence);
       break;
     case Outcome::invalid:
-      if (run.canary == none) add_findings(record, run);
+      if (run.canary == none) ++(tally_.is_known(record) ? cell.known : cell.violated);
       break;
   }
   if (run.canary == none) return;
@@ -147,54 +108,7 @@ void Triage::add(const Record& record) {
   canary.found += found ? 1 : 0;
   if (record.outcome == Outcome::invalid) ++cell.violated;
   if (!found && record.outcome != Outcome::valid && canary.otherwise.empty())
-    canary.otherwise = record.classes.empty() ? record.sentence : join(record.classes, ", ");
-}
-
-void Triage::add_findings(const Record& record, const RunSpec& run) {
-  bool accepted = true;
-  for (const Finding& failure : failures_of(record)) accepted = add_finding(record, run, failure) && accepted;
-  ++(accepted ? report_.cells[run.cell].known : report_.cells[run.cell].violated);
-}
-
-bool Triage::add_finding(const Record& record, const RunSpec& run, const Finding& failure) {
-  const Cell& cell = matrix_.cells[run.cell];
-  const Subject& target = matrix_.targets[run.target];
-  const std::string shape = failure.is_of_nodes()  ? failure.signature
-                            : record.shape.empty() ? "not shrunk"
-                                                   : record.shape;
-  const std::string id =
-      matrix_.hunt ? hunt_finding_id(matrix_, failure)
-                   : signature_id(target.name, cell.workload, failure.detector, shape + variant_of(matrix_, failure));
-  const Known* known = known_for(matrix_, cell, failure);
-  const bool accepted = known != nullptr && today_ <= known->until;
-  // A failure that is known under one mix of faults alone is another finding under the others.
-  const auto [found, added] = findings_.try_emplace(id + (accepted ? "k" : ""));
-  CampaignFinding& finding = found->second;
-  if (added) {
-    finding.id = id;
-    finding.target = target.name;
-    finding.workload = cell.workload;
-    finding.anomaly = failure.detector;
-    finding.shape = shape;
-    finding.is_of_nodes = failure.is_of_nodes();
-    finding.state = accepted ? FindingState::known : known != nullptr ? FindingState::overdue : FindingState::fresh;
-    if (known != nullptr) finding.why = known->why, finding.until = known->until;
-    finding.sentence = failure.sentence;
-    // Shrinking keeps a schedule that still shows any of the run's failures.
-    if (failure.detector == record.anomaly()) {
-      finding.story = record.story;
-      finding.shrunk = record.shrunk;
-    }
-    finding.repro = repro_of(matrix_, run, record, folder_);
-    if (!record.measured.directory.empty()) finding.page = record.measured.directory + "/report.html";
-  }
-  // Two keys of one run may have the same class.
-  if (!matrix_.hunt || std::exchange(last_run_of_[found->first], run.id) != run.id) ++finding.failed;
-  cells_of_[found->first].insert(run.cell);
-  remember(finding.mixes, cell.nemesis, most_ids);
-  remember(finding.run_ids, run.id, most_ids);
-  finding.first_failing = earlier_version(target, finding.first_failing, record.first_failing);
-  return accepted;
+    canary.otherwise = record.findings.empty() ? record.sentence : join(record.classes(), ", ");
 }
 
 CampaignReport Triage::report() const {
@@ -209,38 +123,14 @@ CampaignReport Triage::report() const {
       report.unknowns.push_back(
           {cell.target + " × " + cell.workload + " × " + cell.nemesis, "no fault had an effect in any of its runs", 0});
   }
-  for (const auto& [key, kept] : findings_) {
-    CampaignFinding finding = kept;
-    for (const std::size_t cell : cells_of_.at(key)) {
-      finding.runs += done_[cell];
-      finding.flaky = !report.cells[cell].simulated;
-    }
-    finding.flaky = finding.flaky && finding.failed < finding.runs;
-    report.findings.push_back(std::move(finding));
-  }
-  std::stable_sort(report.findings.begin(), report.findings.end(),
-                   [](const CampaignFinding& a, const CampaignFinding& b) {
-                     return std::tuple(rank(a.state), a.run_ids.front()) < std::tuple(rank(b.state), b.run_ids.front());
-                   });
-  for (const Known& known : matrix_.known) {
-    const bool seen = std::any_of(report.findings.begin(), report.findings.end(), [&](const CampaignFinding& f) {
-      return !f.why.empty() && f.target == known.target && (known.workload.empty() || f.workload == known.workload) &&
-             known.describes({.detector = f.anomaly, .sentence = f.sentence, .signature = f.shape});
-    });
-    if (!seen)
-      report.known_unseen.push_back({known.target, known.workload, join(known.classes, ", "), known.until, known.why});
+  report.findings = tally_.findings();
+  for (const KnownFinding& known : matrix_.known) {
+    if (!tally_.was_matched(known))
+      report.known_unseen.push_back({known.scope.target, known.scope.workload, known.names(), known.until, known.why});
   }
   report.seconds = std::max(0.0, end_ms_ - begin_ms_) / 1000;
   report.name = matrix_.name;
   return report;
-}
-
-std::string repro_of(const Matrix& matrix, const RunSpec& run, const Record& record, std::string_view folder) {
-  const std::string& kept = record.measured.directory;
-  if (!kept.empty()) return command_on("replay", folder.empty() ? kept : fmt::format("{}/{}", folder, kept));
-  std::string command = called_as();
-  for (const std::string& word : command_of(matrix, without_idle_keys(run))) command += " " + shell_word(word);
-  return command;
 }
 
 std::string result_json(const Matrix& matrix, const CampaignReport& report, const std::vector<std::string>& runs) {
@@ -264,12 +154,16 @@ std::string result_json(const Matrix& matrix, const CampaignReport& report, cons
   Json& findings = list("findings");
   for (const CampaignFinding& f : report.findings) {
     Json one{{"id", f.id}, {"target", f.target}, {"workload", f.workload}, {"class", f.anomaly}, {"shape", f.shape}};
+    if (!f.cause.empty()) one["cause"] = f.cause;
     one["known"] = f.state == FindingState::known;
     one["failed"] = f.failed;
     one["runs"] = f.runs;
     one["nemesis"] = f.mixes;
     one["sentence"] = f.sentence;
     if (!f.shrunk.empty()) one["shrunk"] = f.shrunk;
+    if (f.faults) one["faults"] = *f.faults;
+    if (!f.schedule.empty()) one["schedule"] = f.schedule;
+    if (!f.common_settings.empty()) one["common_settings"] = f.common_settings;
     if (!f.first_failing.empty()) one["first_failing"] = f.first_failing;
     one["examples"] = f.run_ids;
     findings.push_back(std::move(one));

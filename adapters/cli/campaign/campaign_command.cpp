@@ -98,6 +98,8 @@ class CampaignVerb {
       if (matrix_.budget.total <= Duration())
         return fail(Error::bad_input("--budget must be more than 0s", "try --budget 10m"), console_);
     }
+    if (matrix_.hunt && !matrix_.hunt->regressions.empty())
+      matrix_.hunt->regressions = beside(file, matrix_.hunt->regressions);
     if (matrix_.hunt) return hunt(std::move(matrix_), toml.value(), settings_, console_);
     auto shard = shard_in(settings_);
     if (!shard) return fail(shard.error(), console_);

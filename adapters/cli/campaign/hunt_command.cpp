@@ -16,6 +16,7 @@
 #include "options/units.hpp"
 #include "preparation.hpp"
 #include "print.hpp"
+#include "regressions.hpp"
 #include "run/configure.hpp"
 #include "targets/inventory.hpp"
 #include "targets/targets.hpp"
@@ -60,6 +61,7 @@ Result<std::string> campaign_file_of(const Settings& settings) {
   toml::array workloads;
   for (const std::string& workload : settings.list("workload")) workloads.push_back(workload);
   if (!workloads.empty()) hunt.insert("workloads", std::move(workloads));
+  if (settings.given("regressions")) hunt.insert("regressions", settings.text("regressions"));
   if (settings.given("seed")) hunt.insert("seed", static_cast<std::int64_t>(settings.number("seed") & INT64_MAX));
   if (settings.duration("budget") <= Duration())
     return Error::bad_input("--budget must be more than 0s", "try --budget 10m");
@@ -148,8 +150,10 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
   if (settings.flag("deterministic")) matrix.targets[matrix.hunt->target].options["deterministic"] = "true";
   warn_of_expired_failures(matrix, console);
   const auto shard = shard_in(settings);
-  const auto offer = shard ? offer_of(matrix, console) : shard.error();
+  auto offer = shard ? offer_of(matrix, console) : shard.error();
   if (!offer) return fail(offer.error(), console);
+  const auto regressions = read_regressions(matrix);
+  if (!regressions) return fail(regressions.error(), console);
   const std::string plan = fmt::format("{} of {}", to_text(matrix.budget.total), join(offer.value().workloads, ", "));
   if (settings.given("dry-run")) {
     console.result(console.json()
@@ -159,10 +163,13 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
     return 0;
   }
   const fs::path out = directory_of(matrix, shard.value(), settings);
-  if (auto added = campaign::add_recorded_runs(matrix, out); !added) return fail(added.error(), console);
+  const auto done = campaign::add_recorded_runs(matrix, out);
+  if (!done) return fail(done.error(), console);
   auto folder = campaign::CampaignFolder::open(out, matrix, toml, shard.value(), utc_text());
   auto state = folder ? state_in(out, matrix, shard.value()) : folder.error();
   if (!state) return fail(state.error(), console);
+  if (auto offered = offer_regressions(regressions.value(), matrix, out, offer.value()); !offered)
+    return fail(offered.error(), console);
   console.note(fmt::format("hunt {}  {}{}", matrix.name, out.string(),
                            shard.value().whole() ? "" : "  shard " + shard.value().text()));
   console.note(matrix.runs.empty()
@@ -174,7 +181,8 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
                                 .going_on = true};
   // What cannot be written now is reported when the pages are written for the last time.
   const auto publish = [&] { (void)write_hunt_pages(matrix, state.value(), pages, console).ok(); };
-  const auto end = campaign::HuntEngine(matrix, state.value(), offer.value(), folder.value(), console, publish).run();
+  const auto end =
+      campaign::HuntEngine(matrix, done.value(), state.value(), offer.value(), folder.value(), console, publish).run();
   if (end.failure) console.error(end.failure->to_string());
   console.phase("report");
   pages.going_on = false;

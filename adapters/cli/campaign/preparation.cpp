@@ -58,10 +58,10 @@ Result<void> possible(const Matrix& matrix, const RunSpec& run, Console& console
 
 void warn_of_expired_failures(const Matrix& matrix, Console& console) {
   const std::string today = utc_text().substr(0, 10);
-  for (const campaign::Known& known : matrix.known) {
+  for (const KnownFinding& known : matrix.known) {
     if (known.until >= today) continue;
     console.note(fmt::format("warning: the known failure {} of target {} expired on {}, and counts as a failure again",
-                             escape_controls(join(known.classes, ", ")), known.target, known.until));
+                             escape_controls(known.names()), known.scope.target, known.until));
   }
 }
 

@@ -35,7 +35,7 @@ void print_campaign(const CampaignReport& report, const std::filesystem::path& o
   if (!report.unwritten.empty()) object["unwritten"] = report.unwritten;
   object["findings"] = nlohmann::ordered_json::array();
   for (const CampaignFinding& f : report.findings)
-    object["findings"].push_back({{"id", f.id}, {"class", f.anomaly}, {"repro", f.repro}});
+    object["findings"].push_back({{"id", f.id}, {"class", f.anomaly}, {"cause", f.cause}, {"repro", f.repro}});
   console.result(object.dump(2, ' ', false, nlohmann::json::error_handler_t::replace) + "\n");
 }
 

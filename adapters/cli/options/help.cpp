@@ -157,6 +157,8 @@ std::string help_text(const VerbSpec& verb) {
                      "set a configuration key, such as nemesis.pause.interval=5s, or a parameter of the description; "
                      "`faultline reference settings` lists the keys",
                      option_indent);
+  } else if (verb.name == "replay") {
+    out += explained("--set KEY=VALUE", "change an option or a parameter of the recorded run", option_indent);
   } else if (verb.name == "doctor") {
     out += explained("--set NAME=VALUE", "set a parameter of the description", option_indent);
   }

@@ -83,7 +83,13 @@ OptionSpec deterministic_option() {
           ""};
 }
 
-OptionSpec finding_option() { return {"finding", text, "CLASS", "", "select one of the findings of a live run", ""}; }
+OptionSpec finding_option() {
+  return {"finding", text, "CAUSE", "", "select one of the findings of a live run, by its cause or class", ""};
+}
+
+OptionSpec parallel_trials_option() {
+  return {"parallel", number, "N", "", "number of live runs side by side (default: two per core, at most 8)", ""};
+}
 
 std::vector<OptionSpec> shrink_options() {
   return with_meaning({
@@ -98,6 +104,7 @@ std::vector<OptionSpec> shrink_options() {
       {"faults", flag, "", "",
        "shrink the faults of a live run, by running it again with fewer; --time-limit is then 10m", ""},
       finding_option(),
+      parallel_trials_option(),
   });
 }
 
@@ -273,9 +280,20 @@ std::vector<OptionSpec> replay_options() {
   return {
       {"in", choice, "WORLD", "", "replay in the simulator or live (default: where it was recorded)", "sim|live"},
       deterministic_option(),
-      {"system", text, "FILE.toml", "", "where the run's description is on this machine", ""},
-      {"binary", text, "PROGRAM", "", "where the run's server program is on this machine", ""},
-      {"tries", number, "N", "1", "replay a live run up to N times, until the failure recurs", ""},
+      {"system", text, "FILE.toml", "", "the description to test, instead of the recorded one or a bundle's copy", ""},
+      {"binary", text, "PROGRAM", "", "the server program to test, instead of the recorded one", ""},
+      finding_option(),
+      {"tries", number, "N", "",
+       "replay a live run up to N times, until the finding recurs (default: 1; with --confirm, --bisect or a saved "
+       "finding, as its rate requires)",
+       ""},
+      {"confirm", flag, "", "", "confirm a fix: replay until the finding recurs, or chance cannot explain its absence",
+       ""},
+      {"bisect", flag, "", "",
+       "as --confirm, with the exit codes of `git bisect run`: 125 if the system cannot be tested", ""},
+      {"save", text, "PATH", "",
+       "run nothing, and save the finding as a regression test: in FILE.toml, or in a directory", ""},
+      parallel_trials_option(),
       {"out", text, "DIR", "runs", "parent directory of the run directories of live runs", ""},
       {"check-time-limit", duration, "DURATION", "60s", "time limit of the check; the verdict is then unknown", ""},
   };
@@ -304,6 +322,8 @@ std::vector<OptionSpec> hunt_options() {
        live_choices().packages},
       {"time-limit", duration, "DURATION", "", "duration of one run (default: 12 recovery times, 15s to 60s)", ""},
       {"known", text, "FILE.toml", "", "[[known]] tables, as in a campaign: these findings do not fail the hunt", ""},
+      {"regressions", text, "DIR", "", "regression tests to run first (default: `regressions` beside the description)",
+       ""},
       {"seed", number, "SEED", "", "seed from which the seeds of the runs are derived (default: random)", ""},
       {"out", text, "DIR", "", "output directory; reuse it to resume (default: hunts/NAME/UTC)", ""},
       {"shard", text, "I/N", "", "hunt as shard I of N (default: from the CI's environment variables)", ""},
@@ -322,6 +342,7 @@ std::vector<OptionSpec> hunt_options() {
 std::vector<OptionSpec> bundle_options() {
   return {
       {"out", text, "DIR", "finding", "output directory; it must be new or empty", ""},
+      {"replace", flag, "", "", "replace the bundle in the output directory, once the new one is complete", ""},
       finding_option(),
   };
 }
@@ -379,8 +400,9 @@ const std::vector<VerbSpec>& verb_table() {
        "faultline run --target etcd --nemesis partition --time-limit 30s", 0, 1, run_options()},
       {"sim", "", "run the same test in the deterministic simulator, for many seeds", "faultline sim --seeds 1..1000",
        0, 0, sim_options()},
-      {"replay", "RUN|SCENARIO.json", "repeat a simulated run exactly, or the faults of a live run",
-       "faultline replay runs/latest", 1, 1, replay_options()},
+      {"replay", "RUN|SCENARIO.json|REGRESSIONS",
+       "repeat a run, confirm that a finding is fixed, or run regression tests", "faultline replay runs/latest", 1, 1,
+       replay_options()},
       {"check", "HISTORY…", "check a recorded history for linearizability or another consistency level",
        "faultline check history.jsonl --model register", 1, many, check_options()},
       {"shrink", "HISTORY|RUN", "reduce a failing history or run to a minimal counterexample",

@@ -223,7 +223,14 @@ void Settings::assign_keys(const std::vector<std::string>& pairs, std::vector<st
   }
 }
 
-void Settings::read_file(const std::string& path, std::vector<std::string>& problems) {
+Result<void> Settings::set_keys(const std::vector<std::string>& pairs) {
+  std::vector<std::string> problems;
+  assign_keys(pairs, problems);
+  if (!problems.empty()) return all_problems(problems);
+  return {};
+}
+
+void Settings::read_file(const std::string& path, std::vector<std::string>& problems, std::string_view section) {
   toml::table table;
   try {
     const auto text = platform::read_file(path);
@@ -233,6 +240,11 @@ void Settings::read_file(const std::string& path, std::vector<std::string>& prob
         fmt::format("{}: error: {}", place_of(path, error.source().begin), without_escapes(error.description())));
     return;
   }
+  const toml::table* chosen = section.empty() ? &table : table[section].as_table();
+  if (chosen == nullptr) return problems.push_back(fmt::format("{}: error: the table [{}] is missing", path, section));
+  if (section.empty() && table["finding"].is_table())
+    return problems.push_back(
+        fmt::format("{0}: error: this is a saved finding; run it with `faultline replay {0}`", path));
   if (table["node"].is_table() || table["client"].is_table()) {
     problems.push_back(
         fmt::format("{0}: error: this is a description, not a configuration; pass it as --system {0}", path));
@@ -242,7 +254,7 @@ void Settings::read_file(const std::string& path, std::vector<std::string>& prob
   const bool is_of_a_run =
       std::filesystem::exists(std::filesystem::path(path).parent_path() / "history.jsonl", ignored);
   std::vector<std::string> packages;
-  for (const auto& [key, node] : table) {
+  for (const auto& [key, node] : *chosen) {
     const std::string name(key.str());
     const std::string place = place_of(path, key.source().begin);
     if (name == "nemesis" && node.is_table()) {
@@ -284,14 +296,14 @@ void Settings::read_file(const std::string& path, std::vector<std::string>& prob
   if (!packages.empty()) assign("nemesis", join(packages, ","), path, problems);
 }
 
-Result<Settings> Settings::from_file(const VerbSpec& verb, const std::string& path) {
+Result<Settings> Settings::from_file(const VerbSpec& verb, const std::string& path, std::string_view section) {
   if (!std::filesystem::exists(path)) {
     return Error::environment(fmt::format("{}: no such file", path),
                               "give the path of a configuration or a run directory");
   }
   Settings settings(verb);
   std::vector<std::string> problems;
-  settings.read_file(path, problems);
+  settings.read_file(path, problems, section);
   if (!problems.empty()) return all_problems(problems);
   return settings;
 }
@@ -316,7 +328,7 @@ Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::st
   for (const OptionSpec& option : verb.options) declare(option);
   for (const OptionSpec& option : common_options()) declare(option);
   std::vector<std::string> sets;
-  if (verb.name == "run" || verb.name == "doctor" || verb.name == "hunt")
+  if (verb.name == "run" || verb.name == "doctor" || verb.name == "hunt" || verb.name == "replay")
     app.add_option("--set", sets)->allow_extra_args(false);
 
   Settings settings(verb);
@@ -353,6 +365,7 @@ Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::st
   for (const std::string_view name : {"system", "target"}) {
     if (typed.contains(name) && !typed[name]->empty()) settings.set(name, typed[name]->back());
   }
+  if (verb.name == "replay") std::swap(settings.deferred_keys_, sets);
   settings.assign_keys(sets, problems);
   for (const auto& [name, option] : options) {
     if (option->count() == 0) continue;

@@ -24,8 +24,8 @@ class Settings {
  public:
   // What the user typed after the verb. Reads the configuration file of `run` if one is named.
   static Result<Settings> parse(const VerbSpec& verb, const std::vector<std::string>& words);
-  // A file alone, e.g. the run.toml of an earlier run.
-  static Result<Settings> from_file(const VerbSpec& verb, const std::string& path);
+  // A file alone, e.g. the run.toml of an earlier run. If `section` is not empty, only that table of the file is read.
+  static Result<Settings> from_file(const VerbSpec& verb, const std::string& path, std::string_view section = {});
 
   [[nodiscard]] const std::vector<std::string>& arguments() const { return arguments_; }
 
@@ -55,6 +55,10 @@ class Settings {
   // Whether `--set NAME=…` was taken for the option of that name.
   [[nodiscard]] bool is_option_set_by_key(const std::string& name) const { return set_by_key_.contains(name); }
 
+  // The KEY=VALUE pairs of `replay --set`. They are for the recorded run, whose settings take them by set_keys().
+  [[nodiscard]] const std::vector<std::string>& deferred_keys() const { return deferred_keys_; }
+  Result<void> set_keys(const std::vector<std::string>& pairs);
+
   void set_parameter(const std::string& name, std::string text) { parameters_[name] = std::move(text); }
   void set(std::string_view name, std::string text) { values_[std::string(name)] = std::move(text); }
   void set_nemesis_parameter(const std::string& dotted, std::string text) { nemesis_[dotted] = std::move(text); }
@@ -66,7 +70,7 @@ class Settings {
 
  private:
   explicit Settings(const VerbSpec& verb) : verb_(&verb) {}
-  void read_file(const std::string& path, std::vector<std::string>& problems);
+  void read_file(const std::string& path, std::vector<std::string>& problems, std::string_view section = {});
   void assign(std::string_view name, const std::string& text, const std::string& place,
               std::vector<std::string>& problems);
   void assign_dotted(const std::string& name, const std::string& text, const std::string& place,
@@ -75,7 +79,7 @@ class Settings {
   [[nodiscard]] const std::string* find(std::string_view name) const;
 
   const VerbSpec* verb_;
-  std::vector<std::string> arguments_;
+  std::vector<std::string> arguments_, deferred_keys_;
   std::map<std::string, std::string, std::less<>> values_;  // given ones only
   std::map<std::string, std::string> nemesis_;              // "pause.interval" -> "5s"
   std::map<std::string, std::string> parameters_;

@@ -3,7 +3,6 @@
 // Only the run's inputs are copied, with secrets masked. The pages and the certificate are then written anew from the
 // copy, so nothing that was derived from a secret remains.
 #include <faultline/formats.hpp>
-#include <faultline/systems/record.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -11,130 +10,19 @@
 #include "adapters/platform/spelling.hpp"
 #include "adapters/runner/record/conclude.hpp"
 #include "adapters/runner/record/run_info.hpp"
+#include "bundler.hpp"
 #include "commands.hpp"
 #include "files.hpp"
 #include "options/units.hpp"
+#include "reproduce/finding_file.hpp"
+#include "reproduce/tested_system.hpp"
 #include "run/configure.hpp"
-#include "secrets.hpp"
 #include "sim/simulated.hpp"
 
 namespace faultline::cli {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr std::uintmax_t largest_own_file = 1 << 20;
-
-class Bundler {
- public:
-  Bundler(fs::path run, fs::path out, Settings recorded)
-      : run_(std::move(run)), out_(std::move(out)), recorded_(std::move(recorded)) {}
-
-  Result<void> copy() {
-    // The description may have moved since. The run's own record of it is copied in any case.
-    const auto system = recorded_.is_described()
-                            ? systems::read_description(recorded_.description_path(), recorded_.parameters())
-                            : Error::bad_input("it has no description");
-    if (auto found = find_secrets(system ? &system.value() : nullptr); !found) return found;
-    if (auto copied = system && recorded_.given("system") ? copy_system(system.value()) : Result<void>(); !copied)
-      return copied;
-    for (const char* name : {"history.jsonl", "clock.json", "console.log", "verdict.json", "schedule.json",
-                             runner::given_schedule_file, systems::record_file}) {
-      if (auto copied = copy_file(run_ / name, name); !copied) return copied;
-    }
-    for (const char* directory : {"nodes", "clients"}) {
-      std::error_code error;
-      for (fs::recursive_directory_iterator at(run_ / directory, error), end; !error && at != end;
-           at.increment(error)) {
-        if (auto copied = copy_log(at->path()); !copied) return copied;
-      }
-    }
-    if (recorded_.given("schedule")) recorded_.set("schedule", fs::path(recorded_.text("schedule")).filename());
-    recorded_.unset("out");
-    return write_file(out_ / "run.toml", in_files_.masked(recorded_.to_toml()));
-  }
-
-  [[nodiscard]] const std::vector<std::string>& left_out() const { return left_out_; }
-  // Why the copy of the description cannot be read: a secret may equal one of its keys, or be a bare number.
-  [[nodiscard]] const std::optional<Error>& damage() const { return damage_; }
-
- private:
-  Result<void> find_secrets(const systems::Description* system) {
-    for (const char* name : {"run.toml", systems::record_file}) {
-      if (const auto text = read_file(run_ / name)) in_files_.add_named_in(text.value());
-    }
-    everywhere_ = in_files_;
-    everywhere_.add_environment();
-    for (const systems::Parameter& parameter :
-         system != nullptr ? system->parameters : std::vector<systems::Parameter>()) {
-      if (const char* value = parameter.variable.empty() ? nullptr : std::getenv(parameter.variable.c_str()))
-        everywhere_.add(value);
-    }
-    if (!recorded_.given("password-file")) return {};
-    const auto password = read_file(recorded_.text("password-file"));
-    if (!password)
-      return Error::environment(password.error().message, "bundle needs the password to remove it from the logs");
-    everywhere_.add(password.value().substr(0, password.value().find_first_of("\r\n")));
-    return {};
-  }
-
-  Result<void> write(const fs::path& name, const std::string& text) const {
-    std::error_code ignored;
-    fs::create_directories((out_ / name).parent_path(), ignored);
-    return write_file(out_ / name, text);
-  }
-
-  // A file that the run does not have is no error.
-  Result<void> copy_file(const fs::path& from, const fs::path& name) const {
-    if (std::error_code ignored; !fs::exists(from, ignored)) return {};
-    auto text = read_file(from);
-    if (!text) return text.error();
-    if (name.extension() == ".arrivals") return write(name, text.value());  // numbers alone
-    const bool is_json = name.extension() == ".json" || name.extension() == ".jsonl";
-    return write(
-        name, is_json ? everywhere_.masked_json(std::move(text).value()) : everywhere_.masked(std::move(text).value()));
-  }
-
-  Result<void> copy_log(const fs::path& file) {
-    if (std::error_code ignored; !fs::is_regular_file(fs::symlink_status(file, ignored))) return {};
-    constexpr std::array<std::string_view, 4> texts{".log", ".arrivals", ".json", ".jsonl"};
-    const fs::path name = file.lexically_relative(run_);
-    if (std::ranges::count(texts, name.extension().string()) > 0) return copy_file(file, name);
-    left_out_.push_back(name.string());
-    return {};
-  }
-
-  // Programs and keys stay behind.
-  Result<void> copy_system(const systems::Description& system) {
-    std::set<fs::path> files = system.own_files;
-    files.insert(system.file);
-    for (const fs::path& file : files) {
-      const fs::path name = file.lexically_relative(system.file.parent_path());
-      std::error_code error;
-      const bool may_fit = !name.string().starts_with("..") && fs::file_size(file, error) <= largest_own_file;
-      const auto text = may_fit ? read_file(file) : Error::bad_input("it is too large, or elsewhere");
-      if (!text || text.value().find('\0') != std::string::npos ||
-          text.value().find("PRIVATE KEY-----") != std::string::npos) {
-        left_out_.push_back(name.string());
-        continue;
-      }
-      if (auto written = write("system" / name, in_files_.masked(text.value())); !written) return written;
-      fs::permissions(out_ / "system" / name, fs::status(file, error).permissions(), error);
-      if (error) return Error::environment(fmt::format("{}: {}", (out_ / "system" / name).string(), error.message()));
-    }
-    recorded_.set("system", "system" / system.file.filename());
-    if (auto copy = systems::read_description(out_ / "system" / system.file.filename(), recorded_.parameters()); !copy)
-      damage_ = copy.error();
-    return {};
-  }
-
-  const fs::path run_, out_;
-  Settings recorded_;
-  // A variable's value that equals a word of the configuration, as PGPASSWORD=postgres does, gives nothing away there.
-  Secrets in_files_, everywhere_;
-  std::vector<std::string> left_out_;
-  std::optional<Error> damage_;
-};
 
 // An indented block is code in Markdown, whatever it holds.
 std::string as_block(const std::vector<std::string>& lines) {
@@ -144,8 +32,8 @@ std::string as_block(const std::vector<std::string>& lines) {
 }
 
 std::string account_of(const Finding& finding, const RunInfo& run, const std::vector<std::string>& steps,
-                       const std::vector<std::string>& left_out) {
-  std::vector<std::string> facts{"class: " + finding.detector, "system: " + run.target,
+                       const Bundler& bundler) {
+  std::vector<std::string> facts{"cause: " + finding.cause, "class: " + finding.detector, "system: " + run.target,
                                  fmt::format("nodes: {}, clients: {}, workload: {}, seed: {}", run.nodes,
                                              run.concurrency, run.workload, run.seed)};
   for (const auto& [name, version] : run.versions) facts.push_back(name + ": " + version);
@@ -155,12 +43,18 @@ std::string account_of(const Finding& finding, const RunInfo& run, const std::ve
                      "observed. Whether it is a bug depends on what the system promises.\n\n## Setup\n\n" +
                      as_block(facts) + "\n## Steps\n\nTimes count from the first operation.\n\n" + as_block(steps);
   if (!finding.evidence.empty()) text += "\n## Evidence\n\n" + as_block(finding.evidence);
+  if (!finding.stack.empty()) text += "\n## Stack\n\n" + as_block(finding.stack);
+  if (!finding.consequences.empty()) text += "\n## Consequences\n\n" + as_block(finding.consequences);
   text += R"(
 ## Repeating it
 
 In this directory; a live run repeats its faults but not its timing, so it may take several tries:
 
     faultline replay . --tries 5
+
+That runs the copy in `system/`, if there is one. After a fix, test your own with `--system FILE.toml` or `--binary`:
+
+    faultline replay . --confirm
 
 ## Files
 
@@ -169,42 +63,113 @@ In this directory; a live run repeats its faults but not its timing, so it may t
 | `report.html` | the explanation, with the timeline and the logs; it needs no network |
 | `minimal.jsonl`, `certificate.json` | for an anomaly: the few operations that show it, and the proof for `faultline verify` |
 | `history.jsonl` | every operation and fault |
-| `schedule.json`, `run.toml` | the faults, and all options |
+| `schedule.json`, `run.toml` | the faults before the finding, and all options |
+| `finding.toml` | what `replay` runs and looks for, and how often that recurred |
 | `description.toml`, `system/` | for a described system: how its nodes were started, and its client |
 | `nodes/`, `clients/` | logs |
 
 Passwords and tokens that Faultline could recognise by their names are replaced by asterisks. Host names and paths are not.
 )";
-  return left_out.empty() ? text : text + "\nThese files are left out:\n\n" + as_block(left_out);
+  if (!bundler.left_out().empty()) text += "\nThese files are left out:\n\n" + as_block(bundler.left_out());
+  if (!bundler.unlisted().empty())
+    text += "\nThe system may also need these, which its description does not list under `files`:\n\n" +
+            as_block(bundler.unlisted());
+  return text;
+}
+
+// Writes the pages of the copy, about the wanted finding, which is then the first. They name `out` as their directory.
+Result<runner::FinishedRun> write_pages_about(Finding wanted, const fs::path& copy, const fs::path& out,
+                                              Console& console) {
+  const auto directory = RunDirectory::open(copy);
+  const auto settings =
+      directory ? Settings::from_file(*find_verb("run"), (copy / "run.toml").string()) : directory.error();
+  if (!settings) return settings.error();
+  std::string repeat = command_on("replay", out);
+  if (settings.value().given("system")) repeat += " --system " + shell_word(path_from_here(original_description(copy)));
+  if (!settings.value().flag("deterministic")) repeat += " --confirm";
+  const auto write_pages = [&](const std::string& cause) {
+    return runner::conclude_recorded(recorded_config(settings.value()), directory.value(), console, {},
+                                     {.focus = cause, .directory = out.string(), .repeat = repeat});
+  };
+  auto run = write_pages(wanted.cause);
+  if (!run) return run;
+  // Version 0.1 recorded no cause, and masking may have changed one.
+  const std::vector<Finding>& findings = run.value().outcome.findings;
+  if (find_same(findings, wanted) == nullptr) wanted.cause.clear();
+  const Finding* found = find_same(findings, wanted);
+  if (const auto alike = std::ranges::find(findings, wanted.detector, &Finding::detector);
+      found == nullptr && alike != findings.end())
+    found = &*alike;
+  if (found == nullptr)
+    return Error::environment("the copy of the run does not have the finding",
+                              "a secret may also occur as a value in its history, where masking changed it");
+  if (found != &findings.front()) return write_pages(found->cause);
+  return run;
+}
+
+// The faults and the rate are those of `source`; the options and the finding are the copy's, which are masked.
+Result<Reproducer> write_reproducer(const Reproducer& source, const History& history, const Bundler& bundler,
+                                    const fs::path& copy) {
+  auto read = read_recorded_run(copy, "");
+  if (!read) return read;
+  Reproducer& saved = read.value();
+  saved.keep_first_finding();
+  if (saved.run.flag("deterministic")) return read;  // its replay is exact, and compares its files
+  cut_at_finding(saved, FaultTimeline(history, evident_at(saved.findings.front())));
+  if (auto written = write_file(copy / "schedule.json", to_json(to_value(saved.episode)) + "\n"); !written)
+    return written.error();
+  for (const Finding& other : source.companions) saved.add_companion({.cause = bundler.masked(other.cause)});
+  // A rate holds only for the faults with which it was measured.
+  if (source.rate.recurred > 0) {
+    const auto masked = parse_json(bundler.masked_json(to_json(to_value(source.episode))));
+    auto episode = masked ? schedule_from_value(masked.value(), {}) : masked.error();
+    if (!episode) return episode.error();
+    saved.episode = std::move(episode).value();
+    saved.rounds = source.rounds;
+    saved.rate = source.rate;
+    saved.run.set("time-limit", source.run.text("time-limit"));
+  }
+  if (auto written = write_finding_file(copy / finding_file, saved); !written) return written.error();
+  return read;
 }
 
 // Of the copy, so that its words are masked too.
-Result<Value> write_account(const fs::path& out, const Settings& settings, const Bundler& bundler, Console& console) {
-  const auto directory = RunDirectory::open(out);
-  const auto copied =
-      directory ? Settings::from_file(*find_verb("run"), (out / "run.toml").string()) : directory.error();
-  auto run =
-      copied ? runner::conclude_recorded(recorded_config(copied.value()), directory.value(), console) : copied.error();
+Result<Value> write_account(const Reproducer& source, const Bundler& bundler, const fs::path& copy, const fs::path& out,
+                            Console& console) {
+  Finding wanted = source.findings.front();
+  wanted.cause = bundler.masked(wanted.cause);
+  const auto run = write_pages_about(wanted, copy, out, console);
   if (!run) return run.error();
-  RunOutcome& outcome = run.value().outcome;
-  if (!run.value().report.unwritten.empty()) return Error::environment(run.value().report.unwritten.front());
-  if (outcome.findings.empty())
-    return Error::environment("the copy of the run has no finding",
-                              "a secret may also occur as a value in its history, where masking changed it");
-  if (auto kept = settings.given("finding") ? keep_findings_named(outcome, settings.text("finding")) : Result<void>();
-      !kept)
-    return kept.error();
+  const auto& [outcome, history, report] = run.value();
+  if (interrupts() > 0) return Error::environment("bundling was interrupted");
+  if (!report.unwritten.empty()) return Error::environment(report.unwritten.front());
+  const auto saved = write_reproducer(source, *history, bundler, copy);
+  if (!saved) return saved.error();
   const Finding& finding = outcome.findings.front();
-  const auto steps = runner::story_of_finding(*run.value().history, run.value().report.verdict, finding);
-  if (auto written =
-          write_file(out / "README.md", account_of(finding, *run.value().report.run, steps, bundler.left_out()));
-      !written)
+  const auto steps = runner::story_of_finding(*history, report.verdict, finding);
+  if (auto written = write_file(copy / "README.md", account_of(finding, *report.run, steps, bundler)); !written)
     return written.error();
   return Value::map({{"schema", 1},
                      {"directory", out.string()},
                      {"class", finding.detector},
+                     {"cause", finding.cause},
                      {"sentence", finding.sentence},
+                     {"schedule", saved.value().faults_text()},
                      {"steps", Value::list({steps.begin(), steps.end()})}});
+}
+
+// What was at `out` is removed only once the new bundle stands in its place.
+Result<void> put_in_place(const fs::path& copy, const fs::path& out) {
+  const fs::path old = copy.string() + ".old";
+  std::error_code error, ignored;
+  if (fs::exists(out, ignored)) fs::rename(out, old, error);
+  if (!error) fs::rename(copy, out, error);
+  if (error) {
+    fs::rename(old, out, ignored);
+    return Error::environment(fmt::format("{}: cannot replace it: {}", out.string(), error.message()));
+  }
+  fs::remove_all(old, ignored);
+  return {};
 }
 
 Result<Value> bundle(const Settings& settings, Console& console) {
@@ -214,18 +179,29 @@ Result<Value> bundle(const Settings& settings, Console& console) {
     return Error::bad_input("this run was simulated",
                             "hand over its directory as it is: it has no secrets, and replays exactly");
   const auto recorded = Settings::from_file(*find_verb("run"), run.value().file("run.toml").string());
-  const auto verdict = recorded ? read_file(run.value().file("verdict.json")) : recorded.error();
-  if (!verdict) return verdict.error();
-  if (read_outcome(verdict.value()).findings.empty())
+  auto source = recorded ? read_reproducer(run.value().path(), settings.text("finding")) : recorded.error();
+  if (!source) return source.error();
+  if (source.value().findings.empty())
     return Error::bad_input(run.value().path().string() + ": this run has no finding", "name a run that was invalid");
+  source.value().keep_first_finding();
   const fs::path out = settings.text("out");
   std::error_code ignored;
-  if (fs::exists(out, ignored) && !(fs::is_directory(out, ignored) && fs::is_empty(out, ignored)))
+  const bool is_taken = fs::exists(out, ignored) && !(fs::is_directory(out, ignored) && fs::is_empty(out, ignored));
+  if (is_taken && !(settings.flag("replace") && is_bundle(out)))
     return Error::bad_input(out.string() + " already exists", "name another directory with --out");
-  Bundler bundler(run.value().path(), out, recorded.value());
+  // With --replace it is written beside its place, so that `out` is never half a bundle.
+  const fs::path place = (fs::weakly_canonical(fs::absolute(out), ignored) / "").parent_path();
+  const fs::path copy =
+      settings.flag("replace") ? place.parent_path() / fmt::format(".bundle-{:x}", random_seed()) : out;
+  Bundler bundler(run.value().path(), copy, recorded.value());
   const auto copied = bundler.copy();
-  auto told = copied ? write_account(out, settings, bundler, console) : copied.error();
-  if (!told) fs::remove_all(out, ignored);
+  auto told = copied ? write_account(source.value(), bundler, copy, out, console) : copied.error();
+  if (auto placed = told && copy != out ? put_in_place(copy, place) : Result<void>(); !placed) told = placed.error();
+  if (!told) fs::remove_all(copy, ignored);
+  if (told && !bundler.unlisted().empty())
+    console.note(fmt::format(
+        "warning: the bundle lacks {}; if the system needs them, list them under `files` in its description",
+        harmless_line(join(bundler.unlisted(), ", "))));
   if (const auto& damage = bundler.damage(); told && damage)
     console.note("warning: the bundle cannot be replayed until its description is repaired: " + damage->message);
   return told;

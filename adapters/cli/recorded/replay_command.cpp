@@ -3,7 +3,6 @@
 #include <faultline/formats.hpp>
 #include <faultline/outcome.hpp>
 #include <faultline/schedule.hpp>
-#include <faultline/systems/record.hpp>
 
 #include <fmt/format.h>
 
@@ -17,7 +16,8 @@
 #include "exact_replay.hpp"
 #include "files.hpp"
 #include "options/units.hpp"
-#include "recurrence.hpp"
+#include "reproduce/confirm.hpp"
+#include "reproduce/tested_system.hpp"
 #include "sim/repeat.hpp"
 #include "sim/seeds.hpp"
 #include "sim/simulated.hpp"
@@ -100,66 +100,90 @@ Result<Settings> live_settings(const SimRun& run) {
   return Settings::parse(*find_verb("run"), words);
 }
 
-// A live run that is repeated: how often, and whether what it found comes again.
-class Repetition {
- public:
-  // `recorded`: the run, if what it found is to be looked for.
-  Repetition(const std::optional<RunDirectory>& recorded, std::size_t tries) : recorded_(recorded), most_(tries) {
-    const auto verdict = recorded ? read_file(recorded->file("verdict.json")) : Result<std::string>("");
-    if (verdict) outcome_ = read_outcome(verdict.value());
-    if (recorded) before_ = read_tally(recorded->path());
-  }
-
-  // Whether another run follows. What is refused, interrupted or breaks says nothing, and is the last.
-  [[nodiscard]] bool goes_on() { return std::exchange(goes_on_, false); }
-
-  std::optional<std::string> judged(const ReportInput& input) {
+// Replays live, up to --tries times, until the finding recurs. Every try that fails is printed, and the worst decides.
+// The tries are counted in the reproducer's rate.
+int replay_live(Reproducer& reproducer, const Settings& asked, Console& console) {
+  const Recurrence before = reproducer.rate;
+  const std::size_t most_tries = asked.given("tries") ? asked.number("tries") : 1;
+  Settings live = reproducer.settings();
+  std::size_t tries = 0;
+  bool goes_on = true;
+  std::string failed_try;  // the verdict.json of the last try that had only other findings
+  const auto judge = [&](const ReportInput& input) -> std::optional<std::string> {
+    // A try that is interrupted or breaks is the last.
     if (input.ending != Ending::judged) return "";
-    ++tries_;
     const RunOutcome found = outcome_of(input);
-    const bool came = outcome_.findings.empty() ? !found.findings.empty() : share_a_finding(found, outcome_);
-    if (!outcome_.findings.empty()) add_to_tally(recorded_->path(), 1, came ? 1 : 0);
-    goes_on_ = !came && tries_ < most_;
-    if (goes_on_) return std::nullopt;
-    return outcome_.findings.empty() ? "" : recurrence_text(came, tries_, before_);
-  }
+    const bool seeks_any = reproducer.findings.empty();
+    const bool came = seeks_any ? !found.findings.empty() : reproducer.is_shown_by(found.findings);
+    if (exit_code(found) != unknown_exit) reproducer.rate.add_later(came);
+    goes_on = ++tries < most_tries && !came;
+    if (!goes_on && (!found.findings.empty() || failed_try.empty())) {
+      failed_try.clear();
+      return seeks_any ? "" : recurrence_text(came, tries, before);
+    }
+    if (found.findings.empty()) return std::nullopt;
+    if (live.flag("online")) live.set("keep-going", "true");  // or the next try may stop at that finding too
+    failed_try = render_verdict_json(input);
+    if (console.json()) return std::nullopt;
+    return fmt::format("try {} failed in another way", tries);
+  };
 
- private:
-  std::optional<RunDirectory> recorded_;
-  std::size_t most_, tries_ = 0;
-  RunOutcome outcome_;  // of the recorded run
-  Tally before_;
-  bool goes_on_ = true;
-};
-
-int replay_live(Settings live, const Schedule& schedule, const Settings& asked,
-                const std::optional<RunDirectory>& recorded, Console& console) {
-  if (asked.given("out")) live.set("out", asked.text("out"));
-  if (asked.given("check-time-limit")) live.set("check-time-limit", asked.text("check-time-limit"));
-  if (asked.flag("deterministic")) live.set("deterministic", "true");
-  Repetition repetition(recorded, asked.number("tries"));
   int code = 0;
-  for (; repetition.goes_on();
-       live.set("seed", std::to_string(live.number("seed") + (live.flag("deterministic") ? 1 : 0))))
-    code = run_schedule(live, schedule, console, [&](const ReportInput& input) { return repetition.judged(input); });
+  while (std::exchange(goes_on, false)) {
+    code = run_schedule(live, reproducer.schedule(), console, judge);
+    if (live.flag("deterministic")) live.set("seed", std::to_string(live.number("seed") + 1));
+  }
+  if (failed_try.empty() || code == interrupted_exit) return code;
+  if (!console.json()) console.result("again:  " + recurrence_text(false, tries, before) + "\n");
+  if (console.json() && (code == 0 || code == unknown_exit)) console.result(failed_try + "\n");
+  return invalid_exit;
+}
+
+int replay_recorded_live(Settings recorded, const std::filesystem::path& source, const Settings& asked,
+                         Console& console) {
+  if (recorded.flag("deterministic")) {
+    if (auto chosen = choose_tested_system(recorded, source, asked, console); !chosen)
+      return fail(chosen.error(), console);
+    return replay_exactly(std::move(recorded), source, console);
+  }
+  // The argument may be the link `latest`, which the replay moves.
+  std::error_code ignored;
+  const std::filesystem::path directory = std::filesystem::canonical(source, ignored);
+  auto read = read_reproducer(directory, asked.text("finding"));
+  const auto has_changed = read ? choose_tested_system(read.value().run, source, asked, console) : read.error();
+  if (!has_changed) return fail(has_changed.error(), console);
+  for (const Finding& finding : read.value().findings)
+    console.note("looking for: " + harmless_line(finding_name(finding)));
+  const int code = replay_live(read.value(), asked, console);
+  if (!has_changed.value() && !read.value().findings.empty()) store_rate(directory, read.value());
   return code;
 }
 
-// A replay tests the system as it is now.
-void note_changed_description(const Settings& live, const RunDirectory& directory, Console& console) {
-  const auto record = read_file(directory.file(systems::record_file));
-  if (!record || !live.is_described()) return;
-  const auto system = systems::read_description(live.description_path(), live.parameters());
-  if (!system) return;  // the run says why
-  if (const auto changed = systems::changed_since(record.value(), system.value()); !changed.empty())
-    console.note(fmt::format("changed since the recorded run: {}; {} has the description that it tested",
-                             join(changed, ", "), directory.file(systems::record_file).string()));
+// Refuses the options that would be ignored.
+Result<void> check_replay_options(const Settings& settings, bool is_simulated) {
+  std::vector<std::string> modes;
+  for (const char* name : {"confirm", "bisect", "save", "in"}) {
+    if (settings.given(name)) modes.push_back(fmt::format("--{}", name));
+  }
+  if (modes.size() > 1) return Error::bad_input(modes[0] + " cannot be used with " + modes[1], "remove one of them");
+  const bool follows_finding = !modes.empty() && !settings.given("in");
+  if (is_simulated && (follows_finding || settings.given("finding") || !settings.deferred_keys().empty()))
+    return Error::bad_input("--confirm, --bisect, --save, --finding and --set apply only to live runs",
+                            "a simulated run repeats exactly, and `faultline shrink --save` keeps it as a test");
+  return {};
 }
 
 }  // namespace
 
 int replay_command(const Settings& settings, Console& console) {
   const std::string& source = settings.arguments()[0];
+  std::error_code ignored;
+  const bool is_in_simulator = settings.text("in") == "sim" || source.ends_with(".json") ||
+                               std::filesystem::exists(source + "/simulation.json", ignored);
+  if (auto fitting = check_replay_options(settings, is_in_simulator); !fitting) return fail(fitting.error(), console);
+  if (settings.given("save")) return save_finding(settings, console);
+  if (settings.flag("confirm") || settings.flag("bisect") || (names_saved_findings(source) && !is_in_simulator))
+    return confirm_findings(settings, console);
   auto opened = open_recorded(source);
   if (!opened) return fail(opened.error(), console);
   Recorded& recorded = opened.value();
@@ -173,23 +197,16 @@ int replay_command(const Settings& settings, Console& console) {
     if (!schedule) return fail(schedule.error(), console);
     auto live = live_settings(drawn.value());
     if (!live) return fail(live.error(), console);
-    return replay_live(std::move(live).value(), aimed_at_roles(std::move(schedule).value()), settings, std::nullopt,
-                       console);
+    Reproducer reproducer{.run = std::move(live).value(), .episode = aimed_at_roles(std::move(schedule).value())};
+    if (auto chosen = choose_tested_system(reproducer.run, source, settings, console); !chosen)
+      return fail(chosen.error(), console);
+    return replay_live(reproducer, settings, console);
   }
-  for (const char* moved : {"system", "binary"}) {
-    if (settings.given(moved)) recorded.live->set(moved, settings.text(moved));
-  }
-  if (world == "live") note_changed_description(*recorded.live, *recorded.directory, console);
-  if (world == "live" && recorded.live->flag("deterministic")) {
-    if (settings.given("out")) recorded.live->set("out", settings.text("out"));
-    return replay_exactly(std::move(*recorded.live), recorded.directory->path(), console);
-  }
+  if (world == "live") return replay_recorded_live(std::move(*recorded.live), source, settings, console);
   auto schedule = schedule_in(*recorded.directory);
   if (!schedule) return fail(schedule.error(), console);
   // Runs of earlier versions tell the node that led.
   schedule = aimed_at_roles(std::move(schedule).value());
-  if (world == "live")
-    return replay_live(std::move(*recorded.live), schedule.value(), settings, recorded.directory, console);
   auto run = simulated(*recorded.live, schedule.value());
   if (!run) return fail(run.error(), console);
   const auto exist = all_exist(schedule.value(), "in the simulator", [&](const Fault& fault) {

@@ -2,6 +2,7 @@
 #include "adapters/runner/record/conclude.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
+#include "reproduce/finding_file.hpp"
 #include "run/configure.hpp"
 #include "sim/repeat.hpp"
 #include "sim/simulated.hpp"
@@ -17,7 +18,11 @@ int report_command(const Settings& settings, Console& console) {
   for (const char* name : {"check-time-limit", "memory-limit", "threads"}) {
     if (settings.given(name)) run_settings.value().set(name, settings.text(name));
   }
-  const auto run = runner::conclude_recorded(recorded_config(run_settings.value()), directory.value(), console);
+  // The pages of a bundle stay about its finding.
+  const auto saved = read_finding_file(directory.value().file(finding_file));
+  const std::string focus = saved ? saved.value().findings.front().cause : "";
+  const auto run = runner::conclude_recorded(recorded_config(run_settings.value()), directory.value(), console, {},
+                                             {.focus = focus});
   if (!run) return fail(run.error(), console);
   print_result(run.value().report, console);
   if (run_settings.value().flag("open")) open_in_browser(directory.value().file("report.html"), console);

@@ -68,7 +68,8 @@ std::string described_choices(const std::string& column, const Rows& rows) {
 std::string options_page() {
   std::string page =
       "Results go to stdout, and progress to stderr. Every option of `run` is also a key of its configuration file.\n"
-      "`run`, `hunt` and `doctor` also take [`--set KEY=VALUE`](settings.md).\n\n## Options of all subcommands\n" +
+      "`run`, `hunt`, `replay` and `doctor` also take [`--set KEY=VALUE`](settings.md).\n\n## Options of all "
+      "subcommands\n" +
       option_table(common_options());
   for (const VerbSpec& verb : verbs()) {
     page += fmt::format("\n## {0}\n\n`faultline {0}{1}{2}`: {3}.\n{4}", verb.name, verb.arguments.empty() ? "" : " ",

@@ -170,7 +170,8 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
 }
 
 Result<FinishedRun> conclude_recorded(const RunConfig& config, const RunDirectory& directory, Progress& console,
-                                      const std::map<std::string, std::string>& of_guest) {
+                                      const std::map<std::string, std::string>& of_guest,
+                                      const Presentation& presentation) {
   const std::string path = directory.file("history.jsonl").string();
   auto read = read_history_file(path, {.format = Format::jsonl});
   if (!read) return read.error();
@@ -182,6 +183,12 @@ Result<FinishedRun> conclude_recorded(const RunConfig& config, const RunDirector
   if (input.utc.empty() && clock) input.utc = utc_text(clock->began / 1'000'000'000);
   input.run = run_info(directory.path(), config, *history, past.versions);
   for (const auto& [name, version] : of_guest) input.run->versions[name] = version;
+  input.focus = presentation.focus;
+  if (!presentation.repeat.empty()) input.run->repeat = presentation.repeat;
+  if (!presentation.directory.empty()) {
+    input.run->directory = presentation.directory;
+    input.source = presentation.directory + "/history.jsonl";
+  }
   input.online = past.online;
   if (past.cut_short) input.ending = Ending::interrupted;
   if (!past.failure.empty()) {

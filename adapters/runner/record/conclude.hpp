@@ -23,10 +23,18 @@ struct FinishedRun {
 FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory, std::unique_ptr<const History> history,
                          ReportInput input, Progress& console, ProgressFile* progress = nullptr);
 
+// How the pages of a bundle differ from those of its run.
+struct Presentation {
+  std::string focus = {};      // see ReportInput
+  std::string directory = {};  // where the files will be, if they are to be moved
+  std::string repeat = {};     // see RunInfo
+};
+
 // The same for the history in the directory, with what its verdict.json remembers. `of_guest`: versions to add, of a run that
 // has just ended in a deterministic guest.
 Result<FinishedRun> conclude_recorded(const RunConfig& config, const RunDirectory& directory, Progress& console,
-                                      const std::map<std::string, std::string>& of_guest = {});
+                                      const std::map<std::string, std::string>& of_guest = {},
+                                      const Presentation& presentation = {});
 
 std::string in_one_sentence(const Error& error);
 

@@ -219,7 +219,8 @@ TEST(CampaignRecord, ALineReadsBackAndASimulatedOneHasNoTraceOfTheMachine) {
   Record record{.index = 3,
                 .run = "00004-a",
                 .outcome = Outcome::invalid,
-                .classes = {"I:RD", "H:stale-read"},
+                .findings = {{.detector = "I:RD", .origin = Origin::simulator},
+                             {.detector = "H:stale-read", .origin = Origin::simulator}},
                 .sentence = "n1 \"answers\"\n"};
   record.faults = {{"partition", 2, true}};
   record.probes = {{"log suffix cut", 4}};
@@ -252,7 +253,7 @@ TEST(CampaignRecord, OnlyAResultThatAgreesWithItsExitCodeCounts) {
   const Record failed =
       read_outcome(matrix, matrix.runs[0], 1,
                    R"({"exit_code":1,"failures":[{"seed":1,"detectors":["I:RD"],"reason":"n1","run":"o/x"}]})");
-  EXPECT_EQ(failed.anomaly(), "I:RD");
+  EXPECT_EQ(failed.findings.at(0).cause, "I:RD");
   EXPECT_EQ(directory_in(matrix, matrix.runs[0], R"({"failures":[{"run":"o/x"}]})"), "o/x");
 }
 
@@ -319,7 +320,7 @@ Record failure(const Matrix& matrix, std::size_t index, const std::string& anoma
   return {.index = index,
           .run = matrix.runs[index].id,
           .outcome = Outcome::invalid,
-          .classes = {anomaly},
+          .findings = {{.detector = anomaly, .sentence = "s", .cause = anomaly}},
           .sentence = "s",
           .shape = shape};
 }
@@ -345,13 +346,13 @@ std::size_t first_of(const Matrix& matrix, const std::string& mix) {
   return none;
 }
 
-TEST(CampaignTriage, TheSameSignatureIsOneFindingAndAnotherShapeIsAnother) {
+TEST(CampaignTriage, TheSameCauseIsOneFindingHoweverFarItWasShrunk) {
   const Matrix matrix = matrix_of(triaged);
   const std::size_t p = first_of(matrix, "partition");
   const CampaignReport report = triage_all(matrix,
                                            {{p, failure(matrix, p, "I:RD", "partition")},
-                                            {p + 1, failure(matrix, p + 1, "I:RD", "partition")},
-                                            {p + 2, failure(matrix, p + 2, "I:RD", "no fault")}},
+                                            {p + 1, failure(matrix, p + 1, "I:RD", "")},
+                                            {p + 2, failure(matrix, p + 2, "I:LC", "partition")}},
                                            "2026-11-20");
   ASSERT_EQ(report.findings.size(), 2U);
   EXPECT_EQ(report.findings[0].failed, 2U);
@@ -366,13 +367,13 @@ TEST(CampaignTriage, AKnownFailureWithSaysAcceptsOnlyThatCauseOfItsClass) {
   const Matrix matrix = matrix_of(file.insert(file.find("why = "), "says = \"after a power loss\"\n"));
   const std::size_t k = first_of(matrix, "kill");
   Record accepted = failure(matrix, k, "stale-read", "kill"), other = failure(matrix, k + 1, "stale-read", "kill");
-  accepted.sentence = "The write is gone after a power loss on n1.";
-  other.sentence = "The write is gone after a kill of n1.";
+  accepted.findings[0].sentence = "The write is gone after a power loss on n1.";
+  other.findings[0].sentence = "The write is gone after a kill of n1.";
   EXPECT_EQ(campaign_counts(triage_all(matrix, {{k, accepted}}, "2026-11-20")).violated, 0U);
   const CampaignReport both = triage_all(matrix, {{k, accepted}, {k + 1, other}}, "2026-11-20");
   EXPECT_EQ(campaign_exit_code(both), 1);
   ASSERT_EQ(both.findings.size(), 2U);
-  EXPECT_EQ(both.findings[0].sentence, other.sentence);
+  EXPECT_EQ(both.findings[0].sentence, other.findings[0].sentence);
   EXPECT_EQ(both.findings[0].state, FindingState::fresh);
   EXPECT_EQ(both.findings[1].state, FindingState::known);
   EXPECT_NE(both.findings[0].id, both.findings[1].id);

@@ -1,0 +1,200 @@
+// What a hunt does with a finding: it announces it, chooses the run that shows it best, shrinks that, and bundles it.
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/platform/read_file.hpp"
+#include "adapters/platform/spelling.hpp"
+#include "fields.hpp"
+#include "hunt_engine.hpp"
+#include "run_facts.hpp"
+
+namespace faultline::campaign {
+namespace {
+
+namespace fs = std::filesystem;
+
+// A person takes in this many faults at a glance.
+constexpr std::size_t few_faults = 3;
+
+bool is_small(const HuntFinding& work) { return work.faults.value_or(none) <= few_faults; }
+
+// A small run whose rate is measured is as good as it gets. Among large ones, an aimed fault tells where the bug is.
+bool is_better(const HuntFinding& other, const HuntFinding& current) {
+  if (current.has_recurred) return is_small(other) && !is_small(current);
+  const auto rank = [](const HuntFinding& one) {
+    return std::pair(!is_small(one) && one.stage != aimed_stage, one.faults.value_or(none));
+  };
+  return rank(other) < rank(current);
+}
+
+}  // namespace
+
+bool HuntEngine::adopt_findings(const Record& record, const fs::path& directory, const Value& landmarks) {
+  const auto groups = strings_in<std::set<std::string>>(landmarks.get("groups"));
+  bool is_adopted = false;
+  for (const Sighting& seen : tally_.identify(record)) {
+    const HuntFinding found{.finding = seen.finding,
+                            .directory = directory.lexically_relative(folder_.path()).string(),
+                            .stage = record.planned->stage,
+                            .cpu_seconds = state_.cpu_seconds,
+                            .common_groups = groups,
+                            .faults = faults_before(directory, seen.finding)};
+    const auto [entry, is_new] = state_.findings.try_emplace(seen.id, found);
+    HuntFinding& work = entry->second;
+    std::erase_if(work.common_groups, [&](const std::string& group) { return !groups.contains(group); });
+    if (is_new) {
+      has_news_ = is_adopted = true;
+      console_.note(fmt::format("{} {}  {} ({}, {}): {}", seen.known.is_accepted ? "known" : "✗", seen.id,
+                                harmless_line(finding_name(seen.finding)), record.planned->options.at("workload"),
+                                stage_text(found.stage), harmless_line(clip(seen.finding.sentence, 300))));
+    } else if (is_better(found, work)) {
+      work.finding = found.finding;
+      work.directory = found.directory;
+      work.stage = found.stage;
+      work.faults = found.faults;
+      work.shrunk.clear();
+      work.was_shrunk = work.has_recurred = false;
+      work.is_outdated = is_adopted = true;
+    }
+  }
+  return is_adopted;
+}
+
+bool HuntEngine::start_bundling() {
+  for (const auto& [id, work] : state_.findings) {
+    const bool is_current = work.is_bundled && !work.is_outdated;
+    if (is_current || work.directory.empty() || bundling_.contains(id) ||
+        failed_bundles_.contains({id, work.directory}))
+      continue;
+    const fs::path source = folder_.path() / work.directory;
+    const fs::path out = folder_.path() / "findings" / id;
+    bundling_.insert(id);
+    pool_.start(own_command({"bundle", source.string(), "--out", out.string(), "--replace", "--finding",
+                             finding_name(work.finding)}),
+                folder_.path() / "work" / id, matrix_.budget.run,
+                [this, id = id, run = work.directory](const EndedJob& ended) { finish_bundling(id, run, ended); });
+    return true;
+  }
+  return false;
+}
+
+void HuntEngine::finish_bundling(const std::string& id, const std::string& source, const EndedJob& ended) {
+  bundling_.erase(id);
+  state_.cpu_seconds += ended.cpu_seconds;
+  if (pool_.has_stopped()) return;
+  const Value printed = json_or_null(ended.child.printed());
+  if (ended.end.exit_code != 0) {
+    failed_bundles_.emplace(id, source);
+    return console_.error(fmt::format("finding {} could not be bundled from {}: {}", id, source,
+                                      harmless_line(as_string(printed.get("error")))));
+  }
+  HuntFinding& work = state_.findings.at(id);
+  work.is_bundled = has_news_ = true;
+  work.is_outdated = work.directory != source;
+  work.finding.sentence = clip(as_string(printed.get("sentence")), 1000);
+  work.schedule = as_string(printed.get("schedule"));
+  work.steps.clear();
+  for (const Value& step : items_in(printed.get("steps"))) work.steps += as_string(step) + "\n";
+  save();
+}
+
+// A finding that the hunt has seen twice is the likelier to recur, and a large one has the more to gain.
+std::vector<std::string> HuntEngine::findings_to_shrink() const {
+  // Early in a hunt, a smaller run of a finding that was seen once may still come for free.
+  const bool is_early = spent() < matrix_.budget.total / 3;
+  std::vector<std::string> ids;
+  for (const auto& [id, work] : state_.findings) {
+    const bool can_wait = is_early && tally_.runs_with(id) < 2;
+    if (!work.was_shrunk && !work.directory.empty() && !tally_.is_accepted(id) && !shrinking_.contains(id) && !can_wait)
+      ids.push_back(id);
+  }
+  std::ranges::stable_sort(ids, {}, [&](const std::string& id) {
+    return std::pair(tally_.runs_with(id) < 2, is_small(state_.findings.at(id)));
+  });
+  return ids;
+}
+
+bool HuntEngine::start_shrinking() {
+  const std::vector<std::string> waiting = findings_to_shrink();
+  if (waiting.empty() || matrix_.budget.candidates == 0) return false;
+  const std::size_t width = std::clamp<std::size_t>(capacity() / 4, 1, 4);
+  if (!shrinking_.empty() && 2 * width * (shrinking_.size() + 1) > capacity()) return false;
+
+  // These times are summed over the runs that go side by side. Each finding gets a part, because more may come.
+  double left = seconds_of(matrix_.budget.total) / 3 * static_cast<double>(capacity()) - state_.shrinking_seconds;
+  for (const auto& [id, allowance] : shrinking_)
+    left -= seconds_of(allowance.time) * static_cast<double>(allowance.runs_at_once);
+  const double least = std::min(left, 5 * seconds_of(usual_run()));
+  const double share = std::max(least, left / static_cast<double>(waiting.size() + 3));
+  const Duration time = std::min(
+      {from_seconds(share / static_cast<double>(width)), matrix_.budget.shrink_live, matrix_.budget.total - spent()});
+  if (time < std::max<Duration>(usual_run(), std::chrono::seconds(5))) return false;
+
+  const std::string& id = waiting.front();
+  const HuntFinding& work = state_.findings.at(id);
+  const fs::path source = folder_.path() / work.directory;
+  // It is within the run that it comes from, so that merging the shards of a hunt copies it.
+  const fs::path out = source / ("shrinking-" + id);
+  shrinking_[id] = {.runs_at_once = width, .time = time};
+  pool_.start(
+      own_command({"shrink", source.string(), "--faults", "--finding", finding_name(work.finding), "--out",
+                   out.string(), "--time-limit", fmt::format("{}s", time / std::chrono::seconds(1)), "--parallel",
+                   std::to_string(width), "--candidates", std::to_string(matrix_.budget.candidates)}),
+      out, time + matrix_.budget.run,
+      [this, id, run = work.directory](const EndedJob& ended) { finish_shrinking(id, run, ended); });
+  return true;
+}
+
+void HuntEngine::finish_shrinking(const std::string& id, const std::string& source, const EndedJob& ended) {
+  const Allowance allowance = shrinking_.extract(id).mapped();
+  state_.cpu_seconds += ended.cpu_seconds;
+  if (pool_.has_stopped()) return;
+  state_.shrinking_seconds += seconds_of(ended.child.elapsed()) * static_cast<double>(allowance.runs_at_once);
+  const Value printed = json_or_null(ended.child.printed());
+  Record summary;
+  add_faults(summary, ended.child.printed());
+
+  HuntFinding& work = state_.findings.at(id);
+  HuntFinding result = work;
+  result.was_shrunk = true;
+  result.shrunk = summary.shrunk;
+  if (result.shrunk.empty())
+    result.shrunk = clip(as_string(printed.get("reason")) + as_string(printed.get("error")), 300);
+  if (const fs::path kept = as_string(printed.get("run")); !kept.empty()) {
+    result.directory = kept.lexically_relative(folder_.path()).string();
+    result.faults = as_count(printed.get("injected"));
+    result.has_recurred = result.is_outdated = true;
+  }
+  // The hunt may have come across a smaller run meanwhile.
+  if (work.directory == source || (result.has_recurred && !is_better(work, result))) {
+    work = std::move(result);
+    has_news_ = true;
+    if (!work.shrunk.empty())
+      console_.note(harmless_line(fmt::format("  {}  {}: {}", id, finding_name(work.finding), work.shrunk)));
+  }
+  for (const Value& other : items_in(printed.get("other_findings"))) add_side_finding(as_string(other.get("run")));
+  save();
+}
+
+void HuntEngine::add_side_finding(const fs::path& directory) {
+  const auto text = read_file(directory / "verdict.json");
+  if (!text) return console_.error(text.error().to_string());
+  const Value verdict = json_or_null(text);
+  const Subject& target = matrix_.targets[matrix_.hunt->target];
+  RunSpec spec{.target = matrix_.hunt->target, .seed = as_count(verdict.get("seed")), .options = target.options};
+  spec.options["workload"] = as_string(verdict.get("workload"));
+  spec.options.erase("nemesis");
+  spec.id = fmt::format("{:05}-{}-{}", state_.runs_begun + 1, spec.options["workload"], spec.seed);
+  Record record = read_outcome(matrix_, spec, 1, text.value());
+  const auto is_new = [&](const Finding& finding) {
+    return std::ranges::none_of(state_.findings,
+                                [&](const auto& entry) { return same_finding(entry.second.finding, finding); });
+  };
+  if (std::ranges::none_of(record.findings, is_new)) return;
+  ++state_.runs_begun;
+  if (spec.options.contains("system")) record.measured.system = path_from_here(spec.options["system"]);
+  add_run({.spec = std::move(spec), .stage = "shrinking"}, {.record = std::move(record), .directory = directory});
+}
+
+}  // namespace faultline::campaign

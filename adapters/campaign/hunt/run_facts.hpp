@@ -1,0 +1,20 @@
+// What a hunt reads from the directory of a run before it may delete it. A file that is missing or malformed, as after
+// a run that broke, gives an empty answer.
+#pragma once
+
+#include <filesystem>
+
+#include "ledger/matrix.hpp"
+
+namespace faultline::campaign {
+
+Value json_or_null(const Result<std::string>& text);
+
+// The size of the cluster, the parameters of the description and the settings of the workload mvcc, by their keys of
+// --set, unless `given` has them.
+Options sampled_settings_in(const std::filesystem::path& run, const Options& given);
+
+// How many faults were injected before the finding.
+std::optional<std::size_t> faults_before(const std::filesystem::path& run, const Finding& finding);
+
+}  // namespace faultline::campaign

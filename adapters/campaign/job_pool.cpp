@@ -1,0 +1,96 @@
+#include "job_pool.hpp"
+
+#include <fmt/format.h>
+
+#include <sys/resource.h>
+
+#include "adapters/platform/spelling.hpp"
+#include "folder.hpp"
+
+namespace faultline::campaign {
+namespace {
+
+// Of the children that have been waited for, with all that they have waited for.
+double cpu_seconds_of_children() {
+  rusage usage{};
+  ::getrusage(RUSAGE_CHILDREN, &usage);
+  return static_cast<double>(usage.ru_utime.tv_sec + usage.ru_stime.tv_sec) +
+         static_cast<double>(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6;
+}
+
+}  // namespace
+
+bool JobPool::start(ChildCommand command, const std::filesystem::path& directory, Duration limit, Then then) {
+  pass_on_interrupts();
+  if (has_stopped()) return false;
+  std::error_code error;
+  std::filesystem::create_directories(directory, error);
+  if (error) {
+    fail_with(Error::environment(fmt::format("{}: cannot create it: {}", directory.string(), error.message()),
+                                 "check that the directory is writable and has free space"));
+    return false;
+  }
+  auto child = TimedChild::start(std::move(command), directory, limit);
+  if (!child) {
+    fail_with(child.error());
+    return false;
+  }
+  jobs_.push_back({std::move(child).value(), std::move(then)});
+  return true;
+}
+
+bool JobPool::wait() {
+  if (jobs_.empty()) return false;
+  std::vector<const Child*> children;
+  for (const Job& job : jobs_) children.push_back(&job.child.child());
+  wait_for_any(children, std::chrono::milliseconds(250));
+  pass_on_interrupts();
+  for (auto job = jobs_.begin(); job != jobs_.end();) {
+    const double cpu_before = cpu_seconds_of_children();
+    const auto end = job->child.poll();
+    if (!end) {
+      ++job;
+      continue;
+    }
+    const Job ended = std::move(*job);
+    job = jobs_.erase(job);
+    ended.then({.child = ended.child, .end = *end, .cpu_seconds = cpu_seconds_of_children() - cpu_before});
+  }
+  return true;
+}
+
+// Each interrupt is passed on, because a second one makes a run skip its check.
+void JobPool::pass_on_interrupts() {
+  if (interrupts() == interrupts_seen_) return;
+  interrupts_seen_ = interrupts();
+  end_.interrupted = true;
+  end_.stopped = "It was interrupted; the same command resumes.";
+  cancel_running();
+}
+
+bool JobPool::require_space(const std::filesystem::path& directory, std::uint64_t bytes) {
+  const std::uint64_t free = free_bytes(directory);
+  if (free >= bytes) return true;
+  fail_with(Error::environment(fmt::format("{}: No space left on device: {} is free, and a run needs {}",
+                                           directory.string(), bytes_text(free), bytes_text(bytes)),
+                               "free disk space; the same command resumes"));
+  return false;
+}
+
+void JobPool::fail_with(Error error) {
+  if (end_.failure) return;
+  end_.stopped = "It stopped: " + error.message + (error.remedy.empty() ? "" : "; " + error.remedy);
+  end_.failure = std::move(error);
+  cancel_running();
+}
+
+void JobPool::cancel_running() const {
+  for (const Job& job : jobs_) job.child.stop();
+}
+
+ChildCommand own_command(std::vector<std::string> words) {
+  words.insert(words.end(), {"--json", "--quiet"});
+  return {.program = own_program(), .words = std::move(words)};
+}
+
+}  // namespace faultline::campaign

@@ -1,0 +1,252 @@
+#include "tally.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+#include "adapters/platform/spelling.hpp"
+#include "run_options.hpp"
+
+namespace faultline::campaign {
+namespace {
+
+constexpr std::size_t most_examples = 20;
+
+void remember(std::vector<std::string>& list, const std::string& text) {
+  if (list.size() < most_examples && std::ranges::count(list, text) == 0) list.push_back(text);
+}
+
+void keep_common(std::set<std::string>& common, const std::set<std::string>& others) {
+  std::erase_if(common, [&](const std::string& name) { return !others.contains(name); });
+}
+
+std::set<std::string> injected_kinds(const Record& record) {
+  std::set<std::string> kinds;
+  for (const FaultSeen& fault : record.faults) {
+    if (fault.count > 0) kinds.insert(fault.kind);
+  }
+  return kinds;
+}
+
+std::set<std::string> sampled_settings(const Record& record) {
+  std::set<std::string> settings;
+  if (!record.planned) return settings;
+  for (const auto& [name, value] : record.planned->sampled) settings.insert(name + "=" + value);
+  return settings;
+}
+
+std::string name_of_setting(const std::string& setting) { return setting.substr(0, setting.find('=')); }
+
+// The earlier of two versions, in the order of the target's list.
+std::string earlier_version(const Subject& target, const std::string& a, const std::string& b) {
+  for (const Version& version : target.versions) {
+    if (version.name == a || version.name == b) return version.name;
+  }
+  return a.empty() ? b : a;
+}
+
+int rank(FindingState state) {
+  switch (state) {
+    case FindingState::fresh: return 0;
+    case FindingState::again: return 1;
+    case FindingState::overdue: return 2;
+    case FindingState::known: return 3;
+  }
+  FL_ASSERT(false && "unknown state");
+}
+
+// A run directory names its description by an absolute path, which does not exist where a CI artifact is downloaded.
+std::string system_option(const RunSpec& run, const Record& record) {
+  if (!run.options.contains("system")) return {};
+  const std::string& relative = record.measured.system;
+  return " --system " + shell_word(relative.empty() ? run.options.at("system") : relative);
+}
+
+// How a person repeats one finding: by the replay of its run if that was kept, or else by the run's command.
+std::string repro_of(const Matrix& matrix, const Record& record, const Finding& finding, const std::string& directory) {
+  const RunSpec& run = matrix.runs[record.index];
+  const std::string& kept = record.measured.directory;
+  if (kept.empty()) {
+    std::string command = called_as();
+    for (const std::string& word : command_of(matrix, without_idle_keys(run))) command += " " + shell_word(word);
+    return command;
+  }
+  std::string command =
+      command_on("replay", directory.empty() ? kept : directory + "/" + kept) + system_option(run, record);
+  if (!matrix.simulated(run) && record.findings.size() > 1)
+    command += " --finding " + shell_word(finding_name(finding));
+  return command;
+}
+
+}  // namespace
+
+FindingTally::FindingTally(const Matrix& matrix, std::string today, std::string directory)
+    : matrix_(matrix), today_(std::move(today)), directory_(std::move(directory)) {}
+
+FindingScope FindingTally::scope_of(const Record& record) const {
+  const Cell& cell = matrix_.cells[matrix_.runs[record.index].cell];
+  return {.target = matrix_.targets[cell.target].name, .workload = cell.workload, .nemesis = cell.nemesis};
+}
+
+std::vector<Sighting> FindingTally::identify(const Record& record) const {
+  const FindingScope scope = scope_of(record);
+  std::vector<Sighting> sightings;
+  Names seen;
+  for (const Finding& finding : record.findings) {
+    if (!seen.insert(finding_name(finding)).second) continue;
+    std::string id = finding_id(scope.target, finding, matrix_.known);
+    const auto ancestor = std::ranges::find_if(inherited_, [&](const auto& old) {
+      const bool is_taken = std::ranges::count(sightings, old.first.second, &Sighting::id) > 0;
+      return old.first.first == scope.target && same_finding(old.second, finding) && !is_taken;
+    });
+    if (ancestor != inherited_.end() && !finding.cause.empty() && runs_with(id) == 0) id = ancestor->first.second;
+    sightings.push_back({finding, id, match_known(matrix_.known, scope, finding, today_)});
+  }
+  return sightings;
+}
+
+bool FindingTally::is_known(const Record& record) const {
+  const auto is_accepted = [](const Sighting& sighting) { return sighting.known.is_accepted; };
+  return !record.findings.empty() && std::ranges::all_of(identify(record), is_accepted);
+}
+
+void FindingTally::add(const Record& record) {
+  const RunSpec& run = matrix_.runs[record.index];
+  if (run.canary != none) return;
+  ++runs_by_cell_[run.cell];
+  if (record.outcome == Outcome::broken) return;
+  ++runs_by_workload_and_faults_[{matrix_.cells[run.cell].workload, injected_kinds(record)}];
+  for (const std::string& setting : sampled_settings(record)) {
+    ++runs_by_setting_[setting];
+    ++runs_by_setting_[name_of_setting(setting)];
+  }
+  for (const Sighting& sighting : identify(record)) count(record, sighting);
+}
+
+FindingTally::Entry FindingTally::first_entry(const Record& record, const Sighting& sighting) const {
+  const FindingScope scope = scope_of(record);
+  const Finding& finding = sighting.finding;
+  CampaignFinding shown{.id = sighting.id,
+                        .target = scope.target,
+                        .workload = scope.workload,
+                        .anomaly = finding.detector,
+                        .shape = "not shrunk"};
+  shown.sentence = finding.sentence;
+  shown.is_of_nodes = finding.is_of_nodes();
+  if (const KnownFinding* table = sighting.known.table) {
+    shown.state = sighting.known.is_accepted ? FindingState::known : FindingState::overdue;
+    shown.why = table->why;
+    shown.until = table->until;
+  }
+  if (same_finding(finding, record.findings.front()) && !record.shape.empty()) shown.shape = record.shape;
+  if (finding.is_of_nodes()) shown.shape = finding.signature;
+  if (same_finding(finding, leading_finding(record))) {
+    shown.story = record.story;
+    shown.shrunk = record.shrunk;
+  }
+  shown.repro = repro_of(matrix_, record, finding, directory_);
+  shown.system_option = system_option(matrix_.runs[record.index], record);
+  if (!record.measured.directory.empty()) shown.page = record.measured.directory + "/report.html";
+  return {
+      .shown = std::move(shown), .common_faults = injected_kinds(record), .common_settings = sampled_settings(record)};
+}
+
+Finding FindingTally::leading_finding(const Record& record) const {
+  for (const Sighting& sighting : identify(record)) {
+    if (!sighting.known.is_accepted) return sighting.finding;
+  }
+  return record.findings.front();
+}
+
+void FindingTally::count(const Record& record, const Sighting& sighting) {
+  const RunSpec& run = matrix_.runs[record.index];
+  const FindingScope scope = scope_of(record);
+  const Finding& finding = sighting.finding;
+  if (sighting.known.table != nullptr) matched_.insert(sighting.known.table);
+  if (finding.cause.empty()) {
+    inherited_.try_emplace({scope.target, sighting.id}, finding);
+  } else if (const auto old = inherited_.find({scope.target, sighting.id}); old != inherited_.end()) {
+    old->second.cause = finding.cause;
+  }
+
+  const std::pair key(sighting.id, sighting.known.is_accepted);
+  if (!entries_.contains(key)) entries_.emplace(key, first_entry(record, sighting));
+  Entry& entry = entries_.at(key);
+  entry.cells.insert(run.cell);
+  entry.workloads.insert(scope.workload);
+  entry.needs_faults = entry.needs_faults && !injected_kinds(record).empty();
+  keep_common(entry.common_faults, injected_kinds(record));
+  keep_common(entry.common_settings, sampled_settings(record));
+
+  CampaignFinding& shown = entry.shown;
+  ++shown.failed;
+  if (shown.cause.empty()) shown.cause = finding.cause;
+  remember(shown.classes, finding.detector);
+  remember(shown.mixes, scope.nemesis);
+  remember(shown.run_ids, run.id);
+  if (!record.measured.directory.empty() && shown.run_ids.back() == run.id)
+    shown.run_pages[run.id] = record.measured.directory + "/report.html";
+  for (const std::string& id : former_ids(scope, finding, matrix_.known)) remember(shown.former_ids, id);
+  if (same_finding(finding, leading_finding(record)))
+    shown.first_failing = earlier_version(matrix_.targets[run.target], shown.first_failing, record.first_failing);
+}
+
+std::size_t FindingTally::runs_with(const std::string& id) const {
+  std::size_t runs = 0;
+  for (const bool accepted : {false, true}) {
+    if (const auto entry = entries_.find({id, accepted}); entry != entries_.end()) runs += entry->second.shown.failed;
+  }
+  return runs;
+}
+
+bool FindingTally::is_accepted(const std::string& id) const {
+  return entries_.contains({id, true}) && !entries_.contains({id, false});
+}
+
+// Any few runs share some settings, so only those are named that chance is unlikely to explain.
+std::vector<std::string> FindingTally::telling_settings(const Entry& entry) const {
+  constexpr double unlikely = 0.1;
+  constexpr std::size_t most_named = 3;
+  std::set<std::pair<double, std::string>> by_chance;
+  for (const std::string& setting : entry.common_settings) {
+    const auto with_value = static_cast<double>(runs_by_setting_.at(setting));
+    const auto with_any = static_cast<double>(runs_by_setting_.at(name_of_setting(setting)));
+    by_chance.emplace(std::pow(with_value / with_any, static_cast<double>(entry.shown.failed)), setting);
+  }
+  std::vector<std::string> settings;
+  for (const auto& [chance, setting] : by_chance) {
+    if (entry.shown.failed > 1 && chance <= unlikely && settings.size() < most_named) settings.push_back(setting);
+  }
+  return settings;
+}
+
+CampaignFinding FindingTally::with_rate(const Entry& entry) const {
+  CampaignFinding shown = entry.shown;
+  if (!matrix_.hunt) {
+    for (const std::size_t cell : entry.cells) shown.runs += runs_by_cell_.at(cell);
+    return shown;
+  }
+  // The faults that one or two runs have in common say little about what the finding needs.
+  if (shown.failed >= 3) shown.common_faults.assign(entry.common_faults.begin(), entry.common_faults.end());
+  shown.common_settings = telling_settings(entry);
+  for (const auto& [kind_of_run, runs] : runs_by_workload_and_faults_) {
+    const auto& [workload, faults] = kind_of_run;
+    const bool has_workload = shown.is_of_nodes || entry.workloads.contains(workload);
+    const bool has_faults = faults.empty() ? !entry.needs_faults : std::ranges::includes(faults, shown.common_faults);
+    if (has_workload && has_faults) shown.runs += runs;
+  }
+  return shown;
+}
+
+std::vector<CampaignFinding> FindingTally::findings() const {
+  std::vector<CampaignFinding> findings;
+  for (const auto& [key, entry] : entries_) {
+    CampaignFinding& shown = findings.emplace_back(with_rate(entry));
+    const Subject& target = matrix_.targets[matrix_.cells[*entry.cells.begin()].target];
+    shown.flaky = !target.simulated && shown.failed < shown.runs;
+  }
+  std::ranges::stable_sort(findings, {},
+                           [](const CampaignFinding& one) { return std::pair(rank(one.state), one.run_ids.front()); });
+  return findings;
+}
+
+}  // namespace faultline::campaign

@@ -1,0 +1,74 @@
+// FindingTally counts the findings of a campaign or hunt by their identity (identity.hpp). It is the part of Triage that
+// the engines also consult while they run, so that they and the pages agree on what is new and what is known.
+//
+// Its memory grows with the findings and the kinds of runs, not with the runs. Pure.
+#pragma once
+
+#include <faultline/campaign_report.hpp>
+
+#include <set>
+
+#include "record.hpp"
+
+namespace faultline::campaign {
+
+// One finding of one run, as the tally sees it.
+struct Sighting {
+  Finding finding;
+  std::string id;
+  KnownMatch known;
+};
+
+class FindingTally {
+ public:
+  // `today`, as "2026-11-20", decides which [[known]] tables have expired. `directory` is the campaign's, as the user
+  // would name it. REQUIRES: `matrix` outlives the tally; a hunt's may grow meanwhile.
+  FindingTally(const Matrix& matrix, std::string today, std::string directory);
+
+  // Identifies the findings of a run without counting them, each once. REQUIRES: the run is in the matrix.
+  [[nodiscard]] std::vector<Sighting> identify(const Record& record) const;
+  // A failed run is known only if all of its findings are.
+  [[nodiscard]] bool is_known(const Record& record) const;
+  // The finding that a campaign shrinks and bisects: the first that is not accepted. REQUIRES: the run has one.
+  [[nodiscard]] Finding leading_finding(const Record& record) const;
+  // Counts a run, whether it failed or not.
+  void add(const Record& record);
+
+  [[nodiscard]] std::size_t runs_with(const std::string& id) const;
+  // Whether it was seen, and a table accepted it each time.
+  [[nodiscard]] bool is_accepted(const std::string& id) const;
+  [[nodiscard]] bool was_matched(const KnownFinding& table) const { return matched_.contains(&table); }
+  // The worst first.
+  [[nodiscard]] std::vector<CampaignFinding> findings() const;
+
+ private:
+  using Names = std::set<std::string>;
+  struct Entry {
+    CampaignFinding shown;
+    std::set<std::size_t> cells;
+    Names workloads;
+    Names common_faults, common_settings;  // those that all of its runs had
+    bool needs_faults = true;
+  };
+
+  [[nodiscard]] FindingScope scope_of(const Record& record) const;
+  [[nodiscard]] Entry first_entry(const Record& record, const Sighting& sighting) const;
+  void count(const Record& record, const Sighting& sighting);
+  // The entry's finding, with the runs that could have shown it.
+  [[nodiscard]] CampaignFinding with_rate(const Entry& entry) const;
+  [[nodiscard]] std::vector<std::string> telling_settings(const Entry& entry) const;
+
+  const Matrix& matrix_;
+  std::string today_, directory_;
+  // The key is the id, and whether it is accepted: a table may accept a finding under one workload only.
+  std::map<std::pair<std::string, bool>, Entry> entries_;
+  // Findings that version 0.1 recorded, by target and id. Each takes the first cause that matches it and keeps its id,
+  // so that a resumed hunt neither announces it as new nor files a second bug under it.
+  std::map<std::pair<std::string, std::string>, Finding> inherited_;
+  std::set<const KnownFinding*> matched_;
+  std::map<std::size_t, std::size_t> runs_by_cell_;
+  std::map<std::pair<std::string, Names>, std::size_t> runs_by_workload_and_faults_;
+  std::map<std::string, std::size_t> runs_by_setting_;  // by NAME=VALUE, and by NAME alone
+};
+
+}  // namespace faultline::campaign

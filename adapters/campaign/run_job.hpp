@@ -1,0 +1,31 @@
+// One run of a campaign or hunt as a job of a JobPool, with its retries.
+//
+// A run that the harness could not finish is tried again; a violation never is. Each attempt has a directory of its own,
+// runs/ID/N, so the logs of a broken one remain.
+#pragma once
+
+#include "job_pool.hpp"
+#include "ledger/record.hpp"
+
+namespace faultline::campaign {
+
+struct EndedRun {
+  Record record;
+  std::filesystem::path attempt;    // the directory of the last attempt
+  std::filesystem::path directory;  // the run directory below it; empty if the run made none
+};
+
+struct RunJob {
+  RunSpec spec;
+  std::filesystem::path campaign;  // the directory that holds runs/
+  std::size_t at_once = 1;         // how many runs share the machine's memory
+  std::uint64_t disk_bytes = 0;    // that must be free
+  bool retries_late_run = true;    // one that exceeded budget.run
+  // It is not called for a run that the pool has stopped, unless that run had already found something.
+  std::function<void(EndedRun)> then;
+};
+
+// Returns false if the pool has stopped. REQUIRES: `matrix` outlives the job.
+bool start_run(JobPool& pool, const Matrix& matrix, const RunJob& job);
+
+}  // namespace faultline::campaign

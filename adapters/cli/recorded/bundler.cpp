@@ -1,0 +1,145 @@
+#include "bundler.hpp"
+
+#include <faultline/systems/record.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/platform/system.hpp"
+#include "adapters/runner/run_config.hpp"
+#include "files.hpp"
+
+namespace faultline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::uintmax_t largest_own_file = 1 << 20;
+
+bool has_word(std::string_view text, std::string_view word) {
+  const auto is_letter = [&](std::size_t at) {
+    return at < text.size() && (std::isalnum(static_cast<unsigned char>(text[at])) != 0 || text[at] == '_');
+  };
+  for (std::size_t at = text.find(word); at != std::string_view::npos; at = text.find(word, at + 1)) {
+    if ((at == 0 || !is_letter(at - 1)) && !is_letter(at + word.size())) return true;
+  }
+  return false;
+}
+
+// The files and directories beside `files` that their `sources` name, as an import names a module.
+std::set<fs::path> mentioned_neighbours(const std::set<fs::path>& files, const std::string& sources) {
+  std::set<fs::path> directories, extensions, mentioned;
+  for (const fs::path& file : files) {
+    directories.insert(file.parent_path());
+    if (file.extension() != ".toml") extensions.insert(file.extension());
+  }
+  for (const fs::path& directory : directories) {
+    std::error_code error;
+    for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+      const fs::path& path = at->path();
+      const bool is_module = extensions.contains(path.extension());
+      const bool is_named = has_word(sources, (is_module ? path.stem() : path.filename()).string());
+      if (is_named && !files.contains(path) && !directories.contains(path)) mentioned.insert(path);
+    }
+  }
+  return mentioned;
+}
+
+}  // namespace
+
+Result<void> Bundler::copy() {
+  // The description may have moved since. The run's own record of it is copied in any case.
+  const auto system = recorded_.is_described()
+                          ? systems::read_description(recorded_.description_path(), recorded_.parameters())
+                          : Error::bad_input("it has no description");
+  if (auto found = find_secrets(system ? &system.value() : nullptr); !found) return found;
+  if (auto copied = system && recorded_.given("system") ? copy_system(system.value()) : Result<void>(); !copied)
+    return copied;
+  for (const char* name : {"history.jsonl", "clock.json", "console.log", "verdict.json", "schedule.json",
+                           runner::given_schedule_file, systems::record_file}) {
+    if (auto copied = copy_file(run_ / name, name); !copied) return copied;
+  }
+  for (const char* directory : {"nodes", "clients"}) {
+    std::error_code error;
+    for (fs::recursive_directory_iterator at(run_ / directory, error), end; !error && at != end; at.increment(error)) {
+      if (auto copied = copy_log(at->path()); !copied) return copied;
+    }
+  }
+  if (recorded_.given("schedule")) recorded_.set("schedule", fs::path(recorded_.text("schedule")).filename());
+  recorded_.unset("out");
+  return write_file(out_ / "run.toml", in_files_.masked(recorded_.to_toml()));
+}
+
+Result<void> Bundler::find_secrets(const systems::Description* system) {
+  for (const char* name : {"run.toml", systems::record_file}) {
+    if (const auto text = read_file(run_ / name)) in_files_.add_named_in(text.value());
+  }
+  everywhere_ = in_files_;
+  everywhere_.add_environment();
+  for (const systems::Parameter& parameter :
+       system != nullptr ? system->parameters : std::vector<systems::Parameter>()) {
+    if (const char* value = parameter.variable.empty() ? nullptr : std::getenv(parameter.variable.c_str()))
+      everywhere_.add(value);
+  }
+  if (!recorded_.given("password-file")) return {};
+  const auto password = read_file(recorded_.text("password-file"));
+  if (!password)
+    return Error::environment(password.error().message, "bundle needs the password to remove it from the logs");
+  everywhere_.add(password.value().substr(0, password.value().find_first_of("\r\n")));
+  return {};
+}
+
+Result<void> Bundler::write(const fs::path& name, const std::string& text) const {
+  std::error_code ignored;
+  fs::create_directories((out_ / name).parent_path(), ignored);
+  return write_file(out_ / name, text);
+}
+
+// A file that the run does not have is no error.
+Result<void> Bundler::copy_file(const fs::path& from, const fs::path& name) const {
+  if (std::error_code ignored; !fs::exists(from, ignored)) return {};
+  auto text = read_file(from);
+  if (!text) return text.error();
+  if (name.extension() == ".arrivals") return write(name, text.value());  // numbers alone
+  const bool is_json = name.extension() == ".json" || name.extension() == ".jsonl";
+  return write(
+      name, is_json ? everywhere_.masked_json(std::move(text).value()) : everywhere_.masked(std::move(text).value()));
+}
+
+Result<void> Bundler::copy_log(const fs::path& file) {
+  if (std::error_code ignored; !fs::is_regular_file(fs::symlink_status(file, ignored))) return {};
+  constexpr std::array<std::string_view, 4> texts{".log", ".arrivals", ".json", ".jsonl"};
+  const fs::path name = file.lexically_relative(run_);
+  if (std::ranges::count(texts, name.extension().string()) > 0) return copy_file(file, name);
+  left_out_.push_back(name.string());
+  return {};
+}
+
+// Programs and keys stay behind.
+Result<void> Bundler::copy_system(const systems::Description& system) {
+  std::set<fs::path> files = system.own_files;
+  files.insert(system.file);
+  std::string sources;
+  for (const fs::path& file : files) {
+    const fs::path name = file.lexically_relative(system.file.parent_path());
+    std::error_code error;
+    const bool may_fit = !name.string().starts_with("..") && fs::file_size(file, error) <= largest_own_file;
+    const auto text = may_fit ? read_file(file) : Error::bad_input("it is too large, or elsewhere");
+    if (!text || text.value().find('\0') != std::string::npos ||
+        text.value().find("PRIVATE KEY-----") != std::string::npos) {
+      left_out_.push_back(name.string());
+      continue;
+    }
+    if (file != system.file) sources += text.value() + "\n";
+    if (auto written = write("system" / name, in_files_.masked(text.value())); !written) return written;
+    fs::permissions(out_ / "system" / name, fs::status(file, error).permissions(), error);
+    if (error) return Error::environment(fmt::format("{}: {}", (out_ / "system" / name).string(), error.message()));
+  }
+  for (const fs::path& file : mentioned_neighbours(files, sources))
+    unlisted_.push_back(file.lexically_relative(system.file.parent_path()).string());
+  recorded_.set("system", "system" / system.file.filename());
+  if (auto copy = systems::read_description(out_ / "system" / system.file.filename(), recorded_.parameters()); !copy)
+    damage_ = copy.error();
+  return {};
+}
+
+}  // namespace faultline::cli

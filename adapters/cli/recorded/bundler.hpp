@@ -1,0 +1,42 @@
+// Bundler copies the inputs of a run into a new directory, with their secrets masked: its history, options and logs,
+// and the files of a described system.
+#pragma once
+
+#include <faultline/systems/description.hpp>
+
+#include "options/settings.hpp"
+#include "secrets.hpp"
+
+namespace faultline::cli {
+
+class Bundler {
+ public:
+  Bundler(std::filesystem::path run, std::filesystem::path out, Settings recorded)
+      : run_(std::move(run)), out_(std::move(out)), recorded_(std::move(recorded)) {}
+
+  Result<void> copy();
+
+  [[nodiscard]] std::string masked(std::string text) const { return everywhere_.masked(std::move(text)); }
+  [[nodiscard]] std::string masked_json(std::string text) const { return everywhere_.masked_json(std::move(text)); }
+  [[nodiscard]] const std::vector<std::string>& left_out() const { return left_out_; }
+  // Files that the system seems to need, and that its description does not list.
+  [[nodiscard]] const std::vector<std::string>& unlisted() const { return unlisted_; }
+  // Why the copy of the description cannot be read: a secret may equal one of its keys, or be a bare number.
+  [[nodiscard]] const std::optional<Error>& damage() const { return damage_; }
+
+ private:
+  Result<void> find_secrets(const systems::Description* system);
+  Result<void> write(const std::filesystem::path& name, const std::string& text) const;
+  Result<void> copy_file(const std::filesystem::path& from, const std::filesystem::path& name) const;
+  Result<void> copy_log(const std::filesystem::path& file);
+  Result<void> copy_system(const systems::Description& system);
+
+  const std::filesystem::path run_, out_;
+  Settings recorded_;
+  // A variable's value that equals a word of the configuration, as PGPASSWORD=postgres does, gives nothing away there.
+  Secrets in_files_, everywhere_;
+  std::vector<std::string> left_out_, unlisted_;
+  std::optional<Error> damage_;
+};
+
+}  // namespace faultline::cli

@@ -1,0 +1,188 @@
+#include "finding_file.hpp"
+
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/platform/spelling.hpp"
+#include "adapters/platform/system.hpp"
+#include "adapters/platform/toml_text.hpp"
+#include "files.hpp"
+#include "options/units.hpp"
+
+namespace faultline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t most_rounds = 1000;
+
+// The library would spread each fault over several tables. A scalar of JSON is one of TOML too.
+std::string inline_toml(const Value& value) {
+  std::vector<std::string> parts;
+  if (value.is_list()) {
+    std::ranges::transform(value.as_list(), std::back_inserter(parts), inline_toml);
+    return "[" + join(parts, ", ") + "]";
+  }
+  if (!value.is_map()) return to_json(value);
+  for (const auto& [key, item] : value.as_map()) {
+    const std::string name(key.as_text());
+    const bool is_bare =
+        !name.empty() && name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
+    if (!item.is_null()) parts.push_back((is_bare ? name : to_json(key)) + " = " + inline_toml(item));
+  }
+  return "{ " + join(parts, ", ") + " }";
+}
+
+toml::table finding_table(const Reproducer& reproducer) {
+  const Finding& finding = reproducer.findings.front();
+  toml::table table{{"class", finding.detector},
+                    {"replays", static_cast<std::int64_t>(reproducer.rate.replays)},
+                    {"recurred", static_cast<std::int64_t>(reproducer.rate.recurred)}};
+  if (reproducer.rate.pending > 0) table.insert("pending", static_cast<std::int64_t>(reproducer.rate.pending));
+  if (!finding.cause.empty()) table.insert("cause", finding.cause);
+  if (!finding.signature.empty()) table.insert("signature", finding.signature);
+  toml::array others;
+  for (const Finding& other : reproducer.companions) {
+    if (!other.cause.empty()) others.push_back(other.cause);
+  }
+  if (!others.empty()) table.insert("tolerates", std::move(others));
+  return table;
+}
+
+// Without what belongs to one machine, or follows from the faults.
+toml::table run_table(const Reproducer& reproducer, const fs::path& directory, const fs::path& root) {
+  Settings settings = reproducer.settings();
+  for (const char* name : {"system", "compose"}) {
+    if (!settings.given(name)) continue;
+    std::error_code ignored;
+    const fs::path whole = fs::weakly_canonical(fs::absolute(settings.text(name)), ignored);
+    const bool moves_along = !fs::relative(whole, root, ignored).string().starts_with("..");
+    settings.set(name, moves_along ? fs::relative(whole, directory, ignored) : whole);
+  }
+  toml::table table = toml::parse(settings.to_toml());
+  for (const char* name : {"out", "threads", "memory-limit", "landmarks"}) table.erase(name);
+  for (const OptionSpec& option : find_verb("run")->options) {
+    if (option.kind == OptionKind::flag && !settings.flag(option.name)) table.erase(option.name);
+  }
+  return table;
+}
+
+class FindingFileReader {
+ public:
+  FindingFileReader(fs::path file, toml::table table) : file_(std::move(file)), table_(std::move(table)) {}
+
+  Result<Reproducer> read() {
+    if (!table_["finding"].is_table() || table_["version"] != 1)
+      return Error::bad_input(file_.string() + ": this is not a saved finding of format version 1",
+                              "`faultline replay BUNDLE --save DIR` writes one");
+    auto settings = Settings::from_file(*find_verb("run"), file_.string(), "run");
+    if (!settings) return settings.error();
+    const toml::table& finding = *table_["finding"].as_table();
+    allow_keys(table_, {"version", "rounds", "faults", "finding", "run"});
+    allow_keys(finding, {"cause", "class", "signature", "replays", "recurred", "pending", "tolerates"});
+
+    Reproducer reproducer{.run = std::move(settings).value(), .episode = faults()};
+    if (!reproducer.run.given("seed")) reproducer.run.set("seed", "1");
+    reproducer.episode.seed = reproducer.run.number("seed");
+    reproducer.rounds = std::max<std::size_t>(1, count(table_, "rounds", most_rounds));
+    reproducer.rate.replays = count(finding, "replays", most_replays);
+    reproducer.rate.recurred = count(finding, "recurred", reproducer.rate.replays);
+    reproducer.rate.pending = count(finding, "pending", most_replays);
+    reproducer.findings.push_back({.detector = text(finding.get("class")),
+                                   .signature = text(finding.get("signature")),
+                                   .cause = text(finding.get("cause"))});
+    if (finding_name(reproducer.findings.front()).empty()) complain(finding, "[finding] needs a cause");
+    for (const toml::node& cause : list(finding, "tolerates")) reproducer.companions.push_back({.cause = text(&cause)});
+    if (!problems_.empty()) return Error::bad_input(join(problems_, "\n"));
+    return reproducer;
+  }
+
+ private:
+  void complain(const toml::node& node, const std::string& problem) {
+    problems_.push_back(fmt::format("{}:{}: error: {}", file_.string(), node.source().begin.line, problem));
+  }
+
+  void allow_keys(const toml::table& table, const std::vector<std::string>& known) {
+    for (const auto& [key, node] : table) {
+      if (std::ranges::count(known, key.str()) == 0)
+        complain(node, fmt::format("unknown key '{}'; the keys are {}", escape_controls(key.str()), join(known, ", ")));
+    }
+  }
+
+  std::string text(const toml::node* node) {
+    if (node == nullptr) return {};
+    if (!node->is_string()) complain(*node, "expected a string");
+    return node->value_or("");
+  }
+
+  std::size_t count(const toml::table& table, std::string_view key, std::size_t most) {
+    const toml::node* node = table.get(key);
+    if (node == nullptr) return 0;
+    const std::int64_t number = node->value_exact<std::int64_t>().value_or(-1);
+    if (number >= 0 && std::cmp_less_equal(number, most)) return static_cast<std::size_t>(number);
+    complain(*node, fmt::format("{}: expected a whole number from 0 to {}", key, most));
+    return 0;
+  }
+
+  const toml::array& list(const toml::table& table, std::string_view key) {
+    static const toml::array nothing;
+    const toml::node* node = table.get(key);
+    if (node != nullptr && node->is_array()) return *node->as_array();
+    if (node != nullptr) complain(*node, fmt::format("{}: expected a list", key));
+    return nothing;
+  }
+
+  Schedule faults() {
+    if (!table_.contains("faults")) complain(table_, "faults is missing; write `faults = []` for none");
+    const toml::array& listed = list(table_, "faults");
+    std::ostringstream json;
+    json << R"({"version":1,"seed":0,"decisions":)" << toml::json_formatter(listed) << "}";
+    const auto value = parse_json(json.str());
+    auto schedule = value ? schedule_from_value(value.value(), {}) : value.error();
+    if (schedule) return std::move(schedule).value();
+    complain(listed, "faults: " + schedule.error().to_string());
+    return {};
+  }
+
+  const fs::path file_;
+  const toml::table table_;
+  std::vector<std::string> problems_;
+};
+
+}  // namespace
+
+Result<Reproducer> read_finding_file(const fs::path& file) try {
+  const auto text = read_file(file);
+  if (!text) return text.error();
+  return FindingFileReader(file, toml::parse(text.value(), file.string())).read();
+} catch (const toml::parse_error& error) {
+  return Error::bad_input(
+      fmt::format("{}:{}: error: {}", file.string(), error.source().begin.line, without_escapes(error.description())));
+}
+
+Result<void> write_finding_file(const fs::path& file, const Reproducer& reproducer, const fs::path& root) {
+  FL_ASSERT(reproducer.findings.size() == 1);
+  std::string text = "# A finding of Faultline. `faultline replay` with this file fails if it recurs.\n";
+  text += fmt::format("# Faults: {}.\nversion = 1\nrounds = {}\nfaults = [\n", harmless_line(reproducer.faults_text()),
+                      reproducer.rounds);
+  const Value schedule = to_value(reproducer.episode);
+  for (const Value& decision : schedule.get("decisions").as_list()) text += "  " + inline_toml(decision) + ",\n";
+  const fs::path directory = fs::absolute(file).parent_path();
+  const toml::table tables{{"finding", finding_table(reproducer)},
+                           {"run", run_table(reproducer, directory, root.empty() ? directory : root)}};
+  return write_file(file, text + "]\n\n" + toml_text(tables));
+}
+
+std::vector<fs::path> finding_files_in(const fs::path& directory) {
+  std::vector<fs::path> files;
+  std::error_code error;
+  for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+    const bool is_hidden = at->path().filename().string().starts_with('.');
+    if (at->path().extension() == ".toml" && !is_hidden) files.push_back(at->path());
+  }
+  std::ranges::sort(files);
+  return files;
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,272 @@
+#include "live_shrinker.hpp"
+
+#include <faultline/formats.hpp>
+#include <faultline/online.hpp>
+#include <faultline/shrink_schedule.hpp>
+
+#include <fmt/format.h>
+
+#include "targets/targets.hpp"
+
+namespace faultline::cli {
+namespace {
+
+using std::chrono::seconds;
+
+constexpr std::size_t most_rounds_tried = 10, most_other_findings = 10;
+
+// Whether the online check can end a run at its first finding.
+bool can_stop_early(const Settings& run) {
+  const WorkloadInfo workload = find_workload(run.text("workload")).value();
+  return workload.objects != Objects::revisions && run.text("consistency").empty() &&
+         OnlineChecker::make(workload.model, {}).ok();
+}
+
+}  // namespace
+
+LiveShrinker::LiveShrinker(Reproducer original, FaultTimeline timeline, ShrinkBudget budget, std::filesystem::path out,
+                           Progress& console)
+    : original_(std::move(original)),
+      timeline_(std::move(timeline)),
+      budget_(budget),
+      out_(std::move(out)),
+      console_(console),
+      trials_(out_ / "candidate") {
+  original_.rate = {};
+  // Another bug that comes first would end each run too soon.
+  const Instant seen = evident_at(original_.findings.front());
+  const bool is_first =
+      std::ranges::none_of(original_.companions, [&](const Finding& other) { return evident_at(other) < seen; });
+  if (is_first && !is_exact() && can_stop_early(original_.run)) original_.run.set("online", "true");
+}
+
+bool LiveShrinker::is_past(double share_of_time) const {
+  return failure_ || trials_.has_stopped() || interrupts() > 0 || watch_.elapsed() > budget_.time * share_of_time;
+}
+
+// Once there is a result, the rest of the time is for its rate.
+bool LiveShrinker::is_search_over() const { return is_past(best_ == nullptr || is_exact() ? 1 : 0.6); }
+
+std::size_t LiveShrinker::attempts() const {
+  const Recurrence& rate = best_->reproducer.rate;
+  if (is_exact() || rate.recurred == rate.replays) return 1;
+  return std::min<std::size_t>(6, 2 * rate.replays / rate.recurred);
+}
+
+LiveShrinker::Candidate& LiveShrinker::candidate_for(const Faults& faults) {
+  for (Candidate& known : candidates_) {
+    if (!known.is_as_recorded && known.faults == faults) return known;
+  }
+  Candidate& candidate = candidates_.emplace_back(Candidate{faults, original_});
+  Reproducer& reproducer = candidate.reproducer;
+  reproducer.episode.decisions = faults;
+  reproducer.rounds = 1;
+  if (is_exact() || faults.empty()) return candidate;
+  // The rounds fill the time of the recorded run, since a bug may need the state that accumulates in it.
+  FaultTimeline::Episode episode = timeline_.episode(faults);
+  reproducer.episode.decisions = std::move(episode.decisions);
+  const auto fitting =
+      static_cast<std::size_t>(original_.run.duration("time-limit") / std::max<Duration>(episode.length, seconds(1)));
+  reproducer.rounds = std::clamp<std::size_t>(fitting, 1, most_rounds_tried);
+  return candidate;
+}
+
+void LiveShrinker::start(Candidate& candidate) {
+  if (candidate.runs++ == 0 && !candidate.is_as_recorded) ++tried_;
+  trials_.start(candidate.reproducer, [this, &candidate](const Trial& trial) {
+    const bool has_recurred = trial.kind == Trial::Kind::recurred;
+    if (has_recurred || trial.kind == Trial::Kind::missed) candidate.reproducer.rate.add(has_recurred);
+    count(trial);
+    if (trial.stopped_at_another_finding()) {
+      // All runs now go to their end, and this one is made up for.
+      original_.run.unset("online");
+      for (Candidate& each : candidates_) each.reproducer.run.unset("online");
+      ++candidate.spare_runs;
+    }
+    if (!has_recurred) return;
+    const bool is_better = best_ == nullptr || candidate.faults.size() < best_->faults.size();
+    if (best_ != &candidate && !is_better && !takes_simpler_) return;
+    keep_if_smaller(trial, std::exchange(best_, &candidate) != &candidate);
+  });
+}
+
+void LiveShrinker::count(const Trial& trial) {
+  ++result_.runs;
+  if (trial.why.empty()) {
+    ++result_.decided;
+  } else {
+    result_.why_undecided = trial.why;
+  }
+  const std::size_t left = best_ == nullptr ? timeline_.faults().size() : best_->faults.size();
+  console_.progress(fmt::format("runs: {}  faults left: {}", result_.runs, left));
+
+  const std::filesystem::path kept = out_ / fmt::format("other-{}", result_.runs);
+  const std::size_t before = result_.others.size();
+  for (const Finding& finding : trial.outcome.findings) {
+    const bool is_new = !original_.is_shown_by({finding}) && find_same(original_.companions, finding) == nullptr;
+    if (!is_new || result_.others.size() == most_other_findings) continue;
+    original_.add_companion(finding);
+    result_.others.emplace_back(finding, kept);
+  }
+  if (auto copied =
+          result_.others.size() > before ? keep_trial(trial, kept, result_.others.back().first.cause) : Result<void>();
+      !copied)
+    failure_ = copied.error();
+}
+
+void LiveShrinker::keep_if_smaller(const Trial& trial, bool is_first) {
+  const auto read = read_history_file(trial.outcome.directory + "/history.jsonl", {.format = Format::jsonl});
+  if (!read) {
+    failure_ = read.error();
+    return;
+  }
+  const History& history = read.value().history;
+  const Finding& finding = *find_same(trial.outcome.findings, original_.findings.front());
+  Schedule injected =
+      FaultTimeline(history, evident_at(finding)).cut(schedule_to_repeat(history, original_.episode.seed));
+  if (!is_first && injected.decisions.size() >= result_.injected.decisions.size()) return;
+  result_.injected = std::move(injected);
+  if (auto kept = keep_trial(trial, out_ / "shrunk", finding.cause); !kept) failure_ = kept.error();
+}
+
+void LiveShrinker::try_each(const std::vector<Candidate*>& candidates, std::size_t attempts) {
+  const auto is_open = [&](const Candidate* candidate) {
+    const bool is_affordable = candidate->runs > 0 || candidate->is_as_recorded || tried_ < budget_.candidates;
+    const bool is_smaller = best_ == nullptr || takes_simpler_ || candidate->faults.size() < best_->faults.size();
+    return is_affordable && is_smaller && candidate->runs < attempts + candidate->spare_runs &&
+           candidate->reproducer.rate.recurred == 0;
+  };
+  trials_.finish([&] { return is_past(1); },
+                 [&] {
+                   const auto next = std::ranges::find_if(candidates, is_open);
+                   if (next != candidates.end() && trials_.running() < budget_.at_once && !is_search_over())
+                     start(**next);
+                 });
+}
+
+void LiveShrinker::search_likely() {
+  constexpr std::size_t most_passes = 3;
+  std::vector<Candidate*> likely;
+  for (const Faults& faults : timeline_.suspects(original_.findings.front().nodes))
+    likely.push_back(&candidate_for(faults));
+  if (!timeline_.faults().empty()) {
+    Candidate& recorded = candidates_.emplace_back(Candidate{timeline_.faults(), original_, 0, true});
+    cut_at_finding(recorded.reproducer, timeline_);
+    likely.push_back(&recorded);
+  }
+  for (std::size_t pass = 1; pass <= most_passes && best_ == nullptr; ++pass) try_each(likely, pass);
+}
+
+// A run that was live, or whose programs have changed, may need another seed.
+void LiveShrinker::search_seed() {
+  constexpr std::size_t most_seeds = 10;
+  const std::uint64_t first = original_.run.number("seed");
+  for (std::size_t n = 0; n < most_seeds && best_ == nullptr; ++n) {
+    original_.run.set("seed", std::to_string(first + n));
+    try_each({&candidates_.emplace_back(Candidate{original_.episode.decisions, original_, 0, true})}, 1);
+  }
+}
+
+void LiveShrinker::minimise(bool simplifies) {
+  // Simpler candidates have no order among them, so they go one at a time, and each that fails is the best.
+  takes_simpler_ = simplifies;
+  bool is_each_decided = true;
+  const auto failing = [&](const std::vector<Scenario>& wave) {
+    std::vector<Candidate*> candidates;
+    for (const Scenario& scenario : wave) candidates.push_back(&candidate_for(scenario.schedule.decisions));
+    try_each(candidates, attempts());
+    const bool has_winner = std::ranges::count(candidates, best_) > 0;
+    std::vector<bool> is_best;
+    for (const Candidate* candidate : candidates) {
+      is_best.push_back(candidate == best_);
+      if (!has_winner && candidate->reproducer.rate.replays == 0) is_each_decided = false;
+    }
+    return is_best;
+  };
+  const ShrinkOutcome outcome =
+      shrink_schedule({.schedule = {.decisions = best_->faults}}, {},
+                      {.stop = [&] { return !is_each_decided && (is_search_over() || tried_ >= budget_.candidates); },
+                       .failing_many = failing,
+                       .at_once = simplifies ? 1 : budget_.at_once,
+                       .simplifies_faults = simplifies,
+                       .simplifies_times = is_exact()});
+  result_.is_minimal = result_.is_minimal || (outcome.minimal && is_each_decided);
+  takes_simpler_ = false;
+}
+
+void LiveShrinker::measure() {
+  constexpr std::size_t enough_recurrences = 3, most_runs = 8;
+  // A run that is cut off counts for nothing. Those that miss take the longest, so cutting them would inflate the rate.
+  trials_.finish([] { return false; },
+                 [&] {
+                   const bool needs_more = best_->reproducer.rate.recurred + trials_.running() < enough_recurrences;
+                   if (needs_more && best_->runs < most_runs && trials_.running() < budget_.at_once && !is_past(0.9))
+                     start(*best_);
+                 });
+}
+
+std::optional<std::size_t> LiveShrinker::misses_of(const Reproducer& variant, std::size_t attempts, bool keeps_run) {
+  std::size_t started = 0, misses = 0;
+  bool has_recurred = false;
+  const auto judge = [&](const Trial& trial) {
+    count(trial);
+    if (trial.kind == Trial::Kind::missed) ++misses;
+    if (trial.kind != Trial::Kind::recurred) return;
+    has_recurred = true;
+    if (keeps_run) keep_if_smaller(trial, false);
+  };
+  trials_.finish([&] { return has_recurred || is_past(1); },
+                 [&] {
+                   if (trials_.running() < budget_.at_once && started++ < attempts) trials_.start(variant, judge);
+                 });
+  if (has_recurred) return std::nullopt;
+  return misses;
+}
+
+// The run that is kept may have needed several rounds. One with a single round is easier to read.
+void LiveShrinker::find_single_round() {
+  const std::size_t in_one_round = best_->faults.size();
+  if (result_.injected.decisions.size() <= in_one_round || best_->reproducer.rounds == 1) return;
+  Reproducer once = best_->reproducer;
+  once.rounds = 1;
+  once.run.set("time-limit", fmt::format("{}s", timeline_.episode(best_->faults).length / seconds(1) + 3));
+  misses_of(once, 2 * result_.injected.decisions.size() / in_one_round, true);
+}
+
+// The result keeps the sampled values, because its rate was measured with them.
+void LiveShrinker::reset_parameters() {
+  const auto described = described_by(best_->reproducer.run);
+  if (!described || !described.value()) return;
+  const std::size_t needed = std::max<std::size_t>(3, attempts());
+  for (const systems::Parameter& parameter : described.value()->system.parameters) {
+    if (parameter.sampled.empty() || parameter.value == parameter.usual) continue;
+    Reproducer reset = best_->reproducer;
+    reset.run.set_parameter(parameter.name, parameter.usual);
+    if (misses_of(reset, needed, false) == needed) result_.parameters.push_back(parameter.name + "=" + parameter.value);
+  }
+}
+
+Result<ShrunkFinding> LiveShrinker::run() {
+  if (is_exact()) {
+    search_seed();
+  } else {
+    search_likely();
+  }
+  if (best_ != nullptr) minimise(is_exact());
+  if (best_ != nullptr && !is_exact()) {
+    // Fewer victims and parameters explain little more, so they get only time that is clearly to spare.
+    if (!is_past(0.15)) minimise(true);
+    measure();
+    find_single_round();
+    reset_parameters();
+  }
+  if (trials_.failure()) return *trials_.failure();
+  if (failure_) return *failure_;
+  if (best_ != nullptr) {
+    result_.best = best_->reproducer;
+    result_.best->companions = original_.companions;
+  }
+  return result_;
+}
+
+}  // namespace faultline::cli

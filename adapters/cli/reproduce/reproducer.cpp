@@ -1,0 +1,181 @@
+#include "reproducer.hpp"
+
+#include <faultline/outcome.hpp>
+
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "adapters/campaign/hunt/hunt_directory.hpp"
+#include "adapters/runner/schedule_file.hpp"
+#include "commands.hpp"
+#include "files.hpp"
+#include "finding_file.hpp"
+#include "options/units.hpp"
+
+namespace faultline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+using Json = nlohmann::ordered_json;
+
+constexpr const char* repeats_file = "repeats.json";
+
+std::string text_or_empty(const fs::path& file) {
+  const auto text = read_file(file);
+  return text ? text.value() : "";
+}
+
+RunOutcome outcome_in(const fs::path& directory) { return read_outcome(text_or_empty(directory / "verdict.json")); }
+
+// The file counts the recurrences of any finding of the run at its top level, and those of a single one under its name.
+// Its counts include the run itself.
+struct Repeats {
+  Repeats(const fs::path& directory, const std::vector<Finding>& sought)
+      : file(Json::parse(text_or_empty(directory / repeats_file), nullptr, false)) {
+    if (!file.is_object()) file = {{"tries", 1}, {"came", 1}};
+    if (sought.size() == outcome_in(directory).findings.size()) return;
+    key = "of";
+    for (const Finding& finding : sought) key += " " + finding_name(finding);
+    if (!file[key].is_object()) file[key] = Json::object();
+  }
+  Json& operator[](const char* name) { return key.empty() ? file[name] : file[key][name]; }
+
+  Json file;
+  std::string key;
+};
+
+Recurrence stored_rate(const fs::path& directory, const std::vector<Finding>& sought) {
+  Repeats repeats(directory, sought);
+  const auto count = [&](const char* name) {
+    return repeats[name].is_number_unsigned() ? repeats[name].get<std::size_t>() : 0;
+  };
+  if (count("came") == 0 || count("came") > count("tries") || count("tries") > most_replays) return {};
+  return {.replays = count("tries") - 1, .recurred = count("came") - 1, .pending = count("pending")};
+}
+
+// A bundle of version 0.1 names its finding only in its README.
+std::string class_in_readme(const fs::path& bundle) {
+  constexpr std::string_view label = "    class: ";
+  for (const std::string& line : split(text_or_empty(bundle / "README.md"), '\n')) {
+    if (line.starts_with(label)) return line.substr(label.size());
+  }
+  return {};
+}
+
+Result<void> has_finding_named(const Reproducer& reproducer, const std::string& name) {
+  RunOutcome outcome{.findings = reproducer.findings};
+  return name.empty() ? Result<void>() : keep_findings_named(outcome, name);
+}
+
+Result<Reproducer> from_directory(const fs::path& directory, const std::string& name) {
+  if (std::error_code ignored; !fs::exists(directory / finding_file, ignored))
+    return read_recorded_run(directory, name);
+  auto saved = read_finding_file(directory / finding_file);
+  if (saved && !has_finding_named(saved.value(), name)) return read_recorded_run(directory, name);
+  return saved;
+}
+
+}  // namespace
+
+bool Reproducer::is_shown_by(const std::vector<Finding>& seen) const {
+  return std::ranges::find_first_of(findings, seen, same_finding) != findings.end();
+}
+
+void Reproducer::add_companion(const Finding& finding) {
+  if (find_same(findings, finding) == nullptr && find_same(companions, finding) == nullptr)
+    companions.push_back(finding);
+}
+
+void Reproducer::keep_first_finding() {
+  if (findings.size() <= 1) return;
+  companions.insert(companions.end(), findings.begin() + 1, findings.end());
+  findings.resize(1);
+  rate = {};
+}
+
+Settings Reproducer::settings() const {
+  Settings own = run;
+  const std::vector<std::string> groups = runner::packages_of(episode);
+  own.set("nemesis", groups.empty() ? "none" : join(groups, ","));
+  // A key of a fault group, and a list of actions, would each ask for faults that the schedule no longer has.
+  for (const auto& [key, text] : run.nemesis_parameters()) {
+    if (std::ranges::count(groups, key.substr(0, key.find('.'))) == 0) own.unset_nemesis_parameter(key);
+  }
+  own.unset("actions");
+  own.unset("schedule");
+  return own;
+}
+
+std::string Reproducer::faults_text() const {
+  return schedule_text(episode) + (rounds > 1 ? fmt::format("; up to {} times", rounds) : "");
+}
+
+Result<Reproducer> read_recorded_run(const fs::path& directory, std::string name) {
+  if (const auto opened = RunDirectory::open(directory); !opened) return opened.error();
+  auto settings = Settings::from_file(*find_verb("run"), (directory / "run.toml").string());
+  if (!settings) return settings.error();
+  auto schedule = runner::read_schedule(directory / "schedule.json", {});
+  if (!schedule) return schedule.error();
+  RunOutcome outcome = outcome_in(directory);
+  const std::vector<Finding> all = outcome.findings;
+  if (const std::string own = class_in_readme(directory);
+      name.empty() && std::ranges::count(outcome.findings, own, &Finding::detector) > 0)
+    name = own;
+  if (auto kept = name.empty() ? Result<void>() : keep_findings_named(outcome, name); !kept) return kept.error();
+  // Runs of earlier versions name the node that led.
+  Reproducer reproducer{.run = std::move(settings).value(),
+                        .episode = aimed_at_roles(std::move(schedule).value()),
+                        .findings = outcome.findings,
+                        .rate = stored_rate(directory, outcome.findings)};
+  for (const Finding& finding : all) reproducer.add_companion(finding);
+  return reproducer;
+}
+
+Result<Reproducer> read_reproducer(const fs::path& source, const std::string& name) {
+  if (std::error_code ignored; !fs::is_directory(source, ignored) && source.extension() == ".toml") {
+    auto saved = read_finding_file(source);
+    if (auto named = saved ? has_finding_named(saved.value(), name) : Result<void>(); !named) return named.error();
+    return saved;
+  }
+  auto reproducer = from_directory(source, name);
+  if (!reproducer) return reproducer;
+  // The bundles of a hunt are in its findings/ID.
+  if (const auto hunt = campaign::read_hunt_state(source / "../.."); hunt && hunt.value()) {
+    for (const auto& [id, work] : hunt.value()->findings) reproducer.value().add_companion(work.finding);
+  }
+  return reproducer;
+}
+
+void store_rate(const fs::path& directory, const Reproducer& reproducer) {
+  // The file is read anew, because the caller's copy may have the options of one replay.
+  if (auto saved = read_finding_file(directory / finding_file);
+      saved && saved.value().is_shown_by(reproducer.findings)) {
+    saved.value().rate = reproducer.rate;
+    (void)write_finding_file(directory / finding_file, saved.value()).ok();
+    return;
+  }
+  Repeats repeats(directory, reproducer.findings);
+  repeats["tries"] = reproducer.rate.replays + 1;
+  repeats["came"] = reproducer.rate.recurred + 1;
+  repeats["pending"] = reproducer.rate.pending;
+  (void)write_file(directory / repeats_file, repeats.file.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n")
+      .ok();
+}
+
+void cut_at_finding(Reproducer& reproducer, const FaultTimeline& timeline) {
+  using std::chrono::seconds;
+  reproducer.episode = timeline.cut(std::move(reproducer.episode));
+  const Duration seen = evident_at(reproducer.findings.front()).time_since_epoch();
+  const Duration limit = reproducer.run.duration("time-limit");
+  if (seen >= limit) return;
+  // Faults that wait for the cluster's recovery come later in a slower run.
+  const Duration enough = std::chrono::ceil<seconds>(std::max(seen, Duration()) * 5 / 4) + seconds(3);
+  if (enough < limit && !reproducer.episode.decisions.empty())
+    reproducer.run.set("time-limit", fmt::format("{}s", enough / seconds(1)));
+}
+
+bool is_bundle(const fs::path& directory) {
+  return text_or_empty(directory / "README.md").starts_with("# A finding of Faultline");
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,69 @@
+#include "tested_system.hpp"
+
+#include <faultline/systems/record.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/platform/spelling.hpp"
+#include "files.hpp"
+#include "options/units.hpp"
+
+namespace faultline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+bool note_changed_files(const Settings& run, const fs::path& source, Console& console) {
+  const fs::path record_path = source / systems::record_file;
+  const auto record = read_file(record_path);
+  if (!record) return false;
+  const auto system = systems::read_description(run.description_path(), run.parameters());
+  if (!system) return true;  // the run says why
+  const std::vector<std::string> changed = systems::changed_since(record.value(), system.value());
+  if (!changed.empty())
+    console.note(fmt::format("changed since the recorded run: {}; {} has the description that it tested",
+                             join(changed, ", "), record_path.string()));
+  return !changed.empty();
+}
+
+}  // namespace
+
+std::string original_description(const fs::path& bundle) {
+  const auto text = read_file(bundle / "verdict.json");
+  const auto verdict = text ? parse_json(text.value()) : text.error();
+  const Value path = verdict ? verdict.value().get("versions").get("system") : Value();
+  return path.is_string() ? std::string(path.as_text()) : "";
+}
+
+Result<bool> choose_tested_system(Settings& run, const fs::path& source, const Settings& asked, Console& console) {
+  const bool wants_current = asked.flag("confirm") || asked.flag("bisect") || asked.given("save");
+  const bool has_copy = is_bundle(source) && run.given("system") && !asked.given("system");
+  if (has_copy && wants_current) {
+    const std::string original = original_description(source);
+    if (std::error_code ignored; !fs::exists(original, ignored))
+      return Error::bad_input(fmt::format("{} has only the old copy of the system, and {} does not exist here",
+                                          source.string(), harmless_line(original)),
+                              "name your current description with --system");
+    run.set("system", original);
+  }
+  const bool has_other_binary = asked.given("binary") && asked.text("binary") != run.text("binary");
+  if (asked.given("system")) run.unset("target");
+  for (const char* name : {"system", "binary", "out", "check-time-limit", "deterministic"}) {
+    if (asked.given(name)) run.set(name, asked.text(name));
+  }
+  if (auto set = run.set_keys(asked.deferred_keys()); !set) return set.error();
+
+  bool has_changed = has_other_binary || !asked.deferred_keys().empty() || asked.given("deterministic");
+  if (has_copy && !wants_current) {
+    console.note("system: the bundle's copy, as it was when the finding was made; --system names your current one");
+  } else if (run.is_described()) {
+    console.note("system: " + harmless_line(path_from_here(run.description_path())));
+    has_changed = note_changed_files(run, source, console) || has_changed;
+  } else if (!run.given("endpoints")) {
+    console.note("system: " +
+                 harmless_line(run.given("binary") ? run.text("binary") : "the installed " + run.text("target")));
+  }
+  return has_changed;
+}
+
+}  // namespace faultline::cli

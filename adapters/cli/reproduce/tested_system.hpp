@@ -1,0 +1,18 @@
+// Which copy of the system a replay tests: the one that the command line names, the one at the recorded path, or the
+// copy in a bundle.
+#pragma once
+
+#include "console.hpp"
+#include "reproducer.hpp"
+
+namespace faultline::cli {
+
+// Applies the options of `replay` to the recorded ones, and says which copy that is. A bundle's own copy is used only
+// for a plain replay, because a fix is never in it. Returns whether the system or its options have visibly changed.
+Result<bool> choose_tested_system(Settings& run, const std::filesystem::path& source, const Settings& asked,
+                                  Console& console);
+
+// The description that a bundle's run had; empty if it had none.
+std::string original_description(const std::filesystem::path& bundle);
+
+}  // namespace faultline::cli

@@ -1,0 +1,2 @@
+faultline_tests(triage DEPENDS cli)
+faultline_user_tests(triage fixing released week)

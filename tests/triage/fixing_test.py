@@ -1,0 +1,116 @@
+"""From one failing run to its bundle, its smallest schedule, its confirmed fix and its regression test."""
+import json
+import re
+import tomllib
+
+from with_store import COMPACT, KILL, PAUSE, WithStore
+
+
+class Fixing(WithStore):
+    def fail_with(self, *faults, seconds=1, options=''):
+        self.sh(f'faultline run --system store --time-limit {seconds}s {self.schedule(*faults)} {options}', 1)
+        self.sh('cp -rL runs/latest found')
+
+    def bundle_crash(self, replays=30, recurred=30):
+        self.fail_with((0.1, 0.1, PAUSE))
+        self.write('found/repeats.json', json.dumps({'tries': replays + 1, 'came': recurred + 1}))
+        self.sh('faultline bundle found')
+
+    def rate(self):
+        saved = tomllib.loads(self.read('finding/finding.toml'))['finding']
+        return saved['recurred'], saved['replays']
+
+    def test_a_fix_is_confirmed_on_the_current_system_and_leaves_the_rate_alone(self):
+        self.bundle_crash()
+        self.fix('TRUSTS_ITS_LEASE')
+        self.expect('faultline replay finding --confirm', 0, 'system: store/system.toml changed .*: bugs.py.* gone: .* in 30 of 30 runs before, in 0 of 2 now')
+        self.expect('faultline replay finding --confirm --tries 1', 2, 'not seen: .*Confirming a fix takes 2 runs')
+        self.expect('faultline replay finding --system store', 0, 'did not recur')
+        self.expect('faultline replay finding', 1, "system: the bundle's copy.*recurred in try 1")
+        self.assertEqual(self.rate(), (31, 31))
+        self.expect('mv store moved; faultline replay finding --confirm', 64, 'name your current description with --system')
+
+    def test_a_finding_that_never_recurred_cannot_be_confirmed_or_bisected(self):
+        self.bundle_crash(0, 0)
+        self.fix('TRUSTS_ITS_LEASE')
+        self.expect('faultline replay finding --confirm --tries 1', 2, 'never recurred before either')
+        self.expect('faultline replay finding --bisect', 128, 'never recurred')
+
+    def test_runs_that_did_not_start_or_failed_in_a_new_way_confirm_nothing(self):
+        self.bundle_crash()
+        self.edit('store/server.py', 'the lease has expired', 'the timer is late')
+        self.expect('faultline replay finding --confirm --tries 1', 1, 'not tested: .* another finding: .*the timer is late')
+        self.write('store/bugs.py', 'does not parse')
+        self.expect('faultline replay finding --confirm', 3, 'not tested')
+        self.sh('faultline replay finding --bisect', 125)
+        self.expect('faultline shrink found --faults --candidates 1', 2, 'no run had a verdict')
+
+    def test_a_try_that_fails_in_another_way_decides_a_replay(self):
+        self.bundle_crash()
+        self.edit('store/server.py', "'the lease has expired'", f"open('{self.folder}/store/bugs.py', 'a').write('TRUSTS_ITS_LEASE = False') and 'once'")
+        self.expect('faultline replay finding --system store --tries 2', 1, 'once.* try 1 failed in another way again: did not recur in 2 tries')
+        self.assertNotIn('✓', self.said)
+
+    def test_a_bundle_is_about_its_own_finding(self):
+        self.fail_with((0.5, 0.05, KILL), (2.5, 0.1, COMPACT), seconds=4, options='--set cache=on --keys 10')
+        anomaly, crash = self.json_in('found/verdict.json')['findings']
+        self.sh('faultline bundle found --finding crashed; faultline bundle found --out other')
+        self.assertEqual([len(self.json_in(f'{name}/schedule.json')['decisions']) for name in ('finding', 'other')], [2, 1])
+        self.sh('faultline report finding', 1)
+        for bundle, finding in (('finding', crash), ('other', anomaly)):
+            self.assertEqual(self.json_in(f'{bundle}/verdict.json')['findings'][0]['cause'], finding['cause'])
+            self.assertEqual((self.folder / bundle / 'minimal.jsonl').exists(), finding is anomaly)
+        self.expect('faultline replay finding --set cache=off', 1, 'looking for: KeyError.* did not recur')
+
+    def test_a_bundle_is_replaced_only_by_a_complete_one_and_names_what_it_lacks(self):
+        self.bundle_crash()
+        self.assertIn('TRUSTS', self.read('finding/system/bugs.py'))
+        before = self.read('finding/README.md')
+        self.sh('cp -r found damaged; sed -i /node-exit/d damaged/history.jsonl; faultline bundle damaged --replace', 3)
+        self.assertEqual(self.read('finding/README.md'), before)
+        self.expect('faultline bundle found --replace --out store', 64, 'already exists')
+        self.edit('store/system.toml', 'files = ["bugs.py"]', '')
+        self.expect('faultline bundle found --replace', 0, 'the bundle lacks bugs.py')
+        self.assertIn('    bugs.py', self.read('finding/README.md'))
+        self.assertIn(f'replay {self.folder}/finding --system store/system.toml --confirm', self.read('finding/summary.md'))
+        self.sh('grep -r -F .bundle- finding || ls -d .bundle-*', 2)
+
+    def test_a_saved_finding_moves_with_its_repository_and_its_mistakes_have_a_line(self):
+        self.bundle_crash()
+        self.sh('faultline replay finding --save store/regressions/lease.toml; mv store clone; rm -r finding found')
+        name = 'clone/regressions/lease.toml'
+        saved = self.read(name)
+        self.assertNotIn(str(self.folder), saved)
+        self.write(name, '\ufeff' + saved.replace('\n', '\r\n'))
+        self.expect('faultline replay clone/regressions', 1, 'recurred: .*the lease has expired')
+        self.expect(f'faultline run {name}', 64, 'this is a saved finding')
+        for old, new, message in (('recurred = 30', 'recurred = 31', 'from 0 to 30'), ('rounds', 'round', "unknown key 'round'"),
+                                  ('kind = "pause"', 'kind = "nap"', "unknown kind of fault 'nap'"), ('"60/s"', '"60"', 'a rate needs a unit')):
+            self.write(name, saved.replace(old, new))
+            self.expect('faultline replay clone/regressions', 64, rf'lease.toml:\d+.*{message}')
+
+    def test_slow_shrinking_keeps_the_cause_and_names_the_parameter_that_matters(self):
+        self.fix('MISREADS_ITS_LOG')
+        self.fail_with((0.1, 0.05, KILL), (1, 0.1, PAUSE), (3, 0.1, COMPACT), (4.5, 0.1, KILL), seconds=5, options='--set cache=on --set banner=on')
+        cause, = (one['cause'] for one in self.json_in('found/verdict.json')['findings'] if 'KeyError' in one['cause'])
+        result = json.loads(self.sh(f'faultline shrink found --faults --json --finding "{cause}"', 1))
+        self.assertEqual([result[key] for key in ('cause', 'kinds', 'decisions', 'injected', 'parameters', 'one_minimal')],
+                         [cause, ['compact'], 1, 1, ['cache=on'], True])
+        self.assertGreaterEqual(result['failed'], 3)
+
+    def test_slow_a_candidate_with_another_cause_is_a_new_finding(self):
+        self.fail_with((0.1, 0.1, PAUSE))
+        self.edit('store/server.py', 'the lease has expired', 'the timer is late')
+        self.expect('faultline shrink found --faults', 2, 'did not recur.* another finding: .*the timer is late')
+        self.assertIn('the timer is late', self.read(re.search(r'found/other-\d+', self.said)[0] + '/verdict.json'))
+
+    def test_a_hunt_does_not_accept_an_expired_table_and_keeps_a_broken_attempt(self):
+        self.write('store/bugs.py', self.read('store/bugs.py') + f"""import os
+if not os.path.exists('{self.folder}/h/runs') or not any(os.path.exists(run.path + '/2') for run in os.scandir('{self.folder}/h/runs')):
+    exit('the first attempt breaks')
+print('panic: planted', flush=True)
+""")
+        self.write('known.toml', 'known = [{ target = "store", class = "logged", until = 2020-01-01, why = "filed" }]')
+        self.expect('faultline hunt --system store --known known.toml --time-limit 1s --budget 300ms --parallel 1 --out h', 1, r'✗ \w{8} .* overdue')
+        self.assertEqual([one['known'] for one in self.json_in('h/hunt.json')['findings'].values()], [False])
+        self.sh('grep -r "the first attempt breaks" h/runs/*/1')

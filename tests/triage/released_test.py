@@ -1,0 +1,53 @@
+"""What version 0.1 stored keeps working. released/ has its hunt and its campaign of the store, without their runs and pages."""
+import json
+import shutil
+
+from as_a_user import ROOT
+from with_store import WithStore
+
+CRASH, ANOMALY = '8be3a8fb', '6b65f362'
+TABLES = """
+[[known]]
+target = "store"
+class = "crashed"
+signature = "exited with status 1"
+until = 2999-01-01
+why = "filed"
+[[known]]
+target = "store"
+class = "never-written"
+until = 2999-01-01
+why = "filed"
+"""
+
+
+class Released(WithStore):
+    def setUp(self):
+        super().setUp()
+        shutil.copytree(ROOT / 'tests/triage/released', self.folder, dirs_exist_ok=True)
+        self.sh('sed -i s/2026-12-28/2020-01-01/ nights/*')  # earlier than any clock
+
+    def test_its_results_merge_with_their_findings(self):
+        self.assertEqual({one['id'] for one in json.loads(self.sh('faultline merge hunt --json', 1))['findings']}, {CRASH, ANOMALY})
+        merged = json.loads(self.sh('faultline merge matrix --out again --history nights --json', 1))
+        self.assertEqual(([one['class'] for one in merged['findings']], merged['new']), (['never-written', 'crashed'], 0))
+
+    def test_its_findings_are_not_new_and_its_tables_accept_them(self):
+        result = json.loads(self.sh('faultline campaign matrix.toml --out tonight --history nights --json', 1))
+        self.assertEqual(result['new'], 0, result)
+        self.assertIn('the lease has expired', result['findings'][-1]['cause'])
+        self.write('matrix.toml', self.read('matrix.toml') + TABLES)
+        self.sh('faultline campaign matrix.toml --out tonight')
+
+    def test_slow_its_hunt_resumes_under_the_same_ids(self):
+        for budget in (20, 60, 180):
+            result = json.loads(self.sh(f'faultline campaign hunt.toml --out hunt --history nights --budget {budget}s --json', 1))
+            self.assertNotRegex(self.said, r'✗ \w{8} ')
+            if all(one['cause'] for one in result['findings']):
+                break
+        self.assertEqual(({one['id']: bool(one['cause']) for one in result['findings']}, result['new']), ({CRASH: True, ANOMALY: True}, 0))
+
+    def test_its_bundle_replays_and_becomes_a_regression_test(self):
+        replay = f'faultline replay hunt/findings/{CRASH} --system store'
+        self.expect(f'{replay} --tries 5', 1, 'recurred in try')
+        self.expect(f'{replay} --save regressions; faultline replay regressions', 1, 'recurred: crashed')
