@@ -31,8 +31,8 @@ constexpr const char* campaign_rules = R"css(
 .cell.broken{color:var(--broken);font-weight:650}
 .cell.planted{color:var(--fault)}
 .state{font-weight:650;white-space:nowrap}
-.overview td,.overview th{vertical-align:top;white-space:normal}
-.overview tbody th{overflow-wrap:anywhere;min-width:14em}
+.overview td,.overview th{vertical-align:top}
+.overview tbody th{white-space:normal;overflow-wrap:anywhere;min-width:14em}
 .finding{border-top:1px solid var(--line);padding:10px 0}
 .finding h3{margin:0 0 4px}
 .finding p{margin:2px 0;max-width:80em;overflow-wrap:anywhere}

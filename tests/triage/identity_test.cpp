@@ -114,14 +114,17 @@ TEST_F(Tally, AnOldFindingKeepsItsIdAndTakesOneCause) {
 }
 
 TEST_F(Tally, TheRateIsAmongTheRunsThatCouldShowIt) {
-  for (int i = 0; i < 3; ++i) {
+  for (int i = 0; i < 6; ++i) {
+    if (i == 1) {
+EXPECT_TRUE(report().findings.at(0).common_settings.empty()) << "one run shares all with itself";
+}
     add({deposed}, "partition", {{"batch", "1"}, {"nodes", "3"}});
     add({}, "partition", {{"batch", "8"}, {"nodes", "3"}});
     add({}, "kill", {{"batch", "8"}, {"nodes", "3"}});
     add({}, "partition", {}, "set");
   }
   const CampaignFinding finding = report().findings.at(0);
-  EXPECT_EQ(std::pair(finding.failed, finding.runs), std::pair(3UL, 6UL));
+  EXPECT_EQ(std::pair(finding.failed, finding.runs), std::pair(6UL, 12UL));
   EXPECT_EQ(finding.common_faults, std::vector<std::string>{"partition"});
   EXPECT_EQ(finding.common_settings, std::vector<std::string>{"batch=1"});
 }

@@ -36,6 +36,20 @@ std::set<std::string> sampled_settings(const Record& record) {
 
 std::string name_of_setting(const std::string& setting) { return setting.substr(0, setting.find('=')); }
 
+// Returns those of the faults or settings that `runs` runs share which chance is unlikely to explain.
+// Any few runs have something in common, and the more so the more there is to choose from.
+std::vector<std::string> beyond_chance(const std::set<std::string>& common, std::size_t runs, const std::map<std::string, double>& frequencies) {
+  constexpr double unlikely = 0.25;
+  const auto is_choice = [](const auto& entry) { return entry.second < 1; };
+  const auto choices = static_cast<double>(std::ranges::count_if(frequencies, is_choice));
+  std::vector<std::string> names;
+  for (const std::string& name : common) {
+    const double chance = std::pow(frequencies.at(name), static_cast<double>(runs));
+    if (runs > 1 && chance * std::max(1.0, choices / 2) <= unlikely) names.push_back(name);
+  }
+  return names;
+}
+
 // The earlier of two versions, in the order of the target's list.
 std::string earlier_version(const Subject& target, const std::string& a, const std::string& b) {
   for (const Version& version : target.versions) {
@@ -202,21 +216,22 @@ bool FindingTally::is_accepted(const std::string& id) const {
   return entries_.contains({id, true}) && !entries_.contains({id, false});
 }
 
-// Any few runs share some settings, so only those are named that chance is unlikely to explain.
-std::vector<std::string> FindingTally::telling_settings(const Entry& entry) const {
-  constexpr double unlikely = 0.1;
-  constexpr std::size_t most_named = 3;
-  std::set<std::pair<double, std::string>> by_chance;
-  for (const std::string& setting : entry.common_settings) {
-    const auto with_value = static_cast<double>(runs_by_setting_.at(setting));
-    const auto with_any = static_cast<double>(runs_by_setting_.at(name_of_setting(setting)));
-    by_chance.emplace(std::pow(with_value / with_any, static_cast<double>(entry.shown.failed)), setting);
+FindingTally::Frequencies FindingTally::setting_frequencies() const {
+  Frequencies frequencies;
+  for (const auto& [setting, runs] : runs_by_setting_)
+    frequencies[setting] = static_cast<double>(runs) / static_cast<double>(runs_by_setting_.at(name_of_setting(setting)));
+  return frequencies;
+}
+
+FindingTally::Frequencies FindingTally::fault_frequencies() const {
+  Frequencies frequencies;
+  double all = 0;
+  for (const auto& [kind_of_run, runs] : runs_by_workload_and_faults_) {
+    all += static_cast<double>(runs);
+    for (const std::string& kind : kind_of_run.second) frequencies[kind] += static_cast<double>(runs);
   }
-  std::vector<std::string> settings;
-  for (const auto& [chance, setting] : by_chance) {
-    if (entry.shown.failed > 1 && chance <= unlikely && settings.size() < most_named) settings.push_back(setting);
-  }
-  return settings;
+  for (auto& [kind, frequency] : frequencies) frequency /= all;
+  return frequencies;
 }
 
 CampaignFinding FindingTally::with_rate(const Entry& entry) const {
@@ -225,9 +240,8 @@ CampaignFinding FindingTally::with_rate(const Entry& entry) const {
     for (const std::size_t cell : entry.cells) shown.runs += runs_by_cell_.at(cell);
     return shown;
   }
-  // The faults that one or two runs have in common say little about what the finding needs.
-  if (shown.failed >= 3) shown.common_faults.assign(entry.common_faults.begin(), entry.common_faults.end());
-  shown.common_settings = telling_settings(entry);
+  shown.common_faults = beyond_chance(entry.common_faults, shown.failed, fault_frequencies());
+  shown.common_settings = beyond_chance(entry.common_settings, shown.failed, setting_frequencies());
   for (const auto& [kind_of_run, runs] : runs_by_workload_and_faults_) {
     const auto& [workload, faults] = kind_of_run;
     const bool has_workload = shown.is_of_nodes || entry.workloads.contains(workload);

@@ -43,6 +43,7 @@ class FindingTally {
 
  private:
   using Names = std::set<std::string>;
+  using Frequencies = std::map<std::string, double>;  // the share of the runs that had each
   struct Entry {
     CampaignFinding shown;
     std::set<std::size_t> cells;
@@ -56,7 +57,8 @@ class FindingTally {
   void count(const Record& record, const Sighting& sighting);
   // The entry's finding, with the runs that could have shown it.
   [[nodiscard]] CampaignFinding with_rate(const Entry& entry) const;
-  [[nodiscard]] std::vector<std::string> telling_settings(const Entry& entry) const;
+  [[nodiscard]] Frequencies setting_frequencies() const;
+  [[nodiscard]] Frequencies fault_frequencies() const;
 
   const Matrix& matrix_;
   std::string today_, directory_;
