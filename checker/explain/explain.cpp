@@ -212,7 +212,11 @@ Anomaly explain(const History& history, const ModelView& model, const Items& ite
   if (model.name == "register" || model.name == "cas-register") {
     if (auto widest = widest_stale_read(history, items); !widest.empty()) suspected.core = std::move(widest);
   }
-  const Core core = shrink(model, items, suspected, engine, budget);
+  return explain_core(history, model, items, shrink(model, items, suspected, engine, budget), engine, budget);
+}
+
+Anomaly explain_core(const History& history, const ModelView& model, const Items& items, const Core& core,
+                     const Engine& engine, const Budget& budget) {
   Anomaly anomaly = Explainer(history, model, items, core).run();
   anomaly.sentence += recording_remarks(history, model, items, core.items, anomaly, engine, budget);
   return anomaly;

@@ -16,5 +16,8 @@ namespace faultline {
 // An exhausted budget makes the core larger, never the explanation wrong.
 Anomaly explain(const History& history, const ModelView& model, const Items& items, const SearchResult& found,
                 const Engine& engine, const Budget& budget);
+// The same for a core that has been chosen already. REQUIRES: it is a relaxation of `items` without a legal order.
+Anomaly explain_core(const History& history, const ModelView& model, const Items& items, const Core& core,
+                     const Engine& engine, const Budget& budget);
 
 }  // namespace faultline

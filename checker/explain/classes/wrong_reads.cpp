@@ -1,0 +1,143 @@
+#include <faultline/wrong_reads.hpp>
+
+#include <algorithm>
+#include <set>
+
+#include <faultline/certificate.hpp>
+
+#include "engines.hpp"
+#include "explain/explain.hpp"
+#include "key_reads.hpp"
+#include "models/plain.hpp"
+#include "prepare.hpp"
+
+namespace faultline {
+namespace {
+
+// A history as check() has seen it.
+class PreparedAgain {
+ public:
+  PreparedAgain(const History& history, const AnyModel& named, const CheckOptions& options)
+      : model(fitted(named, history, options)),
+        rules(rules_of(model)),
+        budget{.stop =
+                   [&options] {
+                     const bool is_late = options.elapsed && options.elapsed() >= options.time_limit;
+                     return is_late || (options.cancelled && options.cancelled());
+                   },
+               .memory_limit = options.memory_limit / 2},
+        keys(Preparation::make(history, rules, options, budget)) {}
+
+  [[nodiscard]] std::size_t key_count() const { return keys ? keys.value().keys() : 0; }
+  // Empty if the limits do not allow them. Tracing or shrinking takes several times their size.
+  [[nodiscard]] Items items(std::size_t key) const {
+    return keys.value().items(key, {.stop = budget.stop, .memory_limit = budget.memory_limit / 4}).items;
+  }
+
+  const AnyModel model;
+  const ModelRules rules;
+  const Budget budget;
+  const Result<Preparation> keys;
+};
+
+std::vector<Value> values_of_failures(const History& history, std::span<const OperationIndex> operations) {
+  std::vector<Value> values;
+  for (const OperationIndex o : operations) {
+    if (history.outcome(o) != Outcome::fail) continue;
+    const std::string& f = history.functions()[history.operation_function(o)];
+    const Value& input = history.value(history.invoked(o));
+    if (f == "cas" && input.is_pair()) values.push_back(input.as_list()[1]);
+    if (f == "write" || f == "put" || f == "swap" || f == "append" || f == "add") values.push_back(input);
+  }
+  return values;
+}
+
+// A key with a time to live disappears without a write.
+bool has_expiring_keys(const History& history) {
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    if (!history.operation_extra(o, "ttl").is_null()) return true;
+  }
+  return false;
+}
+
+// Relaxes the other wrong reads, so that a counterexample has to be about this one.
+Items without_other_wrong_reads(const Items& items, const ReadAnalysis& analysis, const WrongRead& wrong) {
+  std::set<OperationIndex> others;
+  for (const WrongRead& other : analysis.wrong) others.insert(other.read);
+  others.erase(wrong.read);
+  for (const OperationIndex needed : wrong.evidence) others.erase(needed);
+  Items left;
+  for (const Item& item : items) {
+    if (!others.contains(item.operation)) {
+      left.push_back(item);
+    } else if (item.call.f == "cas" && !item.call.failed) {
+      const Call open{.f = item.call.f, .input = item.call.input, .output = {}, .result_known = false};
+      left.push_back({.operation = item.operation, .invoked = item.invoked, .call = open});
+    }
+  }
+  return left;
+}
+
+}  // namespace
+
+bool can_analyse_reads(const Verdict& verdict) {
+  constexpr std::string_view known_models[] = {"register", "cas-register", "kv", "set", "append-list"};
+  return !verdict.consistency && !verdict.isolation && std::ranges::count(known_models, verdict.model) > 0;
+}
+
+ReadAnalysis analyse_reads(const History& history, const Verdict& verdict, const CheckOptions& options) {
+  const auto model = make_model(verdict.model, {.initial = options.initial});
+  if (!model || (verdict.model == "kv" && has_expiring_keys(history))) return {};
+  std::set<Value> invalid;
+  for (const KeyVerdict& key : verdict.by_key) {
+    if (key.kind == VerdictKind::invalid) invalid.insert(key.key);
+  }
+  const PreparedAgain prepared(history, model.value(), options);
+  ReadAnalysis all;
+  for (std::size_t key = 0; key < prepared.key_count(); ++key) {
+    const Preparation& keys = prepared.keys.value();
+    const bool is_invalid = invalid.contains(keys.key(key));
+    if (!is_invalid && history.notes().empty()) continue;
+    ReadAnalysis found = read_analysis::analyse_key(
+        verdict.model, {prepared.items(key), values_of_failures(history, keys.operations(key)), options.initial});
+    if (is_invalid) std::ranges::move(found.wrong, std::back_inserter(all.wrong));
+    std::ranges::move(found.sources, std::back_inserter(all.sources));
+  }
+  const auto completion = [&](const auto& entry) { return history.completed(entry.read); };
+  std::ranges::stable_sort(all.wrong, {}, completion);
+  std::ranges::sort(all.sources, {}, completion);
+  return all;
+}
+
+std::optional<Anomaly> explain_wrong_read(const History& history, const Verdict& verdict, const CheckOptions& options,
+                                          const ReadAnalysis& analysis, const WrongRead& wrong) {
+  const PreparedAgain prepared(history, make_model(verdict.model, {.initial = options.initial}).value(), options);
+  Items items;
+  for (std::size_t key = 0; key < prepared.key_count(); ++key) {
+    if (prepared.keys.value().key(key) == history.key(history.invoked(wrong.read))) items = prepared.items(key);
+  }
+  if (items.empty()) return std::nullopt;
+  const Items relaxed_items = without_other_wrong_reads(items, analysis, wrong);
+  SearchResult suspected{.kind = VerdictKind::invalid, .died_at = history.completed(wrong.read)};
+  for (std::uint32_t i = 0; i < relaxed_items.size(); ++i) {
+    const OperationIndex o = relaxed_items[i].operation;
+    if (o == wrong.read || std::ranges::count(wrong.evidence, o) > 0) suspected.core.push_back(i);
+  }
+  const Engine engine = make_engine(prepared.model, "auto").value();
+  const ModelView view = view_of(prepared.model, std::string(kind_of(prepared.model)), options.initial);
+  const Core core = shrink(view, relaxed_items, suspected, engine, prepared.budget);
+  const auto kept = std::ranges::find(core.items, wrong.read, &Item::operation);
+  if (kept == core.items.end() || kept->completed == none) return std::nullopt;
+  if (engine(core.items, prepared.budget).kind != VerdictKind::invalid) return std::nullopt;
+
+  Verdict claim{.kind = VerdictKind::invalid, .model = verdict.model};
+  claim.anomalies.push_back(explain_core(history, view, items, core, engine, prepared.budget));
+  constexpr std::uint64_t bytes_per_step = 512;
+  VerifyOptions limits{.stop = prepared.budget.stop};
+  limits.max_steps = std::min(limits.max_steps, prepared.budget.memory_limit / bytes_per_step);
+  const auto verification = verify(history, claim, options, limits);
+  if (!verification || verification.value().outcome != Verification::Outcome::confirmed) return std::nullopt;
+  return std::move(claim.anomalies.front());
+}
+
+}  // namespace faultline
