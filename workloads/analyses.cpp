@@ -89,8 +89,8 @@ LostAppends lost_writes(const WorkloadInfo& workload, const History& history) {
     keys.insert(write.key);
     if (lost.count++ == 0) lost.event.time = history.time(event);
     if (lost.count <= most_listed)
-      lost.event.log.push_back(fmt::format("{} {} to key {}, acknowledged in event {}", write.f,
-                                           write.input.to_string(), write.key.to_string(), event));
+      lost.event.log.push_back(fmt::format("{} {} to key {}, acknowledged in line {}", write.f, write.input.to_string(),
+                                           write.key.to_string(), event + 1));
   }
   lost.keys.assign(keys.begin(), keys.end());
   lost.event.what =

@@ -252,7 +252,10 @@ class Loop {
 
   bool record(const Event& event) {
     last_time_ = event.time;
-    const auto appended = history_.append(event);
+    // `on_event` writes one line for each event. A report cites that line, as it will when the file is checked again.
+    Event numbered = event;
+    if (options_.on_event) numbered.line = static_cast<std::uint32_t>(history_.size() + 1);
+    const auto appended = history_.append(std::move(numbered));
     if (!appended) {
       fail(appended.error());
       return false;

@@ -254,6 +254,7 @@ std::shared_ptr<Channel> Clients::channel(asio::any_io_executor executor, Site s
       std::move(executor), system_, std::move(site), [this, worker](std::string_view authority) -> std::optional<Site> {
         for (const NodeName& node : options_.nodes) {
           Site other = options_.site(node, worker);
+          other.node = node;
           if (authority == other.values.at("client") || authority == node + ":" + other.values.at("client.port"))
             return other;
         }

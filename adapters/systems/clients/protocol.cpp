@@ -265,6 +265,8 @@ Event completion_of(Event invocation, const Question& question, Answer answer, D
     // A read changes nothing. Whoever asks for a release uses the lock no longer, and it may end by itself.
     if (question.f == "read" || question.f == "get") completion.type = EventType::fail;
     if (question.f == "release") completion.type = EventType::info;
+    // The system has not refused this `cas`, so the checker must not take it for a comparison.
+    if (answer.is_unsent) answer.error = "not sent: a read found another value";
     answer.extra.emplace_back("error", answer.error.empty() ? "no reason was given" : answer.error);
   } else if (question.objects == Objects::leases) {
     completion.value = lease_result(question, answer.value, asked, answered);

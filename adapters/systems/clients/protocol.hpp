@@ -28,6 +28,7 @@ struct Answer {
   std::string mistake;              // how the client broke the protocol: nothing that it says can be trusted
   Value revision;                   // at Mapping::revision
   std::string served_by, redirect;  // a node's name or address: the one that answered, and a better one to ask next
+  bool is_unsent = false;           // a `cas` by revision was not sent, because the read before it found another value
 
   [[nodiscard]] bool is_ok() const { return type == EventType::ok; }
   [[nodiscard]] bool is_unsupported() const { return error == "unsupported"; }

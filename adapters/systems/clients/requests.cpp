@@ -37,8 +37,12 @@ class Requests final : public Channel {
       found.type = EventType::fail;  // nothing was written
       co_return found;
     }
-    if (found.value != question.value.as_list()[0])
-      co_return Answer{.type = EventType::fail, .error = "precondition-failed", .is_own = true};
+    if (found.value != question.value.as_list()[0]) {
+      Answer unsent{.type = EventType::fail, .error = "precondition-failed", .is_own = true};
+      unsent.served_by = std::move(found.served_by);
+      unsent.is_unsent = true;
+      co_return unsent;
+    }
     if (found.revision.is_null()) co_return Answer{.mistake = "the reply to a read has nothing at `revision`"};
     question.revision = found.revision;
     Answer answer = co_await send(std::move(question), deadline);
@@ -55,21 +59,30 @@ class Requests final : public Channel {
       co_return Answer{.type = EventType::fail, .error = "unsupported", .is_own = true};
     HttpRequest request = request_of(mapping->second, question, site_.values);
     auto connection = connection_to(site_);
+    std::string served_by;  // empty until a redirection leads to another node
     for (int redirections = 0;; ++redirections) {
       std::string bytes = request.bytes(http::host_header(connection->server()));
       const http::Exchange exchange = co_await http::Connection::exchange(connection, std::move(bytes), deadline);
-      if (exchange.end != End::replied)
-        co_return Answer{.type = exchange.end == End::not_sent ? EventType::fail : EventType::info,
-                         .error = exchange.error};
+      if (exchange.end != End::replied) {
+        Answer silence{.type = exchange.end == End::not_sent ? EventType::fail : EventType::info,
+                       .error = exchange.error};
+        silence.served_by = std::move(served_by);
+        co_return silence;
+      }
       // These say "not here"; 302 and 303 may say "done, look there".
       const unsigned status = exchange.reply.status;
       const bool moves = redirections < most_redirections && (status == 301 || status == 307 || status == 308);
       const auto [authority, path] = redirection(request.path, exchange.location);
       const auto next = moves && !authority.empty() ? find_(authority) : std::nullopt;
-      if (!moves || exchange.location.empty() || (!authority.empty() && !next))
-        co_return answer_of(exchange, question, mapping->second);
+      if (!moves || exchange.location.empty() || (!authority.empty() && !next)) {
+        Answer answer = answer_of(exchange, question, mapping->second);
+        answer.served_by = std::move(served_by);
+        co_return answer;
+      }
       request.path = path;
-      if (next) connection = connection_to(*next);
+      if (!next) continue;
+      connection = connection_to(*next);
+      served_by = next->node;
     }
   }
 

@@ -24,11 +24,15 @@ class Store(http.server.BaseHTTPRequestHandler):
         store.headers.append((self.command, self.headers))
         if store.manner == 'redirects' and not self.path.startswith('/v2/v3/'):
             return self.reply(307, more='Location: ' + ('v3/' + self.path[4:] if self.path.startswith('/v2/') else '/v2' + self.path) + '\r\n')
+        if store.manner == 'follows':
+            return self.reply(307, more=f'Location: http://127.0.0.1:{store.leader}{self.path}\r\n')
         if store.manner == 'hints':
             self.wfile.write(b'HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n')
         is_troubled = next(store.requests) % 7 == 6
         if store.manner == 'errors' and is_troubled:
             return self.reply(200, json.dumps({'rows': [], 'results': [{'Error': 'no quorum'}]}))
+        if store.manner == 'forgets':
+            return self.reply(200 if self.command == 'PUT' else 404)
         if self.command == 'PUT':
             store.data[self.path] = written
         value = store.data.get(self.path)
@@ -43,12 +47,16 @@ class Store(http.server.BaseHTTPRequestHandler):
 
 
 class HttpTables(AsAUser):
-    def run_against(self, manner, table, code=0):
-        self.store = store = http.server.ThreadingHTTPServer(('127.0.0.1', 0), Store)
+    def serve(self, manner):
+        store = http.server.ThreadingHTTPServer(('127.0.0.1', 0), Store)
         store.manner, store.data, store.headers, store.requests = manner, {}, [], itertools.count()
         threading.Thread(target=store.serve_forever, daemon=True).start()
         self.addCleanup(store.server_close)
         self.addCleanup(store.shutdown)
+        return store
+
+    def run_against(self, manner, table, code=0):
+        self.store = store = self.serve(manner)
         self.write('s.toml', '[client.http]\n' + table)
         self.sh(f'faultline run --system s.toml --endpoints 127.0.0.1:{store.server_port} --concurrency 2 --keys 2 --time-limit 2s', code)
         return self.read('runs/latest/history.jsonl') if code == 0 else ''
@@ -60,6 +68,18 @@ class HttpTables(AsAUser):
     def test_relative_redirections_are_followed_and_early_hints_skipped(self):
         for manner in ('redirects', 'hints'):
             self.assertNotIn('"error"', self.run_against(manner, TEXT))
+
+    def test_a_wrong_answer_has_the_node_that_served_it_and_the_same_line_in_run_report_and_check(self):
+        follower, leader = self.serve('follows'), self.serve('forgets')
+        follower.leader = leader.server_port
+        self.write('s.toml', '[client.http]\n' + TEXT)
+        endpoints = f'127.0.0.1:{follower.server_port},127.0.0.1:{leader.server_port}'
+        run = json.loads(self.sh(f'faultline run --system s.toml --endpoints {endpoints} --concurrency 2 --keys 1 --time-limit 2s --json', 1))
+        self.assertIn('PUT', [method for method, _ in follower.headers])
+        self.assertEqual({event['node'] for event in self.history() if event['type'] == 'ok'}, {'n2'})
+        self.assertRegex(run['reason'], r'from n2 \(line \d+\)')
+        for again in ('report runs/latest', 'check runs/latest/history.jsonl'):
+            self.assertEqual(json.loads(self.sh(f'faultline {again} --json', 1))['findings'], run['findings'])
 
     def test_headers_replace_ours_once_and_never_span_lines(self):
         own = TEXT.replace('body = "{value}"', 'json = "{value}", headers = { content-TYPE = "a/b", x-team = "own" }')

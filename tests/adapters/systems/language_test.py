@@ -167,7 +167,8 @@ class Clusters(WithStandby):
             write = {{ request = "PUT /{{key}}", body = "{{value}}" }}
             cas = {{ request = "PUT /{{key}}?if={{revision}}", body = "{{to}}", done = "json" }}''')
         self.valid('--system s.toml --workload cas-register --nemesis none --keys 1 --concurrency 4 --rate 500/s', 5)
-        self.assertEqual({event.get('error') for event in self.completions() if event['f'] == 'cas'}, {None, 'conflict', 'precondition-failed'})
+        self.assertEqual({event.get('error') for event in self.completions() if event['f'] == 'cas'},
+                         {None, 'conflict', 'not sent: a read found another value'})
         self.sh('faultline run runs/latest/run.toml --time-limit 120s --online --set mode=blind', 1)
 
     @on_x86
