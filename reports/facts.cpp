@@ -123,7 +123,12 @@ std::vector<Fact> facts(const ReportInput& input) {
   add(list, "outcomes", input.history->operation_count() > 0 ? outcomes_text(*input.history) : "");
   if (anomaly != nullptr && anomaly->culprit < input.history->operation_count()) {
     std::vector<FaultBand> bands = fault_bands(*input.history);
-    if (anomaly->name == "lost-write" && std::ranges::any_of(bands, &FaultBand::may_lose_data))
+    const std::string& cause = found.front().cause;
+    const bool may_blame_crash = cause == "lost-write" || cause == "lost-write: amnesia";
+    const auto is_earlier_crash = [&](const FaultBand& band) {
+      return band.may_lose_data() && band.from < input.history->invoked(anomaly->culprit);
+    };
+    if (may_blame_crash && std::ranges::any_of(bands, is_earlier_crash))
       std::erase_if(bands, [](const FaultBand& band) { return !band.may_lose_data(); });
     add(list, "when", moment_text(input, input.history->time(input.history->invoked(anomaly->culprit))));
     add(list, "fault", fault_phase(*input.history, bands, anomaly->culprit));

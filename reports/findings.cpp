@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include <faultline/causes.hpp>
+#include <faultline/wrong_reads.hpp>
 
 #include "story.hpp"
 #include "words.hpp"
@@ -66,6 +67,11 @@ std::vector<Finding> findings_of_history(const ReportInput& input) {
 
 }  // namespace
 
+bool is_about_missed_write(const Anomaly& anomaly) {
+  return anomaly.name == "stale-read" || anomaly.name == "inversion" || anomaly.name == "lost-write" ||
+         anomaly.name == "lost-element";
+}
+
 std::string reported_cause(const Anomaly& anomaly) { return anomaly.cause.empty() ? anomaly.name : anomaly.cause; }
 
 std::string reported_cause(const Finding& finding) {
@@ -113,6 +119,17 @@ std::vector<Finding> findings(const ReportInput& input) {
 std::string cause_beyond_class(const Finding& finding) {
   const std::string cause = reported_cause(finding);
   return cause == finding.detector ? std::string() : outside(cause, 500);
+}
+
+std::string probe_hint(const ReportInput& input) {
+  const Anomaly* anomaly = leading_anomaly(input);
+  if (anomaly == nullptr || !can_analyse_reads(*input.verdict) || !is_about_missed_write(*anomaly)) return {};
+  const History& history = *input.history;
+  // A single server has no roles, and an exact run has its failure trace.
+  if (input.run && (input.run->nodes == 1 || input.run->exact_repeat)) return {};
+  if (!input.run && history.notes().empty()) return {};
+  if (!caveat(input).empty() || !system_events(history, SystemEvent::Kind::status).empty()) return {};
+  return "a status probe (node.status in a description) would tell the causes of missed writes apart";
 }
 
 std::vector<std::string> top_of_stack(const Finding& finding, std::size_t most_lines) {

@@ -59,11 +59,15 @@ KeyCounts key_counts(const ReportInput& input);
 std::vector<Finding> findings(const ReportInput& input);
 // All anomalies of the verdict, with the leading one first.
 std::vector<const Anomaly*> ordered_anomalies(const ReportInput& input);
+// Whether its class is one of those in which a read lacks a write or an element.
+bool is_about_missed_write(const Anomaly& anomaly);
 // The cause that findings() gives. Where none is known it is the class, or "CLASS: SIGNATURE".
 std::string reported_cause(const Anomaly& anomaly);
 std::string reported_cause(const Finding& finding);
 // The cause, escaped. It is empty if it only repeats the class.
 std::string cause_beyond_class(const Finding& finding);
+// Says that a status probe would help, if a cluster missed a write and no role is known. Else it is empty.
+std::string probe_hint(const ReportInput& input);
 // The first lines of the stack, escaped, and one that counts the rest.
 std::vector<std::string> top_of_stack(const Finding& finding, std::size_t most_lines);
 

@@ -154,6 +154,11 @@ std::string node_text(const History& history, OperationIndex operation) {
   return show_key(node);
 }
 
+std::string event_text(const History& history, EventIndex event) {
+  const std::uint32_t line = history.line(event);
+  return line != 0 ? fmt::format("line {}", line) : fmt::format("event {}", event);
+}
+
 std::string_view outcome_glyph(Outcome outcome) {
   switch (outcome) {
     case Outcome::ok: return "✓";

@@ -37,6 +37,8 @@ std::string operation_text(const History& history, OperationIndex operation, boo
 std::string process_text(const History& history, OperationIndex operation);
 // The node that answered, or was asked; empty if unknown.
 std::string node_text(const History& history, OperationIndex operation);
+// "line 17", as the checker's sentences cite it; "event 16" in a history without lines.
+std::string event_text(const History& history, EventIndex event);
 // ✓ ? –
 std::string_view outcome_glyph(Outcome outcome);
 

@@ -60,6 +60,7 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   write_story(html, input);
   if (const Isolation* isolation = isolation_of(input)) write_levels(html, *isolation);
   write_others(html, input);
+  if (const std::string hint = probe_hint(input); !hint.empty()) html.element("p", {}, "Hint: " + hint + ".");
   write_experience(html, input);
   write_legal_order(html, input);
   // The shell fills it; without scripts it stays away.

@@ -44,9 +44,9 @@ class CyclePicture {
     path("axis", fmt::format("M{} {}H{}", gutter_, bottom, width_ - gutter_));
     const std::int64_t began = history_.time(first_).time_since_epoch().count(),
                        ended = history_.time(last_).time_since_epoch().count();
-    text("tick", gutter_, bottom + 15, is_timed_ ? to_text(Duration(began)) : fmt::format("event {}", first_));
+    text("tick", gutter_, bottom + 15, is_timed_ ? to_text(Duration(began)) : event_text(history_, first_));
     text("tick", width_ - gutter_, bottom + 15,
-         is_timed_ ? to_text(elapsed(began, ended)) + " later" : fmt::format("event {}", last_), "end");
+         is_timed_ ? to_text(elapsed(began, ended)) + " later" : event_text(history_, last_), "end");
     html_.close("svg");
   }
 

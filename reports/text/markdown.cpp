@@ -148,6 +148,7 @@ std::string render_markdown(const ReportInput& input) {
     parts.push_back(stack_block(found.front()));
     parts.push_back(consequence_list(found.front()));
   }
+  if (const std::string hint = probe_hint(input); !hint.empty()) parts.push_back("\nHint: " + prose(hint) + ".\n");
   parts.push_back(other_findings(found));
   parts.push_back(story_list(input));
   if (input.run) parts.push_back(faults_table(*input.run));

@@ -105,6 +105,7 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
     }
   }
   if (!caveat(input).empty()) text += caveat(input) + "\n";
+  if (const std::string hint = probe_hint(input); !hint.empty()) text += paint.dim("hint:") + " " + hint + "\n";
   if (!still_holding(input).empty()) text += paint.dim("consistency:") + " " + still_holding(input) + "\n";
   if (const Finding* finding = leading_node_finding(input)) {
     if (const std::string when = moment_text(input, finding->time); !when.empty())

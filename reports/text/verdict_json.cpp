@@ -327,6 +327,7 @@ void write_findings(JsonWriter& json, const ReportInput& input) {
     json.close();
   }
   json.close();
+  if (const std::string hint = probe_hint(input); !hint.empty()) json.key("hint").string(hint);
   if (const auto excused = excused_failures(*input.history); !excused.empty()) write_texts("excused", excused);
 }
 

@@ -1,5 +1,6 @@
 #include "samples.hpp"
 
+#include <faultline/causes.hpp>
 #include <faultline/checker.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/rng.hpp>
@@ -471,7 +472,7 @@ Sample judged(std::string name, Script& script, const std::string& model, const 
   sample.input.run->faults = {{fault, 1, "1 leader change", true}};
   sample.input.run->began = 1'795'140'846'000'000'000;
   sample.input.verdict = check(*sample.history, model).value();
-  name_lost_data(*sample.history, *sample.input.verdict);
+  name_lost_data(*sample.history, *sample.input.verdict, {});
   return sample;
 }
 

@@ -1,9 +1,12 @@
 #include "judge.hpp"
 
+#include <faultline/causes.hpp>
 #include <faultline/consistency.hpp>
-#include <faultline/report.hpp>
+#include <faultline/wrong_reads.hpp>
 
 #include <fmt/format.h>
+
+#include <algorithm>
 
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
@@ -16,6 +19,15 @@ std::string progress_text(const CheckProgress& progress, const Limits& limits) {
                      progress.keys_valid + progress.keys_invalid + progress.keys_unknown, progress.keys_total,
                      static_cast<double>(progress.configurations) / 1e6, bytes_text(rss_now()),
                      bytes_text(limits.memory), progress.keys_valid, progress.keys_invalid);
+}
+
+// With these, the certificate proves the counterexample that the report shows.
+std::vector<KeyProof> first_proof_of_each_key(const Verdict& verdict) {
+  std::vector<KeyProof> proofs;
+  for (const Anomaly& anomaly : verdict.anomalies) {
+    if (std::ranges::count(proofs, anomaly.key, &KeyProof::key) == 0) proofs.push_back(proof_of(anomaly));
+  }
+  return proofs;
 }
 
 Result<Judgement> judge_unguarded(const History& history, const std::string& model, CheckOptions options,
@@ -36,7 +48,10 @@ Result<Judgement> judge_unguarded(const History& history, const std::string& mod
   if (!checked) return checked;
   for (const std::string& warning : checked.value().warnings) console.note(warning);
   Verdict& verdict = checked.value().verdict;
-  name_lost_data(history, verdict);
+  name_lost_data(history, verdict, options);
+  auto& certificate = checked.value().certificate;
+  if (certificate && !verdict.anomalies.empty() && can_analyse_reads(verdict))
+    certificate->keys = first_proof_of_each_key(verdict);
   if (verdict.kind == VerdictKind::invalid && has_weaker_levels(model))
     verdict.still_holds = weaker_levels(history, model, options);
   return checked;

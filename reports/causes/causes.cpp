@@ -1,0 +1,228 @@
+// From the anomalies of a verdict, one for each key, to anomalies that show the earliest wrong answer of each cause.
+#include <faultline/causes.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <new>
+
+#include "bursts.hpp"
+#include "story.hpp"
+#include "words.hpp"
+
+namespace faultline {
+namespace reports {
+namespace {
+
+// The event at which an anomaly is complete.
+EventIndex last_answer_of(const History& history, const Anomaly& anomaly) {
+  EventIndex last = 0;
+  for (const OperationIndex o : anomaly.core) {
+    if (history.completed(o) != none) last = std::max(last, history.completed(o));
+  }
+  return last;
+}
+
+// The search for an order also finds misses that no single write proves, as with repeated values. They get a
+// circumstance too, but are never called lost.
+ReadAnalysis with_misses_of(const History& history, const std::vector<Anomaly>& anomalies, ReadAnalysis reads) {
+  const auto completion = [&](const WrongRead& wrong) { return history.completed(wrong.read); };
+  for (const Anomaly& anomaly : anomalies) {
+    if (!is_about_missed_write(anomaly) || anomaly.contradicted == none) continue;
+    const EventIndex known = history.completed(anomaly.contradicted);
+    const auto later = std::ranges::upper_bound(reads.wrong, last_answer_of(history, anomaly), {}, completion);
+    const bool is_traced = std::any_of(reads.wrong.begin(), later, [&](const WrongRead& wrong) {
+      return wrong.missed != none && history.key(history.invoked(wrong.read)) == anomaly.key;
+    });
+    if (is_traced || known == none) continue;
+    const WrongRead miss{.read = anomaly.culprit,
+                         .missed = anomaly.contradicted,
+                         .known = known,
+                         .newest_missed = anomaly.contradicted,
+                         .last_shown = known};
+    reads.wrong.insert(std::ranges::upper_bound(reads.wrong, completion(miss), {}, completion), miss);
+  }
+  return reads;
+}
+
+class CauseNamer {
+ public:
+  CauseNamer(const History& history, const Verdict& verdict, const CheckOptions& options)
+      : history_(history),
+        verdict_(verdict),
+        options_(options),
+        reads_(with_misses_of(history, verdict.anomalies, analyse_reads(history, verdict, options))),
+        roles_(history),
+        losses_(history, reads_, roles_),
+        bursts_(bursts_of(history, roles_, losses_, reads_.wrong)) {}
+
+  // Gives each cause a counterexample that ends with its earliest wrong answer.
+  void prove_each_cause() {
+    constexpr int most_attempts = 3;
+    std::map<Group, int> attempts;
+    for (const Burst& burst : bursts_) {
+      if (leaders_.contains(group_of(burst)) || ++attempts[group_of(burst)] > most_attempts) continue;
+      if (auto proof = proof_for(burst)) leaders_.emplace(group_of(burst), described(std::move(*proof), burst));
+    }
+  }
+
+  // The first anomaly of each cause in order of time, then the checker's anomalies that repeat a cause on another key.
+  std::vector<Anomaly> anomalies() {
+    std::vector<Anomaly> firsts, repeats;
+    for (Anomaly anomaly : verdict_.anomalies) {
+      const Burst* burst = burst_of(anomaly);
+      if (burst == nullptr) {
+        firsts.push_back(std::move(anomaly));
+      } else if (const auto leader = leaders_.find(group_of(*burst)); leader == leaders_.end()) {
+        leaders_.emplace(group_of(*burst), described(std::move(anomaly), *burst));
+      } else if (const Anomaly& first = leader->second; first.key != anomaly.key) {
+        anomaly.name = class_of(anomaly, *burst);
+        const bool is_told_by_class = first.cause.empty() && first.name == anomaly.name;
+        if (!is_told_by_class) anomaly.cause = reported_cause(first);
+        repeats.push_back(std::move(anomaly));
+      }
+    }
+    for (const auto& [group, anomaly] : leaders_) firsts.push_back(anomaly);
+    std::ranges::stable_sort(firsts, {}, [&](const Anomaly& anomaly) { return last_answer_of(history_, anomaly); });
+    std::ranges::move(repeats, std::back_inserter(firsts));
+    return firsts;
+  }
+
+ private:
+  // A cause. Where there is none, wrong reads and wrong comparisons still have different classes.
+  using Group = std::pair<std::string, bool>;
+
+  [[nodiscard]] Group group_of(const Burst& burst) const {
+    const std::string cause = burst.cause(history_);
+    return {cause, cause.empty() && is_plain_read(history_, burst.first().read)};
+  }
+
+  [[nodiscard]] std::optional<Anomaly> proof_for(const Burst& burst) const {
+    const WrongRead& wrong = burst.first();
+    for (const Anomaly& anomaly : verdict_.anomalies) {
+      const bool shows_the_write = !burst.is_loss || anomaly.contradicted == wrong.acknowledged;
+      if (anomaly.culprit == wrong.read && shows_the_write) return anomaly;
+    }
+    return explain_wrong_read(history_, verdict_, options_, reads_, wrong);
+  }
+
+  // The burst of the last wrong read in the counterexample. A read that misses an element once more is not listed as
+  // wrong, and belongs to the last miss of its key.
+  [[nodiscard]] const Burst* burst_of(const Anomaly& anomaly) const {
+    const EventIndex end = last_answer_of(history_, anomaly);
+    const bool is_miss = is_about_missed_write(anomaly);
+    const Burst* best = nullptr;
+    std::tuple<bool, bool, EventIndex> best_rank;
+    for (const Burst& burst : bursts_) {
+      for (const WrongRead* wrong : burst.reads) {
+        const EventIndex answered = history_.completed(wrong->read);
+        if (answered > end || history_.key(history_.invoked(wrong->read)) != anomaly.key) continue;
+        const bool is_in_core = std::ranges::binary_search(anomaly.core, wrong->read);
+        const bool is_related = is_miss ? wrong->missed != none : is_in_core;
+        const std::tuple rank(is_in_core, wrong->missed == anomaly.contradicted, answered);
+        if (!is_related || (best != nullptr && rank <= best_rank)) continue;
+        best = &burst;
+        best_rank = rank;
+      }
+    }
+    return best;
+  }
+
+  [[nodiscard]] std::string class_of(const Anomaly& anomaly, const Burst& burst) const {
+    if (burst.is_loss) return anomaly.name == "lost-element" ? anomaly.name : "lost-write";
+    if (!is_about_missed_write(anomaly)) return anomaly.name;
+    if (anomaly.name == "lost-write" || burst.circumstance) return "stale-read";
+    // It is chance whether the first stale answer of a bug comes just before the acknowledgement. The class is the
+    // identity here, and must not depend on that.
+    const auto misses_acknowledged = [](const WrongRead& wrong) { return wrong.acknowledged != none; };
+    if (anomaly.name != "inversion" || std::ranges::none_of(reads_.wrong, misses_acknowledged)) return anomaly.name;
+    return misses_element(burst.first()) ? "lost-element" : "stale-read";
+  }
+
+  [[nodiscard]] bool misses_element(const WrongRead& wrong) const {
+    if (wrong.missed == none) return false;
+    const std::string& f = history_.functions()[history_.operation_function(wrong.missed)];
+    return f == "add" || f == "append";
+  }
+
+  [[nodiscard]] std::string loss_sentence(const Burst& burst) const {
+    const bool may_blame_power = !burst.circumstance || burst.circumstance == Circumstance::amnesia;
+    const FaultBand* fault = losses_.fault_before(burst.first(), may_blame_power);
+    return fmt::format("Acknowledged {} is gone{}.", operation_text(history_, burst.first().acknowledged, false, 40),
+                       fault == nullptr ? "" : " after " + fault->in_words());
+  }
+
+  [[nodiscard]] Anomaly described(Anomaly anomaly, const Burst& burst) const {
+    const auto prepend = [&](const std::string& sentence) {
+      if (!sentence.empty()) anomaly.sentence = sentence + " " + anomaly.sentence;
+    };
+    const WrongRead& wrong = burst.first();
+    anomaly.name = class_of(anomaly, burst);
+    if (const std::string cause = burst.cause(history_); cause != anomaly.name) anomaly.cause = cause;
+    if (burst.circumstance) prepend(circumstance_sentence(history_, roles_, wrong, *burst.circumstance));
+    if (burst.is_loss) prepend(loss_sentence(burst));
+    if (anomaly.name == "lost-element" && anomaly.contradicted == wrong.missed && is_shown_later(history_, wrong))
+      anomaly.sentence += " A later read shows it, so it was stale and is not lost.";
+    return anomaly;
+  }
+
+  const History& history_;
+  const Verdict& verdict_;
+  const CheckOptions& options_;
+  const ReadAnalysis reads_;
+  const Roles roles_;
+  const Losses losses_;
+  const std::vector<Burst> bursts_;
+  std::map<Group, Anomaly> leaders_;
+};
+
+// A crash may be what exposed an anomaly, but it never excuses one.
+void mention_earlier_crashes(const History& history, Verdict& verdict) {
+  const std::vector<SystemEvent> exits = system_events(history, SystemEvent::Kind::exited);
+  for (Anomaly& anomaly : verdict.anomalies) {
+    const SystemEvent* crash = nullptr;
+    for (const SystemEvent& exit : exits) {
+      const bool is_earlier = exit.time != no_time && exit.time < history.time(last_answer_of(history, anomaly));
+      if (is_earlier && exit.is_finding() && !exit.nodes.empty()) crash = &exit;
+    }
+    if (crash == nullptr) continue;
+    anomaly.sentence +=
+        fmt::format(" This was seen together with an earlier crash of {}.", outside(crash->nodes.front(), 80));
+    verdict.reason = verdict.anomalies.front().sentence;
+  }
+}
+
+void name_causes(const History& history, Verdict& verdict, const CheckOptions& options, bool may_add_anomalies) {
+  if (verdict.anomalies.empty()) return;
+  if (can_analyse_reads(verdict)) {
+    try {
+      CauseNamer namer(history, verdict, options);
+      if (may_add_anomalies) namer.prove_each_cause();
+      verdict.anomalies = namer.anomalies();
+    } catch (const std::bad_alloc&) {
+      // The violation is proved already, and must not become an unknown verdict.
+      verdict.ignored.emplace_back("the causes of the anomalies, for lack of memory");
+    }
+    verdict.reason = verdict.anomalies.front().sentence;
+  }
+  mention_earlier_crashes(history, verdict);
+}
+
+}  // namespace
+}  // namespace reports
+
+void name_lost_data(const History& history, Verdict& verdict, const CheckOptions& reached_with) {
+  if (!reached_with.elapsed) return reports::name_causes(history, verdict, reached_with, true);
+  const Duration begun = reached_with.elapsed();
+  CheckOptions options = reached_with;
+  if (options.explain_limit < options.time_limit - begun) options.time_limit = begun + options.explain_limit;
+  reports::name_causes(history, verdict, options, true);
+  const Duration spent = reached_with.elapsed() - begun;
+  verdict.explaining += spent;
+  verdict.cost.time += spent;
+}
+
+// The initial value and the meaning of nil are not known here, so a new counterexample could be a false one.
+void name_lost_data(const History& history, Verdict& verdict) { reports::name_causes(history, verdict, {}, false); }
+
+}  // namespace faultline

@@ -1,0 +1,105 @@
+#include "circumstances.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "words.hpp"
+
+namespace faultline::reports {
+namespace {
+
+// For this long after its first status, a node counts as just restarted.
+constexpr Duration restart_window = std::chrono::milliseconds(1500);
+
+// The times of a wrong read and of the write that it missed, and the state of the answering node.
+struct MissedWrite {
+  MissedWrite(const History& history, const Roles& roles, const WrongRead& wrong)
+      : node(node_text(history, wrong.read)),
+        sent(bounded_time(history, history.invoked(wrong.missed))),
+        known(bounded_time(history, wrong.known)),
+        asked(bounded_time(history, history.invoked(wrong.read))),
+        answered(bounded_time(history, history.completed(wrong.read))),
+        before(roles.state(node, asked)),
+        term_of_write(roles.state(node_text(history, wrong.missed), sent).term),
+        forgotten(roles.last_forgotten_term(answered)) {}
+
+  // A forgotten term explains a miss if it came after the write, or if the write was sent in a term used twice.
+  // Otherwise it would hide every later bug of the run.
+  [[nodiscard]] bool follows_forgotten_term() const {
+    return forgotten.time != no_time && (forgotten.time > sent || term_of_write <= forgotten.highest_term);
+  }
+
+  std::string node;
+  Instant sent, known, asked, answered;
+  Roles::State before;
+  std::int64_t term_of_write;
+  Roles::ForgottenTerm forgotten;
+};
+
+}  // namespace
+
+std::string_view circumstance_name(Circumstance circumstance) {
+  switch (circumstance) {
+    case Circumstance::amnesia: return "amnesia";
+    case Circumstance::deposed_leader: return "deposed-leader";
+    case Circumstance::outgoing_writer: return "outgoing-writer";
+    case Circumstance::new_leader: return "new-leader";
+    case Circumstance::restarted: return "restarted";
+    case Circumstance::follower: return "follower";
+    case Circumstance::other: return "other";
+  }
+  FL_ASSERT(false && "unknown circumstance");
+}
+
+std::vector<Circumstance> circumstances_of(const History& history, const Roles& roles, const Losses& losses,
+                                           const WrongRead& wrong) {
+  const MissedWrite miss(history, roles, wrong);
+  const Roles::Election election = roles.last_election(miss.answered + status_delay);
+  // The first sample after a restart may come later than the answer, but not that of a crash which followed it.
+  const Instant next_crash = losses.next_crash(miss.node, history.completed(wrong.read));
+  const Roles::State after = roles.state(miss.node, std::min(miss.answered + status_delay, next_crash));
+  const bool was_read = wrong.last_shown != none;
+  const bool has_just_restarted = after.restarted > miss.asked - restart_window;
+  std::vector<Circumstance> holding;
+
+  if (miss.follows_forgotten_term() || (was_read && losses.is_lost(wrong) && losses.majority_lost_power(wrong)))
+    holding.push_back(Circumstance::amnesia);
+
+  // A node that has just restarted is in an old term without following its leader.
+  const bool serves_its_term = miss.before.start == after.start && (miss.before.leads || !has_just_restarted);
+  const bool had_successor = roles.last_election(miss.known + status_delay).highest_term > miss.before.term;
+  if (serves_its_term && had_successor && !roles.leader(miss.before.term, miss.asked).empty())
+    holding.push_back(Circumstance::deposed_leader);
+
+  if (!was_read && election.highest_term > miss.term_of_write) holding.push_back(Circumstance::outgoing_writer);
+
+  if (election.time > std::max(miss.asked - status_delay, miss.known)) holding.push_back(Circumstance::new_leader);
+  if (has_just_restarted && miss.known < after.restarted) holding.push_back(Circumstance::restarted);
+  if (miss.before.follows) holding.push_back(Circumstance::follower);
+  if (holding.empty()) holding.push_back(Circumstance::other);
+  return holding;
+}
+
+std::string circumstance_sentence(const History& history, const Roles& roles, const WrongRead& wrong,
+                                  Circumstance circumstance) {
+  const MissedWrite miss(history, roles, wrong);
+  const std::string node = miss.node.empty() ? "A node" : miss.node;
+  switch (circumstance) {
+    case Circumstance::amnesia:
+      if (!miss.follows_forgotten_term()) return "A majority lost power, and forgot a write that had been read.";
+      return fmt::format("{} had forgotten term {}.", miss.forgotten.node, miss.forgotten.term);
+    case Circumstance::deposed_leader:
+      if (miss.before.leads) return node + " answered as a deposed leader.";
+      return fmt::format("{} answered as a follower of the deposed leader {}.", node,
+                         roles.leader(miss.before.term, miss.asked));
+    case Circumstance::outgoing_writer: return "An outgoing leader acknowledged a write that no read shows.";
+    case Circumstance::new_leader: return node + " answered while a new leader took office.";
+    case Circumstance::restarted: return node + " answered just after it had restarted.";
+    case Circumstance::follower: return node + " answered as a follower.";
+    case Circumstance::other: return {};
+  }
+  FL_ASSERT(false && "unknown circumstance");
+}
+
+}  // namespace faultline::reports

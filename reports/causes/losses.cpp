@@ -1,0 +1,160 @@
+#include "losses.hpp"
+
+#include <algorithm>
+
+#include "words.hpp"
+
+namespace faultline::reports {
+namespace {
+
+const FaultBand* last_begun_before(const std::vector<const FaultBand*>& bands, EventIndex event) {
+  const auto next = std::ranges::lower_bound(bands, event, {}, &FaultBand::from);
+  return next == bands.begin() ? nullptr : *std::prev(next);
+}
+
+// Reads are final if they begin after the last write and the end of the last fault. A fault that stays on leaves none.
+EventIndex start_of_final_reads(const History& history, const std::vector<FaultBand>& bands) {
+  EventIndex start = 0;
+  for (auto o = static_cast<OperationIndex>(history.operation_count()); o-- > 0 && start == 0;) {
+    if (!only_observes(history.functions()[history.operation_function(o)])) start = history.invoked(o);
+  }
+  for (const FaultBand& band : bands) start = std::max(start, band.to);
+  return start;
+}
+
+}  // namespace
+
+bool is_shown_later(const History& history, const WrongRead& wrong) {
+  return wrong.last_shown != none && wrong.last_shown > history.completed(wrong.read);
+}
+
+Losses::Losses(const History& history, const ReadAnalysis& reads, const Roles& roles)
+    : history_(history), roles_(roles), bands_(fault_bands(history)), nodes_(roles.nodes()) {
+  for (const FaultBand& band : bands_) {
+    for (const std::string& name : band.affected) {
+      const std::string node = show_key(Value(name));
+      nodes_.insert(node);
+      if (band.may_lose_data()) crashes_[node].push_back(&band);
+      if (band.may_lose_data() && band.cuts_power) power_losses_[node].push_back(&band);
+    }
+  }
+  for (const WrongRead& wrong : reads.wrong) {
+    if (wrong.acknowledged != none && wrong.version != none && !is_shown_later(history, wrong))
+      witnesses_.try_emplace({history.operation_key_id(wrong.read), wrong.version});
+  }
+  if (witnesses_.empty()) return;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) nodes_.insert(node_text(history, o));
+  nodes_.erase("");
+  collect_witnesses(reads);
+}
+
+// A node that has returned a write has applied the log up to there, unless it crashed or the leader changed since.
+bool Losses::proves_catching_up(const std::string& node, EventIndex write, EventIndex answer) const {
+  if (const auto crashes = crashes_.find(node); crashes != crashes_.end()) {
+    const FaultBand* crash = last_begun_before(crashes->second, answer);
+    if (crash != nullptr && crash->to > write) return false;
+  }
+  const Instant sampled = bounded_time(history_, answer) + status_delay;
+  const Instant changed = std::max(roles_.last_election(sampled).time, roles_.state(node, sampled).restarted);
+  return changed < bounded_time(history_, write);
+}
+
+void Losses::collect_witnesses(const ReadAnalysis& reads) {
+  struct Progress {
+    EventIndex answered = 0, write = 0;  // by then, the node had returned a write that began at this event
+  };
+  std::map<std::string, std::vector<Progress>> progress_by_node;
+  const EventIndex final_start = start_of_final_reads(history_, bands_);
+  for (const ReadSource& source : reads.sources) {
+    const std::string node = node_text(history_, source.read);
+    const EventIndex invoked = history_.invoked(source.read), answered = history_.completed(source.read);
+    std::vector<Progress>& progress = progress_by_node[node];
+    if (source.newest_write != none) {
+      const EventIndex write = history_.invoked(source.newest_write);
+      if (progress.empty() || progress.back().write < write) progress.push_back({answered, write});
+    }
+    // A node that has not yet heard of the latest leader is behind, even when the faults are over.
+    const Instant sampled = bounded_time(history_, answered) + status_delay;
+    const bool is_deposed = roles_.serves_deposed_leader(node, bounded_time(history_, invoked));
+    const bool is_final = invoked > final_start && !is_deposed;
+    if (is_final) ++final_reads_[history_.key_id(invoked)];
+    const auto found = witnesses_.find({history_.key_id(invoked), source.version});
+    if (found == witnesses_.end()) continue;
+    Witnesses& witnesses = found->second;
+    EventIndex& up_to_date = witnesses.up_to_date[node];
+    if (is_final) {
+      up_to_date = std::max(up_to_date, invoked);
+      ++witnesses.final_reads;
+      witnesses.final_clients.insert(history_.process(invoked));
+      witnesses.has_final_leader |= roles_.state(node, sampled).leads;
+    }
+    const auto next = std::ranges::lower_bound(progress, invoked, {}, &Progress::answered);
+    if (next != progress.begin() && proves_catching_up(node, std::prev(next)->write, answered))
+      up_to_date = std::max(up_to_date, std::prev(next)->write);
+  }
+}
+
+std::size_t Losses::nodes_hit(const FaultsByNode& faults, const WrongRead& wrong) const {
+  return static_cast<std::size_t>(std::ranges::count_if(faults, [&](const auto& of_node) {
+    const FaultBand* last = last_begun_before(of_node.second, history_.completed(wrong.read));
+    return last != nullptr && last->to > history_.invoked(wrong.missed);
+  }));
+}
+
+Instant Losses::next_crash(const std::string& node, EventIndex event) const {
+  const auto crashes = crashes_.find(node);
+  if (crashes == crashes_.end()) return Instant::max();
+  const auto next = std::ranges::lower_bound(crashes->second, event, {}, &FaultBand::from);
+  return next == crashes->second.end() ? Instant::max() : bounded_time(history_, (*next)->from);
+}
+
+bool Losses::majority_lost_power(const WrongRead& wrong) const {
+  return 2 * nodes_hit(power_losses_, wrong) > nodes_.size();
+}
+
+bool Losses::is_lost(const WrongRead& wrong) const {
+  if (wrong.acknowledged == none || wrong.version == none || is_shown_later(history_, wrong)) return false;
+  const std::uint32_t key = history_.operation_key_id(wrong.read);
+  const Witnesses& witnesses = witnesses_.at({key, wrong.version});
+  const bool names_node = !node_text(history_, wrong.read).empty();
+  const bool follows_crash = nodes_hit(crashes_, wrong) > 0;
+  // A single server has no replica that could lag, or that could still hold the write.
+  if (names_node && nodes_.size() == 1) return follows_crash;
+
+  const bool was_read = wrong.last_shown != none;
+  const EventIndex last_trace = std::max(history_.completed(wrong.acknowledged), was_read ? wrong.last_shown : 0);
+  const auto confirms = [&](const auto& node) { return !node.first.empty() && node.second > last_trace; };
+  const auto confirming = static_cast<std::size_t>(std::ranges::count_if(witnesses.up_to_date, confirms));
+  if (2 * confirming > nodes_.size()) return true;
+
+  // In a sharded store, or where only the leader answers, no majority is ever asked. The final reads decide there.
+  if (witnesses.final_reads == 0 || witnesses.final_reads < final_reads_.at(key)) return false;
+  if (witnesses.has_final_leader) return true;
+  const bool follows_fault = !bands_.empty() && bands_.front().from < history_.completed(wrong.read);
+  const bool has_two_clients = witnesses.final_clients.size() > 1;
+  if (follows_fault) return has_two_clients || (follows_crash && !names_node);
+  // Without faults the history may simply end here, so its last reads prove less.
+  return has_two_clients && !was_read && (!names_node || confirming > 1);
+}
+
+const FaultBand* Losses::fault_before(const WrongRead& wrong, bool may_blame_power) const {
+  const std::string writer = node_text(history_, wrong.acknowledged);
+  const FaultBand* best = nullptr;
+  std::tuple<bool, bool, bool> best_rank;
+  for (const FaultBand& band : bands_) {
+    if (band.from > history_.completed(wrong.read)) break;
+    if (band.is_idle || band.to < history_.invoked(wrong.acknowledged)) continue;
+    if (wrong.last_shown != none && band.to < wrong.last_shown) continue;  // the write has survived it
+    if (band.cuts_power && !may_blame_power) continue;
+    const bool crashed_since = band.may_lose_data() && band.applied > history_.invoked(wrong.acknowledged);
+    const std::tuple rank(crashed_since && band.cuts_power, band.affected.contains(writer), crashed_since);
+    // Among equals, take the crash nearest to the answer, or the other fault nearest to the write.
+    const bool is_better = crashed_since ? rank >= best_rank : rank > best_rank;
+    if (best != nullptr && !is_better) continue;
+    best = &band;
+    best_rank = rank;
+  }
+  return best;
+}
+
+}  // namespace faultline::reports

@@ -1,0 +1,52 @@
+// Losses: whether a missed write is lost, and which fault may be named for it.
+//
+// A replica that lags and a store that has forgotten give the same three operations. What was read afterwards tells
+// them apart; docs/causes.md has the rule. The arguments of the constructor must outlive the object.
+#pragma once
+
+#include <faultline/wrong_reads.hpp>
+
+#include "roles.hpp"
+#include "run/faults.hpp"
+
+namespace faultline::reports {
+
+// Whether a read that began after this one shows a write that it missed.
+bool is_shown_later(const History& history, const WrongRead& wrong);
+
+class Losses {
+ public:
+  Losses(const History& history, const ReadAnalysis& reads, const Roles& roles);
+
+  [[nodiscard]] bool is_lost(const WrongRead& wrong) const;
+  // Between the missed write and the answer. REQUIRES: it missed a write.
+  [[nodiscard]] bool majority_lost_power(const WrongRead& wrong) const;
+  // The fault between the write and the answer that best explains the loss, or null. REQUIRES: is_lost(wrong).
+  [[nodiscard]] const FaultBand* fault_before(const WrongRead& wrong, bool may_blame_power) const;
+  // When the nemesis next began to crash the node; Instant::max() if it never did.
+  [[nodiscard]] Instant next_crash(const std::string& node, EventIndex event) const;
+
+ private:
+  // The reads that returned one version of one key.
+  struct Witnesses {
+    std::map<std::string, EventIndex> up_to_date;  // by node: it had every write that survived from before this event
+    std::size_t final_reads = 0;
+    std::set<Process> final_clients;
+    bool has_final_leader = false;
+  };
+  using FaultsByNode = std::map<std::string, std::vector<const FaultBand*>>;
+
+  void collect_witnesses(const ReadAnalysis& reads);
+  [[nodiscard]] bool proves_catching_up(const std::string& node, EventIndex write, EventIndex answer) const;
+  [[nodiscard]] std::size_t nodes_hit(const FaultsByNode& faults, const WrongRead& wrong) const;
+
+  const History& history_;
+  const Roles& roles_;
+  const std::vector<FaultBand> bands_;
+  FaultsByNode crashes_, power_losses_;
+  std::set<std::string> nodes_;
+  std::map<std::pair<std::uint32_t, std::uint32_t>, Witnesses> witnesses_;  // by key id and version
+  std::map<std::uint32_t, std::size_t> final_reads_;                        // by key id
+};
+
+}  // namespace faultline::reports

@@ -1,0 +1,253 @@
+// The causes of anomalies, the rule for "lost", and which finding a report is about.
+#include <faultline/causes.hpp>
+#include <faultline/formats.hpp>
+#include <faultline/outcome.hpp>
+
+#include <gtest/gtest.h>
+
+namespace faultline {
+namespace {
+
+using Causes = std::vector<std::string>;
+
+// A run of three nodes in which one thing happens after the other. n1 leads term 1.
+class ScriptedCluster {
+ public:
+  explicit ScriptedCluster(std::string model = "register", bool has_probe = true)
+      : model_(std::move(model)), has_probe_(has_probe) {
+    elect("n1", 1, {"n2", "n3"});
+  }
+
+  ScriptedCluster& wait() {
+    now_ += std::chrono::seconds(3);
+    return *this;
+  }
+  ScriptedCluster& observe(SystemEvent event) {
+    event.time = now_;
+    return record(to_note(event));
+  }
+  ScriptedCluster& status(const std::string& node, const char* role, std::int64_t term) {
+    if (!has_probe_) return *this;
+    return observe({.kind = SystemEvent::Kind::status,
+                    .nodes = {node},
+                    .status = {.role = role, .term = term},
+                    .start = 1 + restarts_[node]});
+  }
+  ScriptedCluster& elect(const char* leader, std::int64_t term, std::initializer_list<const char*> followers) {
+    wait().status(leader, "leader", term);
+    for (const char* node : followers) status(node, "follower", term);
+    return wait();
+  }
+  ScriptedCluster& restart(const std::vector<Value>& nodes, std::int64_t term, const char* disk = "keep") {
+    const Value fault =
+        Value::map({{"kind", "kill"}, {"nodes", Value::list(nodes)}, {"parameters", Value::map({{"disk", disk}})}});
+    for (const char* f : {"start-kill", "stop-kill"}) {
+      for (const EventType type : {EventType::invoke, EventType::info})
+        record({.type = type, .process = nemesis_process, .f = f, .value = fault});
+    }
+    for (const Value& node : nodes) {
+      ++restarts_[std::string(node.as_text())];
+      status(std::string(node.as_text()), "follower", term);
+    }
+    return *this;
+  }
+  ScriptedCluster& ask(const char* node, const std::string& f, const Value& value, EventType end = EventType::ok) {
+    Event event{.process = clients_++, .f = f, .key = "x", .value = f == "read" || f == "get" ? Value() : value};
+    record(event);
+    event.type = end;
+    event.value = value;
+    return record(event.with("node", node));
+  }
+  ScriptedCluster& write(const char* node, const Value& value) { return ask(node, "write", value); }
+  ScriptedCluster& read(const char* node, const Value& value) {
+    return ask(node, model_ == "kv" ? "get" : "read", value);
+  }
+  ScriptedCluster& read_everywhere(const Value& value) { return read("n1", value).read("n2", value).read("n3", value); }
+
+  [[nodiscard]] Instant now() const { return now_; }
+  [[nodiscard]] ReportInput report(const CheckOptions& options = {}) const {
+    ReportInput input{.history = &history_, .verdict = check(history_, model_, options).value()};
+    name_lost_data(history_, *input.verdict, options);
+    return input;
+  }
+  [[nodiscard]] Causes causes(const CheckOptions& options = {}) const {
+    Causes all;
+    for (const Finding& finding : outcome_of(report(options)).findings) all.push_back(finding.cause);
+    return all;
+  }
+  [[nodiscard]] std::string sentence() const { return contradiction(report()); }
+
+ private:
+  ScriptedCluster& record(Event event) {
+    event.time = now_ += std::chrono::milliseconds(5);
+    EXPECT_TRUE(history_.append(std::move(event)).ok());
+    return *this;
+  }
+
+  std::string model_;
+  bool has_probe_;
+  History history_;
+  Instant now_{};
+  Process clients_ = 0;
+  std::map<std::string, std::int64_t> restarts_;
+};
+
+bool has_words(const std::string& text, std::string_view words) { return text.find(words) != std::string::npos; }
+
+ScriptedCluster with_deposed_read(bool has_probe = true) {
+  ScriptedCluster cluster("register", has_probe);
+  return cluster.write("n1", 1).elect("n2", 2, {"n3"}).write("n2", 2).read("n1", 1);
+}
+
+TEST(AnomalyCause, AHealthyFailoverHasNone) {
+  ScriptedCluster cluster;
+  cluster.write("n1", 1).elect("n2", 2, {"n3"}).write("n2", 2).restart({"n1"}, 2).read_everywhere(2);
+  EXPECT_EQ(cluster.causes(), Causes());
+}
+
+TEST(AnomalyCause, TheEarliestWrongAnswerIsShownAndALaterPowerLossIsNotBlamed) {
+  ScriptedCluster cluster = with_deposed_read();
+  const Instant first = cluster.now();
+  EXPECT_EQ(cluster.causes(), Causes{"deposed-leader"}) << "also if the run stops here";
+  cluster.wait().restart({"n2", "n3"}, 2, "lose_unsynced").read("n1", 1).write("n2", 3).read_everywhere(3);
+  const ReportInput input = cluster.report();
+  const Finding finding = outcome_of(input).findings.at(0);
+  EXPECT_EQ(cluster.causes(), Causes{"deposed-leader"});
+  EXPECT_EQ(finding.time, first);
+  EXPECT_EQ(finding.nodes, Causes{"n1"});
+  EXPECT_EQ(leading_anomaly(input)->core, (std::vector<OperationIndex>{0, 1, 2}));
+  EXPECT_TRUE(finding.sentence.starts_with("n1 answered as a deposed leader.")) << finding.sentence;
+  EXPECT_FALSE(has_words(render_markdown(input), "lost"));
+}
+
+TEST(AnomalyCause, EachBugOnOneKeyIsAFindingOfItsOwn) {
+  ScriptedCluster cluster = with_deposed_read();
+  cluster.restart({"n3"}, 2).read("n3", 1).status("n1", "follower", 2).read_everywhere(2).wait();
+  cluster.write("n2", 3).read("n3", 2).read_everywhere(3).wait();
+  cluster.write("n2", 4).read("n2", 3).read_everywhere(4).wait();
+  cluster.status("n1", "leader", 3).read("n1", 3).read_everywhere(4);
+  cluster.ask("n1", "write", 5, EventType::fail).read("n1", 5).read("n1", 99);
+  EXPECT_EQ(cluster.causes(), (Causes{"deposed-leader", "restarted", "follower", "other", "new-leader", "failed-write",
+                                      "never-written"}));
+}
+
+TEST(AnomalyCause, WithoutAProbeTheClassRemainsAndTheReportAsksForOne) {
+  for (const bool has_probe : {false, true}) {
+    ScriptedCluster cluster = with_deposed_read(has_probe);
+    cluster.restart({"n1"}, 2).read_everywhere(2).read("n1", 99);
+    EXPECT_EQ(cluster.causes(), (Causes{has_probe ? "deposed-leader" : "stale-read", "never-written"}));
+    EXPECT_EQ(has_words(render_terminal(cluster.report(), {}), "status probe"), !has_probe);
+  }
+}
+
+TEST(AnomalyCause, AReadOfTheGivenInitialValueIsNoFinding) {
+  ScriptedCluster cluster;
+  cluster.read("n1", 0).write("n1", 1).read("n2", 0).read_everywhere(1);
+  EXPECT_EQ(cluster.causes({.initial = 0}), Causes{"follower"});
+}
+
+TEST(AnomalyCause, IsTheSameForRepeatedValuesDeletesAppendsAndSets) {
+  struct Case {
+    const char *model, *first, *second;
+    Value first_input, second_input, before, after;
+  };
+  const Value one = Value::list({1}), both = Value::list({1, 2});
+  const Case cases[] = {
+      {"cas-register", "write", "cas", 1, both, 1, 2},      {"register", "write", "delete", 1, {}, 1, {}},
+      {"kv", "put", "append", "1,", "11,", "1,", "1,11,"},  {"kv", "append", "delete", "1,", {}, "1,", ""},
+      {"append-list", "append", "append", 1, 2, one, both}, {"set", "add", "add", 1, 2, one, both},
+      {"set", "add", "remove", 1, 1, one, Value::list({})}};
+  for (const Case& c : cases) {
+    ScriptedCluster cluster(c.model);
+    if (c.first == std::string("write")) cluster.write("n1", 1).write("n1", 2);
+    cluster.ask("n1", c.first, c.first_input).elect("n2", 2, {"n3"}).ask("n2", c.second, c.second_input);
+    cluster.read("n1", c.before).read_everywhere(c.after).wait();
+    cluster.restart({"n3"}, 2).read("n3", c.before).read_everywhere(c.after);
+    EXPECT_EQ(cluster.causes(), (Causes{"deposed-leader", "restarted"})) << c.model << " " << c.second;
+  }
+}
+
+TEST(AnomalyCause, AnAppendThatIsShownTwiceWasAppliedTwice) {
+  ScriptedCluster cluster("kv");
+  cluster.ask("n1", "append", "2,").ask("n1", "append", "12,").read("n2", "2,").read("n1", "2,12,");
+  EXPECT_EQ(cluster.causes(), Causes{"follower"});
+  EXPECT_EQ(cluster.read("n1", "2,12,2,").causes(), (Causes{"follower", "applied-twice"}));
+}
+
+TEST(LostWrite, NeedsAMajorityThatIsUpToDateAndNoLaterSighting) {
+  ScriptedCluster cluster;
+  cluster.write("n1", 1).write("n1", 2).elect("n2", 2, {"n1", "n3"});
+  EXPECT_EQ(ScriptedCluster(cluster).read_everywhere(1).write("n2", 3).causes(), Causes{"outgoing-writer"});
+  EXPECT_EQ(ScriptedCluster(cluster).read("n2", 1).causes(), Causes{"lost-write: outgoing-writer"}) << "by the leader";
+  EXPECT_EQ(cluster.read("n3", 1).causes(), Causes{"outgoing-writer"});
+  EXPECT_EQ(cluster.read("n1", 1).causes(), Causes{"lost-write: outgoing-writer"});
+  EXPECT_EQ(cluster.read("n2", 2).causes(), Causes{"follower"});
+}
+
+TEST(LostWrite, IsBlamedOnAPowerLossOnlyWithAmnesia) {
+  ScriptedCluster majority, minority;
+  majority.write("n1", 1).write("n1", 2).read("n1", 2).restart({"n1", "n2"}, 1, "lose_unsynced");
+  EXPECT_EQ(majority.elect("n2", 2, {"n1", "n3"}).read_everywhere(1).causes(), Causes{"lost-write: amnesia"});
+  EXPECT_TRUE(majority.sentence().starts_with("Acknowledged write 2 is gone after n1 and n2 lost power."));
+  minority.write("n1", 1).write("n1", 2).restart({"n1"}, 1, "lose_unsynced");
+  EXPECT_EQ(minority.elect("n2", 2, {"n1", "n3"}).read_everywhere(1).causes(), Causes{"lost-write: outgoing-writer"});
+  EXPECT_FALSE(has_words(minority.sentence(), "power"));
+}
+
+TEST(LostWrite, OfASingleServerIsProvedByOneReadAfterItsCrash) {
+  ScriptedCluster server("register", false);
+  server.write("n1", 1).write("n1", 2).restart({"n1"}, 1, "lose_unsynced").read("n1", 1);
+  EXPECT_EQ(ScriptedCluster(server).read("n1", 2).causes(), Causes{"stale-read"});
+  EXPECT_EQ(server.write("n1", 3).causes(), Causes{"lost-write"});
+}
+
+TEST(LostWrite, AndAForgottenTermHideNoLaterBugOnTheSameSet) {
+  ScriptedCluster cluster("set");
+  cluster.ask("n1", "add", 1).restart({"n1"}, 0).elect("n2", 2, {"n1", "n3"}).read_everywhere(Value::list({})).wait();
+  cluster.ask("n2", "add", 2).read("n3", Value::list({})).read_everywhere(Value::list({2}));
+  EXPECT_EQ(cluster.causes(), (Causes{"lost-write: amnesia", "follower"}));
+}
+
+TEST(AnomalyCause, MentionsACrashOnlyIfThatCameBefore) {
+  ScriptedCluster cluster = with_deposed_read();
+  cluster.observe({.nodes = {"n3"}, .what = "exited with status 1"}).read("n2", 99);
+  const std::vector<Finding> found = outcome_of(cluster.report()).findings;
+  EXPECT_FALSE(has_words(found.at(0).sentence, "crash"));
+  EXPECT_TRUE(has_words(found.at(1).sentence, "seen together with an earlier crash of n3"));
+}
+
+TEST(ReportFocus, LeadsEveryFormatWhileAllFindingsStayListed) {
+  ScriptedCluster cluster = with_deposed_read();
+  ReportInput input = cluster.read("n2", 99).report();
+  input.minimal_path = "minimal.jsonl";
+  input.observed.push_back({.detector = "crashed",
+                            .sentence = "n3 aborted.",
+                            .signature = "signal 6",
+                            .cause = "assertion in apply",
+                            .stack = {"innermost frame"},
+                            .consequences = {"n3 did not restart."}});
+  const std::map<std::string, std::string> words{{"deposed-leader", "as a deposed leader"},
+                                                 {"never-written", "ever wrote 99"},
+                                                 {"assertion in apply", "n3 aborted"}};
+  for (const auto& [cause, leading] : words) {
+    input.focus = cause;
+    const std::string json = render_verdict_json(input), page = render_html(input);
+    EXPECT_EQ(parse_json(json).value().get("findings").as_list()[0].get("cause"), Value(cause));
+    const std::vector texts{json, render_terminal(input, {}), render_markdown(input), render_junit(input)};
+    for (const std::string& text : texts)
+      EXPECT_TRUE(has_words(text, "innermost frame") && has_words(text, "n3 did not restart")) << text;
+    for (const std::string& text : {texts[0], texts[1], texts[2], texts[3], page, render_annotations(input)}) {
+      for (const auto& [other, its_words] : words) {
+        EXPECT_TRUE(has_words(text, its_words)) << cause << " hides " << other;
+        EXPECT_LE(text.find(leading), text.find(its_words)) << cause << " follows " << other;
+      }
+    }
+    const bool is_of_history = cause != "assertion in apply";
+    EXPECT_EQ(has_words(page, "minimal.jsonl"), is_of_history);
+    EXPECT_EQ(leading_anomaly(input) != nullptr && has_words(leading_anomaly(input)->sentence, leading), is_of_history);
+    EXPECT_TRUE(has_words(render_junit(input), R"(tests="3" failures="3")"));
+  }
+}
+
+}  // namespace
+}  // namespace faultline
