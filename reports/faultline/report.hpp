@@ -183,8 +183,8 @@ struct ReportInput {
   std::string focus = {};
 };
 
-// Calls lost what is lost: a write that is missed after a crash, or by the final reads, and that nobody has seen since. Such anomalies become `lost-write`, name
-// the fault in their sentence, and come first. Once for a verdict.
+// Gives the verdict's anomalies their causes, and calls lost what is proved to be lost. Call it once for a verdict. The
+// overload in causes.hpp also adds the earliest wrong answer of each cause.
 void name_lost_data(const History& history, Verdict& verdict);
 
 // 0 valid, 1 violation, 2 unknown, 3 harness failure, 130 interrupted.
