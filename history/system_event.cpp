@@ -49,7 +49,10 @@ std::vector<SystemEvent> events_of_kinds(const History& history, SystemEvent::Ki
                                  .applied = integer_or_none(fields.get("applied")),
                                  .digest = text_or_empty(fields.get("digest"))},
                       .start = integer_or_none(fields.get("start")).value_or(0),
-                      .wipes = integer_or_none(fields.get("wipes")).value_or(0)});
+                      .wipes = integer_or_none(fields.get("wipes")).value_or(0),
+                      .cause = text_or_empty(fields.get("cause")),
+                      .detail = text_or_empty(fields.get("detail")),
+                      .stack = texts_of_list(fields.get("stack"))});
   }
   return events;
 }
@@ -85,6 +88,10 @@ Event to_note(const SystemEvent& event) {
   if (!status.digest.empty()) fields.emplace_back("digest", status.digest);
   if (event.start > 0) fields.emplace_back("start", event.start);
   if (event.wipes > 0) fields.emplace_back("wipes", event.wipes);
+  if (!event.cause.empty()) fields.emplace_back("cause", event.cause);
+  if (!event.detail.empty()) fields.emplace_back("detail", event.detail);
+  if (!event.stack.empty())
+    fields.emplace_back("stack", Value::list(std::vector<Value>(event.stack.begin(), event.stack.end())));
   return {.type = EventType::info,
           .process = nemesis_process,
           .f = std::string(system_event_names.at(static_cast<std::size_t>(event.kind))),
