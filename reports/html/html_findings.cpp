@@ -1,6 +1,8 @@
 // What a run observed of its nodes: each finding with the lines that show it.
 #include <fmt/format.h>
 
+#include <algorithm>
+
 #include "html_parts.hpp"
 #include "run/experience.hpp"
 #include "story.hpp"
@@ -20,10 +22,34 @@ void write_excerpt(HtmlWriter& html, const Finding& finding) {
   html.close("pre").close("figure").line_break();
 }
 
+void write_stack(HtmlWriter& html, const Finding& finding) {
+  constexpr std::size_t most_unfolded_lines = 30;
+  if (finding.stack.empty()) return;
+  const auto is_in_excerpt = [&](const std::string& line) { return std::ranges::count(finding.evidence, line) > 0; };
+  const bool repeats_excerpt = 2 * std::ranges::count_if(finding.stack, is_in_excerpt) > std::ssize(finding.stack);
+  const bool is_folded = finding.stack.size() > most_unfolded_lines || repeats_excerpt;
+  if (is_folded) html.open("details").element("summary", {}, "Stack");
+  html.open("figure", {{"class", "excerpt"}});
+  if (!is_folded) html.element("figcaption", {{"class", "legend"}}, "Stack");
+  html.open("pre");
+  for (const std::string& line : finding.stack) html.value(outside(line, 500)).line_break();
+  html.close("pre").close("figure");
+  if (is_folded) html.close("details");
+}
+
+void write_observations(HtmlWriter& html, const Finding& finding) {
+  write_excerpt(html, finding);
+  write_stack(html, finding);
+  if (finding.consequences.empty()) return;
+  html.element("p", {{"class", "legend"}}, "Consequences").open("ul");
+  for (const std::string& sentence : finding.consequences) html.value_element("li", {}, spoken(sentence));
+  html.close("ul").line_break();
+}
+
 }  // namespace
 
 void write_node_evidence(HtmlWriter& html, const ReportInput& input) {
-  if (const Finding* first = leading_node_finding(input)) write_excerpt(html, *first);
+  if (const Finding* first = leading_node_finding(input)) write_observations(html, *first);
 }
 
 void write_node_findings(HtmlWriter& html, const ReportInput& input) {
@@ -40,7 +66,9 @@ void write_node_findings(HtmlWriter& html, const ReportInput& input) {
     const std::string when =
         moment_text(input, finding->time) + (finding->fault_before.empty() ? "" : ", ") + finding->fault_before;
     html.open("details").value_element("summary", {}, when.empty() ? "Evidence" : when);
-    write_excerpt(html, *finding);
+    if (!finding->cause.empty())
+      html.open("p").text("Cause: ").value_element("code", {}, outside(finding->cause, 200)).close("p");
+    write_observations(html, *finding);
     html.close("details").close("li");
   }
   html.close("ul").close("section").line_break();

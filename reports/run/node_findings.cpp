@@ -1,12 +1,14 @@
 // From the SystemEvents of a history to findings. One failure often leaves several events: a fatal line, then an exit,
-// then exits at each restart. They make one finding.
+// then exits at each restart. They make one finding, as do all events with one cause.
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cctype>
 #include <map>
+#include <tuple>
 
 #include <faultline/finding.hpp>
+#include <faultline/node_cause.hpp>
 #include <faultline/raft_invariants.hpp>
 #include <faultline/text.hpp>
 
@@ -18,7 +20,8 @@ namespace {
 
 using EventKind = SystemEvent::Kind;
 
-constexpr std::size_t most_node_findings = 100, most_evidence_lines = 40;
+constexpr std::size_t most_node_findings = 100, most_evidence_lines = 40, most_stack_lines = 2000,
+                      most_consequences = 20;
 
 bool is_word_character(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_'; }
 
@@ -120,6 +123,36 @@ Finding finding_of(const SystemEvent& event) {
   FL_ASSERT(false && "no finding");
 }
 
+bool reports_stuck_nodes(const SystemEvent& event) {
+  return event.kind == EventKind::stalled || event.kind == EventKind::restart_failed || is_lag(event);
+}
+
+// A run records a stall at once, and again when it has examined the nodes. The second note completes the first.
+std::vector<SystemEvent> with_examinations_merged(std::vector<SystemEvent> events) {
+  std::vector<SystemEvent> merged;
+  std::map<std::tuple<EventKind, std::string, std::vector<std::string>>, std::size_t> unexamined;
+  for (SystemEvent& event : events) {
+    const std::tuple key(event.kind, event.what, event.nodes);
+    if (const auto first = unexamined.find(key); first != unexamined.end() && !event.cause.empty()) {
+      event.time = merged[first->second].time;
+      merged[first->second] = std::move(event);
+      unexamined.erase(first);
+      continue;
+    }
+    if (reports_stuck_nodes(event) && event.cause.empty()) unexamined[key] = merged.size();
+    merged.push_back(std::move(event));
+  }
+  return merged;
+}
+
+// Whether the run saw that the event is another failure than the later one of its node, however close they are.
+bool has_cause_of_its_own(const SystemEvent& event, const SystemEvent& later) {
+  const bool is_specific = !event.cause.empty() && event.cause != event.what;
+  // A fatal line may have been recorded before the rest of its report had arrived.
+  const bool is_in_report = event.kind == EventKind::logged && std::ranges::count(later.stack, event.line) > 0;
+  return is_specific && event.cause != later.cause && !is_in_report;
+}
+
 // Drops the events that a later one of their node explains, and gives a failed restart the time of its first try.
 std::vector<SystemEvent> without_forerunners(std::vector<SystemEvent> events) {
   constexpr Duration last_breath = std::chrono::seconds(5);
@@ -131,14 +164,16 @@ std::vector<SystemEvent> without_forerunners(std::vector<SystemEvent> events) {
     if (event->kind == EventKind::restart_failed) failed_restart[event->nodes] = kept.size();
     if (event->kind == EventKind::exited) next_exit[event->nodes] = &*event;
     if (event->kind == EventKind::exited && !event->while_starting) failed_restart.erase(event->nodes);
-    if (event->kind == EventKind::exited && failed_restart.contains(event->nodes)) {
+    if (event->kind == EventKind::exited && failed_restart.contains(event->nodes) &&
+        !has_cause_of_its_own(*event, kept[failed_restart[event->nodes]])) {
       kept[failed_restart[event->nodes]].time = event->time;
       continue;
     }
     const SystemEvent* exit = event->kind == EventKind::logged ? next_exit[event->nodes] : nullptr;
     const bool is_timed = exit != nullptr && exit->time != no_time && event->time != no_time;
-    if (exit != nullptr && (exit->line == event->line || (is_timed && exit->time - event->time < last_breath)))
-      continue;
+    const bool precedes_exit =
+        exit != nullptr && (exit->line == event->line || (is_timed && exit->time - event->time < last_breath));
+    if (precedes_exit && !has_cause_of_its_own(*event, *exit)) continue;
     kept.push_back(*event);
   }
   std::ranges::reverse(kept);
@@ -146,37 +181,142 @@ std::vector<SystemEvent> without_forerunners(std::vector<SystemEvent> events) {
   return kept;
 }
 
+std::vector<std::string> first_lines(const std::vector<std::string>& lines, std::size_t most) {
+  return {lines.begin(), lines.begin() + static_cast<std::ptrdiff_t>(std::min(lines.size(), most))};
+}
+
+// Whether a daemon or one of its threads has died. A data race, say, leaves both running.
+bool is_crash(const SystemEvent& event) {
+  if (event.kind != EventKind::logged) return event.kind == EventKind::exited;
+  return event.line.find("panicked at") != std::string::npos ||
+         event.line.find("Exception in thread") != std::string::npos;
+}
+
+// Groups events by their cause, and files what followed from a crash under it.
+class NodeFindingList {
+ public:
+  explicit NodeFindingList(const History& history) : history_(history), bands_(reports::fault_bands(history)) {}
+
+  // REQUIRES: the crashes that may explain the event have been added.
+  void add(const SystemEvent& event) {
+    Finding finding = described(event);
+    auto index = static_cast<std::size_t>(std::ranges::find(found_, finding.cause, &Finding::cause) - found_.begin());
+    if (const Crash* crash = crash_behind(event, finding.cause)) {
+      index = crash->finding;
+      add_consequence(found_[index], finding);
+    } else if (index < found_.size()) {
+      add_occurrence(found_[index], finding);
+    } else if (found_.size() < most_node_findings) {
+      found_.push_back(with_evidence(std::move(finding), event));
+    } else {
+      return;
+    }
+    if (!is_crash(event) && event.kind != EventKind::restart_failed) return;
+    for (const std::string& node : event.nodes)
+      last_crashes_[node] = {.finding = index, .time = event.time, .lasts = event.kind != EventKind::exited};
+  }
+
+  std::vector<Finding> take() && {
+    std::ranges::stable_sort(found_, {}, &Finding::time);
+    return std::move(found_);
+  }
+
+ private:
+  struct Crash {
+    std::size_t finding = 0;
+    Instant time = no_time;
+    bool lasts = false;  // no restart has replaced what died
+  };
+
+  static Finding described(const SystemEvent& event) {
+    Finding finding = finding_of(event);
+    finding.origin = Origin::nodes;
+    finding.cause = cause_of(event);
+    finding.nodes = event.nodes;
+    finding.stack = first_lines(event.stack, most_stack_lines);
+    if (!event.detail.empty())
+      finding.sentence += (finding.sentence.ends_with('.') ? " " : ". ") + reports::outside(event.detail, 400);
+    return finding;
+  }
+
+  [[nodiscard]] Finding with_evidence(Finding finding, const SystemEvent& event) const {
+    finding.time = event.time;
+    if (event.kind == EventKind::lost_writes) {
+      finding.sentence += loss_after(history_, bands_, event.time);
+    } else {
+      finding.fault_before = fault_before(history_, bands_, event);
+    }
+    finding.evidence = first_lines(event.log, most_evidence_lines);
+    finding.key_line = event.line;
+    return finding;
+  }
+
+  static void add_consequence(Finding& crash, const Finding& later) {
+    if (crash.consequences.size() < most_consequences && std::ranges::count(crash.consequences, later.sentence) == 0)
+      crash.consequences.push_back(later.sentence);
+  }
+
+  static void add_occurrence(Finding& first, const Finding& again) {
+    ++first.count;
+    for (const std::string& node : again.nodes) {
+      if (std::ranges::count(first.nodes, node) == 0 && first.nodes.size() < most_node_findings)
+        first.nodes.push_back(node);
+    }
+    if (first.stack.empty()) first.stack = again.stack;
+    if (again.detector != first.detector) add_consequence(first, again);
+  }
+
+  // The node's last crash, unless a fault has killed the node since: that may be the reason for its state as well.
+  [[nodiscard]] const Crash* last_crash_of(const std::string& node, Instant until) const {
+    const auto crash = last_crashes_.find(node);
+    if (crash == last_crashes_.end()) return nullptr;
+    const bool was_killed = std::ranges::any_of(bands_, [&](const reports::FaultBand& band) {
+      const Instant began = history_.time(band.from);
+      return band.may_lose_data() && !band.is_idle && began > crash->second.time && began < until &&
+             band.affected.contains(node);
+    });
+    return was_killed ? nullptr : &crash->second;
+  }
+
+  // The crash of which the event is a consequence, or null.
+  [[nodiscard]] const Crash* crash_behind(const SystemEvent& event, const std::string& cause) const {
+    if (!reports_stuck_nodes(event)) return nullptr;
+    const Crash* latest = nullptr;
+    std::size_t crashed = 0;
+    for (const std::string& node : event.nodes) {
+      const Crash* crash = last_crash_of(node, event.time);
+      if (crash == nullptr) continue;
+      ++crashed;
+      if (latest == nullptr || crash->time > latest->time) latest = crash;
+    }
+    if (latest == nullptr) return nullptr;
+    if (event.kind == EventKind::restart_failed) {
+      const bool hangs_silently =
+          cause.starts_with("stalled: ") && event.detail.empty() && !reports_trouble(event.line);
+      return hangs_silently || cause == event.what || cause == found_[latest->finding].cause ? latest : nullptr;
+    }
+    // A cluster should outlive the crash of one node that was restarted. If it does not, that is a second bug.
+    const bool is_still_failing = latest->lasts || latest->time >= event.time;
+    const bool explains_all = event.whole_cluster && (is_still_failing || 2 * crashed > event.nodes.size());
+    return explains_all || crashed == event.nodes.size() ? latest : nullptr;
+  }
+
+  const History& history_;
+  const std::vector<reports::FaultBand> bands_;
+  std::vector<Finding> found_;
+  std::map<std::string, Crash> last_crashes_;  // by node
+};
+
 std::vector<Finding> findings_of_events(const History& history, std::vector<SystemEvent> events) {
   std::erase_if(events, [](const SystemEvent& one) { return !one.is_finding(); });
   if (events.empty()) return {};
-  const std::vector<reports::FaultBand> bands = reports::fault_bands(history);
-  std::vector<Finding> found;
-  for (const SystemEvent& event : without_forerunners(std::move(events))) {
-    Finding finding = finding_of(event);
-    const auto same = std::ranges::find_if(found, [&](const Finding& earlier) {
-      return earlier.detector == finding.detector && earlier.signature == finding.signature;
-    });
-    if (same != found.end()) {
-      ++same->count;
-      for (const std::string& node : event.nodes) {
-        if (std::ranges::count(same->nodes, node) == 0 && same->nodes.size() < most_node_findings)
-          same->nodes.push_back(node);
-      }
-    }
-    if (same != found.end() || found.size() == most_node_findings) continue;
-    finding.nodes = event.nodes;
-    finding.time = event.time;
-    if (event.kind == EventKind::lost_writes) {
-      finding.sentence += loss_after(history, bands, event.time);
-    } else {
-      finding.fault_before = fault_before(history, bands, event);
-    }
-    finding.evidence.assign(event.log.begin(), event.log.begin() + static_cast<std::ptrdiff_t>(std::min(
-                                                                       event.log.size(), most_evidence_lines)));
-    finding.key_line = event.line;
-    found.push_back(std::move(finding));
-  }
-  return found;
+  events = without_forerunners(with_examinations_merged(std::move(events)));
+  // A stall has the time at which the wait began, but a crash during the wait explains it too.
+  std::ranges::stable_partition(events,
+                                [](const SystemEvent& one) { return one.kind != EventKind::stalled && !is_lag(one); });
+  NodeFindingList list(history);
+  for (const SystemEvent& event : events) list.add(event);
+  return std::move(list).take();
 }
 
 }  // namespace

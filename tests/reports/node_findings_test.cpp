@@ -38,7 +38,7 @@ using Texts = std::vector<std::string>;
 TEST(NodeFindings, AFatalLineAndTheExitAfterItAreOneCrash) {
   EXPECT_EQ(findings_in({event_at(1, logged, "n1", "panic: a"), event_at(2, exited, "n1", "panic: a")}),
             Texts{"crashed n1 2 1"});
-  EXPECT_EQ(findings_in({event_at(1, logged, "n2", "panic: a"), event_at(2, exited, "n1", "panic: a")}),
+  EXPECT_EQ(findings_in({event_at(1, logged, "n2", "panic: b"), event_at(2, exited, "n1", "panic: a")}),
             (Texts{"logged n2 1 1", "crashed n1 2 1"}));
   EXPECT_EQ(findings_in({event_at(1, logged, "n1", "panic: a"), event_at(20, exited, "n1", "panic: b")}),
             (Texts{"logged n1 1 1", "crashed n1 20 1"}));
@@ -56,6 +56,48 @@ TEST(NodeFindings, CrashesThatDifferOnlyInNumbersAreCountedAsOne) {
   EXPECT_EQ(findings_in({event_at(1, exited, "n1", "panic: index 17"), event_at(8, exited, "n3", "panic: index 4"),
                          event_at(9, exited, "n2", "panic: term 4")}),
             (Texts{"crashed n1 1 2", "crashed n2 9 1"}));
+}
+
+SystemEvent caused_at(int second, SystemEvent::Kind kind, const char* node, const char* cause) {
+  SystemEvent event = event_at(second, kind, node, "");
+  event.cause = cause;
+  return event;
+}
+
+TEST(NodeFindings, OneCauseIsOneFindingWhateverItsClass) {
+  EXPECT_EQ(findings_in({caused_at(1, exited, "n1", "a"), caused_at(2, logged, "n2", "a"),
+                         caused_at(3, restart_failed, "n3", "a"), caused_at(9, exited, "n1", "b")}),
+            (Texts{"crashed n1 1 3", "crashed n1 9 1"}));
+  EXPECT_EQ(findings_in({caused_at(1, logged, "n1", "a"), caused_at(2, exited, "n1", "b")}),
+            (Texts{"logged n1 1 1", "crashed n1 2 1"}));
+}
+
+TEST(NodeFindings, WhatFollowsFromACrashIsFiledUnderIt) {
+  const SystemEvent crash = caused_at(5, exited, "n1", "a");
+  SystemEvent lag = event_at(9, diverged, "n1", "behind");
+  lag.what = "never caught up";
+  for (const SystemEvent& later : {lag, event_at(4, stalled, "n1", ""), event_at(9, restart_failed, "n1", ""),
+                                   caused_at(9, restart_failed, "n1", "a")}) {
+    const std::vector<Finding> found = node_findings(History(), {crash, later});
+    ASSERT_EQ(found.size(), 1U);
+    EXPECT_EQ(found[0].cause, "a");
+    EXPECT_EQ(found[0].origin, Origin::nodes);
+    EXPECT_EQ(found[0].consequences.size(), 1U);
+  }
+}
+
+TEST(NodeFindings, ACrashHidesNoFailureThatItDoesNotExplain) {
+  SystemEvent outage = event_at(9, stalled, "n1", "");
+  outage.nodes = {"n1", "n2", "n3"};
+  outage.whole_cluster = true;
+  for (const SystemEvent& later : {outage, event_at(9, stalled, "n2", ""), caused_at(9, restart_failed, "n1", "b"),
+                                   event_at(9, diverged, "n1", "digests"), event_at(9, invariant, "n1", "term")})
+    EXPECT_EQ(findings_in({caused_at(5, exited, "n1", "a"), later}).size(), 2U);
+}
+
+TEST(NodeFindings, TheExaminationOfAStallCompletesItsFirstNote) {
+  EXPECT_EQ(findings_in({event_at(4, stalled, "n1", ""), caused_at(40, stalled, "n1", "stalled: no leader")}),
+            Texts{"stalled n1 4 1"});
 }
 
 TEST(LogTemplate, MasksWhatDiffersBetweenRuns) {
