@@ -40,7 +40,7 @@ class DescriptionReader {
     }
     system_.version = noted(top.words("version", with(of_needs_, {"here"})));
     has_program_ = static_cast<bool>(table["client"]["run"]);
-    read_node(top.section("node"), top.section("files"));
+    read_node(top.section("node"), read_files(top));
     read_cluster(top.section("cluster"));
     read_membership(top.section("membership"));
     system_.actions = read_actions(top.section("actions"), scope(), knows_leader());
@@ -243,6 +243,7 @@ class DescriptionReader {
     read_probes(section);
     node.fatal = section.patterns("fatal");
     node.harmless = section.patterns("harmless");
+    node.stacks = located(section.words("stacks", with(of_cluster_, {"pid"})));
     node.files = section.words("files");
     node.user = section.text("user");
     node.after = section.text("after");
@@ -276,6 +277,22 @@ class DescriptionReader {
                           section.words("promote", allowed), section.words("join", of_cluster_)};
     if (section.find("remove") == nullptr)
       section.complain("remove", R"([membership] needs remove = ["./ctl", "remove", "{name}", "--at={contact}"])");
+  }
+
+  // `files` is a list for the bundle, or a table of templates. TOML cannot give one key both, so the list has a second name.
+  Section read_files(Section& top) {
+    const bool is_list = top.find("files") != nullptr && top.find("files")->is_array();
+    const auto add = [&](const char* key) {
+      for (const std::string& name : top.list(key)) {
+        if (name.empty() || name.starts_with('/'))
+          top.complain(key, fmt::format(R"({}: '{}' is not a path relative to the description, such as "lib/")", key,
+                                        escape_controls(name)));
+        system_.files.push_back(name);
+      }
+    };
+    if (is_list) add("files");
+    add("bundle-files");
+    return is_list ? Section(nullptr, reading_) : top.section("files");
   }
 
   void read_hunt(Section section) {

@@ -17,8 +17,10 @@ inline constexpr ReferenceRow description_keys[] = {
     {"Top level", "durable", "`false` declares that the system may lose acknowledged writes"},
     {"Top level", "node", "How a node starts, and how it is probed"},
     {"Top level", "files",
-     "Templates of up to 64 KiB, by their path below `{data}`. They are written before `first`, and belong to `user`. "
+     "As a list: further files, directories and globs that a bundle includes, relative to the description. As a table: "
+     "templates of up to 64 KiB, by their path below `{data}`. They are written before `first`, and belong to `user`. "
      "`[files.n1]` adds files for one node"},
+    {"Top level", "bundle-files", "The same as the list `files`, for a description that also has the table `[files]`"},
     {"Top level", "cluster", "Steps that concern all nodes"},
     {"Top level", "membership", "Commands for `--nemesis membership,wipe`"},
     {"Top level", "actions", "Operator commands that are scheduled like faults. Each is a list of steps, or a table"},
@@ -65,6 +67,9 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[node]", "leader", "A probe that only the leader passes. It only lets faults aim at the leader"},
     {"[node]", "fatal", "Regular expressions for log lines that are findings, in addition to the default patterns"},
     {"[node]", "harmless", "Regular expressions for log lines that are not findings"},
+    {"[node]", "stacks",
+     "A command that prints the stacks of a stuck node, or makes it log them. `{pid}` is its server's process. "
+     "Default: SIGQUIT for Go and the JVM, and otherwise `eu-stack` or `gdb`"},
     {"[node]", "recovers-within",
      "The time allowed for the cluster to serve again after healing. Default: 30 s, or `ready.within` if that is "
      "longer"},

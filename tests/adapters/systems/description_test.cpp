@@ -37,6 +37,14 @@ s.toml:6:7: error: run: expected a list of words, as in ["a", "b"]; commands are
   EXPECT_NE(problems_of("").find("s.toml:1:1: error: a client is either"), std::string::npos);
 }
 
+TEST(Description, ListsFilesForABundleWithOrWithoutTemplates) {
+  const std::string rest = "client.run = ['a']\nnode.start = ['b']\n";
+  for (const char* keys : {"files = ['lib/', '*.py']\n", "bundle-files = ['lib/', '*.py']\nfiles.conf = 'x'\n"})
+    EXPECT_EQ(parse_description(keys + rest, "s.toml").value().files, (std::vector<std::string>{"lib/", "*.py"}));
+  EXPECT_NE(problems_of("files = ['/etc']\n" + rest).find("s.toml:1:9: error: files: '/etc' is not"),
+            std::string::npos);
+}
+
 TEST(Description, IsReadAsWindowsSavesIt) {
   EXPECT_EQ(problems_of("\xEF\xBB\xBF[client]\r\nrun = ['a']\r\n"), "");
   std::string wide = "\xFF\xFE";

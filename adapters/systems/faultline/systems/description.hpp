@@ -90,6 +90,8 @@ struct NodeDescription : Launch {
   std::map<std::string, std::uint16_t> port_numbers;
   std::map<std::string, std::uint16_t> client_ports;  // by service or node
 
+  Command stacks;  // prints the stacks of a stuck daemon
+
   [[nodiscard]] const Launch& launch_of(std::size_t number) const {
     return roles.contains(number) ? roles.at(number) : *this;
   }
@@ -167,6 +169,7 @@ struct Description {
   std::vector<WorkloadInfo> workloads;   // that may be asked for, the default first; never empty
   bool knows_its_workloads = false;      // else a client program may know only the default one
   std::vector<std::string> untolerated;  // fault groups that a preset leaves out
+  std::vector<std::string> files;        // further files, directories and globs for a bundle, relative to `file`
 };
 
 // `chosen`: values of parameters, by name.
