@@ -11,7 +11,8 @@ inline constexpr ReferenceRow finding_classes[] = {
      "A daemon ended without being asked to, with any status. It is restarted after 0.5 s, up to 20 times. Signature: "
      "its status or signal, and the template of its last fatal line"},
     {"Nodes of a live run", "no-restart",
-     "With all faults healed, a node exits at two starts in a row, or is not ready within `recovers-within`. "
+     "With all faults healed, a node exits at two starts in a row or three times in all, or is not ready within "
+     "`recovers-within`. "
      "Signature: the template of its last error line"},
     {"Nodes of a live run", "logged",
      "A log line matches a fatal pattern, and the node keeps running. Signature: the template of that line"},

@@ -130,6 +130,7 @@ Result<void> Cluster::start_daemon(std::size_t node) {
   spec.environment = std::move(again.environment);
   spec.user = std::move(again.user);
   if (supervisor) supervisor->direct_assertions(node, spec);
+  if (supervisor) supervisor->ask_for_backtraces(spec);
   if (at.disk) {
     const auto step = at.disk->prepare();
     if (!step) return node_error(node, step.error().message);
@@ -142,7 +143,8 @@ Result<void> Cluster::start_daemon(std::size_t node) {
   const auto launch = [&](pid_t pid, const std::function<Result<void>()>& release) {
     return at.clock->launch(pid, release, changes);
   };
-  const auto started = at.daemon->start(changes.empty() || options.listens ? NodeDaemon::Launch() : launch);
+  const NodeDaemon::Launch with_clocks = changes.empty() || options.listens ? NodeDaemon::Launch() : launch;
+  const auto started = at.daemon->start(supervisor ? supervisor->with_core_dumps(node, with_clocks) : with_clocks);
   if (at.disk) at.disk->forked();
   for (const auto& fault : active) fault->daemon_started(node);
   if (!started) return node_error(node, started.error().to_string());

@@ -80,6 +80,11 @@ Result<void> LocalCluster::check_final_state(const std::function<bool()>& is_sto
   return cluster_->supervisor ? cluster_->supervisor->check_final_state(is_stopping) : Result<void>();
 }
 
+void LocalCluster::examine_stuck_nodes(const std::vector<SystemEvent>& events) {
+  const std::lock_guard lock(cluster_->mutex);
+  if (cluster_->supervisor) cluster_->supervisor->examine_stuck_nodes(events);
+}
+
 std::vector<SystemEvent> LocalCluster::take_events(Instant now) {
   if (!cluster_->supervisor) return {};
   std::vector<SystemEvent> events = cluster_->supervisor->take();

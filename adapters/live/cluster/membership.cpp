@@ -55,6 +55,8 @@ Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size
       if (done) return done;
       last = places[contact].name + " says: " + done.error().message;
     }
+    // A node that has ended will not catch up.
+    if (&step == &options.membership->promote && nodes[node].state() == State::down) break;
     std::this_thread::sleep_for(attempt_pause);
   }
   return Error::environment(last);

@@ -261,6 +261,8 @@ Result<void> Daemon::finish_start(const Launch& launch) {
 Result<void> Daemon::kill() {
   const std::lock_guard lock(mutex_);
   if (!run_) return {};
+  // A crash must not pass for this kill just because its core is still being written.
+  if (!run_->is_down() && is_dumping_core(run_->identity.pid)) run_->wait_for_end(call_limit);
   {
     const std::lock_guard guard(run_->mutex);
     if (run_->state == State::down) return {};

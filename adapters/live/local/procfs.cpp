@@ -168,6 +168,10 @@ std::vector<std::string> listening_of(pid_t pid) {
   return found;
 }
 
+bool is_dumping_core(pid_t pid) {
+  return read_proc("/proc/" + std::to_string(pid) + "/status").find("\nCoreDumping:\t1") != std::string::npos;
+}
+
 pid_t server_of(pid_t pid) {
   for (const pid_t member : family_of(pid)) {
     if (!listening_of(member).empty()) return member;

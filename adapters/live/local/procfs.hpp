@@ -23,6 +23,9 @@ std::optional<ProcessStat> read_stat(pid_t pid);
 // The states of all its threads, e.g. "SSST"; empty if it is gone.
 std::string thread_states(pid_t pid);
 
+// Whether it has crashed, and the kernel is still writing its core.
+bool is_dumping_core(pid_t pid);
+
 // Every process, in ascending order.
 std::vector<pid_t> all_processes();
 // Members of a process group that are not zombies.

@@ -1,6 +1,8 @@
 // The end of a supervised run, after recovery and the final reads: replicas and the user's checks.
 #include <faultline/recovery.hpp>
 
+#include <algorithm>
+
 #include "overload.hpp"
 #include "replicas.hpp"
 #include "supervisor.hpp"
@@ -46,6 +48,9 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
     const Instant now = steady_now();
     comparison.add(std::move(answers), now);
     if (is_stopping()) return;
+    // A node that has crashed meanwhile will not catch up. The others are compared without it.
+    const auto is_down = [this](std::size_t node) { return cluster_.nodes[node].state() == State::down; };
+    if (std::ranges::any_of(sound, is_down)) return compare_replicas(is_stopping);
     allow_for_overload(patience, recovery_limit_);
     if (comparison.is_decided() || patience.is_over(now)) break;
     std::this_thread::sleep_for(pause);
@@ -66,6 +71,7 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
                           .time = steady_now(),
                           .what = "The replicas did not converge, but this machine was starved of CPU time."};
   }
+  if (is_lag(*failure)) lag_ = failure;
   record(std::move(*failure));
 }
 

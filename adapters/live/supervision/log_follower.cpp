@@ -1,5 +1,7 @@
 #include "log_follower.hpp"
 
+#include <algorithm>
+
 namespace faultline::live {
 
 bool sleep_unless_stopped(const std::stop_token& stop, Duration time) {
@@ -21,12 +23,20 @@ void LogFollower::catch_up(bool has_ended) {
   for (int chunks = 0; chunks < most_chunks; ++chunks) {
     const LogChunk chunk = daemon_.read_log(offset_, has_ended);
     if (chunk.end == offset_) return;
+    if (sizes_.empty() || steady_now() - sizes_.back().first > std::chrono::milliseconds(100))
+      sizes_.emplace_back(steady_now(), offset_);
     offset_ = chunk.end;
     if (is_local_)
       arrivals_ << offset_ << ' ' << Duration(std::chrono::system_clock::now().time_since_epoch()).count() << std::endl;
     with_scanner([&](LogScanner& scanner) { scanner.add(chunk.text, steady_now()); });
     if (!chunk.has_more) return;
   }
+}
+
+std::uint64_t LogFollower::size_at(Instant time) {
+  const std::lock_guard lock(read_mutex_);
+  const auto next_read = std::ranges::find_if(sizes_, [time](const auto& read) { return read.first > time; });
+  return next_read == sizes_.end() ? offset_ : next_read->second;
 }
 
 // A container's log is fetched whole by a program each time: the pause grows with what a read costs.

@@ -24,6 +24,8 @@ class LogFollower {
 
   // Reads what is left now; of a daemon that has ended also a last line without its end.
   void catch_up(bool has_ended);
+  // How much of the log had been read by then, give or take a tenth of a second.
+  std::uint64_t size_at(Instant time);
   // Calls the function with the scanner, under the lock.
   template <class Use>
   auto with_scanner(Use use) {
@@ -36,8 +38,9 @@ class LogFollower {
 
   const NodeDaemon& daemon_;
   const bool is_local_;
-  std::mutex read_mutex_;  // guards offset_ and arrivals_; a read may wait for another machine
+  std::mutex read_mutex_;  // guards the next three; a read may wait for another machine
   std::uint64_t offset_ = 0;
+  std::vector<std::pair<Instant, std::uint64_t>> sizes_;  // the offset before a read, by its time
   std::ofstream arrivals_;
   std::mutex scanner_mutex_;
   LogScanner scanner_;

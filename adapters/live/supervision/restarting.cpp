@@ -27,8 +27,10 @@ Result<Indices> Supervisor::start_members_that_are_down() {
 Result<Indices> Supervisor::bring_back_members() {
   constexpr Duration pause = std::chrono::milliseconds(20);
   const Indices members = cluster_.members();
+  is_healed_ = false;
+  healed_at_ = steady_now();
   // Starts that failed under faults do not count, and what was ready before them is asked again.
-  for (const std::size_t node : members) nodes_[node].failed_starts = 0;
+  for (const std::size_t node : members) nodes_[node].failed_starts = nodes_[node].exits_since_healing = 0;
   std::vector<unsigned> ready_start(nodes_.size(), 0);
   std::vector<std::string> answers(nodes_.size());
   Indices given_up, unready;
@@ -67,19 +69,34 @@ Result<Indices> Supervisor::bring_back_members() {
   } else if (!unready.empty()) {
     record_unready(unready, answers);
   }
+  is_healed_ = true;
   return given_up;
+}
+
+// A node may be ready and then crash at each first request. The recovery check need not wait for such a node.
+void Supervisor::count_exit_after_healing(std::size_t node) {
+  constexpr unsigned most_exits = 3;
+  Watched& watched = nodes_[node];
+  ++watched.exits_since_healing;
+  // It gets these tries even if it has used up its restarts under the faults.
+  if (watched.exits_since_healing < most_exits && watched.restart_at == no_time) watched.restart_at = steady_now();
+  if (watched.exits_since_healing == most_exits) record_restart_failure(node, watched.last_exit.what, "");
 }
 
 void Supervisor::record_restart_failure(std::size_t node, std::string how, std::string excuse) {
   observe(node);
   LogExcerpt words = nodes_[node].log->with_scanner([](LogScanner& scanner) { return scanner.last_words(); });
+  const SystemEvent exit = nodes_[node].has_exited ? nodes_[node].last_exit : SystemEvent();
   record({.kind = SystemEvent::Kind::restart_failed,
           .nodes = {cluster_.places[node].name},
           .time = steady_now(),
           .what = std::move(how),
           .line = std::move(words.line),
           .log = std::move(words.lines),
-          .excuse = std::move(excuse)});
+          .excuse = std::move(excuse),
+          .cause = exit.cause,
+          .detail = exit.detail,
+          .stack = exit.stack});
 }
 
 // A node that has not been ready since its start, beside others that are, has failed to restart. Otherwise it is the

@@ -127,6 +127,16 @@ std::vector<NodeName> StatusWatch::leaders() const {
   return names;
 }
 
+std::map<NodeName, bool> StatusWatch::roles() const {
+  const std::lock_guard lock(mutex_);
+  std::map<NodeName, bool> leads;
+  for (const Node& node : nodes_) {
+    if (node.is_running && node.last && !node.last->status.role.empty())
+      leads[node.place.name] = node.last->status.leads();
+  }
+  return leads;
+}
+
 bool StatusWatch::has_samples() const {
   const std::lock_guard lock(mutex_);
   return has_samples_;

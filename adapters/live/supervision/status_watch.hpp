@@ -31,6 +31,8 @@ class StatusWatch {
   [[nodiscard]] bool leads(std::size_t node) const;
   // The running nodes whose last sample says that they lead, the latest claim first.
   [[nodiscard]] std::vector<NodeName> leaders() const;
+  // Whether each running node leads, as far as its last sample names a role.
+  [[nodiscard]] std::map<NodeName, bool> roles() const;
   // Whether any node has given a status yet.
   [[nodiscard]] bool has_samples() const;
 

@@ -10,7 +10,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr Duration restart_delay = milliseconds(500);
-constexpr Duration time_for_a_stack_trace = milliseconds(200);  // to follow its fatal line
+constexpr Duration time_for_a_stack_trace = milliseconds(1000);  // to follow its fatal line
 constexpr unsigned most_restarts = 20;  // of one node; after that only the end of a fault starts it
 
 // How many processes the kernel has killed for memory, on the whole machine.
@@ -35,6 +35,7 @@ void Supervisor::follow_logs() {
       record_assertion(node, line);
     });
     nodes_.push_back({.log = std::make_unique<LogFollower>(*cluster_.nodes[node].daemon, std::move(scanner), file)});
+    if (are_local()) nodes_.back().cores = std::make_unique<CoreDumps>(cluster_.places[node].data_directory);
   }
 }
 
@@ -63,6 +64,9 @@ void Supervisor::watch(const std::stop_token& stop) {
   for (unsigned round = 0; sleep_unless_stopped(stop, pause); ++round) {
     const std::unique_lock lock(cluster_.mutex, std::try_to_lock);
     if (!lock || cluster_.stopping) continue;
+    has_had_fault_ = has_had_fault_ || !cluster_.active.empty();
+    is_healed_ = is_healed_ && cluster_.active.empty();
+    if (!has_had_fault_ && !is_healed_) healthy_until_ = steady_now() - 2 * pause;
     if (round % 10 == 0) is_short_of_memory();
     for (std::size_t node = 0; node < nodes_.size(); ++node) look_after(node);
   }
@@ -74,6 +78,7 @@ void Supervisor::look_after(std::size_t node) {
       watched.readiness.get() == watched.starts)
     became_ready(node);
   if (!watched.is_dismissed && !watched.has_exited && cluster_.nodes[node].daemon->ended_unasked()) observe(node);
+  if (cluster_.nodes[node].state() == State::running && !is_dumping(node)) watched.seen_running = steady_now();
   record_fatal_lines(node, steady_now() - time_for_a_stack_trace);
   tell_status_watch(node);
   read_assertions(node, /*has_ended=*/false);
@@ -91,10 +96,19 @@ void Supervisor::look_after(std::size_t node) {
   }
 }
 
+bool Supervisor::is_dumping(std::size_t node) const {
+  return nodes_[node].cores && cluster_.nodes[node].state() != State::down &&
+         is_dumping_core(cluster_.nodes[node].pid());
+}
+
 void Supervisor::observe(std::size_t node) {
   Watched& watched = nodes_[node];
   if (watched.starts == 0) return;
   const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
+  if (is_dumping(node)) {
+    const Instant until = steady_now() + std::chrono::seconds(10);
+    while (daemon.state() != State::down && steady_now() < until) std::this_thread::sleep_for(milliseconds(5));
+  }
   // In this order, so that the log of a daemon that has ended is whole.
   const bool has_ended = daemon.state() == State::down;
   tell_status_watch(node);
@@ -134,6 +148,8 @@ void Supervisor::started(std::size_t node) {
 void Supervisor::became_ready(std::size_t node) {
   tell_status_watch(node);
   if (nodes_[node].has_exited) return;
+  if (nodes_[node].cores && cluster_.nodes[node].state() != State::down)
+    nodes_[node].cores->became_ready(cluster_.nodes[node].pid());
   nodes_[node].is_ready = nodes_[node].has_joined = true;
   nodes_[node].failed_starts = 0;
 }
@@ -153,12 +169,13 @@ void Supervisor::record_fatal_lines(std::size_t node, Instant until) {
   for (LogExcerpt& fatal : nodes_[node].log->with_scanner(take)) {
     if (nodes_[node].is_dismissed) continue;
     if (auto cause = excuse_of(node).empty() ? harness_cause(node, fatal) : std::nullopt) return blame_harness(*cause);
-    record({.kind = SystemEvent::Kind::logged,
-            .nodes = {cluster_.places[node].name},
-            .time = fatal.arrived,
-            .line = std::move(fatal.line),
-            .log = std::move(fatal.lines),
-            .excuse = excuse_of(node)});
+    SystemEvent event{.kind = SystemEvent::Kind::logged,
+                      .nodes = {cluster_.places[node].name},
+                      .time = fatal.arrived,
+                      .line = std::move(fatal.line),
+                      .log = std::move(fatal.lines),
+                      .excuse = excuse_of(node)};
+    record(with_diagnosis(std::move(event), std::move(fatal.evidence)));
   }
 }
 
@@ -180,14 +197,17 @@ void Supervisor::record_exit(std::size_t node) {
   if (cause) return blame_harness(*cause);
   if (excuse.empty() && watched.restarts < most_restarts && watched.failed_starts < most_failed_starts)
     watched.restart_at = steady_now() + restart_delay;
-  record({.kind = SystemEvent::Kind::exited,
-          .nodes = {cluster_.places[node].name},
-          .time = steady_now(),
-          .what = cluster_.nodes[node].daemon->end(),
-          .line = is_fatal ? words.line : "",
-          .log = words.lines,
-          .excuse = std::move(excuse),
-          .while_starting = !watched.is_ready});
+  SystemEvent exit{.kind = SystemEvent::Kind::exited,
+                   .nodes = {cluster_.places[node].name},
+                   .time = steady_now(),
+                   .what = cluster_.nodes[node].daemon->end(),
+                   .line = is_fatal ? words.line : "",
+                   .log = words.lines,
+                   .excuse = std::move(excuse),
+                   .while_starting = !watched.is_ready};
+  watched.last_exit = diagnose_exit(node, std::move(exit));
+  record(watched.last_exit);
+  if (is_healed_ && watched.last_exit.is_finding()) count_exit_after_healing(node);
 }
 
 // These are the C library's messages for ENOSPC and EADDRINUSE. On another machine the log is the only evidence of them.

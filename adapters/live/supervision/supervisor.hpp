@@ -11,6 +11,7 @@
 #include <faultline/system_event.hpp>
 
 #include "cluster/cluster.hpp"
+#include "diagnosis/core_dumps.hpp"
 #include "log_follower.hpp"
 #include "log_watch.hpp"
 #include "status_watch.hpp"
@@ -36,6 +37,9 @@ class Supervisor {
   void before_start(std::size_t node);
   // Tells the daemon that is about to start where its assertions go.
   void direct_assertions(std::size_t node, DaemonSpec& spec);
+  // These two make a crash of that daemon leave a stack.
+  void ask_for_backtraces(DaemonSpec& spec) const;
+  NodeDaemon::Launch with_core_dumps(std::size_t node, NodeDaemon::Launch launch);
   void started(std::size_t node);
   void became_ready(std::size_t node);
   // What the daemon does from now until its next start is no finding: it is being stopped, or leaves the cluster.
@@ -52,6 +56,8 @@ class Supervisor {
 
   // See Target::check_final_state().
   Result<void> check_final_state(const std::function<bool()>& is_stopping);
+  // See Target::examine_stuck_nodes().
+  void examine_stuck_nodes(std::vector<SystemEvent> failures);
   // The files of assertions on other machines are read only then.
   void fetch_assertions();
 
@@ -75,6 +81,10 @@ class Supervisor {
     std::future<unsigned> readiness = {};   // the start that was seen to be ready; 0: not yet
     std::filesystem::path assertions = {};  // of this start; empty: it has none
     std::uint64_t assertions_read = 0;
+    std::unique_ptr<CoreDumps> cores = {};  // null unless it runs on this machine
+    Instant seen_running = {};
+    SystemEvent last_exit = {};
+    unsigned exits_since_healing = 0;
   };
 
   void watch(const std::stop_token& stop);
@@ -91,7 +101,16 @@ class Supervisor {
   [[nodiscard]] std::string excuse_of(std::size_t node) const;
   [[nodiscard]] std::optional<Error> harness_cause(std::size_t node, const LogExcerpt& words);
   bool is_short_of_memory();
+  [[nodiscard]] bool is_dumping(std::size_t node) const;
 
+  [[nodiscard]] std::vector<NodeName> node_names() const;
+  [[nodiscard]] SystemEvent with_diagnosis(SystemEvent event, CrashEvidence evidence) const;
+  SystemEvent diagnose_exit(std::size_t node, SystemEvent exit);
+  SystemEvent with_stall_cause(SystemEvent stall);
+  Result<std::vector<std::string>> ask_for_stacks(std::size_t node);
+  std::vector<std::string> stacks_of(std::size_t node);
+
+  void count_exit_after_healing(std::size_t node);
   Result<Indices> start_members_that_are_down();
   void record_unready(const Indices& unready, const std::vector<std::string>& answers);
 
@@ -102,7 +121,12 @@ class Supervisor {
   std::vector<Watched> nodes_;
   std::optional<std::uint64_t> oom_kills_;
   Instant last_oom_kill_ = no_time;
-  mutable std::mutex mutex_;  // guards the next four
+  Instant healthy_until_ = {};  // when the cluster was last seen before its first fault
+  Instant healed_at_ = {};
+  bool has_had_fault_ = false;
+  bool is_healed_ = false;          // the members were brought back, and no fault has begun since
+  std::optional<SystemEvent> lag_;  // found by compare_replicas(), and not examined yet
+  mutable std::mutex mutex_;        // guards the next four
   std::vector<SystemEvent> events_;
   std::optional<Error> harness_error_;
   std::set<std::tuple<SystemEvent::Kind, std::string, std::string>> seen_assertions_;  // with their name and excuse

@@ -4,6 +4,9 @@
 
 #include "support.hpp"
 
+#include "adapters/live/diagnosis/core_dumps.hpp"
+#include "adapters/live/diagnosis/repeated_line.hpp"
+
 namespace faultline::live {
 namespace {
 
@@ -91,6 +94,33 @@ TEST(LogChunks, AreWholeLinesAndAddUpToTheFile) {
   EXPECT_TRUE(read.ends_with("x\n"));
   EXPECT_TRUE(read + lines_from(folder / "log", read.size(), true).text == written);
   EXPECT_EQ(lines_from(folder / "missing", 7, true).end, 7U);
+}
+
+std::string repeated(const std::string& line, int times) {
+  std::string text;
+  for (int i = 0; i < times; ++i) text += line + " " + std::to_string(i) + "\n";
+  return text;
+}
+
+TEST(RepeatedLine, IsTheComplaintAndNotTheRoutine) {
+  const std::string routine = repeated("GET /status", 900);
+  std::vector<StallLog> logs{{"n1", false, routine, routine}, {"n2", true, routine, routine}};
+  EXPECT_FALSE(find_repeated_line(logs));
+  logs[0].recent += repeated("retrying", 80) + repeated("failed to send snapshot", 7);
+  EXPECT_EQ(find_repeated_line(logs).value().line, "failed to send snapshot 6");
+  EXPECT_EQ(find_repeated_line(logs).value().count, 7U);
+}
+
+TEST(RepeatedLine, DoesNotDependOnWhereALoopWasCutOff) {
+  for (const int votes : {9, 10, 11})
+    EXPECT_EQ(find_repeated_line({{"n1", true, "", repeated("vote", votes) + repeated("election", 10)}}).value().line,
+              "election 9");
+}
+
+TEST(CoreDumps, AreAllowedOnlyIntoTheWorkingDirectory) {
+  EXPECT_TRUE(check_core_pattern("core.%p").ok());
+  for (const char* pattern : {"|/usr/share/apport/apport %p", "/var/cores/%e", "../core", ""})
+    EXPECT_NE(check_core_pattern(pattern).error().remedy.find("core_pattern=core"), std::string::npos);
 }
 
 }  // namespace

@@ -1,5 +1,7 @@
 """Registers in one SQLite file that all nodes share, so that every history is linearizable. PLANT adds a defect that no history shows.
 
+BECOMES_n1 is a command that replaces that node during the run.
+
 usage: brittle.py NAME HOST:PORT SHARED
 """
 import http.server
@@ -21,6 +23,7 @@ if RESTARTS:
     (SHARED / 'restarted').touch()
 BORN = time.monotonic()
 served = 0
+os.chdir(os.environ.get('WORKS_IN', '.'))
 
 
 def say(line):
@@ -49,6 +52,11 @@ def assertion(name, kind, condition):
 
 def misbehave():
     """After some requests, so that it happens during the run however slow the machine is."""
+    if f'BECOMES_{NAME}' in os.environ and not RESTARTS and served == 10:
+        say('INFO handing over\n' * 5)
+        os.execvp('sh', ['sh', '-c', 'exec ' + os.environ[f'BECOMES_{NAME}']])
+    if PLANT == 'crash-loop' and RESTARTS:
+        panic()
     if NAME != 'n2' or RESTARTS or served != 10:
         return
     if PLANT == 'panic':
@@ -83,6 +91,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         misbehave()
         value = self.rfile.read(int(self.headers.get('Content-Length', 0))).decode()
         if refuses(self.command):
+            say(f'WARN proposal {served} was dropped')
             return 503, ''
         with sqlite3.connect(SHARED / 'db', timeout=60) as database:
             database.executescript('pragma synchronous = off; create table if not exists kv (key primary key, value)')

@@ -57,6 +57,7 @@ class ClusterTarget : public Target {
   Result<void> check_final_state(const std::function<bool()>& is_stopping) override {
     return cluster_->check_final_state(is_stopping);
   }
+  void examine_stuck_nodes(const std::vector<SystemEvent>& events) override { cluster_->examine_stuck_nodes(events); }
   std::vector<SystemEvent> take_events(Instant now) override { return cluster_->take_events(now); }
   FileCalls take_file_calls() override { return cluster_->take_file_calls(); }
   Result<void> tear_down() override { return cluster_->tear_down(); }

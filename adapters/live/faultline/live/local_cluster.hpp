@@ -131,6 +131,8 @@ struct LocalClusterOptions {
   std::function<Result<std::vector<SystemEvent>>(const std::function<bool()>& is_stopping)> final_checks{};
   // The requests that the fault `action` can send, by name.
   std::map<std::string, PrepareAction> actions{};
+  // A command that prints the stacks of the node's server, which has this pid. Empty: SIGQUIT or an unwinder is used.
+  std::function<NodeSpec(const NodePlace& node, pid_t pid)> stacks_command{};
 };
 
 // Whether DiskOptions::images works here, by trying; the error says what is missing.
@@ -145,10 +147,11 @@ class LocalCluster final : public FaultPort, public EventPort {
   LocalCluster(const LocalCluster&) = delete;
   LocalCluster& operator=(const LocalCluster&) = delete;
 
-  // See Target for these five.
+  // See Target for these six.
   void supervise(Duration recovery_limit);
   void observe_now();
   Result<void> check_final_state(const std::function<bool()>& is_stopping);
+  void examine_stuck_nodes(const std::vector<SystemEvent>& events);
   std::vector<SystemEvent> take_events(Instant now);
   FileCalls take_file_calls();
 

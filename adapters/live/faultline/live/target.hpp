@@ -51,6 +51,9 @@ struct Target {
   // After recovery, with the clients stopped: compares the replicas and runs the user's checks. What they find is recorded; the
   // error is the harness's.
   virtual Result<void> check_final_state(const std::function<bool()>& /*is_stopping*/) { return {}; }
+  // The last step of a run. For each stall among its events, finds what is stuck, collects the stacks of the nodes, and
+  // records the event again with these. That may end the daemons.
+  virtual void examine_stuck_nodes(const std::vector<SystemEvent>& /*events*/) {}
   // What was recorded since the last call, on the clock on which it is `now`. Never waits.
   virtual std::vector<SystemEvent> take_events(Instant /*now*/) { return {}; }
   // The calls of all daemons with supervised disks since this was last asked. Waits for a fault that is being applied.

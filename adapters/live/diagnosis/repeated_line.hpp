@@ -1,0 +1,26 @@
+// Finds the line that the logs of a stuck cluster keep repeating. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace faultline::live {
+
+// Two parts of one node's log.
+struct StallLog {
+  std::string node;
+  bool is_stuck = false;
+  std::string healthy;  // before the first fault
+  std::string recent;   // while the run waited for recovery
+};
+
+struct RepeatedLine {
+  std::string node, line;
+  std::size_t count = 0;  // of recent lines with its template
+};
+
+// Prefers a line that the healthy cluster did not log, then an error or a warning, then a line of a stuck node.
+std::optional<RepeatedLine> find_repeated_line(const std::vector<StallLog>& logs);
+
+}  // namespace faultline::live

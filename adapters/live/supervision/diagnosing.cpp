@@ -1,0 +1,184 @@
+// How a Supervisor finds the cause and the stacks of a crash, and of nodes that are stuck.
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <csignal>
+
+#include <faultline/text.hpp>
+
+#include "diagnosis/repeated_line.hpp"
+#include "diagnosis/thread_dump.hpp"
+#include "local/procfs.hpp"
+#include "supervisor.hpp"
+
+namespace faultline::live {
+namespace {
+
+// A shell or a container's runtime passes a signal on as a status above 128.
+bool is_native_crash(const std::string& end) {
+  return std::ranges::any_of(std::array{SIGSEGV, SIGABRT, SIGBUS, SIGILL, SIGFPE, SIGTRAP, SIGSYS}, [&](int number) {
+    return end.starts_with(end_by_signal(number)) || end == fmt::format("exited with status {}", 128 + number);
+  });
+}
+
+// The whole lines between two offsets of a log, or their last megabyte.
+std::string log_between(const NodeDaemon& daemon, std::uint64_t begin, std::uint64_t end) {
+  constexpr std::uint64_t most_bytes = 1 << 20;
+  begin = std::max(begin, end - std::min(end, most_bytes));
+  std::string text;
+  for (std::uint64_t offset = begin; offset < end;) {
+    const LogChunk chunk = daemon.read_log(offset, /*to_end=*/false);
+    if (chunk.end <= offset) break;
+    text += chunk.text;
+    offset = chunk.end;
+  }
+  return text.substr(0, end - begin);
+}
+
+std::string with_remedy(const Error& error, const std::string& usual_remedy) {
+  return error.message + "; " + (error.remedy.empty() ? usual_remedy : error.remedy) + ".";
+}
+
+}  // namespace
+
+std::vector<NodeName> Supervisor::node_names() const {
+  std::vector<NodeName> names;
+  for (const NodePlace& place : cluster_.places) names.push_back(place.name);
+  return names;
+}
+
+// Without a backtrace, two calls of unwrap() in one file have one cause. The second variable keeps errors cheap.
+void Supervisor::ask_for_backtraces(DaemonSpec& spec) const {
+  if (!are_local() && !cluster_.options.fetches_assertions) return;
+  if (spec.environment.emplace("RUST_BACKTRACE", "1").second) spec.environment.emplace("RUST_LIB_BACKTRACE", "0");
+}
+
+NodeDaemon::Launch Supervisor::with_core_dumps(std::size_t node, NodeDaemon::Launch launch) {
+  if (!nodes_[node].cores) return launch;
+  return [this, node, launch = std::move(launch)](pid_t pid, const std::function<Result<void>()>& release) {
+    nodes_[node].cores->launching(pid);
+    return launch ? launch(pid, release) : release();
+  };
+}
+
+SystemEvent Supervisor::with_diagnosis(SystemEvent event, CrashEvidence evidence) const {
+  evidence.node_names = node_names();
+  CrashDiagnosis diagnosis = diagnose_crash(evidence);
+  event.cause = std::move(diagnosis.cause);
+  event.stack = std::move(diagnosis.stack);
+  return event;
+}
+
+SystemEvent Supervisor::diagnose_exit(std::size_t node, SystemEvent exit) {
+  Watched& watched = nodes_[node];
+  CrashEvidence evidence =
+      watched.log->with_scanner([&](LogScanner& scanner) { return scanner.exit_evidence(watched.seen_running); });
+  evidence.end = exit.what;
+  if (!is_native_crash(exit.what)) return with_diagnosis(std::move(exit), std::move(evidence));
+  auto stack = watched.cores ? watched.cores->take_stack()
+                             : Error::environment("cores are not read in containers or on other machines");
+  if (stack) {
+    evidence.native_stack = std::move(stack).value();
+  } else {
+    exit.detail = "There is no native stack: " + with_remedy(stack.error(), "build with -fsanitize=address");
+  }
+  exit = with_diagnosis(std::move(exit), std::move(evidence));
+  if (exit.detail.empty() && exit.cause == exit.what)
+    exit.detail = "Its stack names no function; use a build that is not stripped, or install its debug symbols.";
+  return exit;
+}
+
+SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
+  StallEvidence evidence{.leads = status_->roles(), .node_names = node_names()};
+  const bool asks_for_leader = evidence.leads.empty() && cluster_.options.leads;
+  const std::vector<NodeName> leaders = asks_for_leader ? cluster_.primaries() : std::vector<NodeName>();
+  // Healthy nodes complain too for a moment after healing, so the first part of the wait is left out.
+  const Instant since = std::max(healed_at_, steady_now() - 2 * recovery_limit_) + recovery_limit_ / 5;
+  std::vector<StallLog> logs;
+  for (const std::size_t node : cluster_.members()) {
+    if (cluster_.nodes[node].state() != State::running) continue;
+    const NodeName& name = cluster_.places[node].name;
+    if (asks_for_leader) evidence.leads[name] = std::ranges::count(leaders, name) > 0;
+    const bool is_stuck = stall.whole_cluster || std::ranges::count(stall.nodes, name) > 0;
+    // Its peers would say only that they cannot reach it.
+    if (!is_stuck && stall.kind == SystemEvent::Kind::restart_failed) continue;
+    const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
+    LogFollower& log = *nodes_[node].log;
+    logs.push_back({.node = name,
+                    .is_stuck = is_stuck,
+                    .healthy = log_between(daemon, 0, log.size_at(healthy_until_)),
+                    .recent = log_between(daemon, log.size_at(since), log.size_at(Instant::max()))});
+  }
+  if (const auto repeated = find_repeated_line(logs)) {
+    evidence.repeated_line = repeated->line;
+    stall.detail =
+        fmt::format("Meanwhile {} logged {} times: {}", repeated->node, repeated->count, clip(repeated->line, 300));
+  }
+  stall.cause = stall_cause(stall, evidence);
+  return stall;
+}
+
+Result<std::vector<std::string>> Supervisor::ask_for_stacks(std::size_t node) {
+  const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
+  const std::uint64_t log_end = nodes_[node].log->size_at(Instant::max());
+  if (!cluster_.options.stacks_command) {
+    if (are_local()) return dump_threads(daemon, log_end);
+    return Error::environment("it runs in a container or on another machine");
+  }
+  const pid_t pid = cluster_.nodes[node].pid();
+  NodeSpec command = cluster_.options.stacks_command(cluster_.places[node], are_local() ? server_of(pid) : pid);
+  DaemonSpec spec = daemon.spec();
+  spec.command = std::move(command.command);
+  spec.environment = std::move(command.environment);
+  const auto output = cluster_.machines->run(spec);
+  if (!output) return Error::environment(output.error().message, "check [node] stacks");
+  // A command that sends a signal prints nothing itself.
+  return output.value().empty() ? await_dump(daemon, log_end) : plain_lines(output.value());
+}
+
+std::vector<std::string> Supervisor::stacks_of(std::size_t node) {
+  constexpr std::size_t most_lines = 400, widest = 300;
+  const NodeName& name = cluster_.places[node].name;
+  const auto dump = ask_for_stacks(node);
+  if (!dump)
+    return {"No stacks of " + name + ": " +
+            with_remedy(dump.error(), "name a command that prints them in [node] stacks")};
+  std::vector<std::string> lines{"Stacks of " + name + ":"};
+  for (std::size_t i = 0; i < std::min(dump.value().size(), most_lines); ++i)
+    lines.push_back(clip(dump.value()[i], widest));
+  if (dump.value().size() > most_lines)
+    lines.push_back(fmt::format("({} more lines)", dump.value().size() - most_lines));
+  return lines;
+}
+
+void Supervisor::examine_stuck_nodes(std::vector<SystemEvent> failures) {
+  if (lag_) failures.push_back(*std::exchange(lag_, std::nullopt));
+  const auto runs = [this](std::size_t node) { return cluster_.nodes[node].state() == State::running; };
+  std::erase_if(failures, [](const SystemEvent& event) {
+    // The failed restart of a daemon that ended has the cause of that exit.
+    const bool hangs = event.kind == SystemEvent::Kind::restart_failed && event.cause.empty();
+    return !event.is_finding() || !(hangs || event.kind == SystemEvent::Kind::stalled || is_lag(event));
+  });
+  if (failures.empty()) return;
+  // A dump may end a daemon, and its peers may fail in turn. None of that is a finding.
+  for (std::size_t node = 0; node < nodes_.size(); ++node) dismiss(node);
+  cluster_.note_exits();
+  for (ClusterNode& node : cluster_.nodes) node.noted_exit = node.pid();
+  for (SystemEvent& event : failures) event = with_stall_cause(std::move(event));
+  std::map<std::size_t, std::vector<std::string>> stacks;
+  for (SystemEvent& event : failures) {
+    // The stuck nodes come first. The others follow, since a follower may be stuck because of its leader.
+    Indices order = cluster_.members();
+    const auto others = std::ranges::stable_partition(
+        order, [&](std::size_t node) { return std::ranges::count(event.nodes, cluster_.places[node].name) > 0; });
+    if (event.kind == SystemEvent::Kind::restart_failed) order.erase(others.begin(), others.end());
+    for (const std::size_t node : order) {
+      if (!stacks.contains(node) && runs(node) && !cluster_.stopping) stacks[node] = stacks_of(node);
+      event.stack.insert(event.stack.end(), stacks[node].begin(), stacks[node].end());
+    }
+    event.time = steady_now();
+    record(std::move(event));
+  }
+}
+
+}  // namespace faultline::live

@@ -1,0 +1,127 @@
+"""Real programs of each runtime crash or hang as nodes. Two bugs have two causes, and a cause survives an unrelated edit."""
+import json
+import os
+import pathlib
+import resource
+import shutil
+import unittest
+
+from as_a_user import ROOT, AsAUser
+from findings_test import DESCRIPTION, RUN
+
+SEGFAULT = 'killed by signal 11 (Segmentation fault)'
+HAS_CORES = (not set(pathlib.Path('/proc/sys/kernel/core_pattern').read_text()) & set('|@/')
+             and resource.getrlimit(resource.RLIMIT_CORE)[1] != 0 and shutil.which('eu-stack'))
+needs_cores = unittest.skipUnless(HAS_CORES, 'needs elfutils, and cores in the working directory')
+
+
+def needs(program):
+    return unittest.skipUnless(shutil.which(program), f'needs {program}')
+
+
+class Causes(AsAUser):
+    def build(self, source, command='true'):
+        """Builds the program in old/, and in new/ with its lines moved."""
+        self.environment['PATH'] += ':' + os.environ['PATH']
+        self.environment['RUSTUP_HOME'] = os.environ.get('RUSTUP_HOME', os.path.expanduser('~/.rustup'))
+        for directory, padding in (('old', ''), ('new', '\n' * 100)):
+            self.write(f'{directory}/{source}', padding + (ROOT / 'tests/adapters/systems/crashing' / source).read_text())
+            self.sh(f'cd {directory}; {command}')
+
+    def findings(self, defect, options='--nemesis none', keys=''):
+        self.environment['PLANT'] = defect
+        self.write('s.toml', DESCRIPTION.replace('KEYS', keys))
+        self.found = json.loads(self.sh(f'{RUN} --json {options}', 1))['findings']
+        self.page = self.read('runs/latest/report.html')
+        self.assertEqual(list(self.folder.rglob('core')) + list(self.folder.rglob('core.[0-9]*')), [])
+        return [(one['class'], one['cause']) for one in self.found]
+
+    def causes(self, *commands, options='--nemesis none', keys=''):
+        """The causes of nodes that each turn into one of these commands. The test's directory is `~`."""
+        for number, command in enumerate(commands, 1):
+            self.environment[f'BECOMES_n{number}'] = command
+        self.findings('', f'--nodes {len(commands)} --concurrency {len(commands)} --rate {30 * len(commands)}/s {options}', keys)
+        self.assertEqual(len({one['cause'] for one in self.found}), len(self.found))
+        return [cause for _, cause in sorted((node, one['cause']) for one in self.found for node in one['nodes'])]
+
+    def expect_causes(self, program, expected):
+        """`expected` has the cause for each argument. The first is also tried with the moved program."""
+        moved = program.replace('old', 'new') + ' ' + next(iter(expected))
+        causes = self.causes(*(f'{program} {how}' for how in expected), moved)
+        self.assertEqual(causes, [*expected.values(), causes[0]])
+
+    def test_python_names_the_innermost_exception(self):
+        self.build('crash.py')
+        self.expect_causes('python3 ~/old/crash.py', {
+            'entry': 'KeyError: # in entry (crash.py)',
+            'commit': 'AssertionError: assert os.getpid() == 0 in commit (crash.py)'})
+
+    @needs('node')
+    def test_node_names_the_innermost_error(self):
+        self.build('crash.js')
+        self.expect_causes('node ~/old/crash.js', {
+            'entry': "TypeError: Cannot read properties of undefined (reading 'last') in entry (crash.js)",
+            'term': "TypeError: Cannot read properties of undefined (reading 'last') in term (crash.js)",
+            'wrapped': 'RangeError: commit # is out of range in commit (crash.js)'})
+
+    @needs('rustc')
+    def test_rust_names_the_first_panic(self):
+        self.build('crash.rs', 'rustc crash.rs')
+        self.expect_causes('~/old/crash', {
+            'entry': 'panic: called `Option::unwrap()` on a `None` value in crash::entry (crash.rs)',
+            'term': 'panic: called `Option::unwrap()` on a `None` value in crash::term (crash.rs)',
+            'thread': 'panic: commit # is out of range in crash::commit (crash.rs)'})
+
+    @needs('go')
+    def test_go_names_the_panic_or_the_last_line(self):
+        self.build('crash.go', 'go build crash.go')
+        self.expect_causes('~/old/crash', {
+            'entry': 'panic: runtime error: index out of range [#] with length # in main.(*store).entry',
+            'term': 'panic: runtime error: index out of range [#] with length # in main.(*store).term',
+            'panic': 'panic: commit # is out of range in main.commit',
+            'unlock': 'fatal error: sync: unlock of unlocked mutex in main.release',
+            'fatal': 'exited with status 1: segment # is torn'})
+
+    @needs('javac')
+    def test_java_names_the_innermost_exception(self):
+        self.build('Crash.java', 'javac Crash.java')
+        self.expect_causes('java -cp ~/old Crash', {
+            'entry': 'IndexOutOfBoundsException: Index # out of bounds for length # in Crash.entry',
+            'commit': 'IllegalStateException: commit # is out of range in Crash.commit'})
+
+    @needs_cores
+    def test_native_crashes_have_a_stack_also_under_a_banner(self):
+        self.build('crash.cc', 'c++ crash.cc -o crash')
+        out_of_range = 'std::out_of_range: vector::_M_range_check: __n (which is #) >= this->size() (which is #)'
+        self.expect_causes('~/old/crash', {
+            'append': f'{SEGFAULT} in store::append < main',
+            'compact': f'{SEGFAULT} in store::compact < main',
+            'assert': 'assertion failed: index == 0 in store::commit',
+            'entry': f'{out_of_range} in store::entry_at',
+            'term': f'{out_of_range} in store::term_at',
+            'append banner': 'crash in store::append < main',
+            'assert banner': 'assertion failed: index == 0 in store::commit'})
+        self.assertIn('store::compact(int const*)', self.page)
+
+    def test_native_sanitizer_reports_name_their_frames(self):
+        self.build('crash.cc', 'c++ -g -fsanitize=address crash.cc -o crash')
+        self.expect_causes('~/old/crash', {
+            'append-freed': 'AddressSanitizer: heap-use-after-free in store::append < main',
+            'compact-freed': 'AddressSanitizer: heap-use-after-free in store::compact < main'})
+
+    @needs_cores
+    @needs('gdb')
+    def test_native_stacks_come_from_gdb_too_and_under_clock_and_disk_faults(self):
+        self.build('crash.cc', 'c++ -g crash.cc -o crash')
+        self.sh('mkdir bin; ln -s /bin/false bin/eu-stack')
+        self.environment['PATH'] = f'{self.folder}/bin:' + self.environment['PATH']
+        faults = self.schedule((0, 2, {'kind': 'clock', 'nodes': ['n1'], 'parameters': {'clock': 'wall', 'change': 'jump', 'by': '2s'}}),
+                               (0, 2, {'kind': 'slow_disk', 'nodes': ['n1'], 'parameters': {'latency': '1ms'}}))
+        self.assertEqual(self.causes('~/old/crash append', options=faults), [f'{SEGFAULT} in store::append < main'])
+
+    @needs_cores
+    def test_native_crash_in_a_directory_of_the_user_leaves_no_core_and_says_why(self):
+        self.build('crash.cc', 'c++ crash.cc -o crash')
+        self.environment['WORKS_IN'] = str(self.folder)
+        self.assertEqual(self.causes('~/old/crash append'), [SEGFAULT])
+        self.assertIn('let it stay in {data}', self.page)
