@@ -4,7 +4,8 @@
 # Verifiers share no batch with what they verify.
 find_package(nlohmann_json REQUIRED)
 faultline_room(checker EXPORTED SANITIZED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
-                                             monitors/sets proof explain explain/classes online txn txn/verifier weak mvcc mvcc/verifier
+                                             monitors/sets proof explain explain/classes online txn txn/verifier weak mvcc mvcc/assignment
+                                             mvcc/verifier
                APART engines.cpp proof/brute_force.cpp proof/judged_model.cpp register/search.cpp
                DEPENDS history
                PRIVATE fmt::fmt Threads::Threads $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

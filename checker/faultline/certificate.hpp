@@ -68,6 +68,8 @@ struct Certificate {
   std::optional<std::uint64_t> capacity = {};
   std::optional<Isolation> isolation = {};  // of transactions and weaker levels, instead of keys
   std::optional<MvccProof> mvcc = {};       // of the model `mvcc`, instead of keys
+  // Set for a valid `mvcc` certificate of format version 1, which names no cause for revisions of unknown content.
+  bool has_partial_causes = false;
 
   friend bool operator==(const Certificate&, const Certificate&) = default;
 };

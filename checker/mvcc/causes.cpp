@@ -21,7 +21,7 @@ class CauseMatching {
       if (entry.owner != none && !all_.requests[entry.owner].is_ok())
         log_.causes.push_back({entry.revision, entry.owner, entry.took_else});
     }
-    if (log_.scope.is_partial) return;
+    if (log_.scope.is_partial || !log_.undecided.empty()) return;
     gather_candidates();
     for (const Entry& entry : log_.entries) {
       if (entry.owner == none && !match(entry)) return;
@@ -44,24 +44,11 @@ class CauseMatching {
     bool deletes = true;
     const Entry* taken_by = nullptr;
   };
-  struct Lease {
-    std::vector<const Change*> puts;
-    OperationIndex grant = none;
-    Revision revoke_floor = no_revision;  // of the first revoke that may have happened
-    const Request* acknowledged_revoke = nullptr;
-    std::size_t candidate = 0;
-  };
 
   void gather_candidates() {
-    for (const Change& change : log_.changes) {
-      if (!change.is_delete() && all_.writes[change.write].lease != 0)
-        leases_[all_.writes[change.write].lease].puts.push_back(&change);
-    }
     for (const OperationIndex o : log_.operations) {
       const Request& request = all_.requests[o];
       if (request.outcome == Outcome::fail) continue;
-      if (request.kind == Request::Kind::grant) leases_[request.lease].grant = o;
-      if (request.kind == Request::Kind::revoke) add_revoke(leases_[request.lease], o);
       if (request.is_ok() || log_.placed[o] != 0) continue;
       const auto has = [&](RequestStep::Kind kind) {
         return has_step(all_.branch(request, false), kind) || has_step(all_.branch(request, true), kind);
@@ -69,35 +56,12 @@ class CauseMatching {
       if (has(RequestStep::Kind::put) || has(RequestStep::Kind::remove))
         candidates_.push_back({.floor = log_.floors[o], .operation = o, .deletes = has(RequestStep::Kind::remove)});
     }
-    for (const auto& [id, lease] : leases_) {
-      const Revision expiry = lease.acknowledged_revoke != nullptr ? no_revision : expiry_floor(lease.grant);
-      candidates_.push_back({.floor = std::min(lease.revoke_floor, expiry), .lease = id});
-    }
+    for (const auto& [id, lease] : log_.leases) candidates_.push_back({.floor = lease.end_floor, .lease = id});
     std::ranges::stable_sort(candidates_, {}, &Candidate::floor);
     for (std::size_t i = 0; i < candidates_.size(); ++i) {
-      if (candidates_[i].operation == none) leases_.at(candidates_[i].lease).candidate = i;
+      if (candidates_[i].operation == none) leases_[candidates_[i].lease] = i;
       if (candidates_[i].operation != none && candidates_[i].deletes) deleters_.push_back(i);
     }
-  }
-
-  void add_revoke(Lease& lease, OperationIndex o) const {
-    if (lease.acknowledged_revoke != nullptr) return;
-    if (all_.requests[o].is_ok()) lease.acknowledged_revoke = &all_.requests[o];
-    lease.revoke_floor = all_.requests[o].is_ok() ? log_.floors[o] : std::min(lease.revoke_floor, log_.floors[o]);
-  }
-
-  // The floor of the last operation that began within half of the TTL. The workload `lease` checks the exact time.
-  [[nodiscard]] Revision expiry_floor(OperationIndex grant) const {
-    if (grant == none) return 0;
-    const auto time_of = [&](OperationIndex o) { return log_.history.time(log_.history.invoked(o)); };
-    if (all_.has_clock_faults || time_of(grant) == no_time) return log_.floors[grant];
-    const Duration half =
-        std::chrono::milliseconds(500 * std::min<std::int64_t>(all_.requests[grant].ttl_seconds, 1'000'000));
-    const auto later = std::ranges::upper_bound(log_.operations, grant);
-    const auto after = std::partition_point(later, log_.operations.end(), [&](OperationIndex o) {
-      return time_of(o) != no_time && time_of(o) - half < time_of(grant);
-    });
-    return log_.floors[*std::prev(after)];
   }
 
   [[nodiscard]] bool is_complete(const Entry& entry) const { return log_.last_blank(entry.revision) != entry.revision; }
@@ -111,10 +75,9 @@ class CauseMatching {
   }
 
   [[nodiscard]] bool lease_fits(LeaseId id, const Entry& entry) const {
-    const Lease& lease = leases_.at(id);
+    const LeaseLife& lease = log_.leases.at(id);
     const Revision before = entry.revision - 1;
-    const Request* revoke = lease.acknowledged_revoke;
-    if (revoke != nullptr && revoke->header > 0 && entry.revision > revoke->header) return false;
+    if (entry.revision > lease.revoked_at) return false;
     for (const Change& change : log_.changes_of(entry)) {
       const KeyState state = log_.state_at(change.key, before);
       if (state.is_certain && (state.put == nullptr || all_.writes[state.put->write].lease != id)) return false;
@@ -130,7 +93,7 @@ class CauseMatching {
   std::vector<std::size_t> fitting(const Entry& entry, std::size_t window) {
     std::vector<std::size_t> found;
     const auto add_lease = [&](LeaseId id) {
-      const std::size_t candidate = leases_.at(id).candidate;
+      const std::size_t candidate = leases_.at(id);
       --steps_left_;
       if (candidates_[candidate].floor < entry.revision && lease_fits(id, entry)) found.push_back(candidate);
     };
@@ -179,8 +142,10 @@ class CauseMatching {
     for (const std::size_t window : {std::size_t{8}, std::size_t{128}, SIZE_MAX}) {
       if (augment(entry, window, rivals)) return true;
     }
-    log_.is_undecided = steps_left_ <= 0;
-    if (log_.is_undecided) return false;
+    if (steps_left_ <= 0) {
+      log_.undecided = "there are too many ways to match deletes with indeterminate operations";
+      return false;
+    }
     const Change& change = log_.changes_of(entry).front();
     Violation violation{Rule::unexplained_delete, change.source, none, entry.revision, change.key, none,
                         log_.change_text(change)};
@@ -204,7 +169,7 @@ class CauseMatching {
       if (is_known && (entry++)->owner != none) continue;
       const bool is_empty = !is_known && log_.last_blank(revision) != revision;
       if (!is_empty && needed < candidates_.size() && candidates_[needed++].floor < revision) continue;
-      const OperationIndex source = first_to_show(revision);
+      const OperationIndex source = log_.first_to_show(revision);
       return log_.report({Rule::unexplained_revision, source, none, revision, none, none, "exists"}, [&] {
         return fmt::format("A reply {} shows that the store reached revision {}, but {}.", log_.place(source), revision,
                            is_empty ? "a watch of all keys shows no change at that revision"
@@ -213,20 +178,12 @@ class CauseMatching {
     }
   }
 
-  [[nodiscard]] OperationIndex first_to_show(Revision revision) const {
-    OperationIndex first = log_.newest_source;
-    for (const OperationIndex o : log_.operations) {
-      if (all_.requests[o].highest >= revision && log_.history.completed(o) < log_.history.completed(first)) first = o;
-    }
-    return first;
-  }
-
   Log& log_;
   const Operations& all_;
   std::int64_t steps_left_;
-  std::vector<Candidate> candidates_;  // by floor
-  std::vector<std::size_t> deleters_;  // the candidates that are operations with a delete
-  std::map<LeaseId, Lease> leases_;
+  std::vector<Candidate> candidates_;      // by floor
+  std::vector<std::size_t> deleters_;      // the candidates that are operations with a delete
+  std::map<LeaseId, std::size_t> leases_;  // the candidate of each
 };
 
 }  // namespace

@@ -13,6 +13,12 @@ class ChangeCheck {
       if (const Request& request = all_.requests[o]; request.kind == Request::Kind::revoke && request.header > 0)
         revokes_.emplace(request.lease, o);
     }
+    // A lease that is granted again may hold keys after a revoke.
+    std::set<LeaseId> granted;
+    for (const Request& request : all_.requests) {
+      const bool may_grant = request.kind == Request::Kind::grant && request.outcome != Outcome::fail;
+      if (may_grant && !granted.insert(request.lease).second) revokes_.erase(request.lease);
+    }
   }
 
   void run() {

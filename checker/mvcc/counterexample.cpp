@@ -56,18 +56,32 @@ Value with_field(const Value& object, std::string_view field, Value value) {
   return Value::map(std::move(entries));
 }
 
+// A response without `n` gets its number, so that leaving out another does not look like a lost event.
+Event with_numbered_responses(const Operations& all, EventIndex at) {
+  Event event = all.history->event(at);
+  const OperationIndex o = all.history->operation_of(at);
+  if (o == none || event.type != EventType::ok || all.requests[o].responses.size() == 0) return event;
+  std::vector<Value> numbered;
+  for (const WatchResponse& response : all.responses_of(all.requests[o]))
+    numbered.push_back(with_field(event.value.get("responses").as_list()[numbered.size()], "n", response.number));
+  event.value = with_field(event.value, "responses", Value::list(std::move(numbered)));
+  return event;
+}
+
 std::int64_t watch_name(const Operations& all, const Violation& violation) {
   return violation.watch == none ? 0 : all.watches[violation.watch].name;
 }
 
-bool shows_rule(const std::vector<Event>& events, Rule rule, std::int64_t watch) {
+bool shows_rule(const std::vector<Event>& events, const Violation& violation, std::int64_t watch,
+                const std::function<bool()>& stop) {
+  const Rule rule = violation.rule;
   const History history = txn::history_of(events);
   const auto all = Operations::of(history);
   if (!all) return false;
   std::vector<OperationIndex> operations(history.operation_count());
   for (OperationIndex o = 0; o < operations.size(); ++o) operations[o] = o;
   Log log(all.value(), all.value().scope, operations);
-  analyse(log, [] { return false; });
+  analyse(log, stop, violation.needs_search);
   return log.violations.contains(rule) && watch_name(all.value(), log.violations.at(rule)) == watch;
 }
 
@@ -97,7 +111,7 @@ Counterexample shrink(const Log& log, const Violation& violation, const std::fun
   Counterexample example{violation, whole, {log.operations.begin(), log.operations.end()}};
   const auto shows_it = [&](Scope scope, const std::vector<OperationIndex>& operations) {
     Log part(log.all, scope, operations);
-    if (!(scope.is_partial || creates_its_watches(part)) || !analyse(part, stop)) return false;
+    if (!(scope.is_partial || creates_its_watches(part)) || !analyse(part, stop, violation.needs_search)) return false;
     const auto found = part.violations.find(violation.rule);
     if (found == part.violations.end() || found->second.culprit != violation.culprit ||
         found->second.revision != violation.revision)
@@ -144,17 +158,18 @@ std::vector<Event> excerpt_of(const Operations& all, const Counterexample& examp
                                    {"others_compact", example.scope.others_compact},
                                    {"partial", example.scope.is_partial}}),
               .time = history.time(*kept.begin())};
+  if (all.scope.values_repeat) begin.value = with_field(begin.value, "values_repeat", true);
   std::vector<Event> events{begin, begin};
   events.back().type = EventType::ok;
   std::vector<Message> messages;
   for (const EventIndex at : kept) {
-    const Event& event = events.emplace_back(history.event(at));
+    const Event& event = events.emplace_back(with_numbered_responses(all, at));
     const Value& list = event.value.get(messages_field(event));
     for (std::size_t i = 0; event.f == "watch" && list.is_list() && i < list.as_list().size(); ++i)
       messages.emplace_back(events.size() - 1, i);
   }
   const auto shows_it = [&](const std::vector<Message>& rest) {
-    return shows_rule(with_only(events, rest), example.violation.rule, watch_name(all, example.violation));
+    return shows_rule(with_only(events, rest), example.violation, watch_name(all, example.violation), stop);
   };
   reduce(messages, shows_it, stop);
   return with_only(std::move(events), messages);

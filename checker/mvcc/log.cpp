@@ -120,6 +120,10 @@ bool Log::was_compaction_requested(Revision least, EventIndex before) const {
                      [before](const auto& compaction) { return compaction.second < before; });
 }
 
+OperationIndex Log::first_to_show(Revision revision) const {
+  return history.operation_of(static_cast<EventIndex>(std::ranges::lower_bound(shown_by, revision) - shown_by.begin()));
+}
+
 std::string Log::key_text(KeyId key) const { return escape_controls(clip(all.keys[key], 80)); }
 
 std::string Log::write_text(WriteId write) const {
@@ -144,7 +148,7 @@ std::string Log::watch_text(WatchId watch, OperationIndex poll) const {
   return fmt::format("Watch {}{}{}", all.watches[watch].name, node.empty() ? "" : " on ", node);
 }
 
-bool analyse(Log& log, const std::function<bool()>& stop) {
+bool analyse(Log& log, const std::function<bool()>& stop, bool searches) {
   check_real_time(log);
   build_log(log);
   if (!log.violations.empty() && forks_the_log(log.violations.begin()->first)) {
@@ -155,13 +159,15 @@ bool analyse(Log& log, const std::function<bool()>& stop) {
   check_watches(log);
   log.close();
   // After one wrong state, the others follow from it.
-  for (const auto pass : {check_reads, check_changes, match_causes}) {
+  for (const auto pass : {check_reads, check_changes, check_leases, match_causes}) {
     if (stop()) return false;
     const std::size_t before = log.violations.size();
     pass(log);
     if (log.violations.size() > before) break;
   }
-  return true;
+  if (!searches || log.scope.is_partial || !log.violations.empty() || !log.undecided.empty()) return true;
+  assign_causes(log, stop);
+  return log.undecided.empty() || !stop();
 }
 
 }  // namespace faultline::mvcc

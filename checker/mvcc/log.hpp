@@ -4,12 +4,14 @@
 // is searched for. A revision is *complete* if all its changes are known: from its acknowledged write, from the
 // indeterminate operation that owns it and deletes nothing, or from a watch of all keys. Any other is *blank*, and may
 // hide a change. Every rule holds for any subset of the operations that is marked as partial; shrinking relies on that.
+// The rules are only necessary conditions. A history is valid once assignment/ has found a cause for every revision.
 #pragma once
 
 #include <algorithm>
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 
 #include <faultline/mvcc.hpp>
 
@@ -48,6 +50,30 @@ struct Span {
   Revision first = 0, last = 0;
 };
 
+// The watch has received every matching change of these revisions.
+struct WatchedSpan {
+  WatchId watch = 0;
+  Span span;
+};
+
+struct LeaseLife {
+  OperationIndex grant = none;   // the first that may have happened
+  OperationIndex revoke = none;  // the first that was acknowledged
+  std::size_t grants = 0, acknowledged_grants = 0;
+  Revision grant_floor = 0, end_floor = 0;  // Its first put and its end have higher revisions than these.
+  Revision revoked_at = no_revision;        // in the reply to `revoke`
+  std::vector<const Change*> puts;          // that the log has, by revision
+  std::set<KeyId> keys;                     // that any request puts with it
+
+  [[nodiscard]] bool may_be_attached_at(Revision revision) const {
+    return grant_floor < revision && revision < revoked_at;
+  }
+  [[nodiscard]] bool may_end_at(Revision revision) const {
+    const bool is_used_later = !puts.empty() && puts.back()->revision > revision;
+    return end_floor < revision && !is_used_later && (revoked_at == no_revision || revoked_at == revision);
+  }
+};
+
 // The known state of a key at a revision.
 struct KeyState {
   const Change* put = nullptr;  // null: absent
@@ -67,9 +93,9 @@ struct Log {
 
   std::vector<Revision> floors;  // by operation: the highest revision that a reply had shown when it was invoked
   std::vector<OperationIndex>
-      compacted_by;  // by operation: the highest compaction that was acknowledged by then, or none
+      compacted_by;                // by operation: the highest compaction that was acknowledged by then, or none
+  std::vector<Revision> shown_by;  // by event: the highest revision that replies have shown after it
   Revision newest = first_revision;
-  OperationIndex newest_source = none;
   std::multimap<Revision, EventIndex> compactions;  // that were requested, with the event of the request
 
   std::vector<Change> changes;  // by revision, then by key
@@ -80,8 +106,10 @@ struct Log {
   std::vector<Span> witnessed;                // passed by a watch of all keys
   std::vector<Span> complete;                 // sorted and merged, once close() was called
   std::vector<Revision> full_reads;           // ascending: a read has shown all keys at these revisions
+  std::vector<WatchedSpan> watched;
+  std::map<LeaseId, LeaseLife> leases;
   std::vector<MvccProof::Cause> causes;
-  bool is_undecided = false;  // matching deletes to their causes ran out of steps
+  std::string undecided;  // why the log could neither be completed nor refuted
 
   std::map<Rule, Violation> violations;
 
@@ -110,6 +138,8 @@ struct Log {
   [[nodiscard]] KeyId spared_key(std::span<const RequestStep> branch, const Entry& entry) const;
   // Whether a compaction at `least` or above was requested before this event.
   [[nodiscard]] bool was_compaction_requested(Revision least, EventIndex before) const;
+  // The first reply that shows this revision or a later one. REQUIRES: there is one.
+  [[nodiscard]] OperationIndex first_to_show(Revision revision) const;
 
   // --- for sentences; all escaped ---
   [[nodiscard]] std::string key_text(KeyId key) const;
@@ -135,9 +165,12 @@ void build_log(Log& log);
 void check_watches(Log& log);
 void check_reads(Log& log);
 void check_changes(Log& log);
+void check_leases(Log& log);
 void match_causes(Log& log);
+void assign_causes(Log& log, const std::function<bool()>& stop);
 
 // All passes that the violations so far leave meaningful. False if `stop` ended it.
-bool analyse(Log& log, const std::function<bool()>& stop);
+// Shrinking leaves out the search of assign_causes() where an earlier pass finds the violation.
+bool analyse(Log& log, const std::function<bool()>& stop, bool searches = true);
 
 }  // namespace faultline::mvcc

@@ -25,6 +25,7 @@ class RealTimeCheck {
   void run() {
     for (EventIndex event = 0; event < log_.history.size(); ++event) {
       const OperationIndex o = log_.history.operation_of(event);
+      log_.shown_by.push_back(newest_.revision);
       if (o == none || !log_.includes[o]) continue;
       if (log_.history.type(event) == EventType::invoke) {
         log_.floors[o] = newest_.revision;
@@ -32,10 +33,10 @@ class RealTimeCheck {
         log_.compacted_by[o] = compacted_.source;
       } else {
         all_.requests[o].is_ok() ? check_reply(o) : check_refusal(o);
+        log_.shown_by.back() = newest_.revision;
       }
     }
     log_.newest = newest_.revision;
-    log_.newest_source = newest_.source;
   }
 
  private:
@@ -44,6 +45,8 @@ class RealTimeCheck {
     const Revision floor = log_.floors[o];
     const OperationIndex source = newest_sources_[o];
     const auto earlier = [&] {
+      if (source != none && all_.requests[source].compact_at == floor)
+        return fmt::format("a compaction at revision {} had succeeded {} before it began", floor, log_.place(source));
       return source == none
                  ? std::string("an empty store is at revision 1")
                  : fmt::format("a reply {} had shown revision {} before it began", log_.place(source), floor);

@@ -5,6 +5,7 @@
 #include <numeric>
 
 #include <faultline/tested.hpp>
+#include <faultline/text.hpp>
 
 #include "counterexample.hpp"
 
@@ -54,11 +55,51 @@ void explain(Verdict& verdict, const Log& log, const Violation& violation, const
   verdict.mvcc->violations.push_back(std::move(proof));
 }
 
+// A gap in the numbers hides what the watch missed there. Only a poll without a reply excuses it.
+std::string why_responses_are_missing(const Log& log) {
+  std::vector<std::int64_t> expected(log.all.watches.size());
+  std::set<Value> lossy_streams;
+  for (const OperationIndex o : log.operations) {
+    const Request& request = log.all.requests[o];
+    if (request.kind != Request::Kind::watch) continue;
+    const Value stream = log.history.value(log.history.invoked(o)).get("stream");
+    if (!request.is_ok()) lossy_streams.insert(stream);
+    for (const WatchResponse& response : log.all.responses_of(request)) {
+      const std::int64_t number = std::exchange(expected[response.watch], response.number + 1);
+      if (number == response.number || lossy_streams.contains(stream)) continue;
+      return fmt::format(
+          "Undecided: response {} of watch {} is missing {}. Number the responses of each watch from 0, or leave out "
+          "\"n\".",
+          number, log.all.watches[response.watch].name, log.place(o));
+    }
+  }
+  return {};
+}
+
+// A silent watch is legal. But if streams ended with errors and none was ever answered, watches were not tested.
+std::string why_no_watch_ran(const Log& log) {
+  const auto is_answer = [](const WatchResponse& response) { return response.kind != WatchResponse::Kind::canceled; };
+  if (log.all.watches.empty() || std::ranges::any_of(log.all.responses, is_answer)) return {};
+  for (const OperationIndex o : log.operations) {
+    const Request& request = log.all.requests[o];
+    if (request.kind != Request::Kind::watch || request.outcome == Outcome::open) continue;
+    Value error = log.history.value(log.history.completed(o)).get("closed");
+    if (request.is_ok() && error.is_null() && request.responses.size() == 0) continue;
+    if (error.is_null()) error = log.history.operation_extra(o, "error");
+    const std::string text = error.is_string() ? escape_controls(clip(error.as_text(), 200)) : "no reason was recorded";
+    return fmt::format("Watches were not tested: none received a response. The first ended {}: {}.", log.place(o),
+                       text);
+  }
+  return {};
+}
+
 // Why a history without violations proves nothing; empty if it does.
 std::string why_inconclusive(const Log& log) {
   if (log.scope.is_partial)
     return "Undecided: the history is partial, and these operations do not contradict each other.";
-  if (log.is_undecided) return "Undecided: there are too many ways to match deletes with indeterminate operations.";
+  if (!log.undecided.empty()) return "Undecided: " + log.undecided + ".";
+  if (std::string gap = why_responses_are_missing(log); !gap.empty()) return gap;
+  if (std::string refusal = why_no_watch_ran(log); !refusal.empty()) return refusal;
   if (std::ranges::any_of(log.changes, [](const Change& change) { return change.seen_until > 0; })) return {};
   const std::string causes = causes_of_failure(log.history);
   return fmt::format("Nothing was tested: no read or watch showed a value that was written{}.",

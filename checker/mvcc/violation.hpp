@@ -23,6 +23,7 @@ enum class Rule : std::uint8_t {
   wrong_compare,
   wrong_metadata,
   revoked_lease_key,
+  phantom_lease,
   unexplained_delete,
   unexplained_revision,
   revision_out_of_bounds,
@@ -38,9 +39,11 @@ enum class Rule : std::uint8_t {
   progress_before_events,
   progress_before_start,
   progress_overtaken,
+  progress_went_back,
+  no_legal_log,
 };
 
-inline constexpr std::array<std::string_view, 26> rule_names{"refused-write-applied",
+inline constexpr std::array<std::string_view, 29> rule_names{"refused-write-applied",
                                                              "phantom-value",
                                                              "revision-went-back",
                                                              "duplicate-write",
@@ -51,6 +54,7 @@ inline constexpr std::array<std::string_view, 26> rule_names{"refused-write-appl
                                                              "wrong-compare",
                                                              "wrong-metadata",
                                                              "revoked-lease-key",
+                                                             "phantom-lease",
                                                              "unexplained-delete",
                                                              "unexplained-revision",
                                                              "revision-out-of-bounds",
@@ -65,8 +69,10 @@ inline constexpr std::array<std::string_view, 26> rule_names{"refused-write-appl
                                                              "watch-stalled",
                                                              "progress-before-events",
                                                              "progress-before-start",
-                                                             "progress-overtaken"};
-static_assert(rule_names.size() == static_cast<std::size_t>(Rule::progress_overtaken) + 1);
+                                                             "progress-overtaken",
+                                                             "progress-went-back",
+                                                             "no-legal-log"};
+static_assert(rule_names.size() == static_cast<std::size_t>(Rule::no_legal_log) + 1);
 
 constexpr std::string_view name_of(Rule rule) { return rule_names[static_cast<std::size_t>(rule)]; }
 constexpr bool forks_the_log(Rule rule) { return rule <= Rule::revision_conflict; }
@@ -80,6 +86,7 @@ struct Violation {
   std::string observed = {};  // what the culprit says of that revision, in a few words
   std::string sentence = {};
   std::vector<Revision> rivals = {};  // unexplained_delete: the revisions that need the same few causes
+  bool needs_search = false;          // assign_causes() found it
 };
 
 }  // namespace faultline::mvcc

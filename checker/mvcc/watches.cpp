@@ -39,7 +39,9 @@ class WatchCheck {
     OperationIndex last_poll = none;
     std::int64_t number = 0;  // of the next response
     Bookmark bookmark;
-    bool is_broken = false;  // what follows a violation says nothing new
+    Bookmark last_progress;          // Unlike `bookmark`, it outlasts missing responses.
+    std::size_t watched = SIZE_MAX;  // its last entry in Log::watched
+    bool is_broken = false;          // what follows a violation says nothing new
   };
 
   [[nodiscard]] bool matches(const Watch& watch, KeyId key, bool is_delete) const {
@@ -98,15 +100,17 @@ class WatchCheck {
       report_early_bookmark(id);
       cursor.owed = 0;
     }
+    // A watch from now has begun by the revision of its first response.
+    const bool tells_start =
+        response.kind == WatchResponse::Kind::created || response.kind == WatchResponse::Kind::progress;
+    if (tells_start && all_.watches[id].start == 0 && response.number == 0 && response.revision > 0)
+      cursor.owed = response.revision + 1;
     switch (response.kind) {
-      case WatchResponse::Kind::created:
-        if (all_.watches[id].start == 0 && response.number == 0 && response.revision > 0)
-          cursor.owed = response.revision + 1;
-        return;
       case WatchResponse::Kind::events: return receive_events(id, all_.events_of(response), poll);
       case WatchResponse::Kind::progress: return receive_progress(response, poll);
       case WatchResponse::Kind::compacted: return receive_compacted(response, poll);
       case WatchResponse::Kind::due: return receive_due(response, poll);
+      case WatchResponse::Kind::created:
       case WatchResponse::Kind::canceled: return;
     }
   }
@@ -124,6 +128,8 @@ class WatchCheck {
     Cursor& cursor = cursors_[id];
     const Revision revision = batch.front().now.mod;
     if (!is_wanted(id, batch, poll)) return;
+    if (cursor.bookmark.poll == none && revision <= cursor.last_progress.revision)
+      cursor.bookmark = cursor.last_progress;
     if (revision <= cursor.bookmark.revision) {
       if (cursor.bookmark.owed == nullptr) cursor.bookmark.owed = first_match(all_.watches[id], revision, revision);
       report_early_bookmark(id, true);
@@ -140,8 +146,12 @@ class WatchCheck {
           is_compacted_delete(change, poll) ? Rule::watch_missed_compacted_delete : Rule::watch_split_revision, id,
           poll, change, "received a part of a revision");
     }
-    witness(id, cursor.owed == 0 ? revision : std::min(cursor.owed, revision), revision);
-    if (cursor.owed <= revision) cursor.owed = revision + 1;
+    const Revision first = cursor.owed == 0 ? revision : std::min(cursor.owed, revision);
+    witness(id, first, revision);
+    note_watched(id, {first, revision});
+    // A watch from now may begin below the revision of its `created` response, but then has no gap from there on.
+    cursor.owed = revision + 1;
+    cursor.quiet_until = revision;
     cursor.last = revision;
     cursor.last_poll = poll;
   }
@@ -179,6 +189,17 @@ class WatchCheck {
     return true;
   }
 
+  void note_watched(WatchId id, Span span) {
+    if (span.first == 0 || span.first > span.last) return;
+    std::size_t& index = cursors_[id].watched;
+    if (index == SIZE_MAX || span.first > log_.watched[index].span.last + 1) {
+      index = log_.watched.size();
+      log_.watched.push_back({id, span});
+    }
+    Span& merged = log_.watched[index].span;
+    merged = {std::min(merged.first, span.first), std::max(merged.last, span.last)};
+  }
+
   // A watch of all keys has shown everything that these revisions hold. Released versions of etcd drop the deletes at a
   // compaction point, so those revisions are left blank: the miss is then reported as one, if another reply shows it.
   void witness(WatchId id, Revision first, Revision last) {
@@ -213,8 +234,24 @@ class WatchCheck {
                                overtaking_text(is_overtaken));
                          });
     }
+    if (response.revision < std::max(cursor.last, cursor.last_progress.revision)) return report_regress(response, poll);
+    cursor.last_progress = {response.revision, poll, is_overtaken};
+    note_watched(id, {cursor.owed, response.revision});
     if (cursor.bookmark.owed == nullptr && response.revision > cursor.bookmark.revision)
       cursor.bookmark = {response.revision, poll, is_overtaken, first_owed(id, response.revision)};
+  }
+
+  // A client that resumes from such a notification receives events twice.
+  void report_regress(const WatchResponse& response, OperationIndex poll) {
+    const Cursor& cursor = cursors_[response.watch];
+    const bool is_below_event = response.revision < cursor.last;
+    const OperationIndex earlier = is_below_event ? cursor.last_poll : cursor.last_progress.poll;
+    const Revision reached = is_below_event ? cursor.last : cursor.last_progress.revision;
+    log_.report({Rule::progress_went_back, poll, earlier, response.revision, none, response.watch}, [&] {
+      return fmt::format("{} was notified of progress at revision {} {}, although it had reached revision {} {}.",
+                         log_.watch_text(response.watch, poll), response.revision, log_.place(poll), reached,
+                         log_.place(earlier));
+    });
   }
 
   static std::string_view overtaking_text(bool is_overtaken) {
@@ -237,17 +274,21 @@ class WatchCheck {
   }
 
   void receive_compacted(const WatchResponse& response, OperationIndex poll) {
-    if (log_.scope.others_compact || was_compacted_at(response.revision, poll)) return;
+    const Revision start = all_.watches[response.watch].start;
+    const bool is_needless = start > 0 && response.revision <= start;
+    if (!is_needless && (log_.scope.others_compact || was_compacted_at(response.revision, poll))) return;
+    const std::string objection =
+        is_needless ? fmt::format("although it starts at revision {}", start) : "which had not been requested";
     log_.report({Rule::wrong_refusal, poll, none, response.revision, none, response.watch}, [&] {
-      return fmt::format("{} was cancelled for a compaction at revision {} {}, which had not been requested.",
-                         log_.watch_text(response.watch, poll), response.revision, log_.place(poll));
+      return fmt::format("{} was cancelled for a compaction at revision {} {}, {}.",
+                         log_.watch_text(response.watch, poll), response.revision, log_.place(poll), objection);
     });
   }
 
   void receive_due(const WatchResponse& response, OperationIndex poll) {
     const WatchId id = response.watch;
     const Change* missed = first_owed(id, response.revision);
-    if (missed == nullptr) return;
+    if (missed == nullptr) return note_watched(id, {cursors_[id].owed, response.revision});
     const bool is_delete = misses_only_compacted_delete(id, *missed, response.revision, poll);
     report_missing(is_delete ? Rule::watch_missed_compacted_delete : Rule::watch_stalled, id, poll, *missed,
                    "was still open at the end of the run");

@@ -7,6 +7,7 @@
 //    {"key":"z","verdict":"unknown"}]}
 //
 // Before "events" there may be "returns":"previous", "least_first":true and "capacity":N, where the verdict rests on them.
+// A valid `mvcc` certificate has version 2: its "causes" leave out no revision but those of other clients.
 //
 // Operations are numbered from 0 in the order of their invocations. Values beyond JSON's own kinds are written as an
 // object with one field: {"keyword":"a"}, {"map":[[key,value],…]}, {"tagged":[tag,value]}, {"real":"##NaN"}.
@@ -34,7 +35,10 @@ using Json = nlohmann::json;
 
 constexpr std::string_view format_name = "faultline-certificate";
 constexpr std::uint64_t format_version = 1;
+constexpr std::uint64_t version_with_all_causes = 2;
 constexpr int max_depth = 512;  // of a value, as in histories
+
+bool has_causes(const Certificate& certificate) { return certificate.mvcc && certificate.kind == VerdictKind::valid; }
 
 }  // namespace
 
@@ -238,11 +242,13 @@ std::string mvcc_json(const MvccProof& proof) {
 }  // namespace
 
 std::string to_json(const Certificate& certificate) {
+  const bool has_all_causes = has_causes(certificate) && !certificate.has_partial_causes;
+  const std::uint64_t version = has_all_causes ? version_with_all_causes : format_version;
   std::string out = fmt::format(
       "{{\"format\":\"{}\",\"version\":{},\"verdict\":\"{}\",\"model\":{},\"initial\":{},\"failed_cas\":\"{}\",\n"
       "\"nil_read\":\"{}\",{}\"events\":{},\"operations\":{},\"history_digest\":{},\"claim_digest\":{},\"keys\":[",
-      format_name, format_version, to_string(certificate.kind), json_text(certificate.model),
-      value_json(certificate.initial), certificate.failed_cas == FailedCas::drop ? "drop" : "observe",
+      format_name, version, to_string(certificate.kind), json_text(certificate.model), value_json(certificate.initial),
+      certificate.failed_cas == FailedCas::drop ? "drop" : "observe",
       certificate.nil_read == NilRead::value ? "value" : "unknown", rare_options(certificate), certificate.events,
       certificate.operations, json_text(certificate.history_digest), json_text(certificate.claim_digest));
   for (std::size_t i = 0; i < certificate.keys.size(); ++i) {
@@ -487,8 +493,11 @@ MvccProof mvcc_from(Fields& certificate) {
 Certificate certificate_from(const Json& json) {
   Fields fields(json, "certificate");
   if (fields.take_text("format") != format_name) throw Malformed{"certificate: this is not a Faultline certificate"};
-  if (const std::uint64_t version = fields.take_number("version"); version != format_version) {
-    throw Malformed{fmt::format("certificate: expected version {}, found {}", format_version, version)};
+  const std::uint64_t version = fields.take_number("version");
+  const bool may_have_causes = fields.has("causes");
+  if (version != format_version && !(may_have_causes && version == version_with_all_causes)) {
+    throw Malformed{
+        fmt::format("certificate: expected version {}, found {}", may_have_causes ? "1 or 2" : "1", version)};
   }
   Certificate certificate;
   certificate.kind = take_kind(fields);
@@ -519,6 +528,7 @@ Certificate certificate_from(const Json& json) {
       certificate.isolation->proofs.push_back(level_from(level));
   }
   if (certificate.model == mvcc_model) certificate.mvcc = mvcc_from(fields);
+  certificate.has_partial_causes = has_causes(certificate) && version == format_version;
   fields.finish();
   return certificate;
 }

@@ -17,6 +17,7 @@
 #include "digest.hpp"
 #include "duties.hpp"
 #include "judged_model.hpp"
+#include "mvcc/old_certificates.hpp"
 #include "mvcc/verifier/verify.hpp"
 #include "txn/verifier/verify.hpp"
 #include "weak/updates.hpp"
@@ -374,7 +375,8 @@ Objection mistaken_identity(const History& history, const Certificate& certifica
     return fmt::format("the certificate is about {} events and {} operations, the history has {} and {}",
                        certificate.events, certificate.operations, events, history.operation_count());
   }
-  if (certificate.history_digest != digest_of(history))
+  const auto is_about = [&](const History& one) { return certificate.history_digest == digest_of(one); };
+  if (!is_about(history) && !(certificate.mvcc && is_about(mvcc::as_first_converted(history))))
     return "the certificate belongs to another history: the digests of the events differ";
   if (certificate.claim_digest != claim_digest_of(certificate)) {
     return "the verdict, the model or its options are not those the certificate was made for";
@@ -395,8 +397,11 @@ Result<Verification> verify(const History& history, const Certificate& certifica
     result.reason = "the verdict is unknown: there is nothing to verify";
     return result;
   }
-  if (certificate.mvcc && certificate.model == mvcc_model)
+  if (certificate.mvcc && certificate.model == mvcc_model) {
+    if (certificate.has_partial_causes && certificate.kind == VerdictKind::valid)
+      return mvcc::verify_partial_causes(history, *certificate.mvcc, options);
     return mvcc::verifier::verify(history, *certificate.mvcc, certificate.kind, options);
+  }
   if (certificate.isolation && (has_weaker_levels(certificate.model) || weak::has_updates(certificate.model)))
     return weak::verify_stored(history, certificate, options);
   if (certificate.isolation && certificate.model == transactions_model)

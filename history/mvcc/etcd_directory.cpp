@@ -74,7 +74,11 @@ Result<std::vector<Value>> objects_in(const std::string& path, std::string_view 
 class ReportConverter {
  public:
   explicit ReportConverter(const std::vector<Value>& operations) {
+    // A test records all its clients, on a store that is empty at revision 1. A report that starts later is a part.
+    bool is_whole = false;
     for (const Value& operation : operations) {
+      const std::int64_t revision = go_number(operation.get("Output").get("Revision"));
+      is_whole |= revision == 1 || revision == 2;
       next_process_ = std::max(next_process_, go_number(operation.get("ClientId")) + 1);
       for (const char* branch : {"OperationsOnSuccess", "OperationsOnFailure"}) {
         for (const Value& step : go_slice(operation.get("Input").get("Txn").get(branch))) {
@@ -84,7 +88,9 @@ class ReportConverter {
         }
       }
     }
-    const Value scope = Value::map({{"others_write", true}, {"others_compact", true}});
+    // The compactor of the Kubernetes traffic repeats its put after a timeout.
+    const Value scope =
+        Value::map({{"others_write", !is_whole}, {"others_compact", !is_whole}, {"values_repeat", true}});
     add(next_process_++, "begin", scope, 0, EventType::ok, scope, 0);
   }
 
@@ -102,7 +108,8 @@ class ReportConverter {
                           : type == "range"                           ? EventType::fail
                                                                       : EventType::info;
     add(go_number(operation.get("ClientId")), f, asked, go_number(operation.get("Call")), end,
-        end == EventType::ok ? Value::map(std::move(result)) : asked, go_number(operation.get("Return")));
+        end == EventType::ok ? Value::map(std::move(result)) : refusal_or(asked, output),
+        go_number(operation.get("Return")));
   }
 
   // Each response is a poll that began when the one before ended.
@@ -160,6 +167,13 @@ class ReportConverter {
         {.type = end, .process = process, .f = f, .value = std::move(result), .time = Instant(Duration(returned))});
   }
 
+  static Value refusal_or(const Value& asked, const Value& output) {
+    const std::string error = go_text(output.get("ClientError"));
+    if (error.ends_with("revision has been compacted")) return Value::map({{"refused", "compacted"}});
+    if (error.ends_with("is a future revision")) return Value::map({{"refused", "future"}});
+    return asked;
+  }
+
   static std::string end_of_prefix(std::string prefix) {
     prefix.erase(prefix.find_last_not_of('\xff') + 1);
     if (prefix.empty()) return {'\0'};
@@ -199,6 +213,7 @@ class ReportConverter {
   [[nodiscard]] Value watch_event(const Value& event) const {
     const Value &key = event.get("Key"), &previous = event.get("PrevValue");
     Entries fields = key_value(key, event, event.get("Revision"));
+    if (event.get("IsCreate") == Value(false)) fields.emplace_back("update", true);
     if (event.get("Type") == Value("delete-operation"))
       fields = {{"key", go_text(key)}, {"mod", go_number(event.get("Revision"))}, {"deleted", true}};
     if (event.get("IsCreate") == Value(true)) fields.emplace_back("create", go_number(event.get("Revision")));
@@ -211,9 +226,10 @@ class ReportConverter {
     if (type == "range") return {type, range_request(input.get("Range")), step_result(output.get("Range"))};
     if (type == "compact") return {type, Value::map({{"revision", go_number(input.get("Compact").get("Revision"))}})};
     if (type == "defragment") return {type, {}};
-    const bool grants = type == "leaseGrant";
-    return {grants ? "grant" : "revoke",
-            Value::map({{"lease", go_number(input.get(grants ? "LeaseGrant" : "LeaseRevoke").get("LeaseID"))}})};
+    if (type != "leaseGrant")
+      return {"revoke", Value::map({{"lease", go_number(input.get("LeaseRevoke").get("LeaseID"))}})};
+    // A report has no TTL. The tests ask for two hours, so that no lease expires.
+    return {"grant", Value::map({{"lease", go_number(input.get("LeaseGrant").get("LeaseID"))}, {"ttl", 7200}})};
   }
 
   static Value step_request(const Value& step) {

@@ -9,6 +9,8 @@
 
 #include <faultline/text.hpp>
 
+#include "repeated_values.hpp"
+
 namespace faultline::mvcc {
 namespace {
 
@@ -70,6 +72,10 @@ class OperationReader {
     for (operation_ = 0; operation_ < history_.operation_count(); ++operation_) all_.requests.push_back(request());
     read_notes();
     sort_keys();
+    if (const WriteId unclear = resolve_repeated_values(all_, repeated_); unclear != none) {
+      event_ = history_.invoked(all_.writes[unclear].writer);
+      refuse_repeat(all_.writes[unclear], "a reply shows it, and the requests differ; give them different values");
+    }
     return std::move(all_);
   }
 
@@ -105,7 +111,8 @@ class OperationReader {
     if (request.kind == Request::Kind::watch)
       request.responses =
           append_each(all_.responses, list_in(reply, "responses"), [&](auto& r) { return response(r); });
-    request.highest = highest_;
+    // A compaction succeeds only at a revision that the store has reached.
+    request.highest = highest_ == 0 ? request.compact_at : highest_;
     return request;
   }
 
@@ -131,6 +138,7 @@ class OperationReader {
       all_.scope.others_write |= flag_in(asked, "others_write");
       all_.scope.others_compact |= flag_in(asked, "others_compact");
       all_.scope.is_partial |= flag_in(asked, "partial");
+      all_.scope.values_repeat |= flag_in(asked, "values_repeat");
     } else if (f != "defragment") {
       throw Misformed{fmt::format("the model mvcc has no operation '{}'", escape_controls(clip(f, 40))),
                       "it has: begin, put, range, delete, transaction, grant, revoke, compact, defragment, watch"};
@@ -181,17 +189,30 @@ class OperationReader {
       return {.keys = range_in(object), .limit = number_in(object, "limit"), .revision = number_in(object, "revision")};
     if (kind != "put") expected("put, range or delete", "step", Value(kind));
     const KeyId key = key_in(object, "key");
-    const WriteId id = write_in(object, key);
+    WriteId id = write_in(object, key);
+    if (all_.writes[id].writer != none) id = repeat_of(id);
     Write& write = all_.writes[id];
-    if (write.writer != none) {
-      throw Misformed{fmt::format("the value {} is written twice to the key {}", clip(write.value.to_string(), 40),
-                                  escape_controls(clip(all_.keys[key], 80))),
-                      "the model mvcc needs a new value for each put to a key"};
-    }
     write.writer = operation_;
     write.is_in_else = is_else;
     write.lease = lease_in(object);
     return {.kind = RequestStep::Kind::put, .keys = {key, only_this_key}, .write = id};
+  }
+
+  [[noreturn]] void refuse_repeat(const Write& write, const char* remedy) const {
+    throw Misformed{fmt::format("the value {} is written twice to the key {}", clip(write.value.to_string(), 40),
+                                escape_controls(clip(all_.keys[write.key], 80))),
+                    remedy};
+  }
+
+  WriteId repeat_of(WriteId first) {
+    const Write write = all_.writes[first];
+    if (!all_.scope.values_repeat)
+      refuse_repeat(write, "the model mvcc needs a new value for each put to a key, or values_repeat in `begin`");
+    std::vector<WriteId>& puts = repeated_[first];
+    if (puts.empty()) puts.push_back(first);
+    puts.push_back(static_cast<WriteId>(all_.writes.size()));
+    all_.writes.push_back(write);
+    return puts.back();
   }
 
   KeyValue key_value(const Value& object) {
@@ -260,14 +281,19 @@ class OperationReader {
 
   WatchResponse response(const Value& object) {
     using enum WatchResponse::Kind;
-    WatchResponse read{.watch = watch_named(number_in(object, "watch")), .number = number_in(object, "n")};
+    WatchResponse read{.watch = watch_named(number_in(object, "watch"))};
+    next_numbers_.resize(all_.watches.size());
+    std::int64_t& next_number = next_numbers_[read.watch];
+    read.number = object.get("n").is_null() ? next_number : number_in(object, "n", next_number);
+    next_number = read.number + 1;
     if (all_.watches[read.watch].creator == none && !all_.scope.is_partial)
       throw Misformed{fmt::format("watch {} has a response, but was not created", all_.watches[read.watch].name)};
     if (!object.get("events").is_null()) {
       read.kind = events;
       read.events = append_each(all_.events, list_in(object, "events"), [&](const Value& event) {
         const Value& previous = event.get("prev");
-        return WatchEvent{key_value(event), previous.is_null() ? KeyValue() : live_key_value(previous)};
+        return WatchEvent{key_value(event), previous.is_null() ? KeyValue() : live_key_value(previous),
+                          flag_in(event, "update")};
       });
       return read;
     }
@@ -351,6 +377,8 @@ class OperationReader {
   std::unordered_map<std::pair<KeyId, Value>, WriteId, WriteHash> write_ids_;
   std::unordered_map<std::int64_t, WatchId> watch_ids_;
   std::map<std::int64_t, OperationIndex> progress_requests_;  // the last of each stream
+  std::vector<std::int64_t> next_numbers_;                    // by watch: the least `n` of its next response
+  RepeatedPuts repeated_;
 };
 
 }  // namespace

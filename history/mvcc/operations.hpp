@@ -36,7 +36,7 @@ struct KeyRange {
   [[nodiscard]] bool contains(KeyRange other) const { return begin <= other.begin && other.end <= end; }
 };
 
-// One value of one key. No two puts of a history have the same.
+// One put of a value to a key. No two have the same key and value, unless Scope::values_repeat is set.
 struct Write {
   KeyId key = 0;
   OperationIndex writer = none;  // none: a reply shows it, and no operation writes it
@@ -84,6 +84,7 @@ struct Watch {
 
 struct WatchEvent {
   KeyValue now, previous;  // `previous.write` is none if the event has no previous value
+  bool is_update = false;  // the event says that the key existed before
 };
 
 struct WatchResponse {
@@ -128,7 +129,8 @@ struct NotedCompaction {
 struct Scope {
   bool others_write = false;  // to other keys, so revisions may be missing
   bool others_compact = false;
-  bool is_partial = false;  // operations are left out, also writes to these keys
+  bool is_partial = false;     // operations are left out, also writes to these keys
+  bool values_repeat = false;  // a client may put a value again, as a retry does
 };
 
 struct Operations {

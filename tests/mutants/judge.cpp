@@ -18,6 +18,10 @@ namespace {
 // The claim that the history is valid in this order.
 Verdict forged(const History& history, const Verdict& truth, const std::vector<OperationIndex>& order) {
   Verdict claim{.kind = VerdictKind::valid, .model = truth.model};
+  if (truth.mvcc) {
+    claim.mvcc.emplace();  // The revisions give the order, so this only claims that none of them needs a cause.
+    return claim;
+  }
   if (truth.isolation) {
     claim.isolation = Isolation{truth.isolation->asked, {{.level = truth.isolation->asked, .order = order}}};
     return claim;

@@ -1,6 +1,7 @@
 #include "evidence.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace faultline::mvcc::verifier {
 
@@ -27,9 +28,10 @@ Evidence::Evidence(const Operations& read, std::vector<OperationIndex> cited)
 void Evidence::find_floors() {
   for (EventIndex event = 0; event < all.history->size(); ++event) {
     const OperationIndex o = all.history->operation_of(event);
-    if (o == none || !includes[o]) continue;
-    if (all.history->type(event) == EventType::invoke) floors[o] = newest;
-    if (all.history->type(event) == EventType::ok) newest = std::max(newest, all.requests[o].highest);
+    const bool is_cited = o != none && includes[o];
+    if (is_cited && all.history->type(event) == EventType::invoke) floors[o] = newest;
+    if (is_cited && all.history->type(event) == EventType::ok) newest = std::max(newest, all.requests[o].highest);
+    shown_by_.push_back(newest);
   }
 }
 
@@ -46,8 +48,20 @@ void Evidence::find_positions() {
 }
 
 // A lease lives for half of its TTL at least, unless a revoke ends it or a clock was changed.
+EventIndex Evidence::last_event_before_expiry(OperationIndex grant) const {
+  const History& history = *all.history;
+  const EventIndex invoked = history.invoked(grant);
+  if (all.has_clock_faults || history.time(invoked) == no_time) return invoked;
+  const Duration ttl = std::chrono::seconds(std::min<std::int64_t>(all.requests[grant].ttl_seconds, 1'000'000));
+  const auto is_early = [&](EventIndex event) {
+    return history.time(event) != no_time && history.time(event) - ttl / 2 < history.time(invoked);
+  };
+  const auto later = std::views::iota(invoked + 1, static_cast<EventIndex>(history.size()));
+  return invoked + static_cast<EventIndex>(std::ranges::partition_point(later, is_early) - later.begin());
+}
+
 void Evidence::find_leases() {
-  const auto began = [&](OperationIndex o) { return all.history->time(all.history->invoked(o)); };
+  std::set<LeaseId> granted;
   for (const OperationIndex o : operations) {
     const Request& request = all.requests[o];
     for (const RequestStep& step : all.branch(request, positions[o].took_else)) {
@@ -58,21 +72,58 @@ void Evidence::find_leases() {
       lease.keys.insert(step.keys.begin);
     }
     if (request.kind != Request::Kind::grant || request.outcome == Outcome::fail) continue;
-    const Duration half = Duration(std::chrono::seconds(std::min<std::int64_t>(request.ttl_seconds, 1'000'000))) / 2;
-    const auto is_early = [&](OperationIndex other) {
-      return other <= o || (!all.has_clock_faults && began(o) != no_time && began(other) != no_time &&
-                            began(other) - half < began(o));
-    };
-    leases[request.lease].floor = floors[*std::prev(std::ranges::partition_point(operations, is_early))];
+    LeaseFacts& facts = leases[request.lease];
+    facts.is_reused |= request.is_ok() && !granted.insert(request.lease).second;
+    if (++facts.grants > 1) continue;
+    facts.grant = o;
+    facts.ends_after = last_event_before_expiry(o);
   }
   for (const OperationIndex o : operations) {
     const Request& request = all.requests[o];
     if (request.kind != Request::Kind::revoke || request.outcome == Outcome::fail) continue;
-    LeaseFacts& lease = leases[request.lease];
-    if (lease.revoked_by != no_revision) continue;
-    lease.floor = request.is_ok() ? floors[o] : std::min(lease.floor, floors[o]);
-    if (request.is_ok()) lease.revoked_by = request.header > 0 ? request.header : no_revision - 1;
+    LeaseFacts& facts = leases[request.lease];
+    facts.is_reused |= request.is_ok() && facts.revoke != none;
+    if (facts.revoke != none) continue;
+    facts.ends_after = std::min(facts.ends_after, all.history->invoked(o));
+    if (!request.is_ok()) continue;
+    facts.revoke = o;
+    facts.ends_after = all.history->invoked(o);
+    if (request.header > 0) facts.revoked_by = request.header;
   }
+  for (auto& [id, facts] : leases) facts.floor = shown_by_[facts.ends_after];
+}
+
+const LeaseFacts& Evidence::lease(LeaseId id) const {
+  static const LeaseFacts unmentioned;
+  const auto found = leases.find(id);
+  return found == leases.end() ? unmentioned : found->second;
+}
+
+bool Evidence::may_be_granted_by(LeaseId id, Revision revision) const {
+  const OperationIndex grant = lease(id).grant;
+  return grant == none ? all.scope.others_write : floors[grant] <= revision;
+}
+
+bool Evidence::uses_phantom_lease(OperationIndex o) const {
+  const Request& request = all.requests[o];
+  if (request.kind == Request::Kind::revoke && request.is_ok()) {
+    const LeaseFacts& facts = lease(request.lease);
+    if (facts.revoke != o && facts.grants == 1) return true;
+    if (facts.grant != none && all.history->completed(o) < all.history->invoked(facts.grant)) return true;
+    return !may_be_granted_by(request.lease, request.header > 0 ? request.header : newest);
+  }
+  const Position position = positions[o];
+  const auto lacks_lease = [&](const RequestStep& step) {
+    const LeaseId id = step.kind == RequestStep::Kind::put ? all.writes[step.write].lease : 0;
+    return id != 0 && !may_be_granted_by(id, position.revision - 1);
+  };
+  return position.revision > 0 && std::ranges::any_of(all.branch(request, position.took_else), lacks_lease);
+}
+
+bool Evidence::is_cancellation_justified(const WatchResponse& response, OperationIndex poll) const {
+  const Revision start = all.watches[response.watch].start;
+  const bool needs_older = start == 0 || start < response.revision;
+  return needs_older && was_compaction_requested(response.revision, response.revision, poll);
 }
 
 bool Evidence::was_compaction_requested(Revision least, Revision most, OperationIndex before_reply_of) const {
@@ -142,9 +193,10 @@ WatchPositions::Place& WatchPositions::at(const WatchResponse& response) {
   Place& place = positions_[response.watch];
   const Revision start = all_.watches[response.watch].start;
   if (response.number != place.number) {
-    place.owed = place.bookmark = 0;
+    place.owed = 0;
   } else if (response.number == 0) {
-    const bool tells_start = response.kind == WatchResponse::Kind::created && response.revision > 0;
+    using enum WatchResponse::Kind;
+    const bool tells_start = (response.kind == created || response.kind == progress) && response.revision > 0;
     place.owed = start == 0 && tells_start ? response.revision + 1 : start;
   }
   place.number = response.number + 1;

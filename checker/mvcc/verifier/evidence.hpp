@@ -16,6 +16,11 @@ struct Position {
 };
 
 struct LeaseFacts {
+  OperationIndex grant = none;   // the first that may have happened
+  OperationIndex revoke = none;  // the first that was acknowledged
+  std::size_t grants = 0;        // that may have happened
+  bool is_reused = false;        // two grants or two revokes were acknowledged
+  EventIndex ends_after = 0;
   Revision floor = 0;                 // its end takes a higher revision
   Revision revoked_by = no_revision;  // and at most this one
   Revision last_put = 0;
@@ -36,6 +41,12 @@ struct Evidence {
   std::multimap<Revision, EventIndex> compactions;  // all requests of the history, cited or not
   std::map<LeaseId, LeaseFacts> leases;
 
+  [[nodiscard]] const LeaseFacts& lease(LeaseId id) const;
+  [[nodiscard]] bool may_be_granted_by(LeaseId id, Revision revision) const;
+  // Whether a put or a revoke took effect with a lease that did not exist.
+  [[nodiscard]] bool uses_phantom_lease(OperationIndex o) const;
+  // Whether the compaction for which this response cancels its watch was requested, and concerns that watch.
+  [[nodiscard]] bool is_cancellation_justified(const WatchResponse& response, OperationIndex poll) const;
   [[nodiscard]] bool was_compaction_requested(Revision least, Revision most, OperationIndex before_reply_of) const;
   // Whether the refusal of this failed request is one that the store may give.
   [[nodiscard]] bool is_refusal_justified(OperationIndex o) const;
@@ -67,6 +78,9 @@ struct Evidence {
   void find_floors();
   void find_positions();
   void find_leases();
+  [[nodiscard]] EventIndex last_event_before_expiry(OperationIndex grant) const;
+
+  std::vector<Revision> shown_by_;  // by event: the highest revision that replies have shown after it
 };
 
 // Whether a range or delete lists as many keys as its count and limit say, in order and within its range.
@@ -83,7 +97,7 @@ class WatchPositions {
 
   struct Place {
     Revision owed = 0;  // 0: not known
-    Revision last_event = 0, bookmark = 0;
+    Revision last_event = 0, last_progress = 0;
     std::int64_t number = 0;
   };
   // Before the response. The caller moves it on past events and bookmarks.

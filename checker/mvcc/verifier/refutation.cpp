@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "mvcc/violation.hpp"
+#include "schedule.hpp"
 #include "timeline.hpp"
 #include "verify.hpp"
 
@@ -37,6 +38,8 @@ class ViolationCheck {
         return std::ranges::any_of(all_.answered(culprit_), [&](auto& step) { return miscounts(step); });
       case wrong_compare: return took_wrong_branch();
       case revoked_lease_key: return outlives_lease();
+      case phantom_lease: return evidence_.is_whole && evidence_.uses_phantom_lease(claim_.culprit);
+      case no_legal_log: return evidence_.is_whole && lacks_schedule();
       case unexplained_delete: return evidence_.is_whole && lacks_deleters();
       case unexplained_revision: return evidence_.is_whole && !all_.scope.others_write && lacks_writers();
       case revision_out_of_bounds:
@@ -52,6 +55,7 @@ class ViolationCheck {
       case watch_out_of_order:
       case watch_event_before_start:
       case watch_outside_filter:
+      case progress_went_back:
       case progress_before_start: return rules_that_streams_break().contains(rule);
       case progress_overtaken:
         if (rules_that_streams_break().contains(progress_before_start)) return true;
@@ -155,6 +159,12 @@ class ViolationCheck {
            conditions_hold(culprit_, culprit_.header) == culprit_.took_else;
   }
 
+  bool lacks_schedule() {
+    const auto hold = [&](const Request& request, Revision at) { return conditions_hold(request, at); };
+    return first_unplaced(evidence_, {.others_compact = all_.scope.others_compact, .conditions_hold = hold})
+        .has_value();
+  }
+
   bool outlives_lease() {
     return culprit_.kind == Request::Kind::revoke && culprit_.header > 0 && culprit_.lease != 0 &&
            revision_ >= culprit_.header && key() != none && state(key(), revision_).lease == culprit_.lease;
@@ -172,7 +182,7 @@ class ViolationCheck {
   [[nodiscard]] bool is_cancelled_unasked() const {
     return std::ranges::any_of(all_.responses_of(culprit_), [&](const WatchResponse& response) {
       return response.kind == WatchResponse::Kind::compacted &&
-             !evidence_.was_compaction_requested(response.revision, response.revision, claim_.culprit);
+             !evidence_.is_cancellation_justified(response, claim_.culprit);
     });
   }
 
@@ -187,7 +197,9 @@ class ViolationCheck {
         if (watch.creator == none) continue;
         if (response.kind == WatchResponse::Kind::progress) {
           if (response.revision + 1 < watch.start) broken.insert(Rule::progress_before_start);
-          place.bookmark = std::max(place.bookmark, response.revision);
+          if (response.revision < std::max(place.last_event, place.last_progress))
+            broken.insert(Rule::progress_went_back);
+          place.last_progress = std::max(place.last_progress, response.revision);
         }
         std::set<KeyId> keys;  // of the last event's revision, in this response
         for (const WatchEvent& event : all_.events_of(response)) {
@@ -196,7 +208,7 @@ class ViolationCheck {
           const bool is_new = now.mod > place.last_event || (now.mod == place.last_event && !keys.empty());
           if (!keys.insert(now.key).second || !is_new) broken.insert(Rule::watch_out_of_order);
           if (now.mod < watch.start) broken.insert(Rule::watch_event_before_start);
-          if (now.mod <= place.bookmark) broken.insert(Rule::progress_before_events);
+          if (now.mod <= place.last_progress) broken.insert(Rule::progress_before_events);
           if (!is_watched(watch, now.key, now.write == none)) broken.insert(Rule::watch_outside_filter);
           place.last_event = now.mod;
         }
@@ -276,7 +288,7 @@ class ViolationCheck {
         if (evidence_.watches_everything(all_.watches[response.watch]) && place.owed > 0 && place.owed <= revision_ &&
             revision_ < event.now.mod)
           return true;
-        place.owed = std::max(place.owed, event.now.mod + 1);
+        place.owed = event.now.mod + 1;
       }
     }
     return false;

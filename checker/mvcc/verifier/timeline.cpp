@@ -118,7 +118,8 @@ void KeyTimeline::add_response(const WatchResponse& response, OperationIndex pol
   const auto events = all_.events_of(response);
   bool is_in_revision = false;
   for (std::size_t i = 0; i < events.size(); ++i) {
-    const auto& [now, previous] = events[i];
+    const KeyValue& now = events[i].now;
+    const KeyValue& previous = events[i].previous;
     if (now.key == key_) {
       is_in_revision = true;
       now.write == none ? add_delete(now.mod) : add_shown(now, now.mod);
@@ -131,7 +132,7 @@ void KeyTimeline::add_response(const WatchResponse& response, OperationIndex pol
     if (i + 1 < events.size() && events[i + 1].now.mod == now.mod) continue;
     silence(place.owed, now.mod - 1);
     if (!std::exchange(is_in_revision, false)) silence(now.mod, now.mod);
-    place.owed = std::max(place.owed, now.mod + 1);
+    place.owed = now.mod + 1;
   }
 }
 

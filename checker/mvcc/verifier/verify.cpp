@@ -6,6 +6,8 @@
 
 #include <faultline/text.hpp>
 
+#include "mvcc/violation.hpp"
+
 namespace faultline::mvcc::verifier {
 
 Result<Verification> verify(const History& history, const MvccProof& proof, VerdictKind kind,
@@ -28,6 +30,15 @@ Result<Verification> verify(const History& history, const MvccProof& proof, Verd
     const bool are_known = std::ranges::adjacent_find(cited, std::greater_equal()) == cited.end() &&
                            (cited.empty() || cited.back() < history.operation_count());
     if (are_known && confirms(Evidence(all.value(), cited), violation, stop)) continue;
+    const bool may_need_search =
+        violation.name == name_of(Rule::no_legal_log) || violation.name == name_of(Rule::watch_missed_compacted_delete);
+    if (may_need_search && cited.empty() && !all.value().scope.is_partial && !violation.revisions.empty()) {
+      const auto outcome =
+          exhaust_logs(Evidence(all.value(), {}), violation.revisions.front(), options.max_steps, stop);
+      if (outcome == confirmed) continue;
+      if (outcome == not_confirmed)
+        return Verification{outcome, kind, "there are too many possible logs to try them all"};
+    }
     if (stop()) return no_time;
     return Verification{rejected, kind,
                         fmt::format("the cited operations do not show {}", escape_controls(clip(violation.name, 60)))};

@@ -2,6 +2,7 @@
 // of docs/mvcc.md one at a time. It shares no code with the checker.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -33,6 +34,23 @@ class ModelStore {
   // For long histories: old revisions cannot be read afterwards.
   void forget_old_keys() {
     if (states_.size() > 1) states_[states_.size() - 2].clear();
+  }
+
+  [[nodiscard]] std::set<std::int64_t> held_leases() const {
+    std::set<std::int64_t> held;
+    for (const auto& [key, kv] : states_.back()) held.insert(number_at(kv, "lease"));
+    held.erase(0);
+    return held;
+  }
+  // Another client writes to a key of its own.
+  void add_foreign_revision() { states_.push_back(Keys(states_.back())); }
+
+  // A transaction with several reasons to be refused may give any of them.
+  [[nodiscard]] bool may_refuse(const Value& transaction, const Value& reply) const {
+    Keys keys = states_.back();
+    return std::ranges::any_of(list_at(transaction, holds_in(keys, transaction) ? "then" : "else"), [&](auto& item) {
+      return item.get("range").is_map() && step(keys, "range", item.get("range")) == reply;
+    });
   }
 
   // The reply. A refusal is {"refused":…}, and changes nothing.
@@ -96,13 +114,18 @@ class ModelStore {
     return Value::map({});
   }
 
-  Value transaction(Keys& keys, const Value& asked) const {
+  static bool holds_in(const Keys& keys, const Value& asked) {
     bool holds = true;
     for (const Value& condition : list_at(asked, "if")) {
       const auto kv = keys.find(condition.get("key"));
       const char* const field = condition.get("version").is_null() ? "mod" : "version";
       holds = holds && (kv == keys.end() ? 0 : number_at(kv->second, field)) == number_at(condition, field);
     }
+    return holds;
+  }
+
+  Value transaction(Keys& keys, const Value& asked) const {
+    const bool holds = holds_in(keys, asked);
     std::vector<Value> results;
     for (const Value& item : list_at(asked, holds ? "then" : "else")) {
       results.push_back(step(keys, item.as_map()[0].first.as_text(), item.as_map()[0].second));

@@ -17,6 +17,7 @@ struct MvccShape {
   bool has_witness = true;     // a watch of all keys, which is polled last
   bool has_old_ranges = true, has_compaction = false, has_leases = false;
   std::size_t poll_every = 0;  // operations; 0: only at the end
+  bool has_others = false;     // other clients make revisions too; the caller adds the `begin` that says so
 };
 
 class RandomMvccHistory {
@@ -66,6 +67,7 @@ class RandomMvccHistory {
   }
 
   Value perform(const Request& request) {
+    while (shape_.has_others && rng_.chance(0.2)) store_.add_foreign_revision();
     Value reply = store_.perform(request.f, request.value);
     if (!shape_.has_old_ranges) store_.forget_old_keys();
     return reply;

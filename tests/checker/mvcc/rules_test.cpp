@@ -1,10 +1,14 @@
 // One small history for each class of violation, the oddities that are legal, and certificates that must be rejected.
 #include <gtest/gtest.h>
 
+#include <fstream>
+#include <sstream>
+
 #include <faultline/explain.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/verified.hpp>
 
+#include "no_legal_log.hpp"
 #include "random_history.hpp"
 
 namespace faultline::testing {
@@ -76,6 +80,12 @@ std::string gone(const std::string& key, int revision) {
 }
 std::string events(const std::string& listed) { return "'events':[" + listed + "]"; }
 Script three_puts() { return Script().put("a", 2).put("b", 3).put("a", 4); }
+// Only the put of unknown outcome can make revision 5.
+Script timed_out_put() { return three_puts().read("b", 4, kv("b", 3)).lost("put", "{'key':'b','value':0}"); }
+Script leased_key() { return Script().ok("grant", "{'lease':7,'ttl':60}", "null").put("a", 2, ",'lease':7"); }
+Script raw_watch(const std::string& reply) {
+  return three_puts().ok("watch", "{'requests':[{'create':{'watch':1,'key':'a','end':'z','start':2}}]}", reply);
+}
 
 std::vector<std::pair<std::string, Script>> violations() {
   const std::string two_puts = "{'then':[{'put':{'key':'a','value':2}},{'put':{'key':'b','value':2}}]}";
@@ -131,6 +141,40 @@ std::vector<std::pair<std::string, Script>> violations() {
       {"progress-overtaken",
        three_puts().watch("'start':4", {"'created':4", "'progress':4,'requested':true", events(kv("a", 4))},
                           "{'progress':true},")},
+      {"progress-went-back", three_puts().watch("'start':3", {events(kv("b", 3) + "," + kv("a", 4)), "'progress':3"})},
+      {"progress-went-back", three_puts().watch("'no_put':true", {"'progress':4", "'progress':3"})},
+      {"watch-missed-event", three_puts().watch("'start':0", {"'created':3", events(kv("a", 2)), events(kv("a", 4))})},
+      {"watch-missed-event", three_puts().watch("'start':0", {"'progress':2", events(kv("a", 4))})},
+      {"watch-missed-event",
+       raw_watch("{'responses':[{'watch':1," + events(kv("a", 2)) + "},{'watch':1," + events(kv("a", 4)) + "}]}")},
+      {"watch-missed-compacted-delete", Script()
+                                            .put("a", 2)
+                                            .lost("delete", "{'key':'a'}")
+                                            .compact(3)
+                                            .put("b", 4)
+                                            .watch("'start':3", {events(kv("b", 4))})},
+      {"wrong-refusal", three_puts().compact(3).watch("'start':3", {"'compacted':3"})},
+      {"revision-went-back", three_puts().compact(9).put("b", 5)},
+      {"unexplained-revision", three_puts().compact(9)},
+      {"unexplained-revision", leased_key().read("a", 3, "")},
+      {"phantom-lease", three_puts().put("c", 5, ",'lease':3")},
+      {"phantom-lease", Script().put("a", 2, ",'lease':7").ok("grant", "{'lease':7,'ttl':60}", "null")},
+      {"phantom-lease",
+       leased_key().ok("revoke", "{'lease':7}", "{'revision':3}").ok("revoke", "{'lease':7}", "{'revision':3}")},
+      {"no-legal-log", timed_out_put().read("b", 5, "")},
+      {"no-legal-log", timed_out_put().read("b", 5, kv("b", 3))},
+      {"no-legal-log", timed_out_put().put("b", 6).read("b", 6, kv("b", 6, ",'version':2"))},
+      {"no-legal-log", timed_out_put().watch("'start':5", {"'progress':5"})},
+      {"no-legal-log",
+       timed_out_put().ok("transaction", "{'if':[{'key':'b','version':0}]}", "{'revision':5,'succeeded':true}")},
+      {"no-legal-log", timed_out_put().ok("range", "{'key':'a','end':'z','limit':1}",
+                                          "{'revision':5,'count':3,'kvs':[" + kv("a", 4) + "]}")},
+      {"no-legal-log", timed_out_put().ok("begin", "{'others_write':true}", "null").read("b", 9, "")},
+      {"no-legal-log", three_puts().watch("'start':3", {events(kv("b", 3, ",'update':true"))})},
+      {"no-legal-log", three_puts()
+                           .lost("compact", "{'revision':4}")
+                           .refused("range", "{'key':'a','revision':2}", "compacted")
+                           .read("a", 4, kv("a", 2), ",'revision':2")},
   };
 }
 
@@ -169,6 +213,21 @@ TEST(MvccRules, OdditiesThatEtcdAllowsAreValid) {
       {"a stale serializable read", three_puts().read("a", 2, kv("a", 2), ",'serializable':true")},
       {"a read at the compaction point", three_puts().compact(3).read("a", 4, kv("a", 2), ",'revision':3")},
       {"a delete of unknown outcome", Script().put("a", 2).lost("delete", "{'key':'a'}").read("a", 3, "").put("a", 4)},
+      {"progress at the last event",
+       three_puts().watch("'start':4", {events(kv("a", 4, ",'update':true")), "'progress':4"})},
+      {"responses without numbers",
+       raw_watch("{'responses':[{'watch':1," + events(kv("a", 2)) + "},{'watch':1," + events(kv("b", 3)) + "}]}")},
+      {"a revoked lease", leased_key().ok("revoke", "{'lease':7}", "{'revision':3}").put("a", 4)},
+      {"a revoke without a revision", leased_key().ok("revoke", "{'lease':7}", "null").put("a", 4)},
+      {"an expiry", Script().lost("grant", "{'lease':7}").put("a", 2, ",'lease':7").read("a", 3, "").put("a", 4)},
+      {"another client's lease",
+       Script().ok("begin", "{'others_write':true}", "null").put("b", 2, ",'lease':7").put("a", 4)},
+      {"a put that is repeated", Script()
+                                     .ok("begin", "{'values_repeat':true}", "null")
+                                     .lost("put", "{'key':'a','value':4}")
+                                     .lost("put", "{'key':'a','value':4}")
+                                     .read("a", 3, "{'key':'a','value':4,'mod':3}")
+                                     .put("a", 4)},
       {"revisions of other clients", Script().ok("begin", "{'others_write':true}", "null").put("a", 4)},
   };
   for (auto [what, script] : legal) {
@@ -180,6 +239,51 @@ TEST(MvccRules, OdditiesThatEtcdAllowsAreValid) {
 
 TEST(MvccRules, AHistoryInWhichNothingIsReadIsNotValid) {
   EXPECT_EQ(checked_history(three_puts().history()).verdict.kind, VerdictKind::unknown);
+}
+
+TEST(MvccRules, WhatCouldNotBeCheckedIsUnknownAndSaysWhy) {
+  const std::pair<const char*, Script> undecided[] = {
+      {"permission denied", raw_watch("{'closed':'permission denied'}")},
+      {"response 0 of watch 1 is missing", raw_watch("{'responses':[{'watch':1,'n':1," + events(kv("a", 4)) + "}]}")},
+      {"granted twice",
+       leased_key().ok("revoke", "{'lease':7}", "{'revision':3}").ok("grant", "{'lease':7}", "null").put("a", 4)},
+  };
+  for (auto [why, script] : undecided) {
+    const Verdict verdict = checked_history(script.read("a", 4, kv("a", 4)).history()).verdict;
+    EXPECT_EQ(verdict.kind, VerdictKind::unknown) << why;
+    EXPECT_NE(verdict.reason.find(why), std::string::npos) << verdict.reason;
+  }
+}
+
+// Each of 14 puts creates a key, and one too few are counted. Nothing tells their 14! orders apart.
+TEST(MvccRules, ASearchThatIsStoppedGivesNoVerdict) {
+  Script script = Script().put("a", 2);
+  for (int i = 0; i < 14; ++i) script.lost("put", "{'key':'k" + std::to_string(i) + "','value':1}");
+  script.ok("range", "{'key':'a','end':'z','limit':1}", "{'revision':16,'count':14,'kvs':[" + kv("a", 2) + "]}");
+  int polls = 0;
+  CheckOptions options;
+  options.cancelled = [&] { return ++polls > 20; };
+  const Verdict verdict = check(script.history(), mvcc_model, options).value();
+  EXPECT_EQ(verdict.kind, VerdictKind::unknown);
+  EXPECT_EQ(verdict.reason, "The search stopped: interrupted.");
+}
+
+TEST(MvccRules, TheRevisionsOfOtherClientsAreNotVisitedOneByOne) {
+  const History history = timed_out_put()
+                              .ok("begin", "{'others_write':true}", "null")
+                              .put("b", 2'000'000'000)
+                              .read("b", 2'000'000'000, kv("b", 2'000'000'000, ",'version':3"))
+                              .history();
+  const Verdict verdict = checked_history(history).verdict;
+  EXPECT_EQ(verdict.kind, VerdictKind::valid);
+  EXPECT_EQ(verdict.mvcc, (MvccProof{{{.revision = 5, .operation = 4}}, {}}));
+}
+
+TEST(MvccRules, AResponseNumberThatIsRepeatedIsBadInput) {
+  const Script script = raw_watch("{'responses':[{'watch':1,'n':0,'created':4},{'watch':1,'n':0,'progress':4}]}");
+  const auto checked = check(script.history(), mvcc_model);
+  ASSERT_FALSE(checked.ok());
+  EXPECT_EQ(checked.error().kind, ErrorKind::bad_input);
 }
 
 TEST(MvccRules, AValueThatIsWrittenTwiceIsBadInput) {
@@ -195,6 +299,9 @@ TEST(MvccCertificates, NoViolationCanBeCertifiedValid) {
     Certificate forged = make_certificate(history, mvcc_model, {}, VerdictKind::valid, {});
     forged.mvcc.emplace();
     EXPECT_EQ(verify(history, forged).value().outcome, Verification::Outcome::rejected) << name;
+    forged.has_partial_causes = true;
+    EXPECT_EQ(verify(history, forged).value().outcome, Verification::Outcome::rejected) << name;
+    EXPECT_NE(claim_no_legal_log(history), Verification::Outcome::rejected) << name;
   }
 }
 
@@ -213,6 +320,32 @@ TEST(MvccCertificates, NoViolationIsConfirmedInAValidHistory) {
       forged.mvcc = MvccProof{{}, {claim}};
       EXPECT_NE(verify(history, forged).value().outcome, Verification::Outcome::confirmed) << name << ", seed " << seed;
     }
+  }
+}
+
+TEST(MvccCertificates, EveryRevisionOfUnknownContentNeedsItsCause) {
+  const History history = timed_out_put().lost("delete", "{'key':'b'}").read("b", 5, "").history();
+  Certificate certificate = checked_history(history).certificate.value_or(Certificate());
+  ASSERT_EQ(certificate.mvcc, (MvccProof{{{.revision = 5, .operation = 5}}, {}}));
+  for (const MvccProof& forged : {MvccProof(), MvccProof{{{.revision = 5, .operation = 4}}, {}}}) {
+    certificate.mvcc = forged;
+    const Certificate stored = parse_certificate(to_json(certificate)).value();
+    EXPECT_EQ(verify(history, stored).value().outcome, Verification::Outcome::rejected);
+  }
+}
+
+// The release that wrote format version 1 certified all three as valid.
+TEST(MvccCertificates, ThoseOfVersion1VerifyIfTheHistoryHasALegalLog) {
+  using enum Verification::Outcome;
+  for (const auto& [name, outcome] :
+       {std::pair("legal.jsonl", confirmed), {"report", confirmed}, {"illegal.jsonl", rejected}}) {
+    const std::string path = FL_SOURCE_DIR "/tests/checker/mvcc/version1/" + std::string(name);
+    std::ostringstream text;
+    text << std::ifstream(path + ".certificate.json").rdbuf();
+    const Certificate stored = parse_certificate(text.str()).value();
+    EXPECT_EQ(to_json(stored), text.str());
+    const Verification verification = verify(read_history_file(path).value().history, stored).value();
+    EXPECT_EQ(verification.outcome, outcome) << name << ": " << verification.reason;
   }
 }
 

@@ -1,10 +1,13 @@
 // The analysis against a search through all orders, on small random histories of which most are damaged in one place.
 #include <gtest/gtest.h>
 
+#include <iostream>
+
 #include <faultline/explain.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/verified.hpp>
 
+#include "no_legal_log.hpp"
 #include "random_history.hpp"
 
 namespace faultline::testing {
@@ -18,8 +21,22 @@ bool is_start_of_log(const Value& reply, const std::vector<Value>& log) {
   return events.empty() || events.size() == log.size() || log[events.size()].get("mod") != events.back().get("mod");
 }
 
-// Tries every operation that may come next. An indeterminate one may also never come.
-bool has_order(const History& history, const ModelStore& store, std::uint32_t done) {
+// Whether the store gives the recorded reply. The format has no refusal for a lease, so that one says nothing.
+bool gives_reply(const History& history, OperationIndex o, ModelStore& store) {
+  const Operation operation = history.operation(o);
+  const Value recorded = operation.is_open() ? Value() : history.value(history.completed(o));
+  if (operation.outcome == Outcome::fail) {
+    if (recorded.get("refused").is_null() || recorded.get("refused") == Value("lease")) return true;
+    if (operation.f == "transaction") return store.may_refuse(operation.input, recorded);
+  }
+  if (operation.f == "begin") return true;
+  if (operation.f == "watch") return is_start_of_log(recorded, store.events());
+  return store.perform(std::string(operation.f), operation.input) == recorded || operation.is_open();
+}
+
+// Tries everything that may come next: an operation, the expiry of a lease in a history without times, and a revision
+// of another client up to `last_foreign`. An indeterminate operation may also never come.
+bool has_order(const History& history, const ModelStore& store, std::int64_t last_foreign, std::uint32_t done = 0) {
   EventIndex horizon = none;
   const auto is_left = [&](OperationIndex o) { return (done >> o & 1U) == 0; };
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
@@ -28,17 +45,28 @@ bool has_order(const History& history, const ModelStore& store, std::uint32_t do
   if (horizon == none) return true;
   for (OperationIndex o = 0; o < history.operation_count() && history.invoked(o) < horizon; ++o) {
     if (!is_left(o)) continue;
-    const Operation operation = history.operation(o);
     ModelStore next = store;
-    const Value recorded = operation.is_open() ? Value() : history.value(history.completed(o));
-    const bool has_no_effect = operation.outcome == Outcome::fail && recorded.get("refused").is_null();
-    const bool fits = has_no_effect ||
-                      (operation.f == "watch" ? is_start_of_log(recorded, store.events())
-                                              : next.perform(std::string(operation.f), operation.input) == recorded ||
-                                                    operation.is_open());
-    if (fits && has_order(history, next, done | 1U << o)) return true;
+    if (gives_reply(history, o, next) && has_order(history, next, last_foreign, done | 1U << o)) return true;
   }
-  return false;
+  for (const std::int64_t lease : history.time(0) == no_time ? store.held_leases() : std::set<std::int64_t>()) {
+    ModelStore next = store;
+    next.perform("revoke", Value::map({{"lease", lease}}));
+    if (has_order(history, next, last_foreign, done)) return true;
+  }
+  if (store.revision() >= last_foreign) return false;
+  ModelStore next = store;
+  next.add_foreign_revision();
+  return has_order(history, next, last_foreign, done);
+}
+
+std::int64_t highest_revision(const Value& value) {
+  std::int64_t highest = std::max(number_at(value, "revision"), number_at(value, "mod"));
+  if (value.is_list()) {
+    for (const Value& item : value.as_list()) highest = std::max(highest, highest_revision(item));
+  } else if (value.is_map()) {
+    for (const auto& [name, field] : value.as_map()) highest = std::max(highest, highest_revision(field));
+  }
+  return highest;
 }
 
 // One number or flag changed, or one key or event left out. Zeros mean "not recorded", and are not made.
@@ -82,42 +110,83 @@ void damage(std::vector<Event>& events, Rng& rng) {
   }
 }
 
+// A put or delete of unknown outcome did something else than it says. No reply of its own contradicts that.
+void misstate_request(std::vector<Event>& events, Rng& rng) {
+  std::vector<std::pair<Event*, Event*>> writes;
+  std::map<Process, Event*> invocations;
+  for (Event& event : events) {
+    if (event.type == EventType::invoke) invocations[event.process] = &event;
+    if (event.type == EventType::info && (event.f == "put" || event.f == "delete"))
+      writes.emplace_back(invocations[event.process], &event);
+  }
+  if (writes.empty()) return;
+  const auto [invocation, completion] = rng.pick(writes);
+  invocation->f = completion->f = rng.chance(0.5) ? "put" : "delete";
+  invocation->value = completion->value = Value::map({{"key", rng.chance(0.5) ? "a" : "b"}, {"value", -1}});
+}
+
+History history_with_scope(std::vector<Event> events, const MvccShape& shape) {
+  if (!shape.has_others) return history_of(events);
+  events.insert(events.begin(), 2, {.process = 0, .f = "begin", .value = Value::map({{"others_write", true}})});
+  events[1].type = EventType::ok;
+  return history_of(events);
+}
+
+History damaged_history(const MvccShape& shape, std::uint64_t seed) {
+  std::vector<Event> events = RandomMvccHistory(shape, seed).events();
+  Rng rng = Rng(seed).fork("damage");
+  if (rng.chance(0.3)) misstate_request(events, rng);
+  for (std::uint64_t i = 0; i < seed % 3; ++i) damage(events, rng);
+  if (shape.has_leases && rng.chance(0.5)) {
+    for (Event& event : events) event.time = Instant(std::chrono::seconds(1));
+  }
+  return history_with_scope(std::move(events), shape);
+}
+
 struct Tally {
-  int valid = 0, invalid = 0, missed = 0, by_unknown_delete = 0;
+  int valid = 0, invalid = 0, undecided = 0, by_search = 0, by_unknown_delete = 0;
 };
 
 Tally compare(const MvccShape& shape, std::uint64_t seeds) {
   Tally tally;
   for (std::uint64_t seed = 0; seed < seeds && !::testing::Test::HasFailure(); ++seed) {
-    std::vector<Event> events = RandomMvccHistory(shape, seed).events();
-    Rng rng = Rng(seed).fork("damage");
-    for (std::uint64_t i = 0; i < seed % 3; ++i) damage(events, rng);
-    const History history = history_of(events);
+    const History history = damaged_history(shape, seed);
     const auto told = [&] {
       return "seed " + std::to_string(seed) + "\n" + write_history(history, Format::jsonl).value().text;
     };
-    const bool is_legal = has_order(history, ModelStore(), 0);
+    std::int64_t last_foreign = 0;
+    for (EventIndex event = 0; shape.has_others && event < history.size(); ++event)
+      last_foreign = std::max(last_foreign, highest_revision(history.value(event)));
+    const bool is_legal = has_order(history, ModelStore(), last_foreign);
     const auto checked = check_and_verify(history, mvcc_model, {});
     if (!checked) return ADD_FAILURE() << checked.error().to_string() << told(), tally;
     const Verdict& verdict = checked.value().verdict;
+    // Such a history has a legal log, although no reply shows a value.
+    const bool is_untested = verdict.reason.starts_with("Nothing was tested");
+    const bool is_decided = verdict.kind != VerdictKind::unknown || is_untested;
     const bool is_refuted = verdict.kind == VerdictKind::invalid;
-    EXPECT_FALSE(is_legal && is_refuted) << verdict.reason << told();
-    EXPECT_TRUE(verdict.kind == VerdictKind::unknown || checked.value().certificate_verified) << told();
-    for (const Anomaly& anomaly : verdict.anomalies)
+    EXPECT_TRUE(!is_decided || is_legal != is_refuted) << to_string(verdict.kind) << ": " << verdict.reason << told();
+    EXPECT_TRUE(verdict.kind == VerdictKind::unknown || checked.value().certificate_verified)
+        << verdict.reason << told();
+    EXPECT_NE(claim_no_legal_log(history),
+              is_legal ? Verification::Outcome::confirmed : Verification::Outcome::rejected)
+        << told();
+    for (const Anomaly& anomaly : verdict.anomalies) {
       EXPECT_EQ(check(minimal_history(history, anomaly), mvcc_model).value().kind, VerdictKind::invalid)
           << anomaly.sentence << told();
-    if (!is_legal && verdict.kind == VerdictKind::valid) {
-      const auto unknown = std::ranges::find(verdict.counters, "revisions of unknown content", &Exercised::what);
-      EXPECT_TRUE(unknown->count > 0 || shape.has_leases) << "missed, " << told();
-      ++tally.missed;
+      tally.by_search += anomaly.name == "no-legal-log";
     }
     tally.valid += verdict.kind == VerdictKind::valid;
     tally.invalid += is_refuted;
+    tally.undecided += !is_decided;
     const auto is_delete = [&](const MvccProof::Cause& cause) {
       return cause.operation != none && history.operation(cause.operation).f == "delete";
     };
     tally.by_unknown_delete += verdict.mvcc && std::ranges::any_of(verdict.mvcc->causes, is_delete);
   }
+  std::cout << tally.valid << " valid, " << tally.invalid << " invalid (" << tally.by_search << " by the search), "
+            << tally.undecided << " undecided\n";
+  EXPECT_LT(tally.undecided * 200, tally.valid + tally.invalid);
   return tally;
 }
 
@@ -126,29 +195,38 @@ std::uint64_t twin_seeds() {
   return given == nullptr ? 4000 : std::stoull(given);
 }
 
-// Where the content of a revision is unknown the search refutes a little more, and the verdict says how many there are.
-TEST(MvccTwin, AgreesWithTheSearchWhereTheContentOfEveryRevisionIsKnown) {
+TEST(MvccTwin, AgreesWithTheSearchThroughAllOrders) {
   for (const MvccShape& shape :
        {MvccShape(), MvccShape{.has_witness = false}, MvccShape{.indeterminate = 0, .has_witness = false}}) {
     const Tally tally = compare(shape, twin_seeds());
     EXPECT_GT(tally.valid, 1000);
     EXPECT_GT(tally.invalid, 500);
-    EXPECT_LT(tally.missed * 20, tally.invalid);
     EXPECT_TRUE(!shape.has_witness || tally.by_unknown_delete > 50) << tally.by_unknown_delete;
   }
 }
 
-TEST(MvccTwin, RaisesNoFalseAlarmWithLeasesAndCompaction) {
+TEST(MvccTwin, AgreesWithLeasesAndCompaction) {
   for (const bool has_witness : {false, true}) {
     const Tally tally = compare(
         {.operations = 8, .has_witness = has_witness, .has_compaction = true, .has_leases = true}, twin_seeds());
     EXPECT_GT(tally.invalid, 400);
-    EXPECT_LT(tally.missed * 5, tally.invalid);
   }
 }
 
+TEST(MvccTwin, AgreesWhereMostWritesAreIndeterminate) {
+  const Tally tally =
+      compare({.operations = 8, .clients = 2, .keys = 2, .indeterminate = 0.7, .has_witness = false}, twin_seeds() / 2);
+  EXPECT_GT(tally.by_search, 50);
+}
+
+TEST(MvccTwin, AgreesWhereOtherClientsWrite) {
+  const Tally tally = compare(
+      {.operations = 6, .keys = 2, .indeterminate = 0.5, .has_witness = false, .has_others = true}, twin_seeds() / 2);
+  EXPECT_GT(tally.by_search, 5);
+}
+
 TEST(MvccTwin, LongHistoriesOfTheModelAreValid) {
-  for (std::uint64_t seed = 0; seed < 40; ++seed) {
+  for (std::uint64_t seed = 0; seed < twin_seeds() / 100; ++seed) {
     const MvccShape shape{.operations = 1000,
                           .clients = 6,
                           .keys = 5,
@@ -156,8 +234,10 @@ TEST(MvccTwin, LongHistoriesOfTheModelAreValid) {
                           .has_witness = seed % 2 == 0,
                           .has_compaction = true,
                           .has_leases = true,
-                          .poll_every = seed % 4 == 0 ? 20U : 0U};
-    const auto checked = check_and_verify(history_of(RandomMvccHistory(shape, seed).events()), mvcc_model, {});
+                          .poll_every = seed % 4 == 0 ? 20U : 0U,
+                          .has_others = seed % 5 == 0};
+    const auto checked =
+        check_and_verify(history_with_scope(RandomMvccHistory(shape, seed).events(), shape), mvcc_model, {});
     ASSERT_TRUE(checked.ok()) << seed << checked.error().to_string();
     EXPECT_EQ(checked.value().verdict.kind, VerdictKind::valid) << seed << checked.value().verdict.reason;
   }

@@ -5,6 +5,7 @@
 #include <faultline/formats.hpp>
 #include <faultline/verified.hpp>
 
+#include "no_legal_log.hpp"
 #include "random_history.hpp"
 
 namespace faultline::testing {
@@ -84,6 +85,12 @@ TEST(MvccWatches, FaithfulOnesAreLegalAndEveryVerdictOnDamagedOnesIsConfirmed) {
     };
     const auto checked = check_and_verify(history, mvcc_model, {});
     ASSERT_TRUE(checked.ok()) << checked.error().to_string() << shown();
+    const bool is_refuted = checked.value().verdict.kind == VerdictKind::invalid;
+    if (checked.value().verdict.kind != VerdictKind::unknown) {
+      EXPECT_NE(claim_no_legal_log(history),
+                is_refuted ? Verification::Outcome::rejected : Verification::Outcome::confirmed)
+          << shown();
+    }
     for (const Anomaly& anomaly : checked.value().verdict.anomalies) {
       EXPECT_NE(seed % 3, 0U) << anomaly.sentence << shown();
       EXPECT_EQ(check(minimal_history(history, anomaly), mvcc_model).value().kind, VerdictKind::invalid)
