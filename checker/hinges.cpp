@@ -2,6 +2,8 @@
 
 #include <faultline/tested.hpp>
 
+#include "recording_hints.hpp"
+
 namespace faultline {
 
 namespace {
@@ -9,9 +11,7 @@ namespace {
 constexpr std::uint64_t most_hinge_polls = 2'000;  // of the budget, each some thousand steps apart
 constexpr std::size_t most_operations = 100'000;
 
-}  // namespace
-
-bool is_valid_otherwise(const History& history, std::string_view model, CheckOptions options) {
+VerdictKind check_briefly(const History& history, std::string_view model, CheckOptions options) {
   std::uint64_t polls = 0;
   options.cancelled = [&polls, before = options.cancelled] {
     return ++polls > most_hinge_polls || (before && before());
@@ -22,7 +22,17 @@ bool is_valid_otherwise(const History& history, std::string_view model, CheckOpt
   options.engine = "auto";
   options.progress = {};
   const auto verdict = check(history, model, options);
-  return verdict && searched(verdict.value()) == VerdictKind::valid;
+  return verdict ? searched(verdict.value()) : VerdictKind::unknown;
+}
+
+}  // namespace
+
+bool is_valid_otherwise(const History& history, std::string_view model, CheckOptions options) {
+  return check_briefly(history, model, std::move(options)) == VerdictKind::valid;
+}
+
+bool is_refuted_briefly(const History& history, std::string_view model, CheckOptions options) {
+  return check_briefly(history, model, std::move(options)) == VerdictKind::invalid;
 }
 
 namespace {
@@ -41,7 +51,7 @@ std::string hinge_of_direction(const History& history, std::string_view model, C
 void tell_hinges(const History& history, std::string_view model, const CheckOptions& options, Verdict& verdict) {
   if (!options.explain || history.operation_count() > most_operations) return;
   const std::string hinge = hinge_of_direction(history, model, options);
-  if (hinge.empty()) return;
+  if (hinge.empty()) return add_recording_hint(history, options, verdict);
   verdict.reason += " " + hinge;
   if (!verdict.anomalies.empty()) verdict.anomalies.front().sentence += " " + hinge;
 }

@@ -9,9 +9,11 @@ namespace faultline {
 
 // Whether a short check, on one thread and without explanations, finds no violation and leaves nothing undecided.
 bool is_valid_otherwise(const History& history, std::string_view model, CheckOptions options);
+// Whether such a check finds a violation.
+bool is_refuted_briefly(const History& history, std::string_view model, CheckOptions options);
 
 // Judges the history of a priority queue again with the other direction, and says so in the verdict's sentence if it is valid then.
-// Costs some seconds at most. REQUIRES: verdict.kind is invalid, and these are the history, model and options it is of.
+// Adds the hints of recording_hints.hpp that the explanation lacks. Costs some seconds at most. REQUIRES: verdict.kind is invalid, and these are the history, model and options it is of.
 void tell_hinges(const History& history, std::string_view model, const CheckOptions& options, Verdict& verdict);
 
 // Adds a hint if repeatable-read was asked for and is broken while snapshot isolation holds: databases use the name for

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <unordered_map>
 
 #include <faultline/formats.hpp>
 #include <faultline/text.hpp>
@@ -19,10 +20,36 @@
 namespace faultline {
 namespace {
 
+// Finds two values that differ in their type alone, at any depth of those that it is shown.
+class TwinValues {
+ public:
+  void look_at(const Value& value) {
+    if (twins_ || value.is_null()) return;
+    if (value.is_list()) {
+      for (const Value& item : value.as_list()) look_at(item);
+    } else if (value.is_map()) {
+      for (const auto& [name, member] : value.as_map()) look_at(member);
+    } else if (value.is_tagged()) {
+      look_at(value.tagged_value());
+    } else if (const Value& first = first_spelling_.try_emplace(plainly(value), value).first->second; first != value) {
+      twins_.emplace(first, value);
+    }
+  }
+  [[nodiscard]] const std::optional<Value::Entry>& twins() const { return twins_; }
+
+ private:
+  std::unordered_map<Value, Value> first_spelling_;
+  std::optional<Value::Entry> twins_;
+};
+
 class RecordingHints {
  public:
   RecordingHints(const History& history, const CheckOptions& options, const Verdict& verdict)
-      : history_(history), options_(options), model_(verdict.model), anomaly_(verdict.anomalies.front()) {}
+      : history_(history),
+        options_(options),
+        model_(verdict.model),
+        anomaly_(verdict.anomalies.front()),
+        is_of_level_(verdict.isolation.has_value()) {}
 
   [[nodiscard]] std::string first() const {
     for (const auto hint : {&RecordingHints::timeouts, &RecordingHints::types, &RecordingHints::initial}) {
@@ -36,12 +63,12 @@ class RecordingHints {
 
  private:
   template <class Change>
-  [[nodiscard]] bool passes_with(Change change) const {
+  [[nodiscard]] std::optional<History> changed_by(Change change) const {
     History changed;
     for (EventIndex i = 0; i < history_.size(); ++i) {
-      if (!changed.append(change(i, history_.event(i)))) return false;
+      if (!changed.append(change(i, history_.event(i)))) return std::nullopt;
     }
-    return is_valid_otherwise(changed, model_, options_);
+    return changed;
   }
 
   [[nodiscard]] std::string timeouts() const {
@@ -65,7 +92,9 @@ class RecordingHints {
       if (errors.contains(i)) event.type = EventType::info;
       return event;
     };
-    if (errors.empty() || !passes_with(as_info)) return {};
+    if (errors.empty()) return {};
+    const auto changed = changed_by(as_info);
+    if (!changed || !is_valid_otherwise(*changed, model_, options_)) return {};
     return fmt::format(
         "{} recorded as fail ({}{}), but {} does not prove that it had no effect: record such outcomes as info, and "
         "the "
@@ -75,12 +104,36 @@ class RecordingHints {
   }
 
   [[nodiscard]] std::string types() const {
+    // Looking at every element of every read costs more than checking a long history of transactions does.
+    constexpr std::size_t most_events = 20'000;
+    const bool is_likely = anomaly_.name == "unwritten-read";
+    TwinValues values;
+    values.look_at(options_.initial);
+    for (const OperationIndex o : anomaly_.core) {
+      values.look_at(history_.copy_of_value(history_.invoked(o)));
+      if (history_.completed(o) != none) values.look_at(history_.copy_of_value(history_.completed(o)));
+    }
+    for (const Value& key : history_.keys()) values.look_at(key);
+    for (EventIndex i = 0; i < history_.size() && (is_likely || i < most_events) && !values.twins(); ++i) {
+      if (history_.process(i) >= 0) values.look_at(history_.copy_of_value(i));
+    }
+    if (!values.twins()) return {};
     const auto untyped = [](EventIndex, Event event) {
+      event.key = plainly(event.key);
       event.value = plainly(event.value);
       return event;
     };
-    if (anomaly_.name != "unwritten-read" || !passes_with(untyped)) return {};
-    return R"(Values such as 1 and "1" differ by their type: if they mean the same, record them alike, and the history passes.)";
+    CheckOptions alike = options_;
+    alike.initial = plainly(options_.initial);
+    const auto changed = changed_by(untyped);
+    if (!changed) return {};
+    // Without the violation a history may still be undecided, as one without final reads is for convergence.
+    const bool passes = is_valid_otherwise(*changed, model_, alike);
+    if (!passes && (!is_likely || is_refuted_briefly(*changed, model_, alike))) return {};
+    const auto [first, second] = std::minmax(values.twins()->first, values.twins()->second);
+    return fmt::format("Values such as {} and {} differ by their type: if they mean the same, record them alike{}.",
+                       clip(first.to_string(), 40), clip(second.to_string(), 40),
+                       passes ? ", and the history passes" : "");
   }
 
   // For each key, what a transaction read there although none wrote it.
@@ -123,6 +176,14 @@ class RecordingHints {
       if (operation.f == "read" || operation.f == "get") seen.push_back(operation.output);
       if (operation.f == "cas" && operation.input.is_pair()) seen.push_back(operation.input.as_list()[0]);
     }
+    if (is_of_level_) return seen;
+    // A value that the test itself wrote is unlikely to have been there before it.
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      const std::string& f = history_.functions()[history_.operation_function(o)];
+      const Value& argument = history_.value(history_.invoked(o));
+      if (f != "read" && f != "get")
+        std::erase(seen, f == "cas" && argument.is_pair() ? argument.as_list()[1] : argument);
+    }
     return seen;
   }
 
@@ -130,6 +191,7 @@ class RecordingHints {
     constexpr std::size_t longest_option = 200;
     // An initial value could explain a lost update away, but nothing suggests one there.
     if (!options_.initial.is_null() || anomaly_.name == "lost-write" || anomaly_.name == "divergence") return {};
+    if (!is_of_level_ && model_ != Kv::name && model_ != Register::name && model_ != CasRegister::name) return {};
     for (const Value& value : initial_candidates()) {
       CheckOptions named = options_;
       named.initial = value;
@@ -149,6 +211,7 @@ class RecordingHints {
   const CheckOptions& options_;
   const std::string& model_;
   const Anomaly& anomaly_;
+  const bool is_of_level_;  // The verdict is about an isolation level or a level below linearizability.
 };
 
 }  // namespace
@@ -157,6 +220,10 @@ void add_recording_hint(const History& history, const CheckOptions& options, Ver
   // A hint needs a few copies of the history.
   const std::uint64_t most = std::min<std::uint64_t>(100'000, options.memory_limit / 4000);
   if (!options.explain || verdict.anomalies.empty() || history.operation_count() > most) return;
+  // An explanation of explain/recording.hpp may have given the same advice already.
+  for (const std::string_view advice : {"record them alike", "record such outcomes as info", "pass --initial"}) {
+    if (!verdict.isolation && verdict.anomalies.front().sentence.find(advice) != std::string::npos) return;
+  }
   const std::string hint = RecordingHints(history, options, verdict).first();
   if (hint.empty()) return;
   verdict.reason += " " + hint;

@@ -1,8 +1,8 @@
-// Hints for violations of transactions and weaker levels that come from the recording: a timeout recorded as `fail`, an
+// Hints for violations of any model and level that come from the recording: a timeout recorded as `fail`, an
 // initial value that was not named, values that differ in type alone. Private to checker/.
 //
-// A hint is given only if the history, changed as it advises, passes the same check. explain/recording.hpp does the
-// same for linearizability, one key at a time.
+// A hint is given only if the history, changed as it advises, is no longer refuted. explain/recording.hpp does the
+// same for linearizability, one key at a time and in more detail, but only where it knows the model's rules.
 #pragma once
 
 #include <faultline/checker.hpp>

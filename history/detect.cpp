@@ -94,13 +94,13 @@ constexpr std::array<Magic, 5> other_files{
      {"\x1f\x8b", "a compressed file within a compressed file", "decompress it first"}}};
 
 // Does the first object describe a whole operation, not an event?
-bool begins_with_record(std::string_view head, std::span<const FieldName> given) {
+bool begins_with_record(std::string_view head, const mapped::Mapping& given) {
   if (head.starts_with("{\"index\":0,\"time\":")) return false;  // as the native writer begins
   const auto names = first_json_names(head);
   return !names.invokes && describes_operations(names.names, given);
 }
 
-Detected json(std::string_view head, std::span<const FieldName> given) {
+Detected json(std::string_view head, const mapped::Mapping& given) {
   const bool items = has_json_items(head);
   const std::string where = !items                                           ? "the first line is a JSON object"
                             : ascii::after_separators(head).starts_with('[') ? "it is one JSON list of objects"
@@ -122,7 +122,7 @@ Error unrecognised_format(std::string_view head, std::string_view file) {
   return unrecognised(head, start, file, found(start));
 }
 
-Result<Detected> detect_format(std::string_view head, std::string_view file, std::span<const FieldName> given) {
+Result<Detected> detect_format(std::string_view head, std::string_view file, const mapped::Mapping& given) {
   if (head.starts_with("\xef\xbb\xbf")) head.remove_prefix(3);
   const std::string_view start = after_comments(head);
   if (start.empty()) return Detected{Format::jsonl, "it is empty"};

@@ -7,6 +7,8 @@
 
 #include <faultline/formats.hpp>
 
+#include "mapping/mapping.hpp"
+
 namespace faultline {
 
 struct Detected {
@@ -14,7 +16,7 @@ struct Detected {
   std::string reason;  // "the first line is a JSON object"
 };
 // `given`: names of columns, see ReadOptions. REQUIRES: `head` is clean, see clean.hpp.
-Result<Detected> detect_format(std::string_view head, std::string_view file, std::span<const FieldName> given);
+Result<Detected> detect_format(std::string_view head, std::string_view file, const mapped::Mapping& given);
 // That no format fits, with what the file begins with.
 Error unrecognised_format(std::string_view head, std::string_view file);
 

@@ -21,24 +21,23 @@ namespace {
 constexpr std::array<std::string_view, 7> known_formats{"auto",       "jsonl",  "jepsen-edn", "jepsen-log",
                                                         "jepsen-tsv", "kv-log", "records"};
 
-Result<void> read_records(std::string_view head, ChunkReader& input, Recorder& recorder, const ReadOptions& options) {
+Result<void> read_records(std::string_view head, ChunkReader& input, Recorder& recorder) {
   const std::size_t start = std::min(head.find_first_not_of(" \t\r\n,"), head.size());
-  if (start == head.size() || head[start] == '{' || head[start] == '[')
-    return read_json_records(input, recorder, options.fields);
-  const auto header = find_header(head, options.fields);
-  return header ? read_table(input, recorder, *header, options.fields) : unrecognised_format(head, input.name());
+  if (start == head.size() || head[start] == '{' || head[start] == '[') return read_json_records(input, recorder);
+  const auto header = find_header(head, recorder.mapping());
+  return header ? read_table(input, recorder, *header) : unrecognised_format(head, input.name());
 }
 
 // `head`: the window without what is to be taken away.
-Result<void> read_as(Format format, std::string_view head, ChunkReader& input, Recorder& recorder,
-                     const ReadOptions& options) {
+Result<void> read_as(Format format, std::string_view head, ChunkReader& input, Recorder& recorder) {
+  if (format != Format::records && !recorder.mapping().is_standard()) recorder.map_events(recorder.mapping());
   switch (format) {
     case Format::jsonl: return has_json_items(head) ? read_json_events(input, recorder) : read_jsonl(input, recorder);
     case Format::jepsen_edn: input.clean_as(Quoting::edn); return read_jepsen_edn(input, recorder);
     case Format::jepsen_log: input.clean_as(Quoting::lines); return read_jepsen_log(input, recorder);
     case Format::jepsen_tsv: input.clean_as(Quoting::lines); return read_jepsen_tsv(input, recorder);
     case Format::kv_log: input.clean_as(Quoting::edn); return read_kv_log(input, recorder);
-    case Format::records: return read_records(head, input, recorder, options);
+    case Format::records: return read_records(head, input, recorder);
     case Format::auto_: break;
   }
   FL_ASSERT(false && "a format was chosen");
@@ -71,11 +70,11 @@ Result<Detected> read_into(Recorder& recorder, ByteSource source, const ReadOpti
   const std::string_view head = clean ? input.window() : std::string_view(cleaned_head);
   Detected detected{options.format, "as asked"};
   if (options.format == Format::auto_) {
-    auto recognised = detect_format(head, input.name(), options.fields);
+    auto recognised = detect_format(head, input.name(), recorder.mapping());
     if (!recognised) return recognised.error();
     detected = recognised.value();
   }
-  if (auto done = read_as(detected.format, head, input, recorder, options); !done) return done.error();
+  if (auto done = read_as(detected.format, head, input, recorder); !done) return done.error();
   remark_colours(recorder, input.colours());
   return detected;
 }
@@ -99,7 +98,9 @@ using Reader = std::function<Result<ReadResult>(Recorder&, const ReadOptions&)>;
 
 // Advises --order time only if the input can be read with it. A pipe cannot be read twice to find out.
 Result<ReadResult> read_or_advise(const Reader& read, const ReadOptions& options, bool is_repeatable) {
-  std::optional<Recorder> recorder(options);
+  const auto mapping = mapped::Mapping::make(options.fields);
+  if (!mapping) return mapping.error();
+  std::optional<Recorder> recorder(std::in_place, options, mapping.value());
   auto result = read(*recorder, options);
   if (result || !recorder->suspects_order()) return result;
   Error error = result.error();
@@ -107,7 +108,7 @@ Result<ReadResult> read_or_advise(const Reader& read, const ReadOptions& options
   by_time.order = LineOrder::time;
   if (!is_repeatable) {
     error.remedy += "; if the lines are not in order, --order time sorts them by timestamp";
-  } else if (read(recorder.emplace(by_time), by_time)) {
+  } else if (read(recorder.emplace(by_time, mapping.value()), by_time)) {
     error.remedy += "; or, if the times are right and the order of lines is not, pass --order time";
   }
   return error;

@@ -1,8 +1,6 @@
 // One function per format: from the window of a file into the recorder. Private to history/.
 #pragma once
 
-#include <span>
-
 #include "bytes/input.hpp"
 #include "recording/recorder.hpp"
 #include "records/records.hpp"
@@ -19,8 +17,8 @@ Result<void> read_jepsen_tsv(ChunkReader& input, Recorder& recorder);
 Result<void> read_kv_log(ChunkReader& input, Recorder& recorder);
 
 // One record for each operation: as JSON, and as a table, which may also hold events.
-Result<void> read_json_records(ChunkReader& input, Recorder& recorder, std::span<const FieldName> given);
-Result<void> read_table(ChunkReader& input, Recorder& recorder, const Header& header, std::span<const FieldName> given);
+Result<void> read_json_records(ChunkReader& input, Recorder& recorder);
+Result<void> read_table(ChunkReader& input, Recorder& recorder, const Header& header);
 // The end of both: all records are there.
 Result<void> write_records_to(Recorder& recorder, Records& records, std::optional<std::int64_t> unit,
                               std::string_view file);

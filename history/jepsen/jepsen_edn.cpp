@@ -6,6 +6,7 @@
 
 #include "edn.hpp"
 #include "json/json.hpp"
+#include "mapping/events.hpp"
 #include "numbers.hpp"
 #include "readers.hpp"
 #include "shown.hpp"
@@ -25,7 +26,7 @@ std::optional<std::string_view> name_of(const Value& value) {
 // One event map, from its '{' (tags are past) to its '}'. False after the parser has a complaint.
 class EventMap {
  public:
-  EventMap(EdnParser& parser, std::uint32_t line, const FieldNames& names) : parser_(parser), names_(names) {
+  EventMap(EdnParser& parser, std::uint32_t line, bool is_mapped) : parser_(parser), is_mapped_(is_mapped) {
     raw_.event.line = line;
     raw_.unnamed = true;
     raw_.has_f = false;
@@ -66,16 +67,15 @@ class EventMap {
   }
 
   bool take(std::string_view name, std::size_t at_name, Value value, std::size_t at) {
-    const FieldNames::Meant meant = names_.find(name);
-    const bool repeated = meant.field != Field::extra
-                              ? std::exchange(seen_[static_cast<std::size_t>(meant.field)], true)
-                              : std::any_of(extras_.begin(), extras_.end(),
-                                            [&](const auto& e) { return e.first.as_text() == meant.name; });
+    const Field field = is_mapped_ ? Field::extra : standard_field(name);
+    const bool repeated = field != Field::extra ? std::exchange(seen_[static_cast<std::size_t>(field)], true)
+                                                : std::any_of(extras_.begin(), extras_.end(),
+                                                              [&](const auto& e) { return e.first.as_text() == name; });
     if (repeated)
       return refuse(at_name, fmt::format("expected the field :{} once, found it again", escape_controls(name)),
                     "remove one of the two");
     Event& event = raw_.event;
-    switch (meant.field) {
+    switch (field) {
       case Field::index: raw_.at_index = at; return take_index(value);
       case Field::time: raw_.at_time = at; return take_time(std::move(value));
       case Field::type: return take_type(value, at);
@@ -89,10 +89,9 @@ class EventMap {
         raw_.at_value = at;
         event.value = std::move(value);
         return true;
-      case Field::result: raw_.result = std::move(value); return true;
       case Field::extra: break;
     }
-    extras_.emplace_back(Value::string(meant.name), std::move(value));
+    extras_.emplace_back(Value::string(name), std::move(value));
     return true;
   }
 
@@ -115,7 +114,9 @@ class EventMap {
   bool take_type(const Value& value, std::size_t at) {
     const auto name = name_of(value);
     const auto type = name ? parse_event_type(*name) : std::nullopt;
-    if (!type) return refuse(at, fmt::format("expected a type :invoke, :ok, :fail or :info, found {}", shown(value)));
+    if (!type)
+      return refuse(at, fmt::format("expected a type :invoke, :ok, :fail or :info, found {}", shown(value)),
+                    mapped::type_advice({}, value));
     raw_.event.type = *type;
     return true;
   }
@@ -146,11 +147,17 @@ class EventMap {
   }
 
   bool finish() {
+    if (is_mapped_) {
+      raw_.fields = Value::map(std::move(extras_));
+      return true;
+    }
     if (!seen_[2]) {
-      const std::string advice = fields_advice(extras_, {"type", "process", "f", "key", "value", "result"}, {"type"});
-      return refuse(raw_.at, "expected an event with :type, found none",
-                    advice.empty() ? "an event needs :type, :process, :f and :value"
-                                   : "if they have other names, read the file with " + advice);
+      std::vector<std::string_view> missing;
+      for (std::size_t field = 2; field < field_names.size(); ++field) {
+        if (!seen_[field]) missing.push_back(field_names[field]);
+      }
+      missing.emplace_back("result");
+      return refuse(raw_.at, "expected an event with :type, found none", mapped::starting_advice({}, extras_, missing));
     }
     raw_.has_value = seen_[static_cast<std::size_t>(Field::value)];
     if (!extras_.empty()) raw_.event.extra = Value::map(std::move(extras_));
@@ -159,8 +166,8 @@ class EventMap {
 
   EdnParser& parser_;
   RawEvent raw_;
-  const FieldNames& names_;
-  std::array<bool, field_names.size() + 1> seen_{};  // by Field
+  bool is_mapped_;                               // All fields are left in RawEvent::fields for a mapping to read.
+  std::array<bool, field_names.size()> seen_{};  // by Field
   std::vector<Value::Entry> extras_;
   bool negative_time_ = false;
 };
@@ -168,7 +175,8 @@ class EventMap {
 // The forms of a file, whatever lines they span. Knows the line and column of the window's start.
 class EventFile {
  public:
-  EventFile(ChunkReader& input, Recorder& recorder, bool kv) : input_(input), recorder_(recorder), kv_(kv) {}
+  EventFile(ChunkReader& input, Recorder& recorder, bool kv)
+      : input_(input), recorder_(recorder), kv_(kv && !recorder.maps_events()) {}
 
   Result<void> read() {
     for (;;) {
@@ -227,7 +235,7 @@ class EventFile {
       if (!parser.skip_blanks()) return Step::refused;
     }
     const std::string_view before = input_.window().substr(0, parser.at());
-    EventMap event(parser, static_cast<std::uint32_t>(line_ + newlines(before)), recorder_.names());
+    EventMap event(parser, static_cast<std::uint32_t>(line_ + newlines(before)), recorder_.maps_events());
     if (!event.read() || (kv_ && !is_kv(parser, event.raw()))) return Step::refused;
     if (event.negative_time()) recorder_.remark("negative-time", "negative times are ignored");
     raw_ = std::move(event.raw());

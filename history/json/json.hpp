@@ -29,7 +29,8 @@ std::optional<Complaint> scan_json(std::string_view text);
 // readable bytes after the text.
 class JsonReader {
  public:
-  explicit JsonReader(FieldNames names = {});
+  // With `is_mapped`, event() leaves all fields in RawEvent::fields for a mapping to read.
+  explicit JsonReader(bool is_mapped = false);
   ~JsonReader();
   JsonReader(const JsonReader&) = delete;
   JsonReader& operator=(const JsonReader&) = delete;

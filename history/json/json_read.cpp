@@ -9,6 +9,7 @@
 
 #include "bytes/input.hpp"
 #include "json.hpp"
+#include "mapping/events.hpp"
 #include "numbers.hpp"
 #include "shown.hpp"
 #include "words.hpp"
@@ -89,8 +90,8 @@ std::optional<Value> meaning(JsonWord word, const Value& inner) {
 // One parse of one line. Every function answers nullopt after setting complaint_ or error_.
 class LineParser {
  public:
-  LineParser(ondemand::parser& parser, std::string_view text, const FieldNames& names)
-      : parser_(parser), text_(text), names_(names) {}
+  LineParser(ondemand::parser& parser, std::string_view text, bool is_mapped)
+      : parser_(parser), text_(text), is_mapped_(is_mapped) {}
 
   std::variant<Value, Complaint> value() {
     auto parsed = document_value();
@@ -259,17 +260,17 @@ class LineParser {
 
   bool take_field(RawEvent& raw, const Value& name, Value value, std::size_t at, std::vector<Value::Entry>& extras) {
     const std::string_view text = name.as_text();
-    const FieldNames::Meant meant = names_.find(text);
-    if (meant.field == Field::extra) {
-      extras.emplace_back(meant.name == text ? name : Value(meant.name), std::move(value));
+    const Field field = is_mapped_ ? Field::extra : standard_field(text);
+    if (field == Field::extra) {
+      extras.emplace_back(name, std::move(value));
       return true;
     }
-    if (std::exchange(seen_[static_cast<std::size_t>(meant.field)], true)) {
+    if (std::exchange(seen_[static_cast<std::size_t>(field)], true)) {
       return refuse(at, fmt::format("expected the field \"{}\" once, found it again", text), "remove one of the two"),
              false;
     }
     Event& event = raw.event;
-    switch (meant.field) {
+    switch (field) {
       case Field::index: raw.at_index = at; return take_index(raw, value);
       case Field::time:
         raw.at_time = at;
@@ -279,14 +280,17 @@ class LineParser {
       case Field::process: raw.at_process = at; return take_process(raw, value, at);
       case Field::f:
         raw.at_f = at;
-        if (!value.is_string()) return refuse(at, fmt::format("expected f as a string, found {}", shown(value))), false;
+        if (!value.is_string()) {
+          refuse(at, fmt::format("expected f as a string, found {}", shown(value)),
+                 "name numbered operations as in --fields f.read=0,f.write=1");
+          return false;
+        }
         event.f = value.as_text();
         return true;
       case Field::key:
         raw.at_key = at;
         event.key = std::move(value);
         return true;
-      case Field::result: raw.result = std::move(value); return true;
       default:
         raw.at_value = at;
         event.value = std::move(value);
@@ -306,7 +310,8 @@ class LineParser {
   bool take_type(Event& event, const Value& value, std::size_t at) {
     const auto type = value.is_string() ? parse_event_type(value.as_text()) : std::nullopt;
     if (!type)
-      return refuse(at, fmt::format(R"(expected a type "invoke", "ok", "fail" or "info", found {})", shown(value))),
+      return refuse(at, fmt::format(R"(expected a type "invoke", "ok", "fail" or "info", found {})", shown(value)),
+                    mapped::type_advice({}, value)),
              false;
     event.type = *type;
     return true;
@@ -333,6 +338,10 @@ class LineParser {
   }
 
   bool finish(RawEvent& raw, std::vector<Value::Entry> extras) {
+    if (is_mapped_) {
+      raw.fields = unique_map(std::move(extras), raw.at).value_or(Value());
+      return raw.fields.is_map();
+    }
     raw.has_f = seen_[static_cast<std::size_t>(Field::f)];
     for (const std::size_t needed : {std::size_t{2}, std::size_t{3}, std::size_t{4}}) {
       if (seen_[needed] || (static_cast<Field>(needed) == Field::f && may_lack_f(raw.event))) continue;
@@ -355,36 +364,34 @@ class LineParser {
     for (std::size_t field = 2; field < field_names.size(); ++field) {
       if (!seen_[field]) missing.push_back(field_names[field]);
     }
-    if (!seen_[static_cast<std::size_t>(Field::result)]) missing.emplace_back("result");
-    const std::string advice = fields_advice(extras, missing, {"type", "process", "f"});
-    if (advice.empty()) return "an event needs type, process, f and value";
-    return "if they have other names, read the file with " + advice;
+    missing.emplace_back("result");
+    return mapped::starting_advice({}, extras, missing);
   }
 
   ondemand::parser& parser_;
   std::string_view text_;
   std::optional<Complaint> complaint_;
   simdjson::error_code error_ = simdjson::SUCCESS;
-  const FieldNames& names_;
-  std::array<bool, field_names.size() + 1> seen_{};  // by Field
+  bool is_mapped_;
+  std::array<bool, field_names.size()> seen_{};  // by Field
 };
 
 }  // namespace
 
 struct JsonReader::Parser {
   ondemand::parser simd;
-  FieldNames names;
+  bool is_mapped = false;
 };
 
-JsonReader::JsonReader(FieldNames names) : parser_(std::make_unique<Parser>()) { parser_->names = std::move(names); }
+JsonReader::JsonReader(bool is_mapped) : parser_(std::make_unique<Parser>()) { parser_->is_mapped = is_mapped; }
 JsonReader::~JsonReader() = default;
 
 std::variant<RawEvent, Complaint> JsonReader::event(std::string_view line, std::uint32_t line_number) {
-  return LineParser(parser_->simd, line, parser_->names).event(line_number);
+  return LineParser(parser_->simd, line, parser_->is_mapped).event(line_number);
 }
 
 std::variant<Value, Complaint> JsonReader::value(std::string_view text) {
-  return LineParser(parser_->simd, text, parser_->names).value();
+  return LineParser(parser_->simd, text, parser_->is_mapped).value();
 }
 
 }  // namespace faultline

@@ -45,7 +45,7 @@ class CleanedLine {
 Result<void> read_json_events(ChunkReader& input, Recorder& recorder) {
   input.clean_as(Quoting::json);
   JsonItems items(input);
-  JsonReader json;
+  JsonReader json(recorder.maps_events());
   for (;;) {
     auto next = items.next();
     if (!next) return next.error();
@@ -61,7 +61,7 @@ Result<void> read_json_events(ChunkReader& input, Recorder& recorder) {
 
 Result<void> read_jsonl(ChunkReader& input, Recorder& recorder) {
   LineReader lines(input);
-  JsonReader json(recorder.names());
+  JsonReader json(recorder.maps_events());
   FastJsonl fast(recorder, input.at_end() ? input.window().size() + 1 : 0);
   bool reserved = false;
   for (;;) {

@@ -6,9 +6,13 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 #include <unordered_map>
+#include <unordered_set>
 
+#include "mapping/vocabulary.hpp"
 #include "moments.hpp"
+#include "shown.hpp"
 
 namespace faultline {
 
@@ -53,9 +57,10 @@ namespace {
 // says any, and whether another one seems to.
 class Search {
  public:
-  Search(const History& history, const FieldNames& names, const std::vector<std::string>& unread, Expected expected)
-      : history_(history), names_(names), expected_(expected) {
-    expected_.times = expected.times && !history.has_times() && !names.tells("time");
+  Search(const History& history, const mapped::Mapping& mapping, const std::vector<std::string>& unread,
+         Expected expected)
+      : history_(history), mapping_(mapping), expected_(expected) {
+    expected_.times = expected.times && !history.has_times() && !mapping.tells(mapped::Role::time);
     for (const std::string& name : unread) {
       const std::string_view field = looks_like(name);
       if (!field.empty()) candidates_.push_back({name, field});
@@ -71,23 +76,23 @@ class Search {
     std::vector<std::string_view> missing;
     std::vector<std::string_view> found;
     std::uint32_t line = 0;
-    const auto miss = [&](std::string_view field, const Place& place) {
-      if (place.own || place.other.empty() || names_.tells(field)) return;
-      missing.push_back(field);
+    const auto miss = [&](mapped::Role field, const Place& place) {
+      if (place.own || place.other.empty() || mapping_.tells(field)) return;
+      missing.push_back(mapped::name_of(field));
       found.push_back(place.other);
       line = line == 0 ? place.line : std::min(line, place.line);
     };
     if (result_.other.empty() && elsewhere_.other != argument_.other) result_.other = elsewhere_.other;
-    if (expected_.keys) miss("key", key_);
-    miss("value", argument_);
-    miss("result", result_);
+    if (expected_.keys) miss(mapped::Role::key, key_);
+    miss(mapped::Role::value, argument_);
+    miss(mapped::Role::result, result_);
     if (!missing.empty()) return tell(line, missing, found);
-    if (!expected_.values || !needs_values_ || names_.tells("value")) return std::nullopt;
+    if (!expected_.values || !needs_values_ || mapping_.tells(mapped::Role::value)) return std::nullopt;
     return Doubt{
         0,
         fmt::format("expected operations with a value, found none; the file has the fields {} beside the usual ones",
                     clip(quoted(unread), 200)),
-        "name the one that holds it, as --fields value=NAME; if there is none: --fields value=value"};
+        "name the one that holds it, as --fields value=NAME; if there is none: --fields value=-"};
   }
 
  private:
@@ -152,34 +157,29 @@ class Search {
     return {
         history_.line(i),
         fmt::format("expected events in the order of time, found \"{}\" running backwards", escape_controls(clock_)),
-        fmt::format("if that is the time, read the file with --fields {}time={}; if the order of lines is right, "
+        fmt::format("if that is the time, read the file with {}; if the order of lines is right, "
                     "with --order lines",
-                    given(), clock_)};
-  }
-
-  [[nodiscard]] std::string given() const {
-    std::string text;
-    for (const FieldName& pair : names_.given()) text += fmt::format("{}={},", pair.field, pair.name);
-    return text;
+                    mapping_.advice("time=" + mapped::quoted_word(clock_)))};
   }
 
   [[nodiscard]] Doubt tell(std::uint32_t line, const std::vector<std::string_view>& missing,
                            const std::vector<std::string_view>& found) const {
-    std::string pairs = given();
-    std::string keep = given();
+    std::string pairs;
+    std::string keep;
     for (std::size_t n = 0; n < missing.size(); ++n) {
-      pairs += fmt::format("{}{}={}", n == 0 ? "" : ",", missing[n], found[n]);
+      pairs += fmt::format("{}{}={}", n == 0 ? "" : ",", missing[n], mapped::quoted_word(found[n]));
       keep += fmt::format("{}{}={}", n == 0 ? "" : ",", missing[n], missing[n] == "key" ? "key" : "value");
     }
     const bool key = missing[0] == "key";
     return {line,
             fmt::format("expected the {} of operations in \"{}\", found none there, but the field{} {}",
                         key ? "key" : "value", key ? "key" : "value", found.size() == 1 ? "" : "s", quoted(found)),
-            fmt::format("read the file with --fields {}; if it is right as it is, with --fields {}", pairs, keep)};
+            fmt::format("read the file with {}; if it is right as it is, with {}", mapping_.advice(pairs),
+                        mapping_.advice(keep))};
   }
 
   const History& history_;
-  const FieldNames& names_;
+  const mapped::Mapping& mapping_;
   std::vector<Candidate> candidates_;
   Expected expected_;
   Place key_;
@@ -192,12 +192,110 @@ class Search {
   Instant last_ = no_time;
 };
 
+// Where no read has a result, a field of any name is taken for it if only reads have it and it holds a written value.
+std::optional<Doubt> results_elsewhere(const History& history, const mapped::Mapping& mapping) {
+  const auto reads = [&](OperationIndex o) {
+    return mapped::may_find_nothing(history.functions()[history.operation_function(o)]);
+  };
+  bool has_reads = false;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    if (!reads(o) || history.outcome(o) != Outcome::ok) continue;
+    if (!mapped::is_blank(history.value(history.completed(o)))) return std::nullopt;
+    has_reads = true;
+  }
+  if (!has_reads) return std::nullopt;
+  std::unordered_set<Value> arguments_seen;
+  std::unordered_set<Value> other_fields;
+  std::map<Value, std::uint32_t> lines;  // The first line in which a read has a written value, by field.
+  for (EventIndex i = 0; i < history.size(); ++i) {
+    const OperationIndex o = history.operation_of(i);
+    if (o == none) continue;
+    if (!reads(o)) arguments_seen.insert(history.value(i));
+    if (!history.extra(i).is_map()) continue;
+    for (const auto& [name, field] : history.extra(i).as_map()) {
+      if (mapped::is_blank(field) || (is_usual_extra(name.as_text()) && name != Value("found"))) continue;
+      if (field == Value(0)) continue;  // Go writes that for a number that does not apply.
+      // The two events of a record share its line.
+      const bool is_at_end = history.completed(o) != none && history.line(history.completed(o)) == history.line(i);
+      const bool is_plain = field.is_integer() || mapped::is_word(field);
+      if (!reads(o) || !is_plain) other_fields.insert(name);
+      if (is_at_end && history.outcome(o) == Outcome::ok && arguments_seen.contains(field))
+        lines.try_emplace(name, history.line(i));
+    }
+  }
+  for (const auto& [name, line] : lines) {
+    if (other_fields.contains(name)) continue;
+    const std::string path = mapped::quoted_word(name.as_text());
+    return Doubt{
+        line, fmt::format("expected the results of reads, found none, but written values in the field {}", shown(name)),
+        fmt::format("read the file with {}; if it is right as it is, with {}", mapping.advice("result=" + path),
+                    mapping.advice("ignore=" + path))};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
-std::optional<Doubt> misplaced_field(const History& history, const FieldNames& names,
+std::optional<Doubt> wrapped_results(const History& history, const mapped::Mapping& mapping) {
+  if (mapping.tells(mapped::Role::result)) return std::nullopt;
+  std::vector<EventIndex> answers;
+  std::vector<EventIndex> writes;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const std::string& f = history.functions()[history.operation_function(o)];
+    if (!history.packed(history.invoked(o)).empty()) return std::nullopt;
+    if (f == "write" || f == "put") writes.push_back(history.invoked(o));
+    if (!mapped::is_read(f) || history.outcome(o) != Outcome::ok || history.value(history.completed(o)).is_null())
+      continue;
+    if (!history.value(history.completed(o)).is_map()) return std::nullopt;
+    answers.push_back(history.completed(o));
+  }
+  if (answers.empty()) return std::nullopt;
+  std::unordered_set<Value> arguments_seen;
+  for (const EventIndex write : writes) {
+    const Value& argument = history.value(write);
+    if (argument.is_map() || argument.is_list() || argument.is_null()) return std::nullopt;
+    arguments_seen.insert(argument);
+  }
+  const mapped::Entry* source = mapping.find(mapped::Role::result);
+  if (source == nullptr) source = mapping.find(mapped::Role::value);
+  const std::string whole = source == nullptr ? "value" : source->path;
+  for (const EventIndex answer : answers) {
+    for (const auto& [name, member] : history.value(answer).as_map()) {
+      if (!mapped::is_word(name) || !arguments_seen.contains(member)) continue;
+      const std::string path = fmt::format("{}.{}", whole.substr(0, whole.rfind(".*")), name.as_text());
+      return Doubt{history.line(answer),
+                   fmt::format("expected a read to return a plain value as it was written, found {}",
+                               shown(history.value(answer))),
+                   fmt::format("read the file with {}; if it is right as it is, with {}",
+                               mapping.advice("result=" + mapped::quoted_word(path)),
+                               mapping.advice("result=" + mapped::quoted_word(whole)))};
+    }
+  }
+  return std::nullopt;
+}
+
+bool is_flat_cas(std::string_view f, const Value& value) {
+  return f == "cas" && value.is_list() && value.as_list().size() == 3;
+}
+
+std::optional<Doubt> find_flat_cas(const History& history, const mapped::Mapping& mapping) {
+  EventIndex first = none;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const Value& asked = history.value(history.invoked(o));
+    const bool is_flat = is_flat_cas(history.functions()[history.operation_function(o)], asked);
+    if (!is_flat && !asked.is_pair() && !asked.is_null()) return std::nullopt;
+    if (is_flat && first == none && history.outcome(o) != Outcome::fail) first = history.invoked(o);
+  }
+  if (first == none) return std::nullopt;
+  return Doubt{history.line(first), fmt::format("expected [key [from to]], found {}", shown(history.value(first))),
+               "if that is [key from to], read the file with " + mapping.advice(flat_cas_mapping)};
+}
+
+std::optional<Doubt> misplaced_field(const History& history, const mapped::Mapping& mapping,
                                      const std::vector<std::string>& unread, Expected expected) {
   if (unread.empty()) return std::nullopt;
-  return Search(history, names, unread, expected).run(unread);
+  if (auto doubt = Search(history, mapping, unread, expected).run(unread)) return doubt;
+  return mapping.tells(mapped::Role::result) ? std::nullopt : results_elsewhere(history, mapping);
 }
 
 namespace {

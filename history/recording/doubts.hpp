@@ -8,6 +8,7 @@
 
 #include "bytes/complaint.hpp"
 #include "fields.hpp"
+#include "mapping/mapping.hpp"
 #include "rewriting/rewritten.hpp"
 
 namespace faultline {
@@ -33,8 +34,17 @@ struct Expected {
   bool values = true;  // no event has a field of that name at all
   bool times = true;   // if lines are in order, nobody knows it by anything else
 };
-std::optional<Doubt> misplaced_field(const History& history, const FieldNames& names,
+std::optional<Doubt> misplaced_field(const History& history, const mapped::Mapping& mapping,
                                      const std::vector<std::string>& unread, Expected expected);
+
+// Reads that all return maps, one member of which holds what was written as a plain value. `mapping` is the one that the
+// history was read with.
+std::optional<Doubt> wrapped_results(const History& history, const mapped::Mapping& mapping);
+
+// A cas of [key from to] among values that are [key value], and the mapping that reads such a history.
+bool is_flat_cas(std::string_view f, const Value& value);
+inline constexpr std::string_view flat_cas_mapping = "key=value.0,value=value.1,cas.expected=value.1,cas.value=value.2";
+std::optional<Doubt> find_flat_cas(const History& history, const mapped::Mapping& mapping);
 
 // Two keys that differ in their type alone, as 1 and "1"; a sentence.
 std::optional<std::string> twin_keys(const History& history);

@@ -22,6 +22,9 @@ constexpr std::string_view how_to_write_times =
     "times are nanoseconds since the run began, seconds with a fraction, or dates with a zone "
     "(2026-11-20T02:14:06.123+01:00), the same throughout a file";
 
+// Times stay well above no_time, which is the lowest integer.
+constexpr std::int64_t lowest_time = -9 * billion * billion;
+
 // Takes a text apart from left to right.
 class Cursor {
  public:
@@ -131,19 +134,19 @@ Moments::Found Moments::find_date(std::string_view text) {
 Moments::Found Moments::find_number(std::string_view text) {
   std::int64_t whole = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), whole);
-  if (error != std::errc{} || whole < 0 || text.starts_with('-')) return {};
+  if (error != std::errc{} || whole < lowest_time) return {};
   Cursor at(text.substr(static_cast<std::size_t>(end - text.data())));
   if (at.rest().empty()) return {Kind::integer, {whole, 0}};
   const auto billionths = at.fraction();
   if (!billionths || !at.rest().empty()) return {};
-  return {Kind::fraction, {whole, *billionths}};
+  return {Kind::fraction, {whole, text.starts_with('-') ? -*billionths : *billionths}};
 }
 
 Moments::Found Moments::find(const Value& time) {
-  if (time.is_integer() && time.as_integer() >= 0) return {Kind::integer, {time.as_integer(), 0}};
+  if (time.is_integer() && time.as_integer() >= lowest_time) return {Kind::integer, {time.as_integer(), 0}};
   if (time.is_real()) {
     const double real = time.as_real();
-    if (!(real >= 0 && real < 9e18)) return {};
+    if (!(real >= static_cast<double>(lowest_time) && real < 9e18)) return {};
     const double whole = std::floor(real);
     return {
         Kind::fraction,
@@ -172,9 +175,10 @@ std::variant<Instant, Complaint> Moments::since_first(Number number, const Value
     const bool since_1970 = number.whole >= billion * billion / unit_;
     if (is_date || (since_1970 && unit_ > 1)) first_ = number;  // else they count from the start of the run
   }
-  const std::int64_t whole = number.whole - first_.whole;
+  std::int64_t whole = 0;
+  const bool overflows = __builtin_sub_overflow(number.whole, first_.whole, &whole);
   const std::int64_t most = std::numeric_limits<std::int64_t>::max() / unit_ - 1;
-  if (whole > most || whole < -most) {
+  if (overflows || whole > most || whole < -most) {
     return Complaint{at, fmt::format("expected a time within 292 years of the first, found {}", shown(time)),
                      std::string(how_to_write_times)};
   }
@@ -186,9 +190,10 @@ std::variant<Instant, Complaint> Moments::read(const Value& time, std::size_t at
   if (time.is_null() || (time.is_string() && ascii::without_blanks(time.as_text()).empty())) return no_time;
   const Found found = find(time);
   if (found.kind == Kind::undecided) {
-    return Complaint{at, fmt::format("expected an integer >= 0 as time, found {}", shown(time)),
+    return Complaint{at, fmt::format("expected a number or a date as time, found {}", shown(time)),
                      std::string(how_to_write_times)};
   }
+  has_negative_ = has_negative_ || found.number.whole < 0;
   const bool numbers = kind_ == Kind::undecided || kind_ == Kind::integer;
   if (numbers && found.kind == Kind::integer && found.number.whole == 0) return Instant{};  // in every unit
   if (kind_ == Kind::undecided) kind_ = found.kind;

@@ -37,6 +37,8 @@ class Moments {
   [[nodiscard]] bool as_written() const { return kind_ == Kind::undecided || kind_ == Kind::integer; }
   // Dates that name no zone. They are taken as if the clock was never changed between them.
   [[nodiscard]] bool without_zone() const { return kind_ == Kind::local_date; }
+  // Whether a number below zero was read. The zero of a monotonic clock is arbitrary.
+  [[nodiscard]] bool has_negative() const { return has_negative_; }
 
  private:
   enum class Kind : std::uint8_t { undecided, integer, fraction, date, local_date };
@@ -57,6 +59,7 @@ class Moments {
 
   Kind kind_ = Kind::undecided;
   bool begun_ = false;
+  bool has_negative_ = false;
   Number first_;
   std::int64_t unit_ = 1'000'000'000;  // nanoseconds in one of `whole`
   bool unit_known_ = false;

@@ -9,6 +9,7 @@
 
 #include "clients.hpp"
 #include "doubts.hpp"
+#include "mapping/events.hpp"
 #include "rewriting/drains.hpp"
 #include "shown.hpp"
 
@@ -34,9 +35,9 @@ bool is_about_one_key(std::string_view f) {
 
 }  // namespace
 
-Recorder::Recorder(const ReadOptions& options)
+Recorder::Recorder(const ReadOptions& options, mapped::Mapping mapping)
     : options_(options),
-      names_(options.fields),
+      mapping_(std::move(mapping)),
       takes_rows_(!options.independent && !options.versioned && options.fields.empty() &&
                   options.order != LineOrder::time),
       clients_(std::make_unique<Clients>()),
@@ -49,7 +50,12 @@ void Recorder::next_file(std::string_view name) {
   files_.emplace_back(name);
   clients_->next_file(name);
   takes_rows_ = false;
+  event_mapper_ = nullptr;
   last_client_time_ = last_time_ = no_time;
+}
+
+void Recorder::map_events(mapped::Mapping mapping) {
+  event_mapper_ = &mappers_.emplace_back(mapped::with_event_defaults(std::move(mapping)), account_);
 }
 
 std::optional<Complaint> Recorder::check_index(const RawEvent& raw) {
@@ -99,8 +105,9 @@ std::optional<Complaint> Recorder::unwrap(RawEvent& raw) {
   }
   const std::string_view shape = event.f == "cas" ? "[key [from to]]" : "[key value]";
   if (!event.value.is_pair() || event.value.as_list()[0].is_null()) {
-    return Complaint{raw.at_value, fmt::format("expected {}, found {}", shape, shown(event.value)),
-                     "with --independent every client value names its key; read this file without it"};
+    std::string remedy = "with --independent every client value names its key; read this file without it";
+    if (is_flat_cas(event.f, event.value)) remedy += ", and with " + mapping_.advice(flat_cas_mapping);
+    return Complaint{raw.at_value, fmt::format("expected {}, found {}", shape, shown(event.value)), std::move(remedy)};
   }
   const Value pair = event.value;
   event.key = pair.as_list()[0];
@@ -113,7 +120,8 @@ std::optional<Complaint> Recorder::unwrap(RawEvent& raw) {
 }
 
 std::optional<Complaint> Recorder::read_time(RawEvent& raw) {
-  if (raw.time.is_null()) return std::nullopt;
+  // Jepsen writes -1 for a time that was never assigned. It is a time only on a clock that has been below zero.
+  if (raw.time.is_null() || (raw.time == Value(-1) && !moments_.has_negative())) return std::nullopt;
   // Rows hold integers: if one came first, that is what times are.
   if (!std::exchange(moments_begun_, true) && last_time_ > Instant{}) (void)moments_.read(Value(1), 0);
   auto time = moments_.read(raw.time, raw.at_time);
@@ -164,15 +172,13 @@ std::optional<Complaint> Recorder::name_function(RawEvent& raw) const {
 }
 
 std::optional<Complaint> Recorder::add(RawEvent raw) {
+  if (event_mapper_ != nullptr) {
+    raw.mapper = event_mapper_;
+    if (raw.fields.is_null()) raw.fields = mapped::fields_of(raw);
+    if (auto complaint = mapped::map_envelope(*raw.mapper, raw)) return complaint;
+  }
   if (auto complaint = check_index(raw)) return complaint;
   if (auto complaint = read_time(raw)) return complaint;
-  if (!raw.result.is_null()) {
-    if (raw.event.type == EventType::invoke) {
-      raw.event = raw.event.with("result", std::exchange(raw.result, {}));
-    } else {
-      raw.event.value = std::exchange(raw.result, {});
-    }
-  }
   if (options_.order == LineOrder::time) {
     waiting_.push_back({std::move(raw), files_.size()});
     return std::nullopt;
@@ -180,11 +186,33 @@ std::optional<Complaint> Recorder::add(RawEvent raw) {
   return record(std::move(raw));
 }
 
+// False if the event belongs to an operation that the mapping skips.
+std::variant<bool, Complaint> Recorder::apply_mapping(RawEvent& raw) {
+  Event& event = raw.event;
+  const bool completes = event.type != EventType::invoke;
+  if (skipping_.erase(event.process) > 0 && completes) return false;
+  auto is_kept = mapped::map_content(*raw.mapper, raw, history_);
+  if (auto* complaint = std::get_if<Complaint>(&is_kept)) {
+    complaint->offset = raw.at;
+  } else if (!std::get<bool>(is_kept)) {
+    skipping_.insert(event.process);
+  } else if (completes && event.process >= 0 && event.key.is_null() && !options_.independent) {
+    const OperationIndex open = history_.open_operation(event.process);
+    if (open != none) event.key = history_.key(history_.invoked(open));
+  }
+  return is_kept;
+}
+
 std::optional<Complaint> Recorder::record(RawEvent raw) {
   Event& event = raw.event;
   clients_->seen(largest_process_);
-  names_value_ = names_value_ || raw.has_value;
   if (auto complaint = clients_->number(raw)) return complaint;
+  if (raw.mapper != nullptr) {
+    auto is_kept = apply_mapping(raw);
+    if (auto* complaint = std::get_if<Complaint>(&is_kept)) return std::move(*complaint);
+    if (!std::get<bool>(is_kept)) return std::nullopt;
+  }
+  names_value_ = names_value_ || raw.has_value;
   if (auto complaint = name_function(raw)) return complaint;
   if (event.process >= 0) {
     if (raw.may_be_error) event = event.with("error", std::exchange(event.value, {}));

@@ -6,8 +6,10 @@
 // and only if something in the file asks for them.
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +18,7 @@
 
 #include "bytes/complaint.hpp"
 #include "fields.hpp"
+#include "mapping/mapper.hpp"
 #include "moments.hpp"
 #include "rewriting/rewritten.hpp"
 
@@ -25,14 +28,15 @@ namespace faultline {
 struct RawEvent {
   Event event;  // `line` set; key null if there was none
   std::optional<std::int64_t> index;
-  Value time;                 // as written; null: event.time holds
-  Value process_name;         // of a process that is no integer; null: event.process holds
-  Value result;               // the value of a completion, where it has a field of its own
-  bool unnamed = false;       // names no process
-  bool has_f = true;          // names an f
-  bool has_value = true;      // names a value, be it null
-  bool may_be_error = false;  // the value is the error if the event is a client's
-  std::size_t at = 0;         // where the event begins
+  Value time;                        // as written; null: event.time holds
+  Value process_name;                // of a process that is no integer; null: event.process holds
+  Value fields;                      // all fields as a map, where a mapping reads them
+  mapped::Mapper* mapper = nullptr;  // that of the event's file; set by the recorder
+  bool unnamed = false;              // names no process
+  bool has_f = true;                 // names an f
+  bool has_value = true;             // names a value, be it null
+  bool may_be_error = false;         // the value is the error if the event is a client's
+  std::size_t at = 0;                // where the event begins
   std::size_t at_time = 0;
   std::size_t at_process = 0;
   std::size_t at_f = 0;
@@ -47,7 +51,8 @@ class UnreadFields;
 
 class Recorder {
  public:
-  explicit Recorder(const ReadOptions& options);
+  // `mapping` is made of options.fields.
+  Recorder(const ReadOptions& options, mapped::Mapping mapping);
   ~Recorder();
   Recorder(const Recorder&) = delete;
   Recorder& operator=(const Recorder&) = delete;
@@ -63,8 +68,13 @@ class Recorder {
   bool add_row(History::Row& row, std::int64_t index, bool names_value);
   [[nodiscard]] bool takes_rows() const { return takes_rows_; }
 
-  // What the file's names of fields mean; lives as long as the recorder.
-  [[nodiscard]] const FieldNames& names() const { return names_; }
+  // The mapping that the user gave.
+  [[nodiscard]] const mapped::Mapping& mapping() const { return mapping_; }
+  // Makes add() read the events of the current file through this mapping.
+  void map_events(mapped::Mapping mapping);
+  [[nodiscard]] bool maps_events() const { return event_mapper_ != nullptr; }
+  // A mapper for the records of the current file. It lives as long as the recorder, which reports what it did.
+  mapped::Mapper& map_records() { return mappers_.emplace_back(mapping_, account_); }
 
   // Counts an occurrence; the text of the first one is kept.
   void remark(std::string_view kind, std::string_view text, std::uint64_t count = 1);
@@ -91,6 +101,7 @@ class Recorder {
   void check_time(const Event& event);
   std::optional<Complaint> name_function(RawEvent& raw) const;
   void look_for_pairs(const Value& value, bool has_key, std::string_view f);
+  std::variant<bool, Complaint> apply_mapping(RawEvent& raw);
   std::optional<Complaint> record(RawEvent raw);
   std::optional<Complaint> append(Event event, std::size_t at);
 
@@ -99,11 +110,16 @@ class Recorder {
   Result<void> settle_order(std::string_view file);
   Result<void> sort_by_time(std::string_view file);
   Result<void> settle_values(std::string_view file);
+  Result<void> refuse_unmatched_paths(std::string_view file);
   void settle_remarks();
   void take(Rewritten rewritten, std::string_view kind);
 
   ReadOptions options_;
-  FieldNames names_;
+  mapped::Mapping mapping_;
+  mapped::Account account_;
+  std::deque<mapped::Mapper> mappers_;  // one for each file that is not read by the standard names
+  mapped::Mapper* event_mapper_ = nullptr;
+  std::set<Process> skipping_;  // clients whose current operation the mapping skips
   History history_;
   std::vector<Counted> remarks_;
   bool takes_rows_;

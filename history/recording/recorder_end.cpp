@@ -136,14 +136,50 @@ Result<void> Recorder::sort_by_time(std::string_view file) {
 void Recorder::take(Rewritten rewritten, std::string_view kind) {
   history_ = std::move(rewritten.history);
   remark_total(kind, std::move(rewritten.remark), rewritten.count);
+  if (rewritten.unchecked.empty()) return;
+  std::vector<mapped::Entry> skips;
+  mapped::Counts counts;
+  for (const std::string& f : rewritten.unchecked) {
+    const std::size_t known = counts.distinct();
+    counts.add(f);
+    if (counts.distinct() > known) skips.push_back({.role = mapped::Role::skip, .word = f});
+  }
+  remark_total(
+      "unchecked-operations",
+      fmt::format("acknowledged operations name no key and cannot be checked: {}; if they change nothing, pass {}",
+                  counts.summary(), mapping_.advice(mapped::spelled(skips))),
+      counts.total());
+}
+
+// With a misspelt path every key or value would be nil, and such a history may well pass.
+Result<void> Recorder::refuse_unmatched_paths(std::string_view file) {
+  using mapped::Role;
+  if (account_.unused_fields.total() == 0) return {};
+  for (const Role role : {Role::key, Role::value, Role::result}) {
+    const mapped::Entry* given = mapping_.find(role);
+    if (given == nullptr || given->path == "key" || given->path == "value") continue;
+    const auto is_match = [&](const mapped::Entry& entry) { return entry.role == role && entry.is_used; };
+    const auto has_match = [&](mapped::Mapper& mapper) {
+      return std::ranges::any_of(mapper.mapping().entries, is_match);
+    };
+    if (std::ranges::any_of(mappers_, has_match)) continue;
+    return in_line(file, 0,
+                   fmt::format("expected the field {} that --fields names as the {}, found it in no line",
+                               escape_controls(given->path), mapped::name_of(role)),
+                   "correct the path; the fields that are not used are " + account_.unused_fields.summary());
+  }
+  return {};
 }
 
 Result<void> Recorder::settle_values(std::string_view file) {
   const bool lines_asserted = last_index_ >= 0 || options_.order != LineOrder::automatic;
   const auto doubt =
-      misplaced_field(history_, names_, unread_->names(),
+      misplaced_field(history_, mapping_, unread_->names(),
                       {.keys = !options_.independent, .values = !names_value_, .times = !lines_asserted});
   if (doubt) return in_line(file, doubt->line, doubt->text, doubt->remedy);
+  const mapped::Mapping& applied = mappers_.empty() ? mapping_ : mappers_.front().mapping();
+  if (const auto wrapped = options_.independent ? std::nullopt : wrapped_results(history_, applied))
+    return in_line(file, wrapped->line, wrapped->text, wrapped->remedy);
   if (line_of_every_key_ != 0) {
     auto spread = with_every_key(history_);
     if (const auto* refused = std::get_if<Doubt>(&spread))
@@ -156,7 +192,9 @@ Result<void> Recorder::settle_values(std::string_view file) {
       only_pairs_ = false;
     }
   }
-  if (!options_.independent && !options_.versioned && !names_.tells("key") && has_independent_keys(history_)) {
+  if (!options_.independent && !options_.versioned && !mapping_.tells(mapped::Role::key) &&
+      has_independent_keys(history_)) {
+    if (const auto flat = find_flat_cas(history_, mapping_)) return in_line(file, flat->line, flat->text, flat->remedy);
     auto split = split_into_keys(history_);
     if (const auto* mixed = std::get_if<Doubt>(&split)) {
       remark("mixed-pairs",
@@ -175,11 +213,20 @@ Result<void> Recorder::settle_values(std::string_view file) {
 void Recorder::settle_remarks() {
   if (renumbered_)
     remark("renumbered", "the indices are not consecutive from 0; events are renumbered in the order of the lines");
-  if (only_pairs_ && pair_seen_ && !options_.independent && !options_.versioned && !names_.tells("key") &&
+  if (only_pairs_ && pair_seen_ && !options_.independent && !options_.versioned && !mapping_.tells(mapped::Role::key) &&
       std::holds_alternative<Rewritten>(split_into_keys(history_))) {
     remark("pairs", "every client value is a pair; if they are [key value], read the file with --independent");
   }
   if (auto twins = twin_keys(history_)) remark("twin-keys", *twins);
+  if (auto errors = mapped::missing_key_errors(history_, mapping_))
+    remark_total(errors->kind, std::move(errors->text), errors->count);
+  if (!mappers_.empty()) {
+    std::vector<mapped::Mapping> mappings;
+    for (mapped::Mapper& mapper : mappers_) mappings.push_back(mapper.mapping());
+    for (Remark& made : mapped::remarks_on(history_, mappings, account_))
+      remark_total(made.kind, std::move(made.text), made.count);
+    if (mappers_.size() >= files_.size()) return;
+  }
   std::string unread;
   for (const std::string& name : unread_->names())
     unread += fmt::format("{}\"{}\"", unread.empty() ? "" : ", ", escape_controls(name));
@@ -194,6 +241,13 @@ void Recorder::settle_remarks() {
 
 Result<ReadResult> Recorder::finish(std::string_view file) {
   if (auto recorded = record_waiting(file); !recorded) return recorded.error();
+  if (auto matched = refuse_unmatched_paths(file); !matched) return matched.error();
+  // Times are shifted so that the earliest is zero, and the latest must still fit.
+  for (EventIndex i = 0; earliest_ < Instant{} && i < history_.size(); ++i) {
+    if (history_.time(i) > Instant::max() + earliest_.time_since_epoch())
+      return in_line(file, history_.line(i), "expected a time within 292 years of the earliest",
+                     "use one clock for all events");
+  }
   if (auto ordered = settle_order(file); !ordered) return ordered.error();
   if (auto settled = settle_values(file); !settled) return settled.error();
   settle_remarks();

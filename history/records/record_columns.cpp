@@ -7,67 +7,52 @@
 
 #include <algorithm>
 
-namespace faultline {
+#include "mapping/vocabulary.hpp"
+
+namespace faultline::mapped {
 
 namespace {
 
 struct Names {
-  Column kind;
-  std::string_view field;  // in --fields
+  Role role;
   std::string_view means;
   std::string_view certain;  // each between blanks
   std::string_view perhaps;  // only if nothing certain is there
 };
 
-constexpr std::array<Names, column_kinds> names_of{{
-    {Column::f, "f", "the operation's name",
+constexpr std::array<Names, 10> names_of{{
+    {Role::f, "the operation's name",
      " f fn func function op operation method action command cmd verb optype operationtype opname ",
      " type name kind request "},
-    {Column::call, "call", "the time of the call",
+    {Role::call, "the time of the call",
      " call calltime callat callts called calledat start starttime startat startts timestart tstart started startedat "
      "begin begintime beginat began invoke invoketime invoked invokedat invocation invocationtime ",
      " sent sentat senttime requested requestedat requesttime issued issuedat "},
-    {Column::returned, "return", "the time of the return",
+    {Role::returned, "the time of the return",
      " return returntime returnat returnts returnedat end endtime endat endts timeend tend ended endedat finish "
      "finishtime finished finishedat complete completetime completed completedat completion completiontime ",
      " response responsetime responseat responded respondedat received receivedat stop stoptime stopped stoppedat "
      "returned "},
-    {Column::status, "type", "the outcome", " status outcome ok success succeeded successful ", " type state "},
-    {Column::process, "process", "the client",
+    {Role::type, "the outcome", " status outcome ok success succeeded successful ", " type state "},
+    {Role::process, "the client",
      " client clientid clientname process processid pid proc thread threadid tid worker workerid session sessionid "
      "connection connectionid goroutine ",
      " user actor "},
-    {Column::key, "key", "the key", " key k keyname register object ", " item variable account resource "},
-    {Column::value, "value", "the argument",
+    {Role::key, "the key", " key k keyname register object ", " item variable account resource "},
+    {Role::value, "the argument",
      " value val v arg args argument arguments input in param params parameter parameters newvalue written ",
      " new request data payload element "},
-    {Column::expected, "", "the expected value of a cas", " expected expectedvalue expect oldvalue old compare ", " "},
-    {Column::result, "result", "the result",
+    {Role::expected, "the expected value of a cas", " expected expectedvalue expect oldvalue old compare ", " "},
+    {Role::result, "the result",
      " result res results output out ret retval returnvalue resultvalue outputvalue readvalue answer observed ",
      " response reply returned "},
-    {Column::error, "error", "the error", " error err errormessage exception ", " message reason "},
+    {Role::error, "the error", " error err errormessage exception ", " message reason "},
 }};
 
-const Names& names_for(Column kind) {
-  return *std::find_if(names_of.begin(), names_of.end(), [&](const Names& names) { return names.kind == kind; });
-}
-
-bool holds(std::string_view names, std::string_view name) {
-  return !name.empty() && names.find(" " + std::string(name) + " ") != std::string_view::npos;
-}
+const Names& names_for(Role role) { return *std::ranges::find(names_of, role, &Names::role); }
 
 bool is_letter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 bool is_capital(char c) { return c >= 'A' && c <= 'Z'; }
-
-// In lower case without what separates its words: "Start (ms)" is "startms".
-std::string plain(std::string_view name) {
-  std::string out;
-  for (const char c : name) {
-    if (is_letter(c) || (c >= '0' && c <= '9') || static_cast<unsigned char>(c) >= 0x80)
-      out += is_capital(c) ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  return out;
-}
 
 struct Unit {
   std::size_t name_size = 0;  // of the name without it
@@ -90,46 +75,49 @@ std::optional<Unit> unit_of(std::string_view name) {
     if (new_word && start > 0) break;
   }
   if (start == 0) return std::nullopt;
-  const std::string word = plain(name.substr(start, end - start));
+  const std::string word = squeezed(name.substr(start, end - start));
   for (const auto& [spellings, nanoseconds] : units) {
-    if (holds(spellings, word)) return Unit{start, nanoseconds};
+    if (is_listed(spellings, word)) return Unit{start, nanoseconds};
   }
   return std::nullopt;
 }
 
-struct Known {
-  Column kind = Column::other;
-  bool certain = false;
-};
+enum class Fit : std::uint8_t { no, perhaps, certain };
 
-bool is_time(Column kind) { return kind == Column::call || kind == Column::returned; }
+bool is_time(Role role) { return role == Role::call || role == Role::returned; }
 
-// What a name means, were it only for `wanted`.
-Known known_as(std::string_view name, const Names& wanted) {
-  const std::string word = plain(name);
-  if (holds(wanted.certain, word)) return {wanted.kind, true};
-  if (is_time(wanted.kind)) {
-    const auto unit = unit_of(name);
-    if (unit && holds(wanted.certain, plain(name.substr(0, unit->name_size)))) return {wanted.kind, true};
-    if (unit && holds(wanted.perhaps, plain(name.substr(0, unit->name_size)))) return {wanted.kind, false};
-  }
-  return holds(wanted.perhaps, word) ? Known{wanted.kind, false} : Known{};
+Fit fit_of(std::string_view name, Role role) {
+  const Names& wanted = names_for(role);
+  const auto unit = is_time(role) ? unit_of(name) : std::nullopt;
+  const std::string word = squeezed(unit ? name.substr(0, unit->name_size) : name);
+  if (is_listed(wanted.certain, word)) return Fit::certain;
+  return is_listed(wanted.perhaps, word) ? Fit::perhaps : Fit::no;
 }
 
-// The column that somebody named for a field; size() if none.
-std::size_t given_column(std::span<const std::string> names, const Names& wanted, std::span<const FieldName> given) {
-  for (const FieldName& name : given) {
-    if (name.field != wanted.field) continue;
-    const auto same = std::find(names.begin(), names.end(), name.name);
-    if (same != names.end()) return static_cast<std::size_t>(same - names.begin());
-    const auto alike = std::find_if(names.begin(), names.end(),
-                                    [&](const std::string& other) { return plain(other) == plain(name.name); });
-    if (alike != names.end()) return static_cast<std::size_t>(alike - names.begin());
-  }
-  return names.size();
+// Whether the path is that of the column, or leads into it.
+bool begins_at(std::string_view path, std::string_view column) {
+  return path.starts_with(column) && (path.size() == column.size() || path[column.size()] == '.');
 }
 
-std::string shown(std::span<const std::string> names) {
+// The members of the maps that the records have in a column.
+std::vector<Value::Entry> members_in(std::span<const Value> sample, std::string_view column) {
+  std::vector<Value::Entry> members;
+  for (const Value& record : sample) {
+    if (const Value& nested = record.get(column); nested.is_map())
+      members.insert(members.end(), nested.as_map().begin(), nested.as_map().end());
+  }
+  return members;
+}
+
+// The name of the first member that fits the role so well and is not nil; empty if there is none.
+std::string first_fitting(Members members, Role role, Fit fit) {
+  for (const auto& [name, value] : members) {
+    if (!value.is_null() && fit_of(word_of(name), role) == fit) return word_of(name);
+  }
+  return {};
+}
+
+std::string listing(std::span<const std::string> names) {
   constexpr std::size_t most = 12;
   const std::size_t count = std::min(names.size(), most);
   std::string out;
@@ -138,119 +126,267 @@ std::string shown(std::span<const std::string> names) {
   return names.size() > most ? fmt::format("{} and {} more", out, names.size() - most) : out;
 }
 
-Complaint two_fit(const Names& wanted, std::span<const std::string> fitting) {
-  const std::string choice =
-      wanted.field.empty() ? std::string("rename one of them")
-                           : fmt::format("say which one: --fields {}={}", wanted.field, escape_controls(fitting[0]));
-  return {0, fmt::format("expected one column for {}, found {}", wanted.means, shown(fitting)), choice};
-}
-
 }  // namespace
 
-std::string_view field_of_column(Column kind) { return kind == Column::other ? "" : names_for(kind).field; }
-
-std::variant<RecordColumns, Complaint> RecordColumns::make(std::vector<std::string> names,
-                                                           std::span<const FieldName> given, bool operations) {
-  RecordColumns made;
-  made.names_ = std::move(names);
-  made.kinds_.assign(made.names_.size(), Column::other);
-  for (const Names& wanted : names_of) {  // what somebody said
-    const std::size_t column = given_column(made.names_, wanted, given);
-    if (column < made.names_.size()) made.kinds_[column] = wanted.kind;
-  }
-  if (auto absent = made.absent(given)) return std::move(*absent);
-  for (const bool certain : {true, false}) {
-    for (const Names& wanted : names_of) {
-      if (made.has(wanted.kind)) continue;
-      std::vector<std::string> fitting;
-      std::size_t column = 0;
-      for (std::size_t i = 0; i < made.names_.size(); ++i) {
-        const Known known = known_as(made.names_[i], wanted);
-        if (made.kinds_[i] != Column::other || known.kind != wanted.kind || known.certain != certain) continue;
-        fitting.push_back(made.names_[i]);
-        column = i;
-      }
-      if (fitting.size() > 1 && certain) return two_fit(wanted, fitting);
-      if (fitting.size() == 1) made.kinds_[column] = wanted.kind;
-    }
-  }
-  for (std::size_t i = 0; i < made.names_.size(); ++i) {
-    if (!is_time(made.kinds_[i])) continue;
-    const auto unit = unit_of(made.names_[i]);
-    if (!unit) continue;
-    if (made.unit_ && *made.unit_ != unit->nanoseconds) {
-      return Complaint{0, fmt::format("expected calls and returns in one unit of time, found {}", shown(made.names_)),
-                       "write both times in the same unit"};
-    }
-    made.unit_ = unit->nanoseconds;
-  }
-  if (!operations) return made;
-  std::vector<Column> missing;
-  for (const Column needed : {Column::call, Column::returned}) {
-    if (!made.has(needed)) missing.push_back(needed);
-  }
-  // What was done may stand within what was asked.
-  if (!made.has(Column::f) && (!made.has(Column::value) || !missing.empty())) missing.push_back(Column::f);
-  if (!missing.empty()) return made.missing(missing);
-  return made;
+bool ColumnGuess::is_claimed(std::string_view path) const {
+  return std::ranges::any_of(mapping_.entries, [&](const Entry& entry) {
+    return entry.path == path && entry.operation.empty() && !is_outcome(entry.role);
+  });
 }
 
-// A name that somebody gave to a field, and that no column has.
-std::optional<Complaint> RecordColumns::absent(std::span<const FieldName> given) const {
-  for (const FieldName& name : given) {
-    const auto wanted =
-        std::find_if(names_of.begin(), names_of.end(), [&](const Names& names) { return names.field == name.field; });
-    if (wanted == names_of.end() || has(wanted->kind)) continue;
+void ColumnGuess::add(Role role, const std::string& path, std::string_view operation) {
+  const auto overrules = [&](const Entry& entry) {
+    const bool is_same_role = entry.role == role || (role == Role::type && entry.role == Role::status);
+    return entry.is_given && is_same_role && (entry.operation.empty() || entry.operation == operation);
+  };
+  if (is_claimed(path) || std::ranges::any_of(mapping_.entries, overrules)) return;
+  mapping_.entries.push_back({.role = role, .operation = std::string(operation), .path = path});
+}
+
+// The user may spell a column with other capitals and separators than the file does.
+std::optional<Complaint> ColumnGuess::resolve_given() {
+  const auto exists = [&](const Entry& entry) {
+    return entry.path == no_path ||
+           std::ranges::any_of(columns_, [&](const std::string& name) { return begins_at(entry.path, name); });
+  };
+  for (Entry& entry : mapping_.entries) {
+    if (entry.path.empty() || exists(entry)) continue;
+    const auto alike = std::ranges::find(columns_, squeezed(entry.path), squeezed);
+    if (alike != columns_.end()) entry.path = *alike;
+  }
+  for (const Names& wanted : names_of) {
+    // A run without errors or without a cas may well lack their fields.
+    const Entry* first = mapping_.find(wanted.role);
+    if (first == nullptr || wanted.role == Role::error || wanted.role == Role::expected) continue;
+    const auto provides = [&](const Entry& entry) { return entry.role == wanted.role && exists(entry); };
+    if (std::ranges::any_of(mapping_.entries, provides)) continue;
     return Complaint{0,
                      fmt::format("expected the column {} that --fields names for {}, found only {}",
-                                 escape_controls(name.name), wanted->means, shown(names_)),
+                                 escape_controls(first->path), wanted.means, listing(columns_)),
                      "correct the name in --fields"};
   }
   return std::nullopt;
 }
 
-bool RecordColumns::has(Column kind) const { return std::find(kinds_.begin(), kinds_.end(), kind) != kinds_.end(); }
-
-Column RecordColumns::of(std::string_view name) const {
-  for (std::size_t i = 0; i < names_.size(); ++i) {
-    if (names_[i] == name) return kinds_[i];
+std::optional<Complaint> ColumnGuess::guess_columns(bool of_events) {
+  if (auto complaint = resolve_given()) return complaint;
+  for (const Fit fit : {Fit::certain, Fit::perhaps}) {
+    for (const Names& wanted : names_of) {
+      if (mapping_.find(wanted.role) != nullptr || (of_events && is_time(wanted.role))) continue;
+      std::vector<std::string> fitting;
+      for (const std::string& name : columns_) {
+        if (fit_of(name, wanted.role) == fit && !is_claimed(name)) fitting.push_back(name);
+      }
+      if (fitting.size() == 1) add(wanted.role, fitting[0]);
+      if (fitting.size() < 2 || fit != Fit::certain) continue;
+      const std::string choice = fmt::format("{}={}", name_of(wanted.role), quoted_word(fitting[0]));
+      return Complaint{0, fmt::format("expected one column for {}, found {}", wanted.means, listing(fitting)),
+                       "say which one: " + mapping_.advice(choice)};
+    }
   }
-  for (const Names& wanted : names_of) {
-    if (!has(wanted.kind) && known_as(name, wanted).certain) return wanted.kind;
-  }
-  return Column::other;
+  return std::nullopt;
 }
 
-Complaint RecordColumns::missing(std::span<const Column> kinds) const {
-  std::string wanted;
-  std::string fields;
-  for (const Column kind : kinds) {
-    const Names& names = names_for(kind);
-    wanted += fmt::format("{}{}", wanted.empty() ? "" : " and ", names.means);
-    fields += fmt::format("{}{}=COLUMN", fields.empty() ? "" : ",", names.field);
+std::optional<Complaint> ColumnGuess::find_unit() {
+  for (const Entry& entry : mapping_.entries) {
+    const auto unit = is_time(entry.role) ? unit_of(entry.path) : std::nullopt;
+    if (!unit) continue;
+    if (unit_ && *unit_ != unit->nanoseconds) {
+      return Complaint{0, fmt::format("expected calls and returns in one unit of time, found {}", listing(columns_)),
+                       "write both times in the same unit"};
+    }
+    unit_ = unit->nanoseconds;
   }
-  return {0, fmt::format("expected a column for {}, found only {}", wanted, shown(names_)),
-          fmt::format("name it: --fields {}", fields)};
+  return std::nullopt;
 }
 
-std::size_t count_known_columns(std::span<const std::string> names, std::span<const FieldName> given) {
-  std::size_t known = 0;
-  for (const std::string& name : names) {
-    known += std::any_of(names_of.begin(), names_of.end(),
-                         [&](const Names& wanted) { return known_as(name, wanted).kind != Column::other; }) ||
-             std::any_of(given.begin(), given.end(), [&](const FieldName& field) { return field.name == name; });
+std::optional<Complaint> ColumnGuess::missing() const {
+  std::vector<std::string_view> wanted;
+  std::vector<Entry> entries;
+  for (const Role role : {Role::call, Role::returned, Role::f}) {
+    if (mapping_.find(role) != nullptr) continue;
+    wanted.push_back(names_for(role).means);
+    entries.push_back({.role = role, .path = "COLUMN"});
   }
-  return known;
+  if (wanted.empty()) return std::nullopt;
+  std::vector<std::string> paths = columns_;
+  for (const std::string& name : guessed_[static_cast<std::size_t>(Place::input)]) paths.push_back(input_ + "." + name);
+  return Complaint{0,
+                   fmt::format("expected a column for {}, found only {}", fmt::join(wanted, " and "), listing(paths)),
+                   "name it: " + mapping_.advice(spelled(entries))};
 }
 
-bool describes_operations(std::span<const std::string> names, std::span<const FieldName> given) {
-  const auto any = [&](Column kind) {
-    const Names& wanted = names_for(kind);
-    return given_column(names, wanted, given) < names.size() ||
-           std::any_of(
-               names.begin(), names.end(), [&](const std::string& name) { return known_as(name, wanted).certain; });
+// The column that holds maps and has the role, or that the role's path leads into; empty if there is none.
+std::string ColumnGuess::nested_column(std::span<const Value> sample, Role role) const {
+  const Entry* entry = mapping_.find(role);
+  if (entry == nullptr) return {};
+  for (const std::string& name : columns_) {
+    const auto holds_map = [&](const Value& record) { return record.get(name).is_map(); };
+    if (begins_at(entry->path, name) && std::ranges::any_of(sample, holds_map)) return name;
+  }
+  return {};
+}
+
+// Go programs print an operation as {"input":{"op":"put","key":"x","value":1},"output":{}}. A map may as well be the
+// argument itself, so it is opened only if the operation's name or its key has to be inside.
+void ColumnGuess::open_input(std::span<const Value> sample) {
+  const std::string around_f = nested_column(sample, Role::f);
+  const std::string column = around_f.empty() ? nested_column(sample, Role::value) : around_f;
+  if (column.empty()) return;
+  const std::vector<Value::Entry> members = members_in(sample, column);
+  const std::vector<Value::Entry> results = members_in(sample, nested_column(sample, Role::result));
+  const bool lacks_f = mapping_.find(Role::f) == nullptr;
+  const bool is_mvcc = std::ranges::count(results, Value("revision"), &Value::Entry::first) > 0;
+  const auto is_key = [](const Value::Entry& member) { return squeezed(word_of(member.first)) == "key"; };
+  const bool holds_key = mapping_.find(Role::key) == nullptr && !mapping_.tells(Role::value) && !is_mvcc &&
+                         std::ranges::count_if(members, is_key) == std::ssize(sample);
+  has_map_arguments_ = true;
+  if (!lacks_f && around_f.empty() && !holds_key && is_claimed(column)) return;
+
+  input_ = column;
+  for (Entry& entry : mapping_.entries) {
+    // With value=request,result=reply and no f, the user has named the two maps and not their members.
+    const bool names_map = (entry.role == Role::value || entry.role == Role::result) && entry.operation.empty() &&
+                           std::ranges::count(columns_, entry.path) > 0;
+    if (lacks_f && names_map) entry.is_given = false;
+  }
+  std::erase_if(mapping_.entries, [&](const Entry& entry) { return !entry.is_given && entry.path == column; });
+  for (const auto& [name, value] : members) guess_field(Place::input, name, value);
+  const std::string likely_f = first_fitting(members, Role::f, Fit::perhaps);
+  if (mapping_.find(Role::f) == nullptr && !likely_f.empty()) add(Role::f, column + "." + likely_f);
+  if (mapping_.find(Role::value) == nullptr) add(Role::value, column + ".*");
+  const Entry* argument = mapping_.find(Role::value);
+  has_map_arguments_ = argument != nullptr && std::ranges::any_of(members, [&](const Value::Entry& member) {
+                         return member.second.is_map() && argument->path == column + "." + word_of(member.first);
+                       });
+}
+
+void ColumnGuess::open_output(std::span<const Value> sample) {
+  const Entry* result = mapping_.find(Role::result);
+  if (result == nullptr || (has_map_arguments_ && input_.empty())) return;
+  std::string column = nested_column(sample, Role::result);
+  if (column.empty() && !input_.empty() && !result->is_given) column = result->path;
+  if (column.empty() || column == input_ || (result->is_given && result->path == column)) return;
+  output_ = column;
+  const Mapping unopened = mapping_;
+  std::erase_if(mapping_.entries, [&](const Entry& entry) { return !entry.is_given && entry.path == column; });
+  const std::vector<Value::Entry> members = members_in(sample, column);
+  // Where maps are written, a map that is read is the result itself, unless it wraps another one.
+  const auto wraps_map = [](const Value::Entry& member) {
+    const std::string name = word_of(member.first);
+    return member.second.is_map() && std::max(fit_of(name, Role::value), fit_of(name, Role::result)) == Fit::certain;
   };
-  return any(Column::call) && (any(Column::f) || any(Column::value) || any(Column::returned));
+  if (std::ranges::any_of(members, wraps_map)) has_map_arguments_ = false;
+  for (const auto& [name, value] : members) guess_field(Place::output, name, value);
+  const auto leads_inside = [&](const Entry& entry) { return begins_at(entry.path, column); };
+  if (input_.empty() && std::ranges::none_of(mapping_.entries, leads_inside)) {
+    mapping_ = unopened;
+    output_.clear();
+  }
+  if (mapping_.find(Role::result) == nullptr) add(Role::result, column + ".*");
 }
 
-}  // namespace faultline
+void ColumnGuess::guess_flag(const std::string& path, const std::string& word) {
+  if (std::ranges::count(mapping_.entries, path, &Entry::path) > 0) return;
+  if (is_listed(" unknown indeterminate ambiguous maybe timeout timedout pending ", word)) {
+    mapping_.entries.push_back({.role = Role::info, .path = path, .word = "true"});
+  } else if (is_listed(" found exists present ", word)) {
+    mapping_.entries.push_back({.role = Role::absent, .path = path, .word = "false"});
+  } else if (is_listed(" notfound missing absent ", word)) {
+    mapping_.entries.push_back({.role = Role::absent, .path = path, .word = "true"});
+  } else if (word == "swapped") {
+    mapping_.entries.push_back({.role = Role::fail, .operation = "cas", .path = path, .word = "false"});
+  }
+}
+
+void ColumnGuess::guess_field(Place place, const Value& name, const Value& value) {
+  // The members of a map may be data, such as accounts, with ever new names.
+  constexpr std::size_t most_remembered = 10'000;
+  constexpr std::size_t most_entries = 1'000;
+  if (!is_word(name) || mapping_.entries.size() > most_entries) return;
+  const std::string_view text = name.as_text();
+  auto& known = guessed_[static_cast<std::size_t>(place)];
+  if (known.contains(text)) return;
+  const std::string word = squeezed(text);
+  // Nil says nothing about a field, except that a cas may expect it and a read may return it.
+  const bool names_from = is_listed(" from arg1 ", word) || is_listed(names_for(Role::expected).certain, word);
+  if (value.is_null() && !names_from && place != Place::output) return;
+  if (!value.is_null() && known.size() < most_remembered) known.emplace(text);
+  const std::string& parent = place == Place::input ? input_ : output_;
+  const std::string path = place == Place::top ? std::string(text) : fmt::format("{}.{}", parent, text);
+  const auto fits = [&](Role role) { return is_listed(names_for(role).certain, word); };
+
+  const bool may_be_flag = place == Place::top || (place == Place::output && !has_map_arguments_);
+  if (may_be_flag && value.is_boolean()) guess_flag(path, word);
+  if (place == Place::output) {
+    if ((fits(Role::value) || fits(Role::result)) && !has_map_arguments_) add(Role::result, path);
+    if (fits(Role::error)) add(Role::error, path);
+    // The record may have a status of its own, which only says that an answer came.
+    if (fits(Role::type)) add(mapping_.find(Role::type) == nullptr ? Role::type : Role::status, path);
+    return;
+  }
+  if (names_from && !has_pairs_ && mapping_.find(Role::expected) == nullptr) add(Role::expected, path);
+  if (!has_pairs_ && is_listed(" to new arg2 swap update ", word)) add(Role::value, path, "cas");
+  for (const Role role : {Role::f, Role::key, Role::value}) {
+    if (fits(role) && (place == Place::input || mapping_.find(role) == nullptr)) add(role, path);
+  }
+  for (const Role role : {Role::process, Role::type, Role::result, Role::error}) {
+    if (fits(role) && place == Place::top && mapping_.find(role) == nullptr) add(role, path);
+  }
+}
+
+void ColumnGuess::extend(Members record) {
+  for (const auto& [name, value] : record) {
+    const bool is_input = !input_.empty() && is_word(name) && name.as_text() == input_;
+    const bool is_output = !output_.empty() && is_word(name) && name.as_text() == output_;
+    if (!is_input && !is_output) {
+      guess_field(Place::top, name, value);
+    } else if (value.is_map()) {
+      for (const auto& [inner, member] : value.as_map())
+        guess_field(is_input ? Place::input : Place::output, inner, member);
+    } else if (!value.is_null()) {
+      add(is_input ? Role::value : Role::result, word_of(name) + ".*");
+    }
+  }
+}
+
+std::optional<Complaint> ColumnGuess::of_events(std::vector<std::string> names) {
+  columns_ = std::move(names);
+  for (const std::string& name : columns_) {
+    if (is_listed(" time timestamp ts timens timeus timems times at ", squeezed(name))) add(Role::time, name);
+  }
+  return guess_columns(true);
+}
+
+std::optional<Complaint> ColumnGuess::of_records(std::vector<std::string> names, std::span<const Value> sample) {
+  columns_ = std::move(names);
+  if (auto complaint = guess_columns(false)) return complaint;
+  if (auto complaint = find_unit()) return complaint;
+  if (const Entry* argument = mapping_.find(Role::value)) {
+    const auto has_pair = [&](const Value& record) { return record.get(argument->path).is_pair(); };
+    has_pairs_ = std::ranges::any_of(sample, has_pair);
+  }
+  open_input(sample);
+  open_output(sample);
+  return missing();
+}
+
+std::size_t count_known_columns(std::span<const std::string> names, const Mapping& given) {
+  const auto is_known = [&](const std::string& name) {
+    const auto fits = [&](const Names& wanted) { return fit_of(name, wanted.role) != Fit::no; };
+    const auto names_it = [&](const Entry& entry) { return !name.empty() && begins_at(entry.path, name); };
+    return std::ranges::any_of(names_of, fits) || std::ranges::any_of(given.entries, names_it);
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(names, is_known));
+}
+
+bool describes_operations(std::span<const std::string> names, const Mapping& given) {
+  if (given.tells(Role::invoke)) return false;
+  const auto any = [&](Role role) {
+    const auto fits = [&](const std::string& name) { return fit_of(name, role) == Fit::certain; };
+    return given.tells(role) || std::ranges::any_of(names, fits);
+  };
+  return any(Role::call) && (any(Role::f) || any(Role::value) || any(Role::returned));
+}
+
+}  // namespace faultline::mapped

@@ -1,59 +1,68 @@
-// RecordColumns: which column of a table, or member of an object, is what of an operation. Private to history/.
+// ColumnGuess: completes the mapping of a table or of JSON records from the names of their fields. Private to history/.
 //
-// Tools name them in many ways ("start_ms", "Invocation", "clientId"); a list of such names knows them whatever their
-// capitals and separators. A name that may mean two things ("type", "response") counts only for what no other column
-// is. ReadOptions::fields comes first.
+// Tools name fields in many ways ("start_ms", "Invocation", "clientId"); a list of such names knows them whatever their
+// capitals and separators. A name that may mean two things ("type", "response") counts only for what no other field
+// is. A guess is only ever an entry of the mapping, and never replaces one that the user gave.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
-#include <faultline/formats.hpp>
-
 #include "bytes/complaint.hpp"
+#include "mapping/mapping.hpp"
+#include "mapping/row.hpp"
 
-namespace faultline {
+namespace faultline::mapped {
 
-enum class Column : std::uint8_t { process, call, returned, f, key, value, expected, result, status, error, other };
-inline constexpr std::size_t column_kinds = static_cast<std::size_t>(Column::other);
-
-class RecordColumns {
+class ColumnGuess {
  public:
-  // The complaint (at offset 0) names the columns found and the --fields that would help.
-  // `operations`: not events, so that both times and what was done are needed.
-  static std::variant<RecordColumns, Complaint> make(std::vector<std::string> names, std::span<const FieldName> given,
-                                                     bool operations = true);
+  // REQUIRES: the mapping outlives the guess.
+  explicit ColumnGuess(Mapping& mapping) : mapping_(mapping) {}
 
-  // What the column of that number is.
-  [[nodiscard]] Column at(std::size_t number) const { return number < kinds_.size() ? kinds_[number] : Column::other; }
-  // The same by name; one that make() did not see is known if it means one thing alone.
-  [[nodiscard]] Column of(std::string_view name) const;
-  [[nodiscard]] bool has(Column kind) const;
+  // Guesses the fields of a table of events, or of records of which `sample` holds the first as maps. The complaint (at
+  // offset 0) names the fields found and the --fields that would help.
+  std::optional<Complaint> of_events(std::vector<std::string> names);
+  std::optional<Complaint> of_records(std::vector<std::string> names, std::span<const Value> sample);
+  // Adds entries for the fields that this record is the first to have, such as a rare error.
+  void extend(Members record);
+
   // Nanoseconds that a number of a time counts, if the names of the columns tell: start_ms.
   [[nodiscard]] std::optional<std::int64_t> unit() const { return unit_; }
-  [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
-  // That a column is missing which no history can do without.
-  [[nodiscard]] Complaint missing(std::span<const Column> kinds) const;
 
  private:
-  [[nodiscard]] std::optional<Complaint> absent(std::span<const FieldName> given) const;
+  enum class Place : std::uint8_t { top, input, output };
 
-  std::vector<std::string> names_;
-  std::vector<Column> kinds_;
+  std::optional<Complaint> resolve_given();
+  std::optional<Complaint> guess_columns(bool of_events);
+  std::optional<Complaint> find_unit();
+  [[nodiscard]] std::optional<Complaint> missing() const;
+  [[nodiscard]] std::string nested_column(std::span<const Value> sample, Role role) const;
+  void open_input(std::span<const Value> sample);
+  void open_output(std::span<const Value> sample);
+  void guess_field(Place place, const Value& name, const Value& value);
+  void guess_flag(const std::string& path, const std::string& word);
+  void add(Role role, const std::string& path, std::string_view operation = {});
+  [[nodiscard]] bool is_claimed(std::string_view path) const;
+
+  Mapping& mapping_;
+  std::vector<std::string> columns_;
+  std::string input_;  // These two name the fields whose members are mapped one by one, if there are such.
+  std::string output_;
+  bool has_map_arguments_ = false;
+  bool has_pairs_ = false;  // A cas is given as [from to], so a field named "to" is something else.
+  std::array<std::set<std::string, std::less<>>, 3> guessed_;  // The names that were considered, by Place.
   std::optional<std::int64_t> unit_;
 };
 
 // How many of the names tell what they hold.
-std::size_t count_known_columns(std::span<const std::string> names, std::span<const FieldName> given);
+std::size_t count_known_columns(std::span<const std::string> names, const Mapping& given);
 // Do the names describe whole operations, by when one was called and what was done?
-bool describes_operations(std::span<const std::string> names, std::span<const FieldName> given);
-// What else `name` could be called in --fields: "call", "return", "f", "type", …; empty if it tells nothing.
-std::string_view field_of_column(Column kind);
+bool describes_operations(std::span<const std::string> names, const Mapping& given);
 
-}  // namespace faultline
+}  // namespace faultline::mapped

@@ -10,8 +10,10 @@
 #include <numeric>
 #include <queue>
 #include <unordered_map>
+#include <unordered_set>
 
 #include "bytes/ascii.hpp"
+#include "mapping/vocabulary.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -32,6 +34,20 @@ struct Hands {
   Process retired = nemesis_process;  // by an indeterminate operation, and not continued yet
 };
 
+Record::End end_of(EventType outcome) {
+  if (outcome == EventType::ok) return Record::End::ok;
+  return outcome == EventType::fail ? Record::End::fail : Record::End::info;
+}
+
+// The outcome that a result spells, as "OK" and "timeout" do.
+Record::End end_in_result(const Record& record) {
+  if (!record.answered || !record.result.is_string() || record.end != Record::End::unsaid) return Record::End::unsaid;
+  const auto role = mapped::usual_outcome(record.result);
+  if (!role) return Record::End::unsaid;
+  if (role == mapped::Role::ok) return Record::End::ok;
+  return role == mapped::Role::fail ? Record::End::fail : Record::End::info;
+}
+
 }  // namespace
 
 std::string Records::spelling(std::string_view name) {
@@ -48,34 +64,46 @@ std::string_view Records::function(std::string_view name) {
   return known != functions_.end() ? known->second : functions_.emplace(name, spelling(name)).first->second;
 }
 
-std::optional<Record::End> Records::end_of(const Value& status) {
-  constexpr std::string_view ok = " ok success succeeded successful true yes done complete completed 1 ";
-  constexpr std::string_view fail = " fail failed failure false no refused rejected aborted conflict ";
-  constexpr std::string_view info =
-      " info timeout timedout unknown indeterminate error pending open crashed cancelled canceled unavailable ";
-  if (status.is_null()) return Record::End::unsaid;
-  if (status.is_boolean()) return status.as_boolean() ? Record::End::ok : Record::End::fail;
-  if (!status.is_string() && !status.is_keyword()) return std::nullopt;
-  std::string word = " ";
-  for (const char c : ascii::lower(status.as_text())) {
-    if (c != ' ' && c != '_' && c != '-' && c != ':') word += c;
-  }
-  if (word.size() == 1) return Record::End::unsaid;
-  word += ' ';
-  if (ok.find(word) != std::string_view::npos) return Record::End::ok;
-  if (fail.find(word) != std::string_view::npos) return Record::End::fail;
-  if (info.find(word) != std::string_view::npos) return Record::End::info;
+std::optional<Complaint> Records::add(mapped::Mapper& mapper, mapped::Members fields, std::uint32_t line) {
+  using mapped::Role;
+  mapper.begin(fields);
+  Record record{.client = mapper.field(Role::process), .line = line};
+  const Value f = mapper.field(Role::f);
+  const auto renamed = mapper.renamed(f);
+  if (!renamed && (!mapped::is_word(f) || mapped::is_blank(f))) return mapper.unnamed(f);
+  record.f = function(renamed ? *renamed : f.as_text());
+  mapper.operation(record.f);
+  if (mapper.skips()) return std::nullopt;
+  record.call = mapper.field(Role::call);
+  record.returned = mapper.field(Role::returned);
+  auto read = mapper.content(mapped::LineKind::record);
+  if (auto* complaint = std::get_if<Complaint>(&read)) return std::move(*complaint);
+  auto& content = std::get<mapped::Content>(read);
+  record.key = std::move(content.key);
+  record.value = std::move(content.value);
+  record.result = std::move(content.result);
+  record.error = std::move(content.error);
+  record.has_value = content.has_value || (!reads(record.f) && !record.result.is_null());
+  record.answered = content.has_result || mapper.mapping().find(Role::result) != nullptr;
+  if (content.outcome) record.end = end_of(*content.outcome);
+  if (!content.extras.empty()) record.extra = Value::map(std::move(content.extras));
+  if (!content.result_extras.empty()) record.result_extra = Value::map(std::move(content.result_extras));
+  add(std::move(record));
   return std::nullopt;
 }
 
 std::optional<Records::Refused> Records::read_times(Moments moments) {
   spans_.clear();
   spans_.reserve(records_.size());
+  // A return at -1 means that there was none, unless the clock was below zero at the call of each such operation.
+  const bool marks_open = std::ranges::any_of(records_, [](const Record& record) {
+    return record.returned == Value(-1) && !mapped::word_of(record.call).starts_with('-');
+  });
   for (const Record& record : records_) {
     Span span;
     for (const bool call : {true, false}) {
       const Value& time = call ? record.call : record.returned;
-      auto read = !call && time == Value(-1) ? Instant(no_time) : moments.read(time, 0);
+      auto read = !call && marks_open && time == Value(-1) ? Instant(no_time) : moments.read(time, 0);
       if (const Complaint* complaint = std::get_if<Complaint>(&read)) return Refused{*complaint, record.line};
       const Instant instant = std::get<Instant>(read);
       if (instant == no_time && call) {
@@ -122,30 +150,45 @@ std::optional<Records::Refused> Records::read_times(std::optional<std::int64_t> 
 
 Instant Records::instant(std::int64_t time) const {
   if (time == never) return no_time;
+  if (zero_ < 0 && time > never + zero_) return Instant::max();
   const std::int64_t since = time - zero_;
   return Instant(Duration(since > never / scale_ ? never : since * scale_));
 }
 
 // Some files call the end of an operation its result, or put what was read where the argument of a write stands.
 void Records::settle_results(Recorder& recorder) {
+  // A word such as "open" or "done" is data if some operation wrote it.
+  std::unordered_set<Value> written_words;
+  for (const Record& record : records_) {
+    const Value& written = record.value.is_pair() ? record.value.as_list()[1] : record.value;
+    if (record.answered && !reads(record.f) && mapped::usual_outcome(written)) written_words.insert(written);
+  }
   bool ends = false;
   bool answers = false;
   bool read_results = false;
   for (const Record& record : records_) {
-    const bool end = record.answered && record.result.is_string() && record.end == Record::End::unsaid &&
-                     end_of(record.result).value_or(Record::End::unsaid) != Record::End::unsaid;
+    const bool is_data =
+        mapped::may_find_nothing(record.f) && record.value.is_null() && written_words.contains(record.result);
+    const bool end = !is_data && end_in_result(record) != Record::End::unsaid;
     ends = ends || end;
     answers = answers || (!end && !record.result.is_null());
     read_results = read_results || (reads(record.f) && !record.result.is_null());
   }
-  if (ends && !answers) {
-    recorder.remark("results-are-ends", "the results hold only statuses, and are read as outcomes");
-    for (Record& record : records_) {
-      record.end = end_of(record.result).value_or(Record::End::unsaid);
+  const bool are_statuses = ends && !answers;
+  if (are_statuses) recorder.remark("results-are-ends", "the results hold only statuses, and are read as outcomes");
+  for (Record& record : records_) {
+    const Record::End end = end_in_result(record);
+    if (are_statuses) {
+      if (end != Record::End::unsaid) record.end = end;
       record.answered = false;
+    } else if (reads(record.f)) {
+      record.answered = record.answered && read_results;
+    } else if ((end == Record::End::fail || end == Record::End::info) && !written_words.contains(record.result) &&
+               mapped::is_listed(" write put append cas ", record.f)) {
+      // A write that was answered "timeout" is not an acknowledged one, whatever the results of the reads are.
+      record.end = end;
+      if (record.error.is_null()) record.error = record.result;
     }
-  } else if (!read_results) {
-    for (Record& record : records_) record.answered = record.answered && !reads(record.f);
   }
 }
 
@@ -224,6 +267,7 @@ std::vector<Records::Step> Records::steps() const {
 RawEvent Records::invocation(std::uint32_t i) const {
   const Record& record = records_[i];
   RawEvent raw;
+  raw.has_value = record.has_value;
   raw.event = {.process = spans_[i].process,
                .f = std::string(record.f),
                .key = record.key,
@@ -239,6 +283,7 @@ RawEvent Records::invocation(std::uint32_t i) const {
 RawEvent Records::completion(std::uint32_t i) const {
   const Record& record = records_[i];
   RawEvent raw;
+  raw.has_value = record.has_value;
   const bool ok = record.end == Record::End::ok;
   raw.event = {.type = ok                                ? EventType::ok
                        : record.end == Record::End::fail ? EventType::fail
@@ -248,7 +293,8 @@ RawEvent Records::completion(std::uint32_t i) const {
                .key = record.key,
                .value = record.answered ? record.result : record.value,
                .time = instant(spans_[i].returned),
-               .line = record.line};
+               .line = record.line,
+               .extra = record.result_extra};
   if (!record.error.is_null()) raw.event = raw.event.with("error", record.error);
   if (!record.client.is_null() && !record.client.is_integer()) raw.event = raw.event.with("process", record.client);
   return raw;

@@ -30,15 +30,18 @@ struct Record {
   Value value;   // what was asked
   Value result;  // what was answered
   Value error;
-  Value extra;  // a map, or null
+  Value extra;         // a map, or null
+  Value result_extra;  // the same, for the completion
   End end = End::unsaid;
   bool answered = false;  // `result` is told apart from `value`
+  bool has_value = true;  // the file has a field for `value`
   std::uint32_t line = 0;
 };
 
 // What the first object of a JSON text names; nothing if it is none.
 struct JsonNames {
   std::vector<std::string> names;
+  std::vector<Value> objects;
   bool invokes = false;  // it is an event: its type is "invoke"
 };
 JsonNames first_json_names(std::string_view head);
@@ -51,16 +54,16 @@ class Records {
   static std::string spelling(std::string_view name);
   // Whether it asks for a value and has no argument.
   static bool reads(std::string_view f) { return f == "read" || f == "get"; }
-  // What a status says: "ok", "Timeout", true, 200. nullopt: none that is known.
-  static std::optional<Record::End> end_of(const Value& status);
 
   void add(Record record) { records_.push_back(std::move(record)); }
+  // Adds the record that the mapper makes of these fields, unless it skips that operation.
+  std::optional<Complaint> add(mapped::Mapper& mapper, mapped::Members fields, std::uint32_t line);
 
   struct Refused {
     Complaint complaint;
     std::uint32_t line = 0;
   };
-  // REQUIRES: all records are there. `unit`: see RecordColumns.
+  // REQUIRES: all records are there. `unit`: see ColumnGuess.
   std::optional<Refused> write_to(Recorder& recorder, std::optional<std::int64_t> unit);
 
  private:

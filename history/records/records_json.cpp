@@ -5,7 +5,6 @@
 #include "json/json.hpp"
 #include "json/json_items.hpp"
 #include "readers.hpp"
-#include "record_builder.hpp"
 
 namespace faultline {
 
@@ -28,6 +27,7 @@ JsonNames names_in(std::string_view head, std::size_t most) {
     const auto parsed = json.value(next.value().text);
     const Value* record = std::get_if<Value>(&parsed);
     if (record == nullptr || !record->is_map()) break;
+    found.objects.push_back(*record);
     found.invokes = found.invokes || record->get("type") == Value("invoke");
     for (const auto& [name, value] : record->as_map()) {
       if (name.is_string() && known.emplace(name.as_text()).second) found.names.emplace_back(name.as_text());
@@ -40,15 +40,15 @@ JsonNames names_in(std::string_view head, std::size_t most) {
 
 JsonNames first_json_names(std::string_view head) { return names_in(head, 1); }
 
-Result<void> read_json_records(ChunkReader& input, Recorder& recorder, std::span<const FieldName> given) {
+Result<void> read_json_records(ChunkReader& input, Recorder& recorder) {
   input.clean_as(Quoting::json);
-  auto made = RecordColumns::make(names_in(input.window(), sampled).names, given);
+  JsonNames sample = names_in(input.window(), sampled);
+  mapped::Mapper& mapper = recorder.map_records();
+  mapped::ColumnGuess guess(mapper.mapping());
+  const auto unreadable = guess.of_records(std::move(sample.names), sample.objects);
   JsonItems items(input);
   JsonReader json;
   Records records;
-  const RecordColumns* columns = std::get_if<RecordColumns>(&made);
-  std::optional<RecordBuilder> builder;
-  if (columns != nullptr) builder.emplace(records, *columns);
   for (;;) {
     auto next = items.next();
     if (!next) return next.error();
@@ -56,7 +56,7 @@ Result<void> read_json_records(ChunkReader& input, Recorder& recorder, std::span
     if (item.line == 0) break;
     auto parsed = json.value(item.text);
     if (const Value* object = std::get_if<Value>(&parsed);
-        object != nullptr && given.empty() && is_etcd_operation(*object)) {
+        object != nullptr && recorder.mapping().entries.empty() && is_etcd_operation(*object)) {
       for (Record& record : etcd_records(*object, item.line)) records.add(std::move(record));
       recorder.remark("etcd-report",
                       "etcd's robustness report is checked key by key, without revisions, conditions and "
@@ -64,19 +64,15 @@ Result<void> read_json_records(ChunkReader& input, Recorder& recorder, std::span
                       0);
       continue;
     }
-    if (columns == nullptr) return items.error(std::get<Complaint>(made));
     if (const Complaint* complaint = std::get_if<Complaint>(&parsed)) return items.error(*complaint);
-    builder->begin(item.line);
-    for (const auto& [name, value] : std::get<Value>(parsed).as_map()) {
-      if (!builder->take(columns->of(name.as_text()), name.as_text(), value)) return items.error(builder->complaint());
-    }
-    auto record = builder->finish();
-    if (!record) return items.error(builder->complaint());
-    records.add(std::move(*record));
+    if (unreadable) return items.error(*unreadable);
+    const Value& object = std::get<Value>(parsed);
+    if (!object.is_map()) return items.error({0, "expected an object with the fields of an operation", {}});
+    guess.extend(object.as_map());
+    if (const auto complaint = records.add(mapper, object.as_map(), item.line)) return items.error(*complaint);
   }
-  if (columns == nullptr) return write_records_to(recorder, records, std::nullopt, input.name());
   if (items.ignored()) recorder.remark("beside-the-list", "fields beside the list of operations are ignored");
-  return write_records_to(recorder, records, columns->unit(), input.name());
+  return write_records_to(recorder, records, guess.unit(), input.name());
 }
 
 Result<void> write_records_to(Recorder& recorder, Records& records, std::optional<std::int64_t> unit,

@@ -4,28 +4,12 @@
 #include <algorithm>
 
 #include "cells.hpp"
-#include "json/json.hpp"
+#include "mapping/vocabulary.hpp"
 #include "readers.hpp"
-#include "record_builder.hpp"
 
 namespace faultline {
 
 namespace {
-
-// "Time", "timestamp_ms": an event has one time only.
-bool is_time_name(std::string_view name) {
-  std::string word = " ";
-  for (const char c : name) word += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return std::string_view(" time timestamp ts time_ns time_us time_ms time_s at ").find(word + " ") !=
-         std::string_view::npos;
-}
-
-// A word without the colon of a keyword, and in lower case if asked.
-std::string bare_word(std::string word, bool lower) {
-  if (word.starts_with(':')) word.erase(0, 1);
-  for (char& c : word) c = lower && c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return word;
-}
 
 // The rows below a header.
 class Rows {
@@ -116,111 +100,124 @@ class Thousands {
   std::uint32_t line_ = 0;
 };
 
-// What a cell of an operation means, by its column.
-Value meaning(CellReader& cells, Column column, const Cell& cell) {
-  if (column == Column::call || column == Column::returned) return CellReader::time(cell);
-  if (column == Column::f && !cell.empty()) return Value(cell.plain());
-  return cells.value(cell);
+// Turns the cells of a row into named fields. Times and names are read by rules of their own.
+class TableFields {
+ public:
+  TableFields(const Header& header, const mapped::Mapping& mapping) {
+    for (const std::string& name : header.names) {
+      const auto is_its_entry = [&](const mapped::Entry& entry) { return is_field(entry.role) && entry.path == name; };
+      const auto entry = std::ranges::find_if(mapping.entries, is_its_entry);
+      roles_.push_back(entry == mapping.entries.end() ? mapped::Role::ignore : entry->role);
+      fields_.emplace_back(name.empty() ? fmt::format("column {}", roles_.size()) : name, Value());
+    }
+  }
+
+  // The result is valid until the next call.
+  const std::vector<Value::Entry>& of(const TableReader::Row& row, CellReader& cells) {
+    for (std::size_t i = 0; i < fields_.size(); ++i)
+      fields_[i].second = i < row.cells.size() ? value_of(row.cells[i], roles_[i], cells) : Value();
+    return fields_;
+  }
+  // The number of columns if none has the role.
+  [[nodiscard]] std::size_t column_of(mapped::Role role) const {
+    return static_cast<std::size_t>(std::ranges::find(roles_, role) - roles_.begin());
+  }
+
+ private:
+  static Value value_of(const Cell& cell, mapped::Role role, CellReader& cells) {
+    using mapped::Role;
+    if (role == Role::call || role == Role::returned || role == Role::time) return CellReader::time(cell);
+    if (role == Role::f && !cell.empty()) return cell.plain().substr(cell.text.starts_with(':') ? 1 : 0);
+    return cells.value(cell);
+  }
+
+  std::vector<mapped::Role> roles_;
+  std::vector<Value::Entry> fields_;
+};
+
+// The first rows as maps, which show the columns that hold nested fields. What is wrong is reported when it is read.
+std::vector<Value> sample_rows(std::string_view head, const Header& header) {
+  constexpr std::size_t most_rows = 200;
+  auto text = DecodedSource::open(ByteSource::memory(head, "sample"));
+  if (!text) return {};
+  ChunkReader input(std::move(text).value());
+  Rows rows(input, header);
+  if (!rows.skip(header)) return {};
+  TableFields fields(header, {});
+  std::vector<Value> sample;
+  while (sample.size() < most_rows) {
+    const auto next = rows.next();
+    if (!next || next.value().line == 0) break;
+    sample.push_back(Value::map(fields.of(next.value(), rows.cells())));
+  }
+  return sample;
 }
 
-Result<void> read_operations(Rows& rows, const Header& header, const RecordColumns& columns, Records& records,
+Result<void> read_operations(Rows& rows, const Header& header, std::span<const Value> sample, Recorder& recorder,
                              std::string_view file) {
+  mapped::Mapper& mapper = recorder.map_records();
+  mapped::ColumnGuess guess(mapper.mapping());
+  if (auto complaint = guess.of_records(header.names, sample)) {
+    if (mapper.mapping().find(mapped::Role::returned) == nullptr)
+      complaint->remedy += "; if each row is a call or a return, name their words instead: invoke=WORD,ok=WORD";
+    return rows.error(0, std::move(*complaint));
+  }
+  TableFields fields(header, mapper.mapping());
+  const std::size_t call_column = fields.column_of(mapped::Role::call);
   Thousands thousands;
-  RecordBuilder builder(records, columns);
+  Records records;
   for (;;) {
     auto next = rows.next();
     if (!next) return next.error();
     const TableReader::Row row = next.value();
     if (row.line == 0) break;
-    builder.begin(row.line);
-    for (std::size_t i = 0; i < std::min(row.cells.size(), header.names.size()); ++i) {
-      const Column column = columns.at(i);
-      if (column == Column::call && header.separator == ';') thousands.look(row.cells[i], row.line);
-      if (!builder.take(column, header.names[i], meaning(rows.cells(), column, row.cells[i])))
-        return rows.error(i, builder.complaint());
+    if (header.separator == ';' && call_column < row.cells.size()) thousands.look(row.cells[call_column], row.line);
+    const mapped::Members members = fields.of(row, rows.cells());
+    guess.extend(members);
+    if (auto complaint = records.add(mapper, members, row.line)) {
+      const bool is_named = mapped::is_word(mapper.field(mapped::Role::f));
+      return rows.error(fields.column_of(is_named ? mapped::Role::type : mapped::Role::f), std::move(*complaint));
     }
-    auto record = builder.finish();
-    if (!record) return rows.error(0, builder.complaint());
-    records.add(std::move(*record));
   }
   if (auto doubt = thousands.doubt(file)) return std::move(*doubt);
-  return {};
+  return write_records_to(recorder, records, guess.unit(), file);
 }
 
-// The fields of an event under their usual names; what the table calls otherwise keeps its name.
-std::vector<std::string> names_of_events(const Header& header, const RecordColumns& columns) {
-  std::vector<std::string> names;
-  for (std::size_t i = 0; i < header.names.size(); ++i) {
-    const Column column = columns.at(i);
-    const std::string_view field = column == Column::other || column == Column::status || column == Column::expected
-                                       ? std::string_view()
-                                       : field_of_column(column);
-    names.emplace_back(i == header.type_column ? "type" : field.empty() ? header.names[i] : field);
-    if (names.back() == "return" || names.back() == "call") names.back() = header.names[i];
-    if (is_time_name(names.back())) names.back() = "time";
-  }
-  return names;
-}
-
-// A row as a line of the native format, which is read like any other.
-std::string event_line(Rows& rows, const TableReader::Row& row, const std::vector<std::string>& names) {
-  std::vector<Value::Entry> fields;
-  Value result;
-  bool completion = false;
-  for (std::size_t i = 0; i < std::min(row.cells.size(), names.size()); ++i) {
-    const std::string& name = names[i];
-    const Cell& cell = row.cells[i];
-    if (name.empty()) continue;
-    Value value = name == "time" ? CellReader::time(cell) : rows.cells().value(cell);
-    if ((name == "type" || name == "f") && !cell.empty()) value = Value(bare_word(cell.plain(), name == "type"));
-    completion = completion || (name == "type" && value != Value("invoke"));
-    if (name == "result") {
-      result = std::move(value);
-    } else if (!value.is_null() || name == "value") {
-      fields.emplace_back(name, std::move(value));
-    }
-  }
-  if (completion && !result.is_null()) fields.emplace_back("value", std::move(result));  // the later one wins
-  return to_json(Value::map(std::move(fields)));
-}
-
-Result<void> read_events(Rows& rows, const std::vector<std::string>& names, Recorder& recorder) {
-  JsonReader json;
+Result<void> read_events(Rows& rows, const Header& header, Recorder& recorder) {
+  mapped::Mapping mapping = recorder.mapping();
+  const std::size_t type_column = header.type_column.value_or(header.names.size());
+  if (!mapping.tells(mapped::Role::type) && type_column < header.names.size())
+    mapping.entries.push_back({.role = mapped::Role::type, .path = header.names[type_column]});
+  if (auto complaint = mapped::ColumnGuess(mapping).of_events(header.names))
+    return rows.error(0, std::move(*complaint));
+  TableFields fields(header, mapping);
+  recorder.map_events(std::move(mapping));
   for (;;) {
     auto next = rows.next();
     if (!next) return next.error();
-    const TableReader::Row row = next.value();
-    if (row.line == 0) return {};
-    std::string line = event_line(rows, row, names);
-    const std::size_t size = line.size();
-    line.append(ChunkReader::padding, '\0');
-    auto parsed = json.event(std::string_view(line).substr(0, size), row.line);
-    // Offsets are those of the line of JSON, which nobody has seen.
-    if (Complaint* complaint = std::get_if<Complaint>(&parsed)) return rows.error(0, std::move(*complaint));
-    if (auto complaint = recorder.add(std::move(std::get<RawEvent>(parsed))))
-      return rows.error(0, std::move(*complaint));
+    if (next.value().line == 0) return {};
+    RawEvent raw;
+    raw.event.line = next.value().line;
+    raw.fields = Value::map(fields.of(next.value(), rows.cells()));
+    if (auto complaint = recorder.add(std::move(raw))) return rows.error(0, std::move(*complaint));
   }
 }
 
 }  // namespace
 
-Result<void> read_table(ChunkReader& input, Recorder& recorder, const Header& header,
-                        std::span<const FieldName> given) {
+Result<void> read_table(ChunkReader& input, Recorder& recorder, const Header& header) {
   input.clean_as(Quoting::table);
+  const std::vector<Value> sample = sample_rows(input.window(), header);
   Rows rows(input, header);
   if (auto skipped = rows.skip(header); !skipped) return skipped;
-  auto made = RecordColumns::make(header.names, given, !header.type_column);
-  if (const Complaint* complaint = std::get_if<Complaint>(&made)) return rows.error(0, *complaint);
-  const RecordColumns& columns = std::get<RecordColumns>(made);
-  Records records;
-  auto read = header.type_column ? read_events(rows, names_of_events(header, columns), recorder)
-                                 : read_operations(rows, header, columns, records, input.name());
-  if (!read) return read;
-  if (rows.unfinished()) {
+  const bool has_events = header.type_column || recorder.mapping().tells(mapped::Role::invoke);
+  auto read =
+      has_events ? read_events(rows, header, recorder) : read_operations(rows, header, sample, recorder, input.name());
+  if (read && rows.unfinished()) {
     recorder.remark("no-final-newline",
                     "the last line does not end with a newline; if the file was cut short, so may be its value");
   }
-  return header.type_column ? Result<void>() : write_records_to(recorder, records, columns.unit(), input.name());
+  return read;
 }
 
 }  // namespace faultline

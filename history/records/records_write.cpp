@@ -114,7 +114,7 @@ class RecordWriter {
   void extras(const Event& event) {
     for (const auto& [name, value] : ordered_extras(event)) {
       const std::array column{std::string(name)};
-      if (value.is_null() || name.empty() || !is_utf8(name) || count_known_columns(column, {}) > 0) {
+      if (value.is_null() || name.empty() || !is_utf8(name) || mapped::count_known_columns(column, {}) > 0) {
         warn(fmt::format("the field {} of invocations is not written", Value(name).to_string()));
       } else {
         field(name, value);

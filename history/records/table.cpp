@@ -57,7 +57,10 @@ RowEnd cut_row(std::string_view text, char separator, bool last, std::vector<Cel
   }
 }
 
-bool says_invoke(std::string_view text) {
+bool says_invoke(std::string_view text, const mapped::Mapping& given) {
+  for (const mapped::Entry& entry : given.entries) {
+    if (entry.role == mapped::Role::invoke && entry.word == text) return true;
+  }
   constexpr std::array<std::string_view, 4> spellings{"invoke", ":invoke", "Invoke", "INVOKE"};
   return std::find(spellings.begin(), spellings.end(), text) != spellings.end();
 }
@@ -82,7 +85,7 @@ bool may_be_header(std::span<const std::string> names) {
 }
 
 // The row that names most of what is needed, if cells end with `separator`.
-std::optional<Candidate> best_row(std::string_view head, char separator, std::span<const FieldName> given) {
+std::optional<Candidate> best_row(std::string_view head, char separator, const mapped::Mapping& given) {
   constexpr std::size_t most_rows = 40;  // that stand above a header
   std::optional<Candidate> best;
   std::vector<Cell> cells;
@@ -97,7 +100,7 @@ std::optional<Candidate> best_row(std::string_view head, char separator, std::sp
     const std::size_t known = may_be_header(names) ? count_known_columns(names, given) : 0;
     if (!best || known > best->known) best = Candidate{{separator, names, row, {}}, known};
     for (std::size_t i = 0; i < cells.size(); ++i) {
-      if (best->header.row < row && says_invoke(cells[i].text)) best->header.type_column = i;
+      if (best->header.row < row && says_invoke(cells[i].text, given)) best->header.type_column = i;
     }
   }
   return best;
@@ -131,7 +134,7 @@ std::string Cell::plain() const {
   return out;
 }
 
-std::optional<Header> find_header(std::string_view head, std::span<const FieldName> given) {
+std::optional<Header> find_header(std::string_view head, const mapped::Mapping& given) {
   constexpr std::array separators{'\t', ';', ',', '|'};
   std::optional<Candidate> best;
   for (const char separator : separators) {

@@ -15,6 +15,7 @@
 
 #include "bytes/complaint.hpp"
 #include "bytes/input.hpp"
+#include "mapping/mapping.hpp"
 
 namespace faultline {
 
@@ -36,7 +37,7 @@ struct Header {
   std::optional<std::size_t> type_column;
 };
 // The header that `head`, the start of a file, has; nullopt if it looks like no table.
-std::optional<Header> find_header(std::string_view head, std::span<const FieldName> given);
+std::optional<Header> find_header(std::string_view head, const mapped::Mapping& given);
 
 class TableReader {
  public:

@@ -11,6 +11,7 @@
 #include <unordered_set>
 
 #include "copier.hpp"
+#include "mapping/vocabulary.hpp"
 
 namespace faultline {
 
@@ -42,7 +43,7 @@ class Spreader {
       }
     }
     FL_ASSERT(!copy_.refusal());
-    return Rewritten{copy_.take(), remark(), left_out_ + spread_ + keyed_by_answer_};
+    return Rewritten{copy_.take(), remark(), left_out_ + spread_ + keyed_by_answer_, std::move(unchecked_)};
   }
 
  private:
@@ -86,6 +87,9 @@ class Spreader {
     if (!with_key_[f] || reads) {
       ++left_out_;
       names_.insert(name);
+      // Jepsen's tests run maintenance between their operations, which changes no value.
+      const bool is_maintenance = mapped::is_listed(" refresh compact defrag sync await ", name);
+      if (ok && !reads && !is_maintenance) unchecked_.push_back(name);
       return std::nullopt;
     }
     copies_ += history_.keys().size() - 1;
@@ -155,6 +159,7 @@ class Spreader {
   std::string reader_ = "read";
   std::set<OperationIndex> reads_;
   std::set<std::string> names_;  // of functions left out
+  std::vector<std::string> unchecked_;
   std::uint64_t left_out_ = 0;
   std::uint64_t spread_ = 0;
   std::uint64_t keyed_by_answer_ = 0;

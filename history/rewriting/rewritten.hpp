@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include <faultline/history.hpp>
 
@@ -14,6 +15,7 @@ struct Rewritten {
   History history;
   std::string remark;  // what was done, one sentence
   std::uint64_t count = 1;
+  std::vector<std::string> unchecked = {};  // The f of each acknowledged operation that was left out and may matter.
 };
 
 // Why a history must not be judged as it was read; `line`: the first place, 0 if there is none.

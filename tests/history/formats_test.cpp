@@ -143,9 +143,9 @@ TEST(Jsonl, FieldsOfTheWrongKindAreErrors) {
   EXPECT_TRUE(begins_with(with("-1", "0", "0", "\"r\""), "h:1:10: error: expected an integer >= 0 as index, found -1"));
   EXPECT_TRUE(
       begins_with(with("1.0", "0", "0", "\"r\""), "h:1:10: error: expected an integer >= 0 as index, found 1.0"));
-  EXPECT_TRUE(holds(with("0", "-5", "0", "\"r\""), "expected an integer >= 0 as time, found -5"));
+  EXPECT_TRUE(holds(with("0", "true", "0", "\"r\""), "expected a number or a date as time, found true"));
   EXPECT_TRUE(holds(with("0", "99999999999999999999", "0", "\"r\""),
-                    "expected an integer >= 0 as time, found 99999999999999999999"));
+                    "expected a number or a date as time, found 99999999999999999999"));
   EXPECT_TRUE(holds(with("0", "0", "-2", "\"r\""), "expected an integer >= -1 or a name as process, found -2"));
   EXPECT_TRUE(holds(with("0", "0", "1.5", "\"r\""), "expected an integer >= -1 or a name as process, found 1.5"));
   EXPECT_TRUE(holds(with("0", "0", "null", "\"r\""), "expected an integer >= -1 or a name as process, found nil"));

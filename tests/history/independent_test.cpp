@@ -50,13 +50,14 @@ TEST(JsonEvents, OnlyTransactionsNeedNoF) {
   EXPECT_TRUE(holds(read_error(R"({"type":"invoke","process":0,"value":[1,2]})"), R"(the field "f")"));
 }
 
-TEST(JsonEvents, FieldsAreAdvisedOnlyIfTheEventCanBeReadWithThem) {
+TEST(JsonEvents, AdviceAboutFieldsWorksOrSaysWhatIsLeftToFillIn) {
   const std::string line = R"({"action":"invoke","worker":0,"cmd":"read"})";
   EXPECT_TRUE(holds(read_error(line), "--fields type=action,process=worker,f=cmd"));
   EXPECT_EQ(read_ok(line, {.fields = {{"type", "action"}, {"process", "worker"}, {"f", "cmd"}}}).history.size(), 1U);
-  for (const char* hopeless :
-       {R"({"kind":"begin","worker":0,"cmd":"read"})", R"({"type":"invoke","process":0,"op":3})"})
-    EXPECT_EQ(read_error(hopeless).find("--fields"), std::string::npos) << hopeless;
+  EXPECT_TRUE(holds(read_error(R"({"kind":"begin","worker":0,"cmd":"read"})"),
+                    "start from --fields type=kind,invoke=begin,ok=WORD,process=worker,f=cmd and fill in"));
+  EXPECT_TRUE(
+      holds(read_error(R"({"type":"invoke","process":0,"op":3})"), "start from --fields f=op,f.NAME=3 and fill in"));
 }
 
 TEST(JsonValues, ASyntaxErrorHasItsLineAndNoAdviceAboutHistories) {

@@ -27,7 +27,7 @@ TEST(Moments, IntegersStayNanosecondsWhateverTheirSize) {
   Moments moments;
   for (const std::int64_t time : {std::int64_t{0}, std::int64_t{7}, std::int64_t{1'734'512'345'000}, INT64_MAX})
     EXPECT_EQ(read(moments, time), time);
-  EXPECT_TRUE(refused(moments, -5));
+  EXPECT_EQ(read(moments, -5), -5);
   EXPECT_TRUE(refused(moments, 1.5));
   EXPECT_TRUE(refused(moments, Value::tagged("bigint", "99999999999999999999")));
 }

@@ -7,8 +7,10 @@
 #include "adapters/platform/memory_left.hpp"
 #include "checker/txn/judge.hpp"
 #include "checking.hpp"
+#include "choose_model.hpp"
 #include "commands.hpp"
 #include "judge.hpp"
+#include "misreading.hpp"
 #include "options/units.hpp"
 #include "store_directory.hpp"
 
@@ -113,10 +115,13 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
       judged = std::move(searched);
     }
   }
-  if (!judged) return in_file(join(paths, " + "), judged.error());
+  if (!judged) return in_file(join(paths, " + "), with_naming_advice(judged.error(), read.history, model, settings));
   Judgement& judgement = judged.value();
   if (const auto ambiguous = refuse_ambiguous_pairs(read, judgement.verdict, settings, limits); !ambiguous)
     return in_file(path, ambiguous.error());
+  if (const auto doubtful = refuse_doubtful_pass(read, judgement.verdict, settings, limits); !doubtful)
+    return in_file(path, doubtful.error());
+  add_mapping_hint(read, settings, limits, judgement.verdict);
   for (const Remark& remark : read.remarks) judgement.verdict.ignored.push_back(remark.text);
   if (const auto twins = twin_keys(read.remarks); twins && untested(judgement.verdict)) return in_file(path, *twins);
   input.verdict = std::move(judgement.verdict);

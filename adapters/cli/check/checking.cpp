@@ -3,17 +3,19 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <set>
 
 #if defined(__linux__)
 #include <sys/prctl.h>
 #endif
 
+#include <faultline/consistency.hpp>
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "choose_model.hpp"
-#include "files.hpp"
+#include "fields_option.hpp"
+#include "history/mapping/mapping.hpp"
 #include "history/rewriting/independent.hpp"
+#include "initial_by_key.hpp"
 #include "judge.hpp"
 #include "options/units.hpp"
 #include "store_directory.hpp"
@@ -27,19 +29,30 @@ bool nil_is_unknown(const Settings& settings, Format format) {
   return nil_read == "unknown" || (nil_read == "auto" && format == Format::jepsen_edn);
 }
 
-// Only txn and multi-register take a map as one value for each key. To give every register the whole map would refute a
-// correct history.
-Result<void> refuse_initial_by_key(const Value& initial, const History& history, std::string_view model) {
-  if (!initial.is_map() || (model != "register" && model != "cas-register" && model != "kv")) return {};
-  const auto name = [](const Value& key) {
-    return key.is_string() || key.is_keyword() ? std::string(key.as_text()) : key.to_string();
-  };
-  std::set<std::string> named;
-  for (const auto& entry : initial.as_map()) named.insert(name(entry.first));
-  if (std::ranges::none_of(history.keys().subspan(1), [&](const Value& key) { return named.contains(name(key)); }))
-    return {};
-  return Error::bad_input(fmt::format("--initial: the model {} takes one value for all keys, not a map by key", model),
-                          "begin the history with a write of each key's value");
+// Below linearizability a write need not precede what follows it in time, so it cannot stand for an initial value.
+Result<void> apply_initial_by_key(const Settings& settings, std::string_view model, ReadResult& read,
+                                  Console& console) {
+  const Value initial = settings.value("initial");
+  if (!is_initial_by_key(initial, read.history, model)) return {};
+  if (const std::string level = settings.text("consistency"); !level.empty() && level != consistency_levels[0]) {
+    return Error::bad_input(
+        fmt::format("--initial: the level {} takes one value for all keys, not a map by key", level),
+        "begin the history with a write of each key's value");
+  }
+  read.history = with_initial_writes(initial, read.history, model);
+  const std::size_t keys = read.history.keys().size() - 1;
+  read.remarks.push_back(
+      {"initial-writes", keys, fmt::format("--initial is checked as a first write of each key ({})", keys)});
+  console.note(read.remarks.back().text);
+  return {};
+}
+
+// A read that the mapping calls absent returns nil, and by the default for EDN it would then not be checked at all.
+Result<void> refuse_unchecked_absence(const Settings& settings, const ReadOptions& options, Format format) {
+  const bool is_default = settings.text("nil-read") == "auto" && nil_is_unknown(settings, format);
+  if (!is_default || !mapped::Mapping::make(options.fields).value().tells(mapped::Role::absent)) return {};
+  return Error::bad_input("--fields: absent makes a read return nil, which in EDN matches any value by default",
+                          "add --nil-read value");
 }
 
 }  // namespace
@@ -53,7 +66,7 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
   constexpr std::uint64_t small_limit = std::uint64_t{256} << 20U;
   if (limits.memory < small_limit) ::prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
 #endif
-  auto asked = read_options(settings);
+  auto asked = history_options(settings);
   if (!asked) return asked.error();
   ReadOptions options = std::move(asked).value();
   std::string_view stopped;
@@ -78,6 +91,11 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
     return Loaded{.read = {}, .model = settings.text("model"), .unfinished = std::string(stopped)};
   }
   if (!read) return read.error();
+  if (auto checked = refuse_unchecked_absence(settings, options, read.value().format); !checked) return checked.error();
+  const bool is_mapped = std::ranges::count(read.value().remarks, "mapping", &Remark::kind) > 0;
+  if (is_mapped && !settings.given("nil-read") && nil_is_unknown(settings, read.value().format))
+    read.value().remarks.push_back(
+        {"nil-reads", 1, "in EDN a read of nil matches any value; --nil-read value checks it"});
   // Whoever meant each line as an event should hear it.
   const bool surprising = read.value().format == Format::records;
   surprising ? console.note(fmt::format("{}: {}", path, read.value().chosen)) : console.log(read.value().chosen);
@@ -89,13 +107,12 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
     console.note(fmt::format("{}: model {}, as the test is named (--model names another)", path, model));
   } else if (model == "auto") {
     auto chosen = choose_model(read.value().history);
-    if (!chosen) return chosen.error();
+    if (!chosen) return with_naming_advice(chosen.error(), read.value().history, model, settings);
     model = std::move(chosen).value();
     console.note(
         fmt::format("{}: model {} (--model names another{})", path, model, also_possible(read.value().history, model)));
   }
-  if (auto fits = refuse_initial_by_key(settings.value("initial"), read.value().history, model); !fits)
-    return fits.error();
+  if (auto fits = apply_initial_by_key(settings, model, read.value(), console); !fits) return fits.error();
   if (interrupts() > 0) return Loaded{.read = {}, .model = std::move(model), .unfinished = "interrupted"};
   return Loaded{.read = std::move(read).value(), .model = std::move(model), .unfinished = {}};
 }
@@ -119,12 +136,7 @@ Result<void> refuse_ambiguous_pairs(const ReadResult& read, const Verdict& verdi
   if (std::ranges::count(read.remarks, "pairs", &Remark::kind) == 0) return {};
   const auto split = split_into_keys(read.history);
   if (!std::holds_alternative<Rewritten>(split)) return {};
-  CheckOptions options = check_options(settings, read.format);
-  options.explain = false;
-  options.memory_limit = limits.memory - std::min(limits.memory, rss_now());
-  options.time_limit = limits.time.value_or(Duration::max());
-  options.elapsed = [&] { return limits.since.elapsed(); };
-  options.cancelled = [] { return interrupts() > 0; };
+  const CheckOptions options = recheck_options(settings, read.format, limits);
   const auto by_key = check(std::get<Rewritten>(split).history, verdict.model, options);
   if (!by_key || by_key.value().kind == VerdictKind::invalid) return {};
   return Error::bad_input("every value is a pair: as plain values they show a violation, as [key value] they show none",
@@ -144,12 +156,23 @@ CheckOptions check_options(const Settings& settings, Format format) {
   return options;
 }
 
+CheckOptions recheck_options(const Settings& settings, Format format, const Limits& limits) {
+  CheckOptions options = check_options(settings, format);
+  options.explain = false;
+  options.memory_limit = limits.memory - std::min(limits.memory, rss_now());
+  options.time_limit = limits.time.value_or(Duration::max());
+  options.elapsed = [&limits] { return limits.since.elapsed(); };
+  options.cancelled = [] { return interrupts() > 0; };
+  return options;
+}
+
 std::string meaning_of(const Settings& settings) {
   std::vector<std::string> flags;
   for (const char* name :
-       {"consistency", "failed-cas", "nil-read", "initial", "returns", "capacity", "format", "fields", "order"}) {
+       {"consistency", "failed-cas", "nil-read", "initial", "returns", "capacity", "format", "order"}) {
     if (settings.given(name)) flags.push_back(fmt::format("--{} {}", name, shell_word(settings.text(name))));
   }
+  if (settings.given("fields")) flags.push_back(repeated_fields(settings));
   for (const char* name : {"independent", "least-first"}) {
     if (settings.flag(name)) flags.push_back(fmt::format("--{}", name));
   }

@@ -32,6 +32,9 @@ Result<void> refuse_ambiguous_pairs(const ReadResult& read, const Verdict& verdi
                                     const Limits& limits);
 
 CheckOptions check_options(const Settings& settings, Format format);
+// The same for a second check of a history, without explanations and within what is left of the limits, which must
+// outlive the result.
+CheckOptions recheck_options(const Settings& settings, Format format, const Limits& limits);
 
 // The options of `check` that change the meaning of a history, as the reproduce command must repeat them, with the other
 // files that belong to it: of the file itself, and of its native rewriting, where keys are keys and formats have no rules of their own.

@@ -8,6 +8,9 @@
 
 #include <algorithm>
 
+#include "fields_option.hpp"
+#include "history/base/phrases.hpp"
+#include "history/mapping/vocabulary.hpp"
 #include "history/mvcc/operations.hpp"
 
 namespace faultline::cli {
@@ -95,7 +98,69 @@ std::vector<std::string_view> suitable_models(const Signs& signs) {
   return suitable;
 }
 
+// The name under which the model knows an operation of another name; empty if none comes to mind.
+std::string synonym_in(const AnyModel& model, std::string_view f) {
+  constexpr std::array<std::string_view, 10> synonyms{" put write set store update insert upsert w ",
+                                                      " get read load fetch lookup select r ",
+                                                      " delete remove del rm erase unset ",
+                                                      " cas compareandswap compareandset cmpxchg ",
+                                                      " enqueue push enq offer produce ",
+                                                      " dequeue pop deq poll consume ",
+                                                      " inc incr increment incrby ",
+                                                      " dec decr decrement decrby ",
+                                                      " acquire lock ",
+                                                      " release unlock "};
+  const std::string word = mapped::squeezed(f);
+  const auto group =
+      std::ranges::find_if(synonyms, [&](std::string_view names) { return mapped::is_listed(names, word); });
+  for (const std::string& name : split(group == synonyms.end() ? std::string_view(word) : *group, ' ')) {
+    if (std::visit([&](const auto& concrete) { return concrete.accepts(name); }, model)) return name;
+  }
+  return {};
+}
+
+struct Renaming {
+  std::vector<std::string> entries;
+  std::size_t unknown = 0;  // For so many of them the user has to find the name.
+};
+
+std::optional<Renaming> renaming_for(std::string_view name, const Signs& signs) {
+  const auto model = make_model(name);
+  if (!model) return std::nullopt;
+  Renaming renaming;
+  for (const std::string_view f : signs.functions) {
+    if (std::visit([&](const auto& concrete) { return concrete.accepts(f); }, model.value())) continue;
+    const std::string synonym = synonym_in(model.value(), f);
+    if (synonym.empty()) ++renaming.unknown;
+    renaming.entries.push_back(fmt::format("f.{}={}", synonym.empty() ? "NAME" : synonym, mapped::quoted_word(f)));
+  }
+  return renaming;
+}
+
 }  // namespace
+
+Error with_naming_advice(Error error, const History& history, std::string_view model, const Settings& settings) {
+  constexpr std::size_t most_entries = 12;
+  if (error.kind != ErrorKind::bad_input || model == transactions_model) return error;
+  const Signs signs = signs_of(history);
+  std::optional<Renaming> best;
+  const auto cost = [](const Renaming& renaming) { return std::pair(renaming.unknown, renaming.entries.size()); };
+  for (const std::string_view name : model_names()) {
+    if (model != "auto" && model != name) continue;
+    auto renaming = renaming_for(name, signs);
+    if (!renaming) continue;
+    // Unlike a register, a kv takes "" for a missing key, as most stores with keys do.
+    const bool wins_tie = best && cost(*renaming) == cost(*best) && name == "kv" && history.keys().size() > 1;
+    if (!best || cost(*renaming) < cost(*best) || wins_tie) best = std::move(renaming);
+  }
+  if (!best || best->entries.empty() || best->entries.size() > most_entries) return error;
+  // Where another model knows the operations, the error already names it.
+  if (best->unknown > 0 && !suitable_models(signs).empty()) return error;
+  error.remedy += fmt::format("{}to rename operations, pass {}{}", error.remedy.empty() ? "" : "\n  ",
+                              fields_with(settings, join(best->entries, ",")),
+                              best->unknown > 0 ? "; skip=OPERATION leaves out one that changes nothing" : "");
+  return error;
+}
 
 Result<std::string> choose_model(const History& history) {
   if (has_revisions(history)) return std::string(mvcc_model);

@@ -8,8 +8,10 @@
 
 #include <algorithm>
 
+#include "adapters/platform/read_file.hpp"
 #include "commands.hpp"
-#include "files.hpp"
+#include "fields_option.hpp"
+#include "initial_by_key.hpp"
 #include "store_directory.hpp"
 
 namespace faultline::cli {
@@ -32,7 +34,7 @@ int verify_command(const Settings& settings, Console& console) {
   const auto history_path = history_file(settings.arguments()[0]);
   if (!history_path) return fail(history_path.error(), console);
   const std::string& certificate_path = settings.arguments()[1];
-  const auto options = read_options(settings);
+  const auto options = history_options(settings);
   if (!options) return fail(options.error(), console);
   auto read = read_history_file(history_path.value(), options.value());
   if (!read) return fail(read.error(), console);
@@ -49,7 +51,13 @@ int verify_command(const Settings& settings, Console& console) {
     read = read_history_file(history_path.value(), of_pairs);
     if (!read) return fail(read.error(), console);
   }
-  const auto verification = verify(read.value().history, certificate.value());
+  History& history = read.value().history;
+  const Certificate& claim = certificate.value();
+  // A certificate that counts no further operations takes the map as the one initial value of every key.
+  if (claim.operations > history.operation_count() && !claim.isolation &&
+      is_initial_by_key(claim.initial, history, claim.model))
+    history = with_initial_writes(claim.initial, history, claim.model);
+  const auto verification = verify(history, claim);
   if (!verification) return fail(verification.error(), console);
   const Verification& found = verification.value();
   if (console.json()) {

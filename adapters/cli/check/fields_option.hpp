@@ -1,0 +1,21 @@
+// The option --fields. Each of its items is an entry of a mapping (history/mapping/mapping.hpp) or, if it has no =, the
+// name of a file of such entries.
+#pragma once
+
+#include <faultline/formats.hpp>
+
+#include <string>
+
+#include "options/settings.hpp"
+
+namespace faultline::cli {
+
+// How --format, --independent, --fields and --order say that a history is to be read.
+Result<ReadOptions> history_options(const Settings& settings);
+
+// The option as it was given, for a command that works in any directory.
+std::string repeated_fields(const Settings& settings);
+// The option as it was given, with further entries.
+std::string fields_with(const Settings& settings, std::string_view additions);
+
+}  // namespace faultline::cli

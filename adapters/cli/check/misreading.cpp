@@ -1,0 +1,268 @@
+#include "misreading.hpp"
+
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <faultline/consistency.hpp>
+#include "checker/explain/recording.hpp"
+#include "checker/hinges.hpp"
+#include "fields_option.hpp"
+#include "history/base/phrases.hpp"
+#include "history/mapping/vocabulary.hpp"
+#include "history/rewriting/copier.hpp"
+#include "initial_by_key.hpp"
+
+namespace faultline::cli {
+
+namespace {
+
+class Rereading {
+ public:
+  Rereading(const ReadResult& read, const Verdict& verdict, const Settings& settings, const Limits& limits)
+      : read_(read),
+        history_(read.history),
+        verdict_(verdict),
+        settings_(settings),
+        options_(recheck_options(settings, read.format, limits)) {}
+
+  [[nodiscard]] Result<void> refuse_pass() const {
+    if (const Remark* unchecked = remark("unchecked-operations"))
+      return Error::bad_input(unchecked->text, "otherwise record them as [key value], like the other operations");
+    if (auto passed = check_missing_keys(); !passed) return passed;
+    if (!options_.consistency.empty() && options_.consistency != consistency_levels[0]) return {};
+    if (verdict_.model == "counter" && settings_.text("returns") == "ignored") return check_totals();
+    return is_register_model(verdict_.model) && remark("mapping") != nullptr ? check_versions() : Result<void>();
+  }
+
+  [[nodiscard]] std::string hint() const {
+    if (const Remark* unchecked = remark("unchecked-operations"))
+      return fmt::format("Acknowledged operations without a key ({}) were left out, and may explain it.",
+                         unchecked->count);
+    // A hint needs a few copies of the history.
+    if (history_.operation_count() > std::min<std::uint64_t>(100'000, options_.memory_limit / 4000)) return {};
+    const std::string about_word = word_hint();
+    return about_word.empty() && remark("unread-fields") != nullptr ? flag_hint() : about_word;
+  }
+
+ private:
+  static constexpr std::size_t most_attempts = 4;
+
+  [[nodiscard]] const Remark* remark(std::string_view kind) const {
+    const auto found = std::ranges::find(read_.remarks, kind, &Remark::kind);
+    return found == read_.remarks.end() ? nullptr : &*found;
+  }
+  [[nodiscard]] const std::string& f_of(OperationIndex o) const {
+    return history_.functions()[history_.operation_function(o)];
+  }
+
+  // A copy of the history in which the operations that `is_chosen` have completed with this type and nil.
+  template <class Predicate>
+  [[nodiscard]] History completed_as(EventType type, Predicate is_chosen) const {
+    Copier copy(history_);
+    for (EventIndex i = 0; i < history_.size(); ++i) {
+      const OperationIndex o = history_.operation_of(i);
+      if (o == none || history_.completed(o) != i || !is_chosen(o)) {
+        copy.copy(i);
+        continue;
+      }
+      Event event = history_.event(i);
+      event.type = type;
+      event.value = {};
+      copy.add(std::move(event));
+    }
+    return copy.take();
+  }
+
+  [[nodiscard]] bool is_refuted(const History& changed, const CheckOptions& options) const {
+    const auto verdict = check(changed, verdict_.model, options);
+    return verdict && verdict.value().kind == VerdictKind::invalid;
+  }
+  [[nodiscard]] bool passes(const History& changed) const {
+    return is_valid_otherwise(changed, verdict_.model, options_);
+  }
+
+  [[nodiscard]] Result<void> check_missing_keys() const {
+    const Remark* errors = remark("missing-key-errors");
+    if (errors == nullptr) return {};
+    const auto found_no_key = [&](OperationIndex o) {
+      return history_.outcome(o) != Outcome::ok && mapped::is_read(f_of(o)) &&
+             !mapped::missing_key_text(history_.operation_extra(o, "error")).empty();
+    };
+    CheckOptions strict = options_;
+    strict.nil_read = NilRead::value;
+    if (!is_refuted(completed_as(EventType::ok, found_no_key), strict)) return {};
+    if (options_.nil_read != NilRead::value && is_refuted(history_, strict)) return {};
+    return Error::bad_input(
+        errors->text + ", and then there is a violation",
+        "pass that option, or the same with fail= instead of absent= if the error says nothing about the key");
+  }
+
+  // An add may answer with the total before it or after it. Either way, a read that ran beside it could have seen that.
+  [[nodiscard]] Result<void> check_totals() const {
+    std::set<Value> answers;
+    std::set<std::string> entries;
+    const auto has_answer = [&](OperationIndex o) {
+      if (o == none || history_.outcome(o) != Outcome::ok || f_of(o) == "read") return false;
+      const Value& amount = history_.value(history_.invoked(o));
+      const Value& answer = history_.value(history_.completed(o));
+      return answer.is_integer() && answer != amount && (!amount.is_null() || f_of(o) != "add");
+    };
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      if (!has_answer(o)) continue;
+      if (answers.size() < 2) answers.insert(history_.value(history_.completed(o)));
+      entries.insert(f_of(o) + ".result=-");
+    }
+    if (answers.size() < 2) return {};  // An answer that never changes is a status.
+    Copier copy(history_);
+    std::map<Process, Process> readers;
+    for (EventIndex i = 0; i < history_.size(); ++i) {
+      copy.copy(i);
+      if (!has_answer(history_.operation_of(i))) continue;
+      Event read = history_.event(i);
+      if (!readers.contains(read.process)) readers.emplace(read.process, copy.new_process());
+      read.process = readers.at(read.process);
+      read.f = "read";
+      copy.add(std::move(read));
+    }
+    if (!is_refuted_briefly(copy.take(), verdict_.model, options_)) return {};
+    return Error::bad_input(
+        "the reads are linearizable, but a change was answered with a total that the counter never had then",
+        fmt::format("if the answers are totals, that is a violation; if they are not, pass {}",
+                    fields_with(settings_, join({entries.begin(), entries.end()}, ","))));
+  }
+
+  // Whether a put names the version that it expects or the one that it creates, no two that succeed name the same.
+  [[nodiscard]] Result<void> check_versions() const {
+    std::map<std::pair<std::uint32_t, Value>, OperationIndex> writers;
+    std::set<Value> versions;
+    std::set<std::uint32_t> deleted_keys;  // Their versions may begin anew.
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      if (f_of(o) == "delete" || f_of(o) == "cad") deleted_keys.insert(history_.operation_key_id(o));
+      const Value& version = history_.operation_extra(o, "version");
+      if (versions.size() < 2 && version.is_integer()) versions.insert(version);
+    }
+    if (versions.size() < 2) return {};  // A constant is the version of something else, such as the protocol.
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      const Value& version = history_.extra(history_.invoked(o)).get("version");
+      const std::uint32_t key = history_.operation_key_id(o);
+      const bool has_written = history_.outcome(o) == Outcome::ok && (f_of(o) == "put" || f_of(o) == "write");
+      if (!has_written || !version.is_integer() || deleted_keys.contains(key)) continue;
+      const auto [earlier, is_first] = writers.try_emplace({key, version}, o);
+      if (is_first) continue;
+      return Error::at_line(
+          history_.line(history_.invoked(o)),
+          fmt::format(
+              "this {} and the one in line {} both succeeded with version {}, but the model {} does not check versions",
+              f_of(o), history_.line(history_.invoked(earlier->second)), version.as_integer(), verdict_.model),
+          fmt::format("if a {} needs the current version, that is a violation; to check the values alone, pass {}",
+                      f_of(o), fields_with(settings_, "version=-")));
+    }
+    return {};
+  }
+
+  // The first results of reads that no operation wrote, and that a recorder might use as a marker.
+  [[nodiscard]] std::vector<Value> unwritten_words() const {
+    std::set<Value> written{options_.initial, Value("")};
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      if (mapped::may_find_nothing(f_of(o))) continue;
+      const Value& argument = history_.value(history_.invoked(o));
+      written.insert(argument.is_pair() ? argument.as_list()[1] : argument);
+    }
+    // Appends and sums make results that no single operation wrote.
+    const bool composes = std::ranges::count(history_.functions(), "append") > 0 || verdict_.model == "counter";
+    std::vector<Value> words;
+    for (OperationIndex o = 0; o < history_.operation_count() && words.size() < most_attempts; ++o) {
+      if (history_.outcome(o) != Outcome::ok || !mapped::may_find_nothing(f_of(o))) continue;
+      const Value& result = history_.value(history_.completed(o));
+      const bool is_marker = mapped::is_word(result) || result == Value(-1) || result == Value(false);
+      const bool is_short = is_marker && mapped::word_of(result).size() <= 60;
+      if (!is_short || (composes && mapped::missing_key_text(result).empty() && !proves_nothing(result))) continue;
+      if (written.insert(result).second) words.push_back(result);
+    }
+    return words;
+  }
+
+  [[nodiscard]] std::string word_hint() const {
+    if (verdict_.model == transactions_model || verdict_.model == mvcc_model) return {};
+    CheckOptions strict = options_;
+    strict.nil_read = NilRead::value;
+    for (const Value& word : unwritten_words()) {
+      const auto returned_it = [&](OperationIndex o) {
+        return history_.outcome(o) == Outcome::ok && mapped::may_find_nothing(f_of(o)) &&
+               history_.value(history_.completed(o)) == word;
+      };
+      const std::string spelt = mapped::quoted_word(mapped::word_of(word));
+      if (proves_nothing(word) && passes(completed_as(EventType::info, returned_it))) {
+        return fmt::format(
+            "If {} is an error, record it as info, or pass {} with the path of the result: then the history passes.",
+            word.to_string(), fields_with(settings_, "info.PATH=" + spelt));
+      }
+      const bool is_cure = is_valid_otherwise(completed_as(EventType::ok, returned_it), verdict_.model, strict);
+      if (!is_cure && mapped::missing_key_text(word).empty()) continue;
+      return fmt::format("If {} stands for a missing value, pass {}{}.", word.to_string(),
+                         fields_with(settings_, "absent=" + spelt), is_cure ? ": then the history passes" : "");
+    }
+    return {};
+  }
+
+  // An unused field may mark the operations whose outcome is unknown. The rarest marks are tried first.
+  [[nodiscard]] std::string flag_hint() const {
+    std::map<Value::Entry, std::set<OperationIndex>> marked;
+    for (EventIndex i = 0; i < history_.size(); ++i) {
+      const OperationIndex o = history_.operation_of(i);
+      if (o == none || history_.outcome(o) != Outcome::ok || !history_.extra(i).is_map()) continue;
+      for (const Value::Entry& field : history_.extra(i).as_map()) {
+        if (field.second.is_boolean() || proves_nothing(field.second)) marked[field].insert(o);
+      }
+    }
+    // Any history passes without its reads, so a mark has to be on a change, and must spare the refuted operation.
+    const OperationIndex culprit = verdict_.anomalies.front().culprit;
+    std::multimap<std::size_t, Value::Entry> by_count;
+    for (const auto& [mark, operations] : marked) {
+      const bool is_on_change =
+          std::ranges::any_of(operations, [&](OperationIndex o) { return !mapped::is_read(f_of(o)); });
+      if (is_on_change && !operations.contains(culprit)) by_count.emplace(operations.size(), mark);
+    }
+    std::size_t attempts = 0;
+    for (const auto& [count, mark] : by_count) {
+      if (++attempts > most_attempts) break;
+      const std::set<OperationIndex>& operations = marked.at(mark);
+      if (!passes(completed_as(EventType::info, [&](OperationIndex o) { return operations.contains(o); }))) continue;
+      const std::string condition = fmt::format("{}={}", mapped::quoted_word(mapped::word_of(mark.first)),
+                                                mapped::quoted_word(clip(mapped::word_of(mark.second), 80)));
+      return fmt::format(
+          "If {} means that an operation may not have happened, read it as info with {}: then the history passes.",
+          condition, fields_with(settings_, "info." + condition));
+    }
+    return {};
+  }
+
+  const ReadResult& read_;
+  const History& history_;
+  const Verdict& verdict_;
+  const Settings& settings_;
+  const CheckOptions options_;
+};
+
+}  // namespace
+
+Result<void> refuse_doubtful_pass(const ReadResult& read, const Verdict& verdict, const Settings& settings,
+                                  const Limits& limits) {
+  if (verdict.kind != VerdictKind::valid) return {};
+  return Rereading(read, verdict, settings, limits).refuse_pass();
+}
+
+void add_mapping_hint(const ReadResult& read, const Settings& settings, const Limits& limits, Verdict& verdict) {
+  if (verdict.kind != VerdictKind::invalid || verdict.anomalies.empty()) return;
+  const std::string hint = Rereading(read, verdict, settings, limits).hint();
+  if (hint.empty()) return;
+  verdict.reason += " " + hint;
+  verdict.anomalies.front().sentence += " " + hint;
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,165 @@
+#include "mapper.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "bytes/ascii.hpp"
+#include "shown.hpp"
+#include "vocabulary.hpp"
+#include "words.hpp"
+
+namespace faultline::mapped {
+
+namespace {
+
+constexpr std::string_view rest_suffix = ".*";
+
+// The name under which an unused field is kept in its event. Models and reports find theirs at any depth.
+std::string extra_name(const std::string& path) {
+  const std::string last = ascii::lower(path.substr(path.rfind('.') + 1));
+  if (last == "version") return last;
+  if (path.ends_with(last) && is_listed(" ttl node revision mod_revision final? ", last)) return last;
+  return is_field_name(path) || path == "error" ? "file:" + path : path;
+}
+
+}  // namespace
+
+void Mapper::begin(Members members) {
+  row_.reset(members);
+  f_ = {};
+}
+
+// The entries for one operation replace those for all.
+std::string_view Mapper::scope_of(Role role) const {
+  const auto is_own = [&](const Entry& entry) { return entry.role == role && entry.operation == f_; };
+  return std::ranges::any_of(mapping_.entries, is_own) ? f_ : std::string_view();
+}
+
+const Value* Mapper::find(Role role) {
+  static const Value nothing;
+  const std::string_view scope = scope_of(role);
+  const Value* best = nullptr;
+  for (Entry& entry : mapping_.entries) {
+    if (entry.role != role || entry.operation != scope) continue;
+    const Value* found = entry.path == no_path ? &nothing : row_.find(entry.path);
+    if (found == nullptr) continue;
+    entry.is_used = true;
+    row_.take(found);
+    if (!is_blank(*found)) return found;
+    if (best == nullptr || best->is_null()) best = found;
+  }
+  return best;
+}
+
+Value Mapper::field(Role role) {
+  const Value* found = find(role);
+  return found == nullptr ? Value() : *found;
+}
+
+bool Mapper::discards(Role role) const {
+  const std::string_view scope = scope_of(role);
+  return std::ranges::any_of(mapping_.entries, [&](const Entry& entry) {
+    return entry.role == role && entry.operation == scope && entry.path == no_path;
+  });
+}
+
+std::optional<Value> Mapper::field_or_rest(Role role) {
+  if (const Value* found = find(role)) return *found;
+  const std::string_view scope = scope_of(role);
+  for (Entry& entry : mapping_.entries) {
+    const std::string_view path = entry.path;
+    if (entry.role != role || entry.operation != scope || !path.ends_with(rest_suffix)) continue;
+    if (const Value* parent = row_.find(path.substr(0, path.size() - rest_suffix.size()))) {
+      entry.is_used = true;
+      return row_.take_rest(parent);
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string_view> Mapper::renamed(const Value& f) {
+  for (Entry& entry : mapping_.entries) {
+    if (entry.role != Role::operation_name) continue;
+    if (!matches(entry.word, f) && ascii::lower(entry.word) != ascii::lower(word_of(f))) continue;
+    entry.is_used = true;
+    return entry.operation;
+  }
+  return std::nullopt;
+}
+
+Complaint Mapper::unnamed(const Value& f) const {
+  if (is_blank(f)) {
+    return {0, "expected the name of the operation, found none",
+            fmt::format("if it is in another field, name that: {}", mapping_.advice("f=PATH"))};
+  }
+  const bool is_nested = f.is_map() || f.is_list();
+  const std::string entry = is_nested ? "f=PATH" : "f.NAME=" + quoted_word(word_of(f));
+  return {0, fmt::format("expected the name of the operation as text, found {}", shown(f)),
+          fmt::format("give each operation its name, such as read, write or cas: {}", mapping_.advice(entry))};
+}
+
+bool Mapper::skips() {
+  for (Entry& entry : mapping_.entries) {
+    if (entry.role != Role::skip || ascii::lower(entry.word) != ascii::lower(f_)) continue;
+    entry.is_used = true;
+    account_.skipped_operations.add(std::string(f_));
+    return true;
+  }
+  return false;
+}
+
+std::variant<Content, Complaint> Mapper::content(LineKind kind) {
+  Content content;
+  content.key = field(Role::key);
+  for (Entry& entry : mapping_.entries) {
+    const bool is_extra = entry.role == Role::node || entry.role == Role::version || entry.role == Role::ttl;
+    const bool is_flag = is_outcome(entry.role) && !entry.path.empty();
+    if ((!is_extra && !is_flag && entry.role != Role::ignore) || !applies(entry)) continue;
+    if (entry.path == no_path) entry.is_used = true;
+    const Value* found = row_.find(entry.path);
+    if (found == nullptr) continue;
+    row_.take(found);
+    if (!is_flag || !entry.is_given) entry.is_used = true;
+    if (is_extra && !found->is_null()) content.extras.emplace_back(name_of(entry.role), *found);
+  }
+  auto stated = read_outcome(content, kind);
+  if (auto* complaint = std::get_if<Complaint>(&stated)) return std::move(*complaint);
+
+  // A path that ends with .* takes what the others left, so the argument and the result come last.
+  const bool is_cas = f_ == "cas" || f_.starts_with("compare");
+  const Value* expected = is_cas ? find(Role::expected) : nullptr;
+  const auto value = field_or_rest(Role::value);
+  const auto result = field_or_rest(Role::result);
+  content.has_value = value.has_value();
+  content.has_result = result.has_value();
+  content.value = value.value_or(Value());
+  content.result = result.value_or(Value());
+  // A pair is already [from to], unless the user has said where the expected value is.
+  const bool is_whole = content.value.is_pair() && !mapping_.tells(Role::expected);
+  const bool is_repeated = kind != LineKind::completion || (expected != nullptr && !expected->is_null());
+  if (expected != nullptr && !is_whole && is_repeated) content.value = Value::list({*expected, content.value});
+
+  apply_outcome(std::get<Stated>(stated), content);
+  if (kind != LineKind::invocation) apply_absence(is_flagged(Role::absent), content);
+  keep_unused(content, kind);
+  return content;
+}
+
+void Mapper::keep_unused(Content& content, LineKind kind) {
+  const Entry* result = kind == LineKind::record ? mapping_.find(Role::result) : nullptr;
+  for (auto& [path, value] : row_.unused()) {
+    const std::string name = extra_name(path);
+    if (!is_listed(" ttl node final? continues ", name)) account_.unused_fields.add(path);
+    const std::string_view parent = std::string_view(path).substr(0, path.find('.') + 1);
+    const bool is_beside_result = result != nullptr && !parent.empty() && result->path.starts_with(parent);
+    auto& extras = is_beside_result ? content.result_extras : content.extras;
+    // Of two extras with one name the last is kept, and that must be the one that the mapping names.
+    const bool is_mapped = (name == "node" && mapping_.tells(Role::node)) ||
+                           (name == "ttl" && mapping_.tells(Role::ttl)) ||
+                           (name == "version" && mapping_.tells(Role::version));
+    extras.emplace_back(is_mapped ? "file:" + path : name, std::move(value));
+  }
+}
+
+}  // namespace faultline::mapped

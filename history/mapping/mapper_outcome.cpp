@@ -1,0 +1,164 @@
+// How an operation ended. A flag overrules the error, the error overrules the status, and the status the type.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "mapper.hpp"
+#include "shown.hpp"
+#include "vocabulary.hpp"
+#include "words.hpp"
+
+namespace faultline::mapped {
+
+std::optional<Role> Mapper::meaning_of(const Value* word) {
+  if (word == nullptr || word->is_null()) return std::nullopt;
+  for (Entry& entry : mapping_.entries) {
+    if (!is_outcome(entry.role) || !applies(entry) || !matches(entry.word, *word)) continue;
+    if (!entry.path.empty() && row_.find(entry.path) != word) continue;
+    // info=* is meant for all remaining errors, and must not take the successes with it.
+    const bool is_wildcard = entry.word.find('*') != std::string::npos;
+    if (is_wildcard && (usual_outcome(*word) == Role::ok || says_no_error(*word) || word_of(*word) == "invoke"))
+      continue;
+    entry.is_used = true;
+    return entry.role;
+  }
+  return std::nullopt;
+}
+
+bool Mapper::is_flagged(Role role) {
+  for (Entry& entry : mapping_.entries) {
+    if (entry.role != role || entry.path.empty() || !applies(entry)) continue;
+    const Value* found = row_.find(entry.path);
+    if (!matches(entry.word, found == nullptr ? Value() : *found)) continue;
+    entry.is_used = true;
+    return true;
+  }
+  return false;
+}
+
+std::optional<Role> Mapper::flagged_outcome() {
+  for (const Role role : {Role::info, Role::mismatch, Role::fail, Role::ok}) {
+    if (is_flagged(role)) return role;
+  }
+  return std::nullopt;
+}
+
+std::variant<Mapper::Stated, Complaint> Mapper::stated_by(Role field, LineKind kind) {
+  const Value* word = find(field);
+  if (word == nullptr || is_blank(*word)) return Stated{};
+  std::optional<Role> role = meaning_of(word);
+  if (!role) role = usual_outcome(*word);
+  if (!role && kind == LineKind::record && !missing_key_text(*word).empty()) role = Role::absent;
+  if (role && role != Role::invoke) return Stated{role, word};
+  if (word_of(*word).find_first_not_of(" _-:") == std::string::npos) return Stated{};
+  return Complaint{
+      0, fmt::format("expected ok, fail, info or timeout as the end of an operation, found {}", shown(*word)),
+      fmt::format("say what it means with {}, where OUTCOME is ok, fail (it certainly had no effect), info (that is "
+                  "unknown) or absent (the key is missing)",
+                  mapping_.advice("OUTCOME=" + quoted_word(clip(word_of(*word), 80))))};
+}
+
+std::variant<Mapper::Stated, Complaint> Mapper::stated_by_status(LineKind kind) {
+  auto by_type = stated_by(Role::type, kind);
+  auto by_status = stated_by(Role::status, kind);
+  const Stated* type = std::get_if<Stated>(&by_type);
+  const Stated* status = std::get_if<Stated>(&by_status);
+  if (type == nullptr) return by_type;
+  if (status == nullptr) return by_status;
+  const bool has_returned = type->role.value_or(Role::ok) == Role::ok;
+  if (status->role && (status->role != Role::ok || has_returned)) return by_status;
+  // An event of a type such as "return" says only that an answer came, which may be an error.
+  const bool is_neutral =
+      kind == LineKind::completion && type->role == Role::ok && squeezed(word_of(*type->word)) != "ok";
+  return is_neutral ? Stated{} : *type;
+}
+
+std::variant<Mapper::Stated, Complaint> Mapper::read_outcome(Content& content, LineKind kind) {
+  const Value* error = find(Role::error);
+  if (error != nullptr && (is_blank(*error) || *error == Value(false))) error = nullptr;
+  if (kind == LineKind::invocation) {
+    if (error != nullptr) content.error = *error;
+    return Stated{};
+  }
+  auto by_status = stated_by_status(kind);
+  if (std::holds_alternative<Complaint>(by_status)) return by_status;
+  Stated stated = std::get<Stated>(by_status);
+
+  std::optional<Role> by_error = meaning_of(error);
+  if (error != nullptr && !by_error) {
+    const bool is_guessed = kind == LineKind::record && is_read(f_);
+    if (is_guessed && !missing_key_text(*error).empty()) by_error = Role::absent;
+    if (!stated.role && says_no_error(*error)) by_error = Role::ok;
+  }
+  if (error != nullptr && by_error != Role::ok) content.error = *error;
+  if (by_error && by_error != Role::ok) stated = {by_error, error};
+  return with_flags(stated, error != nullptr && !by_error);
+}
+
+Mapper::Stated Mapper::with_flags(const Stated& stated, bool has_unknown_error) {
+  // A client that got no answer leaves its flags at false. Beside an error, they prove neither a refusal nor a missing key.
+  const std::optional<Role> flagged = flagged_outcome();
+  const bool is_unanswered = stated.role == Role::info || (has_unknown_error && !stated.role);
+  const bool is_absent_by_default = stated.role == Role::absent && stated.word->is_boolean() && has_unknown_error;
+  if (flagged == Role::info || is_absent_by_default) return Stated{Role::info};
+  if (flagged && flagged != Role::ok) {
+    const auto is_explicit = [&](const Entry& entry) {
+      const bool is_candidate = entry.role == flagged && !entry.path.empty() && applies(entry);
+      const Value* found = is_candidate ? row_.find(entry.path) : nullptr;
+      return found != nullptr && *found != Value(false) && matches(entry.word, *found);
+    };
+    if (!is_unanswered || std::ranges::any_of(mapping_.entries, is_explicit)) return Stated{flagged};
+  }
+  if (stated.role) return stated;
+  if (flagged == Role::ok) return Stated{Role::ok};
+
+  // Where a flag marks the successes, the outcome of a line without it is unknown.
+  const auto marks_success = [&](const Entry& entry) {
+    return entry.role == Role::ok && !entry.path.empty() && applies(entry);
+  };
+  const bool lacks_mark = std::ranges::any_of(mapping_.entries, marks_success);
+  const bool found_nothing = may_find_nothing(f_) && std::ranges::any_of(mapping_.entries, [&](const Entry& entry) {
+                               return marks_success(entry) && meaning_of(row_.find(entry.path)) == Role::absent;
+                             });
+  if (found_nothing) return Stated{Role::ok};
+  return lacks_mark ? Stated{Role::info} : Stated{};
+}
+
+void Mapper::apply_outcome(const Stated& stated, Content& content) {
+  if (!stated.role) return;
+  switch (*stated.role) {
+    case Role::ok: content.outcome = EventType::ok; break;
+    case Role::fail: content.outcome = EventType::fail; break;
+    case Role::mismatch:
+      content.outcome = EventType::fail;
+      content.error = "precondition-failed";
+      break;
+    case Role::absent: {
+      // A read has its answer and a delete has nothing to do. Any other operation was refused.
+      const bool is_done = may_find_nothing(f_) || f_ == "delete";
+      content.outcome = is_done ? EventType::ok : EventType::fail;
+      content.error = is_done ? Value() : *stated.word;
+      if (!is_done) break;
+      content.value = content.result = {};
+      account_.absent_words.add(word_of(*stated.word));
+      break;
+    }
+    default: content.outcome = EventType::info;
+  }
+}
+
+// A flag or a result can say that nothing was there, but not that the operation succeeded.
+void Mapper::apply_absence(bool is_flagged_absent, Content& content) {
+  if (!may_find_nothing(f_) || content.outcome.value_or(EventType::ok) != EventType::ok) return;
+  const Value& answer = content.result.is_null() ? content.value : content.result;
+  bool is_absent = is_flagged_absent;
+  for (Entry& entry : mapping_.entries) {
+    if (is_absent || answer.is_null()) break;
+    if (entry.role != Role::absent || !entry.path.empty() || !applies(entry) || !matches(entry.word, answer)) continue;
+    is_absent = entry.is_used = true;
+    account_.absent_words.add(word_of(answer));
+  }
+  if (is_absent) content.value = content.result = {};
+}
+
+}  // namespace faultline::mapped

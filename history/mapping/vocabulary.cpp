@@ -1,0 +1,78 @@
+#include "vocabulary.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "base/glob.hpp"
+#include "bytes/ascii.hpp"
+
+namespace faultline::mapped {
+
+std::string word_of(const Value& value) {
+  if (value.is_tagged() && value.tag() == "symbol") return word_of(value.tagged_value());
+  return is_word(value) ? std::string(value.as_text()) : value.to_string();
+}
+
+bool matches(std::string_view pattern, const Value& value) {
+  if (value.is_null()) return pattern == "nil" || pattern == "null";
+  if (value.is_keyword() && pattern.starts_with(':')) pattern.remove_prefix(1);
+  const std::string word = word_of(value);
+  if (word.empty() || pattern.find('*') == std::string_view::npos) return word == pattern;
+  return glob_matches(pattern, word);
+}
+
+bool is_blank(const Value& value) { return value.is_null() || (value.is_string() && value.as_text().empty()); }
+
+std::string squeezed(std::string_view name) {
+  std::string word = ascii::lower(name);
+  std::erase_if(word, [](unsigned char c) { return c < 0x80 && (c < 'a' || c > 'z') && (c < '0' || c > '9'); });
+  return word;
+}
+
+bool is_listed(std::string_view list, std::string_view word) {
+  return !word.empty() && list.find(" " + std::string(word) + " ") != std::string_view::npos;
+}
+
+std::optional<Role> usual_outcome(const Value& status) {
+  constexpr std::string_view ok = " ok success succeeded successful true yes done complete completed ";
+  constexpr std::string_view fail = " fail failed failure false no refused rejected aborted conflict ";
+  constexpr std::string_view info =
+      " info timeout timedout unknown indeterminate error pending open crashed cancelled canceled unavailable ";
+  if (status.is_boolean()) return status.as_boolean() ? Role::ok : Role::fail;
+  if (!is_word(status)) return std::nullopt;
+  // Other signs stay, because "!ok" and "ok?" are not "ok".
+  std::string word = ascii::lower(status.as_text());
+  std::erase_if(word, [](char c) { return c == ' ' || c == '_' || c == '-' || c == ':'; });
+  if (is_listed(ok, word) || status.as_text() == "1") return Role::ok;
+  if (is_listed(fail, word)) return Role::fail;
+  if (is_listed(info, word)) return Role::info;
+  return std::nullopt;
+}
+
+bool says_no_error(const Value& error) {
+  constexpr std::string_view words = " ok success none nil null noerror noerr errnone errok 0 ";
+  if (!is_word(error)) return error == Value(0);
+  return error.as_text() == "-" || is_listed(words, squeezed(error.as_text()));
+}
+
+std::string missing_key_text(const Value& error) {
+  if (error.is_list()) {
+    for (const Value& part : error.as_list()) {
+      if (std::string text = missing_key_text(part); !text.empty()) return text;
+    }
+  }
+  if (error.is_map()) {
+    for (const auto& [name, part] : error.as_map()) {
+      if (std::string text = missing_key_text(part); !text.empty()) return text;
+    }
+  }
+  if (!is_word(error)) return {};
+  // A longer text has to name the key, since "leader not found" says nothing about it.
+  constexpr std::string_view whole = " notfound errnotfound nokey missing absent notexist errnotexist redisnil ";
+  constexpr std::array parts{"errnokey", "keynotfound", "nosuchkey", "keydoesnotexist", "keynotexist"};
+  const std::string word = squeezed(error.as_text());
+  const auto is_part = [&](const char* part) { return word.find(part) != std::string::npos; };
+  return is_listed(whole, word) || std::ranges::any_of(parts, is_part) ? word_of(error) : std::string();
+}
+
+}  // namespace faultline::mapped

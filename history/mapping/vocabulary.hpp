@@ -1,0 +1,36 @@
+// The words of a file that are understood without a mapping, and how a word of a mapping matches a value. Not installed.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "mapping.hpp"
+
+namespace faultline::mapped {
+
+inline bool is_word(const Value& value) { return value.is_string() || value.is_keyword(); }
+// A value as a mapping spells it: a text, keyword or symbol without its marks, anything else as EDN.
+std::string word_of(const Value& value);
+// Whether the word of an entry, in which * stands for any text, matches the value.
+bool matches(std::string_view pattern, const Value& value);
+// Whether the value is nil or the empty text, which recorders write for a field that does not apply.
+bool is_blank(const Value& value);
+
+// The name in lower case, without what separates its words: "Start (ms)" is "startms".
+std::string squeezed(std::string_view name);
+// Whether `list`, which has a space on either side of each word, holds the word.
+bool is_listed(std::string_view list, std::string_view word);
+
+// Role::ok, fail or info for a usual status, such as "Success", false or "timed out".
+std::optional<Role> usual_outcome(const Value& status);
+// Whether the content of an error field says that there was no error: "OK", "<nil>", 0.
+bool says_no_error(const Value& error);
+// The text within an error that says that the key does not exist, such as "ErrNoKey"; empty if there is none.
+std::string missing_key_text(const Value& error);
+
+inline bool is_read(std::string_view f) { return f == "read" || f == "get"; }
+// Whether the operation returns nil when it finds nothing.
+inline bool may_find_nothing(std::string_view f) { return is_read(f) || f == "dequeue" || f == "pop" || f == "learn"; }
+
+}  // namespace faultline::mapped
