@@ -69,9 +69,11 @@ class Fixing(WithStore):
         self.sh('cp -r found damaged; sed -i /node-exit/d damaged/history.jsonl; faultline bundle damaged --replace', 3)
         self.assertEqual(self.read('finding/README.md'), before)
         self.expect('faultline bundle found --replace --out store', 64, 'already exists')
-        self.edit('store/system.toml', 'files = ["bugs.py"]', '')
+        self.edit('store/system.toml', '"bugs.py"', '"li*/", "absent"')
+        self.sh('mkdir -p store/lib/deep; touch store/lib/deep/a.py store/lib/.env')
         self.expect('faultline bundle found --replace', 0, 'the bundle lacks bugs.py')
-        self.assertIn('    bugs.py', self.read('finding/README.md'))
+        self.assertRegex(self.read('finding/README.md'), '(?s)    absent .*    bugs.py')
+        self.assertEqual(self.sh('cd finding/system; find lib -type f'), 'lib/deep/a.py\n')
         self.assertIn(f'replay {self.folder}/finding --system store/system.toml --confirm', self.read('finding/summary.md'))
         self.sh('grep -r -F .bundle- finding || ls -d .bundle-*', 2)
 

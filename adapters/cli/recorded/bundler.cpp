@@ -6,6 +6,7 @@
 
 #include "adapters/platform/system.hpp"
 #include "adapters/runner/run_config.hpp"
+#include "adapters/systems/description/globs.hpp"
 #include "files.hpp"
 
 namespace faultline::cli {
@@ -133,6 +134,10 @@ Result<void> Bundler::copy_system(const systems::Description& system) {
     if (auto written = write("system" / name, in_files_.masked(text.value())); !written) return written;
     fs::permissions(out_ / "system" / name, fs::status(file, error).permissions(), error);
     if (error) return Error::environment(fmt::format("{}: {}", (out_ / "system" / name).string(), error.message()));
+  }
+  for (const std::string& pattern : system.files) {
+    const auto found = systems::files_matching(system.file.parent_path(), pattern);
+    if (!found || found.value().empty()) left_out_.push_back(pattern + " (it matches no file)");
   }
   for (const fs::path& file : mentioned_neighbours(files, sources))
     unlisted_.push_back(file.lexically_relative(system.file.parent_path()).string());

@@ -12,6 +12,7 @@
 
 #include "adapters/platform/toml_text.hpp"
 #include "history/base/phrases.hpp"
+#include "globs.hpp"
 #include "parameters.hpp"
 #include "pattern.hpp"
 #include "run_tables.hpp"
@@ -284,10 +285,17 @@ class DescriptionReader {
     const bool is_list = top.find("files") != nullptr && top.find("files")->is_array();
     const auto add = [&](const char* key) {
       for (const std::string& name : top.list(key)) {
-        if (name.empty() || name.starts_with('/'))
+        if (name.empty() || name.starts_with('/')) {
           top.complain(key, fmt::format(R"({}: '{}' is not a path relative to the description, such as "lib/")", key,
                                         escape_controls(name)));
+          continue;
+        }
         system_.files.push_back(name);
+        if (const auto found = files_matching(system_.file.parent_path(), name)) {
+          system_.own_files.insert(found.value().begin(), found.value().end());
+        } else {
+          top.complain(key, fmt::format("{}: '{}': {}", key, escape_controls(name), found.error().message));
+        }
       }
     };
     if (is_list) add("files");

@@ -2,30 +2,17 @@
 
 #include <fmt/ranges.h>
 
-#include <glob.h>
-#include <string.h>
-
 #include <algorithm>
 
 #include <faultline/live/programs.hpp>
 
 #include "adapters/live/local/spawn.hpp"
+#include "globs.hpp"
 #include "history/base/phrases.hpp"
 #include "pattern.hpp"
 
 namespace faultline::systems {
 namespace {
-
-// The highest version first: 16 before 9.
-std::vector<std::string> matches_of(const std::string& pattern) {
-  glob_t found{};
-  std::vector<std::string> paths;
-  if (::glob(pattern.c_str(), 0, nullptr, &found) == 0) paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-  ::globfree(&found);
-  std::ranges::sort(paths,
-                    [](const std::string& a, const std::string& b) { return ::strverscmp(a.c_str(), b.c_str()) > 0; });
-  return paths;
-}
 
 // An ordinary user's PATH has no sbin. The first python3 in PATH is often one that lacks the distribution's modules.
 std::vector<std::string> candidates_of(const Need& need) {

@@ -151,7 +151,7 @@ struct Description {
   std::string name, about;
   std::vector<Parameter> parameters;
   std::string resolved;  // as TOML, with the [when] tables applied and the values of the parameters as defaults
-  std::set<std::filesystem::path> own_files;  // beside it, that its commands name
+  std::set<std::filesystem::path> own_files;  // beside it, that its commands or `files` name
   std::vector<Need> needs;
   Texts paths;                          // by need: the bare name, until find_needs() has looked
   Command version;                      // prints the system's version
