@@ -113,7 +113,7 @@ class Collector {
       active_.erase(kind);
     } else if (event.error().is_null()) {
       ++mine.count;
-      if (event.value.get("done").get("refused").is_string()) ++mine.counters["errors"];
+      if (event.value.get("done").get("refused").is_string()) ++mine.counters["action_errors"];
     } else {
       ++mine.failed;
       // A partition that failed was taken back, so a later election is not its effect.
@@ -175,7 +175,7 @@ class Collector {
     if (mine.leader_changes > 0)
       append(fmt::format("{} leader change{}", mine.leader_changes, mine.leader_changes == 1 ? "" : "s"));
     // An action that returned an error may have done a part of its work.
-    if (const auto errors = mine.counters.find("errors"); mine.kind == "action" && errors != mine.counters.end())
+    if (const auto errors = mine.counters.find("action_errors"); errors != mine.counters.end())
       append(counted_evidence(errors->second, "actions returned an error"));
     if (mine.text.empty())
       mine.text = mine.count == 0 && mine.failed > 0 ? "never applied: " + mine.error : "no effect";

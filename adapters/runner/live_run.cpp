@@ -253,9 +253,9 @@ class LiveRun {
       const OnlineFinding found = watch_->violation(told_);
       const bool worded = found.key.is_string() || found.key.is_keyword();
       const std::string key = escape_controls(worded ? std::string(found.key.as_text()) : found.key.to_string());
-      console_.note(fmt::format("violation found at {}: no order explains {}events up to {} ({}); {}",
+      console_.note(fmt::format("violation found at {}: no order explains {}events up to line {} ({}); {}",
                                 to_text(found.found.time_since_epoch()),
-                                found.key.is_null() ? "" : "key " + key + "'s ", found.event,
+                                found.key.is_null() ? "" : "key " + key + "'s ", found.event + 1,
                                 to_text(found.time.time_since_epoch()), goes_on ? "going on" : "stopping"));
     }
     return (told_ == 0 && !has_finding_) || goes_on ? Stop::no : Stop::settle;

@@ -55,8 +55,9 @@ LostAppends lost_appends(const History& history) {
       keys.insert(key);
       if (lost.count++ == 0) lost.event.time = history.time(event);
       if (lost.count > most_listed) return;
-      lost.event.log.push_back(fmt::format("append {} to key {}, acknowledged in event {}",
-                                           clip(element.to_string(), 40), clip(key.to_string(), 40), event));
+      const std::uint32_t line = history.line(event) != 0 ? history.line(event) : event + 1;
+      lost.event.log.push_back(fmt::format("append {} to key {}, acknowledged in line {}",
+                                           clip(element.to_string(), 40), clip(key.to_string(), 40), line));
     });
   }
   lost.keys.assign(keys.begin(), keys.end());

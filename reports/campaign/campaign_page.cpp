@@ -286,7 +286,7 @@ void write_coverage(HtmlWriter& html, const CampaignReport& report) {
           .element("td", {}, grouped(f.runs));
       html.element("td", {},
                    fmt::format("{} ({}){}", grouped(f.bit), percent(f.bit, std::max<std::size_t>(f.runs, 1)),
-                               f.bit == 0 ? " — it tested nothing" : ""))
+                               f.bit == 0 ? " — no effect was confirmed" : ""))
           .close("tr");
     }
     close_table(html);

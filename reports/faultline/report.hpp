@@ -36,6 +36,7 @@ struct FaultEffect {
   std::string effect;     // "812 packets dropped, 3 leader changes"; says so if it had none
   bool bit = true;        // false: it changed nothing
   bool came = true;       // false: it was asked for, and the run ended before the first of its kind
+  bool returned_error = false;  // an action did, so it may have changed something although `bit` is false
 };
 
 // What a node wrote while it was tested.

@@ -110,7 +110,7 @@ std::string faults_table(const RunInfo& run) {
   std::string text = "\n### Faults\n\n| fault | count | effect |\n|---|---|---|\n";
   for (const FaultEffect& fault : run.faults) {
     text += fmt::format("| {} | {} | {}{} |\n", code(outside(fault.kind)), fault.count,
-                        fault.bit ? "" : "**no effect** ", prose(outside(fault.effect)));
+                        fault.bit || fault.returned_error ? "" : "**no effect** ", prose(outside(fault.effect)));
   }
   return text;
 }

@@ -48,8 +48,8 @@ TEST(Revisions, ThatFallAcrossKeysAreReportedOnceWithBothReplies) {
   EXPECT_EQ(found[0].line,
             "n2 answered a write with revision 5, although n1 had answered with revision 9 before it began. "
             "2 replies break this rule");
-  EXPECT_EQ(found[0].log, (std::vector<std::string>{R"(event 1, n1: ok write "a" 1, revision 9)",
-                                                    R"(event 3, n2: ok write "b" 1, revision 5)"}));
+  EXPECT_EQ(found[0].log, (std::vector<std::string>{R"(line 2, n1: ok write "a" 1, revision 9)",
+                                                    R"(line 4, n2: ok write "b" 1, revision 5)"}));
 }
 
 TEST(Revisions, MayLagInSerializableReadsAndKeepalives) {

@@ -31,7 +31,7 @@ TEST(LostAppends, AreCountedInAHistoryThatIsSerializable) {
   const LostAppends lost = lost_appends(lists.history);
   EXPECT_EQ(lost.count, 3U);
   EXPECT_EQ(lost.keys, (std::vector<Value>{7, 8}));
-  EXPECT_EQ(lost.event.log.front(), "append 2 to key 7, acknowledged in event 3");
+  EXPECT_EQ(lost.event.log.front(), "append 2 to key 7, acknowledged in line 4");
 }
 
 TEST(LostAppends, WhatAnyFinalReadShowsWasOnlyStale) {
