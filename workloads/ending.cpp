@@ -63,6 +63,11 @@ SystemEvent explain_failed_recovery(Loop& loop, const std::vector<std::string>& 
   return stall;
 }
 
+// Such a node has its finding, and waiting for it would only use up the limit.
+bool has_dead_node(const History& history) {
+  return std::ranges::any_of(system_events(history, EventKind::restart_failed), &SystemEvent::is_finding);
+}
+
 // The workers of the nodes that were probed; none unless the cluster has recovered.
 WorkerSet check_recovery(Loop& loop, const RecoveryPlan& recovery, const RunOptions& options) {
   const std::vector<std::string> nodes = nodes_to_probe(loop.history(), recovery, options);
@@ -71,9 +76,9 @@ WorkerSet check_recovery(Loop& loop, const RecoveryPlan& recovery, const RunOpti
   ServiceProbe probe(recovery.workload, nodes, first_value_after_faults);
   const Instant began = loop.now();
   Patience patience(began, recovery.limit);
-  loop.probe(probe, patience, [&] { return probe.shows(recovery.before); });
+  loop.probe(probe, patience, [&] { return probe.shows(recovery.before) || has_dead_node(loop.history()); });
   const bool has_recovered = probe.shows(recovery.before);
-  if (!has_recovered && may_continue(loop)) {
+  if (!has_recovered && may_continue(loop) && !has_dead_node(loop.history())) {
     SystemEvent event =
         patience.is_starved()
             ? SystemEvent{.kind = EventKind::inconclusive,

@@ -143,6 +143,7 @@ class LiveRun {
     if (!result.failure && !lost_ && interrupts() == 0) {
       checked = check_final_state(result.history);
       target_.observe_now();
+      target_.examine_stuck_nodes(system_events(result.history));
     }
     if (compares_running_members())
       console_.note(fmt::format("{}: {}", live::replica_summary_key, target_.describe().at(live::replica_summary_key)));

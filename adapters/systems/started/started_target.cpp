@@ -143,6 +143,14 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
             .user = system_.node.user};
   }
 
+  live::NodeSpec stacks_command(const NodePlace& node, pid_t pid) {
+    Texts values = layout_.values_of(node);
+    values["pid"] = std::to_string(pid);
+    live::NodeSpec spec = on_node(node, {});
+    spec.command = layout_.words_of(system_.node.stacks, values);
+    return spec;
+  }
+
   live::NodeSpec daemon_of(const NodePlace& node) {
     const Launch& launch = launch_of(node);
     Command command = launch.versions.empty() ? Command{system_.name} : launch.versions[node.version];
@@ -293,6 +301,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     cluster.serves = [this] { return serves(); };
     cluster.fetches_assertions = !described.versions.empty();
     cluster.final_checks = std::bind_front(&StartedTarget::run_checks, this);
+    if (!described.stacks.empty()) cluster.stacks_command = std::bind_front(&StartedTarget::stacks_command, this);
     if (described.status) cluster.status = status_probe(*described.status);
     if (described.leader || (described.status && !described.status->role.empty()))
       cluster.leads = std::bind_front(&StartedTarget::leads, this);

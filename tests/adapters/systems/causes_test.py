@@ -7,7 +7,7 @@ import shutil
 import unittest
 
 from as_a_user import ROOT, AsAUser
-from findings_test import DESCRIPTION, RUN
+from findings_test import DESCRIPTION, KILL_N2, RUN, STATUS
 
 SEGFAULT = 'killed by signal 11 (Segmentation fault)'
 HAS_CORES = (not set(pathlib.Path('/proc/sys/kernel/core_pattern').read_text()) & set('|@/')
@@ -125,3 +125,41 @@ class Causes(AsAUser):
         self.environment['WORKS_IN'] = str(self.folder)
         self.assertEqual(self.causes('~/old/crash append'), [SEGFAULT])
         self.assertIn('let it stay in {data}', self.page)
+
+    def test_a_crash_loop_is_one_finding_and_is_not_waited_for(self):
+        options = self.schedule((0.5, 9, KILL_N2[2])) + ' --recovers-within 1h'
+        self.assertEqual(self.findings('crash-loop', options), [('crashed', 'panic: commit index # is out of range')])
+        self.assertIn('n2 did not start again', self.found[0]['consequences'][0])
+        self.assertIn('n2 did not start again', self.page)
+
+    def expect_stacks(self, command, frame, keys=''):
+        self.causes(command, options='--nemesis none --recovers-within 4s', keys=keys)
+        self.assertEqual([one['class'] for one in self.found], ['stalled'], 'the dump is no crash')
+        self.assertIn(frame, '\n'.join(self.found[0]['stack']))
+        self.assertIn(frame, self.page)
+
+    @needs('go')
+    def test_go_that_hangs_shows_its_goroutines(self):
+        self.build('crash.go', 'go build crash.go')
+        self.expect_stacks('~/old/crash hang', 'main.waitForVote at ')
+
+    @needs('javac')
+    def test_java_that_hangs_shows_its_threads(self):
+        self.build('Crash.java', 'javac Crash.java')
+        self.expect_stacks('java -cp ~/old Crash hang', 'at Crash.waitForVote')
+
+    @needs('eu-stack')
+    @unittest.skipUnless(os.geteuid() == 0, 'needs the right to trace any process')
+    def test_native_code_that_hangs_shows_its_threads(self):
+        self.build('crash.cc', 'c++ crash.cc -o crash')
+        self.expect_stacks('~/old/crash hang', 'store::wait_for_vote')
+
+    def test_a_stall_runs_the_stacks_command_of_the_description(self):
+        self.expect_stacks('sleep 600', 'n1 runs sleep', 'stacks = ["sh", "-c", "echo {name} runs $(cat /proc/{pid}/comm)"]')
+
+    def test_a_stall_says_what_is_stuck_and_which_line_repeats(self):
+        self.assertEqual(self.findings('read-only', self.schedule(KILL_N2) + ' --recovers-within 5s', STATUS),
+                         [('stalled', 'stalled: the leader does not serve writes; log repeats: WARN proposal # was dropped')])
+        self.assertRegex(self.page, r'n\d logged \d+ times: WARN proposal')
+        self.assertEqual(self.findings('lags', '--nemesis none --recovers-within 5s', STATUS),
+                         [('diverged', 'stalled: a follower never caught up')])
