@@ -40,6 +40,33 @@ std::vector<OperationIndex> around(const Log& log, const Violation& violation, s
   return near;
 }
 
+// The culprit, the writes of its key from operation `first` on, and the writes and grants that their replies rest on.
+// The search needs a whole history, and a cut in time alone leaves reads of values that are no longer written.
+std::vector<OperationIndex> writes_of_key(const Log& log, const Violation& violation, OperationIndex first) {
+  const auto writes_key = [&](const RequestStep& step) {
+    return step.kind != RequestStep::Kind::range && step.keys.contains(violation.key);
+  };
+  std::vector<OperationIndex> pending{violation.culprit};
+  for (const OperationIndex o : log.operations) {
+    const Request& request = log.all.requests[o];
+    const bool may_write = std::ranges::any_of(log.all.branch(request, false), writes_key) ||
+                           std::ranges::any_of(log.all.branch(request, true), writes_key);
+    const bool is_in_span = o >= first && log.floors[o] < violation.revision;
+    const bool is_revoke = request.kind == Request::Kind::revoke;
+    if (request.kind == Request::Kind::grant || (is_in_span && (may_write || is_revoke))) pending.push_back(o);
+  }
+  std::set<OperationIndex> kept;
+  while (!pending.empty()) {
+    const OperationIndex o = pending.back();
+    pending.pop_back();
+    if (!kept.insert(o).second) continue;
+    for (const RequestStep& step : log.all.answered(log.all.requests[o])) {
+      for (const KeyValue& shown : log.all.found(step)) pending.push_back(log.all.writes[shown.write].writer);
+    }
+  }
+  return {kept.begin(), kept.end()};
+}
+
 // Only a partial history may have responses of a watch that it does not create.
 bool creates_its_watches(const Log& log) {
   const auto is_created = [&](const WatchResponse& response) {
@@ -121,6 +148,14 @@ Counterexample shrink(const Log& log, const Violation& violation, const std::fun
     return true;
   };
   const auto narrow_down = [&](Scope scope) {
+    if (violation.needs_search && scope.is_partial) return false;
+    for (const OperationIndex first : {violation.other, OperationIndex{0}}) {
+      if (!violation.needs_search || violation.key == none || stop()) break;
+      std::vector<OperationIndex> writes = writes_of_key(log, violation, first);
+      if (!shows_it(scope, writes)) continue;
+      example.operations = std::move(writes);
+      return true;
+    }
     for (std::size_t radius = 0; !stop(); radius = std::max<std::size_t>(radius * 16, 16)) {
       std::vector<OperationIndex> near = around(log, violation, radius);
       if (shows_it(scope, near)) return example.operations = std::move(near), true;

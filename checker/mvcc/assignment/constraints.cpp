@@ -17,6 +17,9 @@ class ConstraintBuilder {
       if (entry.owner != none) add_branch(entry.owner, entry.took_else, entry.revision - 1);
     }
     add_refusals();
+    for (const Instruction& check : checks_) {
+      if (check.kind == modified) built_.demanded_puts.emplace(check.revision, check.keys.begin);
+    }
     built_.puts.close();
     built_.deletes.close();
     interleave();

@@ -40,8 +40,9 @@ struct Constraints {
   // REQUIRES: the log is not partial, and has passed all other checks.
   Constraints(const Log& log, CompactedDeletes compacted_deletes);
 
-  std::vector<Instruction> instructions;  // in the order of their execution
-  Bans puts, deletes;                     // They apply to the changes that the log does not have.
+  std::vector<Instruction> instructions;               // in the order of their execution
+  Bans puts, deletes;                                  // They apply to the changes that the log does not have.
+  std::set<std::pair<Revision, KeyId>> demanded_puts;  // by the instructions `modified`
 
   [[nodiscard]] bool may_change(KeyId key, Revision at) const {
     return !puts.covers(key, at) || !deletes.covers(key, at);

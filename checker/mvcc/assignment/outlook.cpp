@@ -3,22 +3,25 @@
 namespace faultline::mvcc {
 namespace {
 
-constexpr std::size_t outlook_instructions = 400;
+constexpr std::size_t most_demands = 64;
+constexpr std::size_t most_chances = 2000;
 constexpr std::int64_t out_of_reach = 1000;  // changes
 
 }  // namespace
 
-Outlook::Outlook(const Operations& all, const Constraints& constraints, KeyId key, std::size_t position,
-                 Revision revision)
-    : all_(all), key_(key), revision_(revision) {
-  const std::size_t end = std::min(constraints.instructions.size(), position + outlook_instructions);
-  std::int64_t chances = constraints.instructions[position].last - revision;
-  for (std::size_t next = position + 1; next < end; ++next) {
-    const Instruction& instruction = constraints.instructions[next];
+Outlook::Outlook(const Log& log, const Constraints& constraints, KeyId key, std::size_t position)
+    : log_(log),
+      all_(log.all),
+      instructions_(constraints.instructions),
+      key_(key),
+      begin_(position),
+      end_(position + 1) {
+  for (; end_ < instructions_.size() && demands_.size() < most_demands && chances_.size() < most_chances; ++end_) {
+    const Instruction& instruction = instructions_[end_];
     if (instruction.kind == Instruction::Kind::open) {
-      if (constraints.may_change(key, instruction.revision)) chances += instruction.last - instruction.revision + 1;
+      if (constraints.may_change(key, instruction.revision)) chances_.push_back(end_);
     } else if (concerns_key(instruction)) {
-      demands_.push_back({&instruction, std::min(chances, out_of_reach - 1)});
+      demands_.push_back(end_);
       if (settles_key(instruction)) return;
     }
   }
@@ -26,7 +29,8 @@ Outlook::Outlook(const Operations& all, const Constraints& constraints, KeyId ke
 
 bool Outlook::concerns_key(const Instruction& instruction) const {
   using enum Instruction::Kind;
-  if (instruction.kind == lease_gone) return true;
+  if (instruction.kind == lease_gone)
+    return log_.leases.at(all_.requests[instruction.operation].lease).keys.contains(key_);
   if (instruction.kind == branch || instruction.kind == refusal) {
     const auto conditions = all_.conditions_of(all_.requests[instruction.operation]);
     return conditions.size() == 1 && conditions.front().key == key_;
@@ -63,23 +67,27 @@ std::int64_t Outlook::changes_needed(const Instruction& instruction, const Trial
     case deletable:
     case present: return !state.exists();
     case absent: return state.exists();
-    case modified: return instruction.revision == revision_ && !(state.exists() && state.changed == revision_);
     case lease_gone: return state.lease == request.lease;
+    case modified:
     case erase:
     case open: break;
   }
   return 0;
 }
 
-std::int64_t Outlook::distance(TrialKey state) const {
+std::int64_t Outlook::distance(TrialKey state, std::size_t position, Revision revision) const {
   constexpr std::int64_t weight = 10'000;
   std::int64_t distance = 0;
-  for (const auto& [instruction, chances] : demands_) {
-    const std::int64_t needed = changes_needed(*instruction, state);
+  const auto first_chance = std::ranges::upper_bound(chances_, position);
+  for (auto demand = std::ranges::upper_bound(demands_, position); demand != demands_.end(); ++demand) {
+    const Instruction& instruction = instructions_[*demand];
+    const std::int64_t later = std::ranges::lower_bound(chances_, *demand) - first_chance;
+    const std::int64_t chances = std::min(instructions_[position].last - revision + later, out_of_reach - 1);
+    const std::int64_t needed = changes_needed(instruction, state);
     distance += needed * weight / (chances + 1);
     if (needed > chances) distance += 10 * weight;
-    if (instruction->kind == Instruction::Kind::put)
-      state = state.after_put(instruction->revision, all_.writes[instruction->change->write].lease);
+    if (instruction.kind == Instruction::Kind::put)
+      state = state.after_put(instruction.revision, all_.writes[instruction.change->write].lease);
   }
   return distance;
 }

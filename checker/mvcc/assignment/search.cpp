@@ -4,16 +4,20 @@
 
 #include "mvcc/verifier/schedule.hpp"
 #include "outlook.hpp"
-#include "trial.hpp"
+#include "restarts.hpp"
 
 namespace faultline::mvcc {
 namespace {
 
 constexpr MakerId other_clients = none;
-constexpr std::int64_t base_steps = 5'000'000;
 constexpr std::int64_t steps_per_instruction = 200;
 constexpr std::ptrdiff_t recent_requests = 64;
 constexpr std::size_t longest_blame = 4000;  // instructions
+
+struct Effort {
+  std::int64_t base_steps = 0;
+  bool restarts = false;
+};
 
 // Decisions, by their depth, that cannot all stay as they are.
 struct Conflict {
@@ -37,7 +41,7 @@ struct Decision {
 
 class AssignmentSearch {
  public:
-  AssignmentSearch(const Log& log, CompactedDeletes compacted_deletes, const std::function<bool()>& stop)
+  AssignmentSearch(const Log& log, CompactedDeletes compacted_deletes, Effort effort, const std::function<bool()>& stop)
       : log_(log),
         all_(log.all),
         stop_(stop),
@@ -45,7 +49,8 @@ class AssignmentSearch {
         instructions_(constraints_.instructions),
         makers_(log),
         trial_(log, constraints_, makers_),
-        most_steps_(base_steps + steps_per_instruction * std::ssize(instructions_)) {}
+        may_restart_(effort.restarts),
+        most_steps_(effort.base_steps + steps_per_instruction * std::ssize(instructions_)) {}
 
   Assignment run() {
     while (has_budget()) {
@@ -56,6 +61,11 @@ class AssignmentSearch {
         if (!jump_back(std::move(*conflict))) {
           if (is_exhaustive_) failure_.outcome = Assignment::Outcome::impossible;
           return failure_;
+        }
+        const std::optional<std::size_t> kept = may_restart_ ? restarts_.after_dead_end() : std::nullopt;
+        if (kept && *kept < decisions_.size()) {
+          restart_from(*kept);
+          break;
         }
         conflict = choose();
       }
@@ -76,6 +86,7 @@ class AssignmentSearch {
   std::optional<Conflict> advance() {
     const Instruction& instruction = instructions_[position_];
     const bool is_furthest = position_ >= furthest_;
+    if (position_ > furthest_) restarts_.note_progress(decisions_.size());
     if (is_furthest) {
       furthest_ = position_;
       failure_.furthest = instruction;
@@ -179,18 +190,21 @@ class AssignmentSearch {
 
   void offer_best_first(Decision& decision, const std::vector<MakerId>& makers) {
     std::set<MakerId> offered(decision.options.begin(), decision.options.end());
-    std::map<KeyId, Outlook> outlooks;
+    std::int64_t age = 0;
     std::multimap<std::int64_t, MakerId> by_distance;
     TrialStore& store = trial_.store;
     for (const MakerId maker : makers) {
       ++steps_;
+      ++age;
       if (offered.contains(maker)) continue;
       if (maker == other_clients || !trial_.make(maker, decision.revision)) {
-        std::int64_t added = 0;
+        std::int64_t added = restarts_.bias(maker, age);
         for (const KeyId key : store.changed_since(decision.mark)) {
-          const Outlook& outlook =
-              outlooks.try_emplace(key, all_, constraints_, key, position_, decision.revision).first->second;
-          added += outlook.distance(store.now(key)) - outlook.distance(store.at(key, decision.revision - 1));
+          const Outlook& outlook = outlook_of(key);
+          const auto distance_at = [&](Revision revision) {
+            return outlook.distance(store.at(key, revision), position_, decision.revision);
+          };
+          added += restarts_.weight(key) * (distance_at(decision.revision) - distance_at(decision.revision - 1));
           ++steps_;
         }
         by_distance.emplace(added, maker);
@@ -201,8 +215,20 @@ class AssignmentSearch {
     for (const auto& [added, maker] : by_distance) decision.options.push_back(maker);
   }
 
+  // A key that is no longer in use is next shown by the last read, so outlooks can be long, and are kept.
+  const Outlook& outlook_of(KeyId key) {
+    const auto kept = outlooks_.upper_bound({key, position_});
+    if (kept != outlooks_.end() && kept->first.first == key && kept->second.begin() <= position_) return kept->second;
+    Outlook outlook(log_, constraints_, key, position_);
+    steps_ += static_cast<std::int64_t>(outlook.end() - position_) / 16;
+    const std::pair place(key, outlook.end());
+    outlooks_.erase(place);
+    return outlooks_.emplace(place, std::move(outlook)).first->second;
+  }
+
   // Adds the decisions that the obstacle depends on.
   Conflict blame(const Obstacle& obstacle, Conflict conflict) {
+    restarts_.note_obstacle(obstacle);
     for (const MakerId maker : obstacle.makers) {
       conflict.depths.insert(trial_.uses[maker].begin(), trial_.uses[maker].end());
       steps_ += std::ssize(trial_.uses[maker]);
@@ -263,6 +289,16 @@ class AssignmentSearch {
     trial_.store.undo_to(decision.mark);
     position_ = decision.position;
     return true;
+  }
+
+  // REQUIRES: jump_back() has just undone the choice of the last decision.
+  void restart_from(std::size_t depth) {
+    for (std::size_t dropped = depth; dropped + 1 < decisions_.size(); ++dropped) {
+      if (const MakerId maker = decisions_[dropped].chosen; maker != other_clients) trial_.uses[maker].pop_back();
+    }
+    trial_.store.undo_to(decisions_[depth].mark);
+    position_ = decisions_[depth].position;
+    decisions_.resize(depth);
   }
 
   // The log is complete. The requests whose replies have no revision still need a place in it.
@@ -344,12 +380,15 @@ class AssignmentSearch {
   const std::vector<Instruction>& instructions_;
   const Makers makers_;
   Trial trial_;
+  Restarts restarts_;
+  std::map<std::pair<KeyId, std::size_t>, Outlook> outlooks_;  // by key and end
   std::optional<verifier::Evidence> evidence_;
 
   std::vector<Decision> decisions_;
   std::size_t position_ = 0, furthest_ = 0;
   Assignment failure_;
   bool is_exhaustive_ = true;
+  const bool may_restart_;
   const std::int64_t most_steps_;
   std::int64_t steps_ = 0, next_poll_ = 0;
 };
@@ -357,7 +396,10 @@ class AssignmentSearch {
 }  // namespace
 
 Assignment search_assignment(const Log& log, CompactedDeletes compacted_deletes, const std::function<bool()>& stop) {
-  return AssignmentSearch(log, compacted_deletes, stop).run();
+  // Restarts help to find an assignment, but interrupt a refutation. So a short search without them comes first.
+  Assignment plain = AssignmentSearch(log, compacted_deletes, {.base_steps = 1'000'000}, stop).run();
+  if (plain.outcome != Assignment::Outcome::undecided || stop()) return plain;
+  return AssignmentSearch(log, compacted_deletes, {.base_steps = 20'000'000, .restarts = true}, stop).run();
 }
 
 }  // namespace faultline::mvcc

@@ -110,12 +110,23 @@ std::optional<Obstacle> Trial::make(MakerId maker, Revision revision) {
   return Obstacle{.makers = {maker}};
 }
 
+bool Trial::makes_demanded_puts(std::span<const RequestStep> branch, Revision revision) const {
+  const auto is_put = [&](const std::pair<Revision, KeyId>& demanded) {
+    return std::ranges::any_of(branch, [&](const RequestStep& step) {
+      return step.kind == RequestStep::Kind::put && step.keys.begin == demanded.second;
+    });
+  };
+  const auto& demanded = constraints_.demanded_puts;
+  return std::all_of(demanded.lower_bound({revision, 0}), demanded.lower_bound({revision + 1, 0}), is_put);
+}
+
 // Whether there is any state in which this branch makes the revision.
 bool Trial::can_ever_make(OperationIndex operation, bool is_else, Revision revision) const {
   const auto branch = all_.branch(all_.requests[operation], is_else);
   if (branch_floor(log_, operation, is_else) >= revision) return false;
   const auto shown = log_.changes_between(revision, revision);
   if (!std::ranges::all_of(shown, [&](const Change& change) { return deletes_key(branch, change.key); })) return false;
+  if (!makes_demanded_puts(branch, revision)) return false;
   bool may_write = !shown.empty();
   for (const RequestStep& step : branch) {
     if (step.kind == RequestStep::Kind::remove) {
@@ -163,7 +174,7 @@ std::optional<Obstacle> Trial::run_branch(std::span<const RequestStep> branch, R
 
 std::optional<Obstacle> Trial::end_lease(LeaseId lease, Revision revision) {
   const LeaseLife& life = log_.leases.at(lease);
-  if (!life.may_end_at(revision)) return Obstacle();
+  if (!life.may_end_at(revision) || !makes_demanded_puts({}, revision)) return Obstacle();
   for (const Change& shown : log_.changes_between(revision, revision)) {
     if (!life.keys.contains(shown.key)) return Obstacle();
     if (store.now(shown.key).lease != lease) return obstacle_unless(false, shown.key);

@@ -43,6 +43,7 @@ class Trial {
  private:
   [[nodiscard]] std::optional<Obstacle> check_count(const RequestStep& step) const;
   [[nodiscard]] std::optional<Obstacle> check_refusal(const Instruction& instruction) const;
+  [[nodiscard]] bool makes_demanded_puts(std::span<const RequestStep> branch, Revision revision) const;
   [[nodiscard]] bool can_ever_make(OperationIndex operation, bool is_else, Revision revision) const;
   [[nodiscard]] std::vector<KeyId> holders_of(LeaseId lease) const;
   std::optional<Obstacle> put(const Change& change);

@@ -18,6 +18,7 @@ struct MvccShape {
   bool has_old_ranges = true, has_compaction = false, has_leases = false;
   std::size_t poll_every = 0;  // operations; 0: only at the end
   bool has_others = false;     // other clients make revisions too; the caller adds the `begin` that says so
+  std::size_t outage = 0;      // Of every 100 operations, the last so many get no reply.
 };
 
 class RandomMvccHistory {
@@ -48,7 +49,8 @@ class RandomMvccHistory {
   };
 
   void advance(Client& client) {
-    const bool is_lost = client.request.f != "range" && rng_.chance(shape_.indeterminate / 2);
+    const bool is_cut_off = client.state == State::performed && begun_ % 100 >= 100 - shape_.outage;
+    const bool is_lost = is_cut_off || (client.request.f != "range" && rng_.chance(shape_.indeterminate / 2));
     switch (client.state) {
       case State::idle: return begin(client);
       case State::invoked:

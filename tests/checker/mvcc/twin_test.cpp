@@ -225,6 +225,22 @@ TEST(MvccTwin, AgreesWhereOtherClientsWrite) {
   EXPECT_GT(tally.by_search, 5);
 }
 
+TEST(MvccTwin, OutagesWithoutAWatchAreExplained) {
+  const MvccShape shape{.operations = 330,
+                        .clients = 6,
+                        .keys = 5,
+                        .indeterminate = 0.1,
+                        .has_witness = false,
+                        .has_old_ranges = false,
+                        .has_leases = true,
+                        .outage = 40};
+  for (std::uint64_t seed = 0; seed < twin_seeds() / 500; ++seed) {
+    const auto checked = check_and_verify(history_of(RandomMvccHistory(shape, seed).events()), mvcc_model, {});
+    ASSERT_TRUE(checked.ok()) << seed << checked.error().to_string();
+    EXPECT_EQ(checked.value().verdict.kind, VerdictKind::valid) << seed << checked.value().verdict.reason;
+  }
+}
+
 TEST(MvccTwin, LongHistoriesOfTheModelAreValid) {
   for (std::uint64_t seed = 0; seed < twin_seeds() / 100; ++seed) {
     const MvccShape shape{.operations = 1000,
