@@ -95,6 +95,21 @@ class WriteOrder {
     return end_of(one, other) > end_of(other, one);
   }
 
+  // The run to settle this one against: the next, unless a very stale read makes it overlap many. Passing those one by
+  // one would cost a round over the key for each, so it is then settled against one half way, as in a binary search.
+  std::size_t rival_of(const std::vector<Run>& runs, std::size_t overlapping) const {
+    constexpr std::size_t many = 128;
+    const auto overlaps = [&](std::size_t ahead) {
+      if (overlapping + ahead >= runs.size()) return false;
+      const Run one = runs[overlapping];
+      const Run other = runs[overlapping + ahead];
+      return !is_before(one, other) && !is_before(other, one);
+    };
+    std::size_t half_way = 1;
+    for (std::size_t ahead = many; overlaps(ahead) && overlaps(2 * ahead); ahead *= 2) half_way = ahead;
+    return overlapping + half_way;
+  }
+
   // The conflict that ends the search, or none.
   Id separate_runs(Id key) {
     std::vector<Run>& runs = runs_[key];
@@ -104,6 +119,7 @@ class WriteOrder {
       if (is_before(earlier, later)) continue;
       look_again_at(key);
       if (i > 0 && is_before(later, earlier)) continue;
+      if (i > 0) later = runs[rival_of(runs, i - 1)];
       if (i > 0 && seems_later(earlier, later)) std::swap(earlier, later);
       if (const Id conflict = settle({earlier, later, i == 0 ? no_other_way : none}); conflict != none) return conflict;
     }

@@ -197,11 +197,19 @@ std::vector<std::string> weaker_levels(const History& history, std::string_view 
   }
   std::vector<std::string> holding;
   CheckOptions meaning = options;
+  std::optional<weak::Accesses> accesses;
   for (const std::string level : {"sequential", "causal", "session", "regular", "eventual"}) {
     if ((!holding.empty() && level != "regular") || stop()) continue;
     meaning.consistency = level;
-    const auto accesses = weak::Accesses::of(history, model, meaning);
-    if (!accesses) break;
+    // Only the level `eventual` reads the history in a way of its own.
+    if (!accesses || level == "eventual") {
+      auto read = weak::Accesses::of(history, model, meaning);
+      if (!read) break;
+      accesses = std::move(read).value();
+    }
+    // The session guarantees are causality for each key, which has just failed if there is only one.
+    const auto is_first_key = [](const weak::Accesses::Access& access) { return access.key == 0; };
+    if (level == "session" && std::ranges::all_of(accesses->all, is_first_key)) continue;
     const Isolation claim{level, weak::decide(accesses.value(), level, 10'000, stop)};
     if (claim.proofs.empty() || claim.proofs[0].refutation) continue;
     if (weak::verify(accesses.value(), claim, VerdictKind::valid, {.stop = stop}).outcome ==
