@@ -16,6 +16,7 @@
 #include "engines.hpp"
 #include "explain/explain.hpp"
 #include "hinges.hpp"
+#include "models/kv_register.hpp"
 #include "models/plain.hpp"
 #include "mvcc/verdict.hpp"
 #include "parallel.hpp"
@@ -433,31 +434,35 @@ class Check {
 
 // The register engines take columns; empty for all others. Only an order that is asked for is put into the history's
 // terms.
-template <class M>
-ColumnEngine column_engine(const M& model, const History& history, const CheckOptions& options) {
-  if constexpr (std::is_same_v<M, Register> || std::is_same_v<M, CasRegister>) {
-    const bool readable = speaks_in_columns(history, options.returns);
-    if (const auto which = register_engine(options.engine); which && readable) {
-      const RegisterRules rules{
-          .initial = model.initial, .failed_cas = options.failed_cas, .nil_read = options.nil_read};
-      return [&history, rules, which, certify = options.certify](std::span<const OperationIndex> operations,
-                                                                 const Budget& budget) {
-        const RegisterProblem problem = compile(history, operations, rules, budget);
-        if (problem.operations.empty() && problem.unfinished.empty())
-          return SearchResult{.kind = VerdictKind::valid, .engine = "none", .reason = {}};
-        SearchResult found = search_register(problem, budget, *which, certify ? Witness::always : Witness::if_needed);
-        if (found.kind == VerdictKind::valid) {
-          found.prefix = completed_of(problem.operations);
-          if (!certify) found.order.clear();
-        }
-        for (auto* positions : {&found.order, &found.core}) {
-          for (std::uint32_t& position : *positions) position = problem.operations[position].operation;
-        }
-        return found;
-      };
-    }
+ColumnEngine column_engine(const AnyModel& model, const History& history, const CheckOptions& options) {
+  const auto which = register_engine(options.engine);
+  if (!which || !speaks_in_columns(history, options.returns)) return {};
+  RegisterRules rules{.initial = {}, .failed_cas = options.failed_cas, .nil_read = options.nil_read};
+  if (const auto* read_write = std::get_if<Register>(&model)) {
+    rules.initial = read_write->initial;
+  } else if (const auto* with_cas = std::get_if<CasRegister>(&model)) {
+    rules.initial = with_cas->initial;
+  } else if (const auto initial = kv_initial(model); initial && options.engine == "auto" && kv_is_register(history)) {
+    rules.initial = *initial;
+    rules.empty_text = EmptyText::nil;
+  } else {
+    return {};
   }
-  return {};
+  return [&history, rules, which, certify = options.certify](std::span<const OperationIndex> operations,
+                                                             const Budget& budget) {
+    const RegisterProblem problem = compile(history, operations, rules, budget);
+    if (problem.operations.empty() && problem.unfinished.empty())
+      return SearchResult{.kind = VerdictKind::valid, .engine = "none", .reason = {}};
+    SearchResult found = search_register(problem, budget, *which, certify ? Witness::always : Witness::if_needed);
+    if (found.kind == VerdictKind::valid) {
+      found.prefix = completed_of(problem.operations);
+      if (!certify) found.order.clear();
+    }
+    for (auto* positions : {&found.order, &found.core}) {
+      for (std::uint32_t& position : *positions) position = problem.operations[position].operation;
+    }
+    return found;
+  };
 }
 
 }  // namespace
@@ -491,9 +496,8 @@ Result<Verdict> check(const History& history, const AnyModel& given, const Check
   auto engine = make_engine(model, options.engine);
   if (!engine) return engine.error();
   const ModelRules rules = rules_of(model);
-  ModelView view = view_of(model, std::string(kind_of(model)), options.initial);
-  ColumnEngine columns =
-      with_concrete(model, [&](const auto& concrete) { return column_engine(concrete, history, options); });
+  ModelView view = view_of(model, std::string(kind_in(model, history)), options.initial);
+  ColumnEngine columns = column_engine(model, history, options);
   return Check(history, rules, std::move(view), at_first(model), std::move(engine).value(), std::move(columns), options)
       .run();
 }

@@ -9,6 +9,7 @@
 #include <array>
 
 #include "models/concrete.hpp"
+#include "models/kv_register.hpp"
 #include "monitors/monitor.hpp"
 #include "monitors/sets/members.hpp"
 #include "monitors/tallies.hpp"
@@ -159,7 +160,11 @@ std::span<const std::string_view> engine_names() { return all_engines; }
 
 Result<Engine> make_engine(const AnyModel& model, std::string_view name) {
   if (std::find(all_engines.begin(), all_engines.end(), name) == all_engines.end()) return unknown_engine(name);
-  return Engine([model, name = std::string(name)](const Items& items, const Budget& budget) {
+  // Under their own names, the generic engines remain as a second opinion on a kv store.
+  const std::optional<Value> initial = name == "auto" || name == "zones" ? kv_initial(model) : std::nullopt;
+  return Engine([model, initial, name = std::string(name)](const Items& items, const Budget& budget) {
+    if (initial && kv_is_register(items))
+      return search_register(compile(items, *initial, budget, EmptyText::nil), budget, *register_engine(name));
     return with_concrete(model, [&](const auto& concrete) { return decide(concrete, name, items, budget); });
   });
 }

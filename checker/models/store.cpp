@@ -7,6 +7,9 @@
 #include <faultline/assert.hpp>
 #include <faultline/rng.hpp>
 
+#include <algorithm>
+
+#include "kv_register.hpp"
 #include "plain.hpp"
 #include "words.hpp"
 
@@ -113,8 +116,42 @@ struct Store {
   }
 };
 
+// A time travels as a tag on a value, or on either value of a cas.
+bool may_carry_time(const Value& value) {
+  return value.is_tagged() || (value.is_pair() && (value.as_list()[0].is_tagged() || value.as_list()[1].is_tagged()));
+}
+
 }  // namespace
 
 PlainModel make_store(const Value& initial) { return plain(Kv::name, Store{initial}); }
+
+std::optional<Value> kv_initial(const AnyModel& model) {
+  if (const auto* texts = std::get_if<Kv>(&model)) return Value::string(texts->initial);
+  const auto* store = std::get_if<PlainModel>(&model);
+  if (store == nullptr || store->name != Kv::name) return std::nullopt;
+  const PlainModel::State first = store->init();
+  return static_cast<const Store::State*>(first.get())->value;
+}
+
+bool kv_is_register(const Items& items) {
+  return std::ranges::none_of(items, [](const Item& item) {
+    return item.call.f == "append" || may_carry_time(item.call.input) || may_carry_time(item.call.output);
+  });
+}
+
+bool kv_is_register(const History& history) {
+  if (std::ranges::count(history.functions(), "append") > 0) return false;
+  for (EventIndex event = 0; event < history.size(); ++event) {
+    const Value& extra = history.extra(event);
+    const bool has_ttl = !extra.is_null() && !extra.get("ttl").is_null();
+    if ((has_ttl || may_carry_time(history.value(event))) && history.operation_of(event) != none) return false;
+  }
+  return true;
+}
+
+std::string_view kind_in(const AnyModel& model, const History& history) {
+  const std::string_view kind = kind_of(model);
+  return kind.empty() && kv_initial(model) && kv_is_register(history) ? Kv::name : kind;
+}
 
 }  // namespace faultline

@@ -2,6 +2,7 @@
 
 #include "counter_ranges.hpp"
 #include "ledgers.hpp"
+#include "models/kv_register.hpp"
 #include "models/plain.hpp"
 
 namespace faultline {
@@ -28,8 +29,8 @@ Replay begun(const M& model) {
   };
 }
 
-JudgedModel judged(const AnyModel& model, const Value& initial) {
-  JudgedModel judged{.kind = kind_of(model), .functions = known_functions(model)};
+JudgedModel judged(const AnyModel& model, const Value& initial, const History& history) {
+  JudgedModel judged{.kind = kind_in(model, history), .functions = known_functions(model)};
   judged.begin = [model] { return with_concrete(model, [](const auto& m) { return begun(m); }); };
   judged.observer = [model](const Call& call) { return observes(model, call); };
   judged.search = [model](const Items& items, std::uint64_t max_steps, const Stop& stop) {
@@ -48,7 +49,7 @@ Result<JudgedModel> judged_model(const Certificate& certificate, const History& 
       certificate.model,
       {.initial = certificate.initial, .least_first = certificate.least_first, .capacity = certificate.capacity});
   if (!named) return named.error();
-  return judged(fitted(named.value(), history, {.returns = certificate.returns}), certificate.initial);
+  return judged(fitted(named.value(), history, {.returns = certificate.returns}), certificate.initial, history);
 }
 
 }  // namespace faultline

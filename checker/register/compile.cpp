@@ -16,6 +16,8 @@ namespace {
 // looked up.
 class ValueIds {
  public:
+  explicit ValueIds(EmptyText empty_text) : empty_text_(empty_text) {}
+
   // The integers to expect and how many operations there are.
   void expect(std::int64_t low, std::int64_t high, std::size_t operations, registers::Meter& meter) {
     if (low > high) return;
@@ -35,6 +37,7 @@ class ValueIds {
         return entry;
       }
     }
+    if (empty_text_ == EmptyText::nil && value.is_string() && value.as_text().empty()) return id(Value());
     const auto [entry, fresh] = others_.try_emplace(value, next_);
     if (fresh) ++next_;
     return entry->second;
@@ -47,6 +50,7 @@ class ValueIds {
   }
 
  private:
+  EmptyText empty_text_;
   std::int64_t low_ = 0;
   std::vector<ValueId> table_;
   std::unordered_map<Value, ValueId> others_;
@@ -92,11 +96,14 @@ RegisterProblem finished(RegisterProblem problem, const registers::Meter& meter)
 class HistoryCompiler {
  public:
   HistoryCompiler(const History& history, const RegisterRules& rules)
-      : history_(history), rules_(rules), kinds_(history.functions().size(), RegisterKind::nothing) {
+      : history_(history),
+        rules_(rules),
+        kinds_(history.functions().size(), RegisterKind::nothing),
+        ids_(rules.empty_text) {
     for (std::size_t f = 0; f < kinds_.size(); ++f) {
       const std::string& name = history.functions()[f];
-      if (name == "read") kinds_[f] = RegisterKind::read;
-      if (name == "write") kinds_[f] = RegisterKind::write;
+      if (name == "read" || name == "get") kinds_[f] = RegisterKind::read;
+      if (name == "write" || name == "put") kinds_[f] = RegisterKind::write;
       if (name == "cas") kinds_[f] = RegisterKind::cas;
     }
   }
@@ -168,12 +175,12 @@ class HistoryCompiler {
 RegisterOperation operation_of(const Item& item, ValueIds& ids) {
   const Call& call = item.call;
   RegisterOperation operation{.invoked = item.invoked, .completed = item.completed, .operation = item.operation};
-  if (call.f == "read") {
+  if (call.f == "read" || call.f == "get") {
     if (!operation.open()) {
       operation.kind = RegisterKind::read;
       operation.from = ids.id(call.output);
     }
-  } else if (call.f == "write") {
+  } else if (call.f == "write" || call.f == "put") {
     operation.kind = RegisterKind::write;
     operation.to = ids.id(call.input);
   } else {
@@ -187,8 +194,8 @@ RegisterOperation operation_of(const Item& item, ValueIds& ids) {
 
 }  // namespace
 
-RegisterProblem compile(const Items& items, const Value& initial, const Budget& budget) {
-  ValueIds ids;
+RegisterProblem compile(const Items& items, const Value& initial, const Budget& budget, EmptyText empty_text) {
+  ValueIds ids(empty_text);
   registers::Meter meter(budget, [&] { return ids.bytes(); });
   IntegerRange range;
   range.add(initial);

@@ -56,13 +56,18 @@ struct RegisterProblem {
   [[nodiscard]] std::uint64_t bytes() const { return operations.capacity() * sizeof(RegisterOperation); }
 };
 
-// Position i of the problem is item i. A function other than read, write and cas is our bug: prepare has refused it.
-RegisterProblem compile(const Items& items, const Value& initial, const Budget& budget = {});
+// In a kv store, "" and nil both stand for a missing key.
+enum class EmptyText : std::uint8_t { value, nil };
+
+// Position i of the problem is item i. A function other than read, get, write, put and cas is our bug.
+RegisterProblem compile(const Items& items, const Value& initial, const Budget& budget = {},
+                        EmptyText empty_text = EmptyText::value);
 
 struct RegisterRules {
   Value initial;
   FailedCas failed_cas = FailedCas::drop;  // even then one with error "precondition-failed" is observed
   NilRead nil_read = NilRead::value;
+  EmptyText empty_text = EmptyText::value;
 };
 
 // The same from the operations of one key, in order of invocation, by the same rules of semantics as prepare's, which
