@@ -86,7 +86,8 @@ std::string valid_sentence(const ReportInput& input) {
   if (input.verdict->keys > 1) text += " on " + counted(input.verdict->keys, "key");
   if (c.open > 0) text += "; " + counted(c.open, "has", "have") + " an unknown outcome";
   if (c.under_fault > 0) text += "; " + percent(c.under_fault, c.operations) + " ran under a fault";
-  const std::string in_vain = fault_names(input, [](const FaultEffect& fault) { return fault.came && !fault.bit && !fault.returned_error; });
+  const std::string in_vain =
+      fault_names(input, [](const FaultEffect& fault) { return fault.came && !fault.bit && !fault.returned_error; });
   if (!in_vain.empty()) text += "; " + in_vain + " had no effect";
   const auto only_failed = [](const FaultEffect& fault) { return !fault.bit && fault.returned_error; };
   if (!fault_names(input, only_failed).empty()) text += "; every action returned an error";

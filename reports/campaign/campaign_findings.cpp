@@ -57,6 +57,8 @@ void write_finding(HtmlWriter& html, const CampaignReport& report, const Campaig
       .value(outside(f.workload))
       .close("h3");
   html.open("p").value(spoken(f.sentence)).close("p");
+  for (const std::string& cause : f.only_with)
+    html.open("p").text("Seen only together with this failure of a node: ").value(outside(cause)).close("p");
   std::string mixes;
   for (const std::string& mix : f.mixes) mixes += (mixes.empty() ? "" : "; ") + mix_text(report, mix);
   html.open("p", {{"class", "soft"}})

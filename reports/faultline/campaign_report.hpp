@@ -59,6 +59,7 @@ struct CampaignFinding {
   // Only a hunt fills these in.
   std::vector<std::string> common_faults = {};    // the kinds that all its runs had; `runs` counts runs with them
   std::vector<std::string> common_settings = {};  // the sampled NAME=VALUE that all its runs had
+  std::vector<std::string> only_with = {};        // for an anomaly: the causes of node failures that all its runs had
   std::optional<std::size_t> faults = {};         // how many came before it in its smallest run
   std::string schedule = {};                      // its smallest schedule in words
 };

@@ -31,11 +31,11 @@ enum class Ending : std::uint8_t {
 
 // What a kind of fault did during a run.
 struct FaultEffect {
-  std::string kind;       // "partition"
-  std::size_t count = 0;  // how often it was applied
-  std::string effect;     // "812 packets dropped, 3 leader changes"; says so if it had none
-  bool bit = true;        // false: it changed nothing
-  bool came = true;       // false: it was asked for, and the run ended before the first of its kind
+  std::string kind;             // "partition"
+  std::size_t count = 0;        // how often it was applied
+  std::string effect;           // "812 packets dropped, 3 leader changes"; says so if it had none
+  bool bit = true;              // false: it changed nothing
+  bool came = true;             // false: it was asked for, and the run ended before the first of its kind
   bool returned_error = false;  // an action did, so it may have changed something although `bit` is false
 };
 

@@ -116,8 +116,8 @@ TEST_F(Tally, AnOldFindingKeepsItsIdAndTakesOneCause) {
 TEST_F(Tally, TheRateIsAmongTheRunsThatCouldShowIt) {
   for (int i = 0; i < 6; ++i) {
     if (i == 1) {
-EXPECT_TRUE(report().findings.at(0).common_settings.empty()) << "one run shares all with itself";
-}
+      EXPECT_TRUE(report().findings.at(0).common_settings.empty()) << "one run shares all with itself";
+    }
     add({deposed}, "partition", {{"batch", "1"}, {"nodes", "3"}});
     add({}, "partition", {{"batch", "8"}, {"nodes", "3"}});
     add({}, "kill", {{"batch", "8"}, {"nodes", "3"}});
@@ -127,6 +127,17 @@ EXPECT_TRUE(report().findings.at(0).common_settings.empty()) << "one run shares 
   EXPECT_EQ(std::pair(finding.failed, finding.runs), std::pair(6UL, 12UL));
   EXPECT_EQ(finding.common_faults, std::vector<std::string>{"partition"});
   EXPECT_EQ(finding.common_settings, std::vector<std::string>{"batch=1"});
+}
+
+TEST_F(Tally, AnAnomalyBesideACrashStaysAFindingAndNamesIt) {
+  const auto companions = [&] {
+    const std::vector<CampaignFinding> findings = report().findings;
+    return findings.at(findings.at(0).is_of_nodes ? 1 : 0).only_with;
+  };
+  add({deposed, panic});
+  EXPECT_EQ(companions(), std::vector{panic.cause});
+  add({deposed});
+  EXPECT_TRUE(companions().empty());
 }
 
 TEST_F(Tally, JUnitHasEveryFindingOfACell) {

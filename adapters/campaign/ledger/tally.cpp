@@ -34,11 +34,16 @@ std::set<std::string> sampled_settings(const Record& record) {
   return settings;
 }
 
+bool has_cause(const Record& record, const std::string& cause) {
+  return std::ranges::count(record.findings, cause, &Finding::cause) > 0;
+}
+
 std::string name_of_setting(const std::string& setting) { return setting.substr(0, setting.find('=')); }
 
 // Returns those of the faults or settings that `runs` runs share which chance is unlikely to explain.
 // Any few runs have something in common, and the more so the more there is to choose from.
-std::vector<std::string> beyond_chance(const std::set<std::string>& common, std::size_t runs, const std::map<std::string, double>& frequencies) {
+std::vector<std::string> beyond_chance(const std::set<std::string>& common, std::size_t runs,
+                                       const std::map<std::string, double>& frequencies) {
   constexpr double unlikely = 0.25;
   const auto is_choice = [](const auto& entry) { return entry.second < 1; };
   const auto choices = static_cast<double>(std::ranges::count_if(frequencies, is_choice));
@@ -157,6 +162,9 @@ FindingTally::Entry FindingTally::first_entry(const Record& record, const Sighti
     shown.story = record.story;
     shown.shrunk = record.shrunk;
   }
+  for (const Finding& other : record.findings) {
+    if (!finding.is_of_nodes() && other.is_of_nodes() && !other.cause.empty()) remember(shown.only_with, other.cause);
+  }
   shown.repro = repro_of(matrix_, record, finding, directory_);
   shown.system_option = system_option(matrix_.runs[record.index], record);
   if (!record.measured.directory.empty()) shown.page = record.measured.directory + "/report.html";
@@ -194,6 +202,7 @@ void FindingTally::count(const Record& record, const Sighting& sighting) {
   CampaignFinding& shown = entry.shown;
   ++shown.failed;
   if (shown.cause.empty()) shown.cause = finding.cause;
+  std::erase_if(shown.only_with, [&](const std::string& cause) { return !has_cause(record, cause); });
   remember(shown.classes, finding.detector);
   remember(shown.mixes, scope.nemesis);
   remember(shown.run_ids, run.id);
@@ -219,7 +228,8 @@ bool FindingTally::is_accepted(const std::string& id) const {
 FindingTally::Frequencies FindingTally::setting_frequencies() const {
   Frequencies frequencies;
   for (const auto& [setting, runs] : runs_by_setting_)
-    frequencies[setting] = static_cast<double>(runs) / static_cast<double>(runs_by_setting_.at(name_of_setting(setting)));
+    frequencies[setting] =
+        static_cast<double>(runs) / static_cast<double>(runs_by_setting_.at(name_of_setting(setting)));
   return frequencies;
 }
 

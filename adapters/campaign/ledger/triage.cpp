@@ -164,6 +164,7 @@ std::string result_json(const Matrix& matrix, const CampaignReport& report, cons
     if (f.faults) one["faults"] = *f.faults;
     if (!f.schedule.empty()) one["schedule"] = f.schedule;
     if (!f.common_settings.empty()) one["common_settings"] = f.common_settings;
+    if (!f.only_with.empty()) one["only_with"] = f.only_with;
     if (!f.first_failing.empty()) one["first_failing"] = f.first_failing;
     one["examples"] = f.run_ids;
     findings.push_back(std::move(one));
