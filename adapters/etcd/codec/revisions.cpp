@@ -122,8 +122,8 @@ class RevisionCheck {
   [[nodiscard]] std::string quoted(EventIndex event) const {
     const Value& key = history_.key(event);
     const std::int64_t version = is_read(event) ? number(event, "version") : 0;
-    return fmt::format("line {}, {}: {} {} {}{}, revision {}{}", event + 1, node(event), to_string(history_.type(event)),
-                       f(event), key.is_null() ? "" : key.to_string() + " ",
+    return fmt::format("line {}, {}: {} {} {}{}, revision {}{}", event + 1, node(event),
+                       to_string(history_.type(event)), f(event), key.is_null() ? "" : key.to_string() + " ",
                        clip(history_.value(event).to_string(), 100), number(event, "revision"),
                        version > 0 ? fmt::format(", written at {}", version) : "");
   }

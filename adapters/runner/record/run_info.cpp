@@ -49,7 +49,11 @@ RunInfo run_info(const std::filesystem::path& directory, const RunConfig& config
       info.counters.push_back({std::string(counter.what), count_lines(directory, counter)});
   }
   for (const KindEffect& effect : fault_effects(history)) {
-    info.faults.push_back({.kind = effect.kind, .count = effect.count, .effect = effect.text, .bit = effect.bit, .returned_error = effect.counters.contains("action_errors")});
+    info.faults.push_back({.kind = effect.kind,
+                           .count = effect.count,
+                           .effect = effect.text,
+                           .bit = effect.bit,
+                           .returned_error = effect.counters.contains("action_errors")});
   }
   for (std::string& name : never_came(history, info.nemesis)) {
     info.faults.push_back({.kind = std::move(name),

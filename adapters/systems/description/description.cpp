@@ -11,8 +11,8 @@
 #include <faultline/text.hpp>
 
 #include "adapters/platform/toml_text.hpp"
-#include "history/base/phrases.hpp"
 #include "globs.hpp"
+#include "history/base/phrases.hpp"
 #include "parameters.hpp"
 #include "pattern.hpp"
 #include "run_tables.hpp"

@@ -17,7 +17,8 @@ std::vector<std::string> matches_of(const std::string& pattern) {
   return paths;
 }
 
-Result<std::vector<std::filesystem::path>> files_matching(const std::filesystem::path& directory, const std::string& pattern) {
+Result<std::vector<std::filesystem::path>> files_matching(const std::filesystem::path& directory,
+                                                          const std::string& pattern) {
   namespace fs = std::filesystem;
   constexpr std::size_t most_files = 1000;
   std::string literal;
@@ -29,7 +30,8 @@ Result<std::vector<std::filesystem::path>> files_matching(const std::filesystem:
   for (const fs::path match : matches_of(literal + "/" + pattern)) {
     std::error_code error, ignored;
     if (fs::is_regular_file(match, ignored)) files.push_back(match.lexically_normal());
-    for (fs::recursive_directory_iterator at(match, error), end; !error && at != end && files.size() <= most_files; at.increment(error)) {
+    for (fs::recursive_directory_iterator at(match, error), end; !error && at != end && files.size() <= most_files;
+         at.increment(error)) {
       const std::string name = at->path().filename().string();
       if (name.starts_with('.') || name == "__pycache__") {
         at.disable_recursion_pending();

@@ -155,7 +155,8 @@ inline constexpr ReferenceRow description_keys[] = {
      "HTTP statuses for a missing key, or `\"missing\"` if the pointer then finds nothing"},
     {"[client.http.OPERATION]", "revision",
      "For `read`: a JSON pointer to the value's revision. A `cas` whose request has `{revision}` first reads, compares "
-     "the value, and sends that revision. If the value differs, the `cas` is not sent, and fails without being checked"},
+     "the value, and sends that revision. If the value differs, the `cas` is not sent, and fails without being "
+     "checked"},
     {"[client.http.OPERATION]", "error",
      "A JSON pointer to an error inside a 2xx reply, which makes the outcome `info`. Default: any member `error`, "
      "`errors` or `err` that is not empty"},
