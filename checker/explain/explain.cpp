@@ -169,6 +169,15 @@ class Explainer {
     const std::string why =
         refusal.empty() ? result_of(item) + (result_of(item).empty() ? " " : ", ") + "is not possible" : " " + refusal;
     const Item* const before = origin();
+    // The core leaves out earlier changes that do not help, so its first state is not what the object held by then.
+    const auto changed_earlier = [&](const Item& other) {
+      return other.completed < item.invoked && !model_.observer(other.call);
+    };
+    if (prefix_.empty() && std::ranges::any_of(all_, changed_earlier) &&
+        refusal.find("the key holds") != std::string::npos) {
+      return fmt::format("{} {}, but no order of the other operations leaves the key in a state that allows it.",
+                         capital(name_of(item)), refusal.substr(0, refusal.rfind(", but the key holds")));
+    }
     const std::string since = before != nullptr ? " after " + name_of(*before) : prefix_.empty() ? " so far" : "";
     return fmt::format(
         "{}{}{}{}.", capital(name_of(item)), why, since,

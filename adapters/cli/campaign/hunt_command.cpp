@@ -1,18 +1,19 @@
 // faultline hunt: turns the command line into a campaign file with [hunt], asks what the system offers, and runs the hunt.
 #include "hunt_command.hpp"
 
+#include <faultline/formats.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
 #include "adapters/campaign/hunt/hunt_engine.hpp"
 #include "adapters/deterministic/kernel.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "adapters/runner/refusals.hpp"
 #include "adapters/runner/sampling.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
-#include "files.hpp"
 #include "options/units.hpp"
 #include "preparation.hpp"
 #include "print.hpp"

@@ -9,10 +9,10 @@
 #include "adapters/campaign/hunt/hunt_directory.hpp"
 #include "adapters/campaign/ledger/record.hpp"
 #include "adapters/campaign/pages.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
-#include "files.hpp"
 #include "options/units.hpp"
 #include "print.hpp"
 

@@ -1,7 +1,9 @@
 #include "regressions.hpp"
 
+#include <faultline/formats.hpp>
+
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
-#include "files.hpp"
 #include "reproduce/finding_file.hpp"
 
 namespace faultline::cli {

@@ -38,8 +38,8 @@ std::vector<OptionSpec> meaning_options() {
       consistency_option(),
       {"format", choice, "FORMAT", "auto", "file format of the history", formats},
       {"independent", flag, "", "", "read every client value as [key value]; usually detected without this option", ""},
-      {"fields", list, "FIELD=NAME,…", "",
-       "field names that the file uses, as in value=arg,result=ret,key=k,process=client", ""},
+      {"fields", list, "NAME=VALUE,…|FILE", "",
+       "how to read the file's fields and words, as in key=input.key,info=timeout; or a file of such entries", ""},
       {"order", choice, "ORDER", "auto", "order the events by line or by timestamp", orders},
       {"initial", value, "VALUE", "nil", "initial state: a value, or a list or map in JSON or EDN", ""},
       {"returns", choice, "WHAT", "ignored",
@@ -359,7 +359,8 @@ std::vector<OptionSpec> verify_options() {
   return {
       {"format", choice, "FORMAT", "auto", "file format of the history", formats},
       {"independent", flag, "", "", "read every client value as [key value]", ""},
-      {"fields", list, "FIELD=NAME,…", "", "field names that the file uses, as for `faultline check`", ""},
+      {"fields", list, "NAME=VALUE,…|FILE", "", "how to read the file's fields and words, as for `faultline check`",
+       ""},
       {"order", choice, "ORDER", "auto", "order the events by line or by timestamp", orders},
   };
 }

@@ -12,8 +12,8 @@
 #include <filesystem>
 #include <memory>
 
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
-#include "files.hpp"
 #include "password.hpp"
 #include "shipped.hpp"
 #include "units.hpp"

@@ -7,12 +7,12 @@
 
 #include <fmt/format.h>
 
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/runner/record/conclude.hpp"
 #include "adapters/runner/record/run_info.hpp"
 #include "bundler.hpp"
 #include "commands.hpp"
-#include "files.hpp"
 #include "options/units.hpp"
 #include "reproduce/finding_file.hpp"
 #include "reproduce/tested_system.hpp"

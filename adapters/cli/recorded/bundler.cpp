@@ -4,10 +4,10 @@
 
 #include <fmt/format.h>
 
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/runner/run_config.hpp"
 #include "adapters/systems/description/globs.hpp"
-#include "files.hpp"
 
 namespace faultline::cli {
 namespace {

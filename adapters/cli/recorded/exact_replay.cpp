@@ -6,7 +6,7 @@
 
 #include "adapters/deterministic/guest.hpp"
 #include "adapters/deterministic/kernel.hpp"
-#include "files.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "options/units.hpp"
 
 namespace faultline::cli {

@@ -14,7 +14,6 @@
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "exact_replay.hpp"
-#include "files.hpp"
 #include "options/units.hpp"
 #include "reproduce/confirm.hpp"
 #include "reproduce/tested_system.hpp"

@@ -1,13 +1,14 @@
 #include "finding_file.hpp"
 
+#include <faultline/formats.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/platform/toml_text.hpp"
-#include "files.hpp"
 #include "options/units.hpp"
 
 namespace faultline::cli {

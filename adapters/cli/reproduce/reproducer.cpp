@@ -6,9 +6,9 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/campaign/hunt/hunt_directory.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "adapters/runner/schedule_file.hpp"
 #include "commands.hpp"
-#include "files.hpp"
 #include "finding_file.hpp"
 #include "options/units.hpp"
 

@@ -5,10 +5,10 @@
 #include <nlohmann/json.hpp>
 
 #include "adapters/deterministic/kernel.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/runner/schedule_file.hpp"
 #include "commands.hpp"
-#include "files.hpp"
 #include "finding_file.hpp"
 #include "live_shrinker.hpp"
 #include "options/units.hpp"

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "files.hpp"
 #include "options/units.hpp"
 
 namespace faultline::cli {

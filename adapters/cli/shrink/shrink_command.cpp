@@ -11,6 +11,7 @@
 #include "adapters/runner/results/run_directory.hpp"
 #include "check/checking.hpp"
 #include "check/judge.hpp"
+#include "check/misreading.hpp"
 #include "check/store_directory.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
@@ -146,6 +147,8 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   if (!judged) return fail(in_file(source.value().history, judged.error()), console);
   if (const auto ambiguous = refuse_ambiguous_pairs(read, judged.value().verdict, settings, limits); !ambiguous)
     return fail(in_file(source.value().history, ambiguous.error()), console);
+  if (const auto doubtful = refuse_doubtful_pass(read, judged.value().verdict, settings, limits); !doubtful)
+    return fail(in_file(source.value().history, doubtful.error()), console);
 
   ReportInput input{.history = &read.history, .source = source.value().history};
   input.model_options = meaning_of_native(settings, read.format);

@@ -8,10 +8,10 @@
 #include <algorithm>
 #include <thread>
 
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
-#include "files.hpp"
 #include "options/units.hpp"
 #include "sim/simulated.hpp"
 

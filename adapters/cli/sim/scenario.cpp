@@ -11,7 +11,7 @@
 #include <charconv>
 #include <set>
 
-#include "files.hpp"
+#include "adapters/platform/read_file.hpp"
 
 namespace faultline::cli {
 

@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "files.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "options/password.hpp"
 
 namespace faultline::cli {
