@@ -28,6 +28,8 @@ struct WrongRead {
   OperationIndex acknowledged = none;
   EventIndex last_shown = none;  // the invocation of the last read that shows a missed write; none if no read does
   std::uint32_t version = none;  // see ReadSource
+  // The returned write was still unacknowledged when the missed one became known, so a retry may have applied it again.
+  bool may_be_reapplied = false;
 };
 
 // Where the answer of a read, right or wrong, came from.

@@ -46,6 +46,7 @@ std::string_view circumstance_name(Circumstance circumstance) {
     case Circumstance::outgoing_writer: return "outgoing-writer";
     case Circumstance::new_leader: return "new-leader";
     case Circumstance::restarted: return "restarted";
+    case Circumstance::applied_twice: return "applied-twice";
     case Circumstance::follower: return "follower";
     case Circumstance::other: return "other";
   }
@@ -76,6 +77,7 @@ std::vector<Circumstance> circumstances_of(const History& history, const Roles& 
 
   if (election.time > std::max(miss.asked - status_delay, miss.known)) holding.push_back(Circumstance::new_leader);
   if (has_just_restarted && miss.known < after.restarted) holding.push_back(Circumstance::restarted);
+  if (wrong.may_be_reapplied && !is_shown_later(history, wrong)) holding.push_back(Circumstance::applied_twice);
   if (miss.before.follows) holding.push_back(Circumstance::follower);
   if (holding.empty()) holding.push_back(Circumstance::other);
   return holding;
@@ -96,6 +98,7 @@ std::string circumstance_sentence(const History& history, const Roles& roles, co
     case Circumstance::outgoing_writer: return "An outgoing leader acknowledged a write that no read shows.";
     case Circumstance::new_leader: return node + " answered while a new leader took office.";
     case Circumstance::restarted: return node + " answered just after it had restarted.";
+    case Circumstance::applied_twice: return "A value came back before its write was acknowledged, as after a retry.";
     case Circumstance::follower: return node + " answered as a follower.";
     case Circumstance::other: return {};
   }

@@ -12,6 +12,7 @@ enum class Circumstance : std::uint8_t {
   outgoing_writer,
   new_leader,
   restarted,
+  applied_twice,
   follower,
   other
 };

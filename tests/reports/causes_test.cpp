@@ -105,6 +105,20 @@ TEST(AnomalyCause, AHealthyFailoverHasNone) {
   EXPECT_EQ(cluster.causes(), Causes());
 }
 
+TEST(AnomalyCause, AWriteThatComesBackForGoodWasAppliedTwice) {
+  ScriptedCluster cluster;
+  cluster.ask("n2", "write", 1, EventType::info).read("n1", 1).write("n1", 2).read("n1", 2).read("n2", 1);
+  EXPECT_EQ(cluster.causes(), Causes{"applied-twice"});
+  EXPECT_EQ(cluster.read("n1", 2).causes(), Causes{"follower"});
+}
+
+TEST(AnomalyCause, AnEarlierFailedWriteExplainsAReadBetterThanALaterWrite) {
+  EXPECT_EQ(ScriptedCluster().ask("n1", "write", 1, EventType::fail).read("n1", 1).write("n1", 1).causes(),
+            Causes{"failed-write"});
+  EXPECT_EQ(ScriptedCluster().read("n1", 1).ask("n1", "write", 1, EventType::fail).write("n1", 1).causes(),
+            Causes{"future-read"});
+}
+
 TEST(AnomalyCause, TheEarliestWrongAnswerIsShownAndALaterPowerLossIsNotBlamed) {
   ScriptedCluster cluster = with_deposed_read();
   const Instant first = cluster.now();

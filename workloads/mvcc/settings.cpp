@@ -77,6 +77,7 @@ constexpr AvoidableFinding avoidable[] = {
     {"watch-out-of-order", "catch-up-entries=5000"},
     {"watch-event-before-start", "catch-up-entries=5000"},
     {"progress-before-events", "progress=off"},
+    {"progress-went-back", "progress=off"},
     {"progress-before-start", "progress=off notify=off"},
     {"progress-overtaken", "create-after-progress=off"},
 };

@@ -182,6 +182,7 @@ std::vector<WrongRead> RegisterTrace::finish() const {
     if (last_shown != at_start) wrong.last_shown = static_cast<EventIndex>(last_shown);
     if (wrong.version == none) continue;
     const Write& source = writes_[wrong.version];
+    wrong.may_be_reapplied = source.known < wrong.known && source.acknowledged > wrong.known;
     const auto next = std::ranges::upper_bound(writes_, source.acknowledged, {}, &Write::invoked);
     const Write* successor = first_acknowledged[static_cast<std::size_t>(next - writes_.begin())];
     if (successor == nullptr || successor->acknowledged > miss.invoked) continue;

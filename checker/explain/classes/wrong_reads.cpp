@@ -1,6 +1,7 @@
 #include <faultline/wrong_reads.hpp>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include <faultline/certificate.hpp>
@@ -52,6 +53,21 @@ std::vector<Value> values_of_failures(const History& history, std::span<const Op
   return values;
 }
 
+// Where values repeat, a later write may happen to have the value of a failed one that took effect.
+void prefer_failed_writes(const History& history, std::span<const OperationIndex> operations,
+                          std::span<WrongRead> reads) {
+  std::map<Value, EventIndex> first_sent;
+  for (const OperationIndex o : operations) {
+    for (const Value& value : values_of_failures(history, {&o, 1})) first_sent.try_emplace(value, history.invoked(o));
+  }
+  for (WrongRead& wrong : reads) {
+    if (wrong.effect != WrongRead::Effect::future_read) continue;
+    const EventIndex answer = history.completed(wrong.read);
+    const auto sent = first_sent.find(history.value(answer));
+    if (sent != first_sent.end() && sent->second < answer) wrong.effect = WrongRead::Effect::failed_write;
+  }
+}
+
 // A key with a time to live disappears without a write.
 bool has_expiring_keys(const History& history) {
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
@@ -100,7 +116,10 @@ ReadAnalysis analyse_reads(const History& history, const Verdict& verdict, const
     if (!is_invalid && history.notes().empty()) continue;
     ReadAnalysis found = read_analysis::analyse_key(
         verdict.model, {prepared.items(key), values_of_failures(history, keys.operations(key)), options.initial});
-    if (is_invalid) std::ranges::move(found.wrong, std::back_inserter(all.wrong));
+    if (is_invalid) {
+      prefer_failed_writes(history, keys.operations(key), found.wrong);
+      std::ranges::move(found.wrong, std::back_inserter(all.wrong));
+    }
     std::ranges::move(found.sources, std::back_inserter(all.sources));
   }
   const auto completion = [&](const auto& entry) { return history.completed(entry.read); };
