@@ -75,8 +75,14 @@ std::vector<Circumstance> circumstances_of(const History& history, const Roles& 
 
   if (!was_read && election.highest_term > miss.term_of_write) holding.push_back(Circumstance::outgoing_writer);
 
-  if (election.time > std::max(miss.asked - status_delay, miss.known)) holding.push_back(Circumstance::new_leader);
-  if (has_just_restarted && miss.known < after.restarted) holding.push_back(Circumstance::restarted);
+  // The restart that restores a majority also brings an election, of which the restarted node may not have heard yet.
+  const bool follows_restart = has_just_restarted && miss.known < after.restarted;
+  const Roles::State answering = roles.state(miss.node, miss.answered);
+  const bool is_before_election = follows_restart && answering.start == after.start && !after.leads &&
+                                  answering.term < election.highest_term && election.time > miss.answered;
+  if (election.time > std::max(miss.asked - status_delay, miss.known) && !is_before_election)
+    holding.push_back(Circumstance::new_leader);
+  if (follows_restart) holding.push_back(Circumstance::restarted);
   if (wrong.may_be_reapplied && !is_shown_later(history, wrong)) holding.push_back(Circumstance::applied_twice);
   if (miss.before.follows) holding.push_back(Circumstance::follower);
   if (holding.empty()) holding.push_back(Circumstance::other);

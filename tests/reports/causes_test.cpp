@@ -119,6 +119,12 @@ TEST(AnomalyCause, AnEarlierFailedWriteExplainsAReadBetterThanALaterWrite) {
             Causes{"future-read"});
 }
 
+TEST(AnomalyCause, AnElectionAfterTheAnswerOfARestartedNodeIsNotItsCause) {
+  ScriptedCluster cluster;
+  cluster.write("n1", 1).write("n1", 2).restart({"n1", "n2"}, 1).read("n2", 1).status("n3", "leader", 2);
+  EXPECT_EQ(cluster.read_everywhere(2).causes(), Causes{"restarted"});
+}
+
 TEST(AnomalyCause, TheEarliestWrongAnswerIsShownAndALaterPowerLossIsNotBlamed) {
   ScriptedCluster cluster = with_deposed_read();
   const Instant first = cluster.now();
