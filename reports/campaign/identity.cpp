@@ -28,6 +28,19 @@ bool contains_phrase(std::string_view text, std::string_view phrase) {
   return false;
 }
 
+// A bundle has an asterisk for each byte of a secret, and must still recognise its finding in a new run.
+bool equals_when_masked(std::string_view masked, std::string text) {
+  constexpr std::string_view mask = "***";
+  if (masked.size() != text.size()) return false;
+  for (std::size_t at = masked.find(mask); at != std::string_view::npos; at = masked.find(mask, at + 1))
+    text.replace(at, mask.size(), mask);
+  return masked == text;
+}
+
+bool same_text(const std::string& a, const std::string& b) {
+  return equals_when_masked(a, b) || equals_when_masked(b, a);
+}
+
 // Ids are stored in campaign histories, so this hash must not change.
 std::string hashed_id(std::initializer_list<std::string_view> parts) {
   constexpr std::uint64_t fnv_prime = 0x100000001b3ULL;
@@ -56,8 +69,8 @@ bool same_class(std::string_view a, std::string_view b) {
 }
 
 bool same_finding(const Finding& a, const Finding& b) {
-  if (!a.cause.empty() && !b.cause.empty()) return a.cause == b.cause;
-  return same_class(class_family(a.detector), class_family(b.detector)) && a.signature == b.signature;
+  if (!a.cause.empty() && !b.cause.empty()) return same_text(a.cause, b.cause);
+  return same_class(class_family(a.detector), class_family(b.detector)) && same_text(a.signature, b.signature);
 }
 
 const Finding* find_same(std::span<const Finding> findings, const Finding& wanted) {

@@ -34,6 +34,14 @@ TEST(Identity, AMissingCauseMatchesAnyOfItsClassAndSignature) {
   EXPECT_FALSE(same_finding({.detector = "crashed", .signature = "exited with status 1"}, panic));
 }
 
+TEST(Identity, ABundleWithAMaskedSecretRecognisesItsFinding) {
+  const Finding bundled{.cause = "panic: login ***** refused"};
+  EXPECT_TRUE(same_finding(bundled, {.cause = "panic: login tiger refused"}));
+  EXPECT_TRUE(same_finding({.cause = "panic: login tiger refused"}, bundled));
+  EXPECT_FALSE(same_finding(bundled, {.cause = "panic: login tiger expired"}));
+  EXPECT_FALSE(same_finding({.cause = "assertion failed: a * b"}, {.cause = "assertion failed: a + b"}));
+}
+
 TEST(Identity, ANameSelectsByCauseBeforeClass) {
   const RunOutcome run{.findings = {deposed, {.detector = "stale-read", .cause = "stale-read"}, panic}};
   for (const auto& [name, cause] : {std::pair("stale-read", "stale-read"), std::pair("crashed", "panic: no entry")}) {
