@@ -121,7 +121,8 @@ TEST(AnomalyCause, AnEarlierFailedWriteExplainsAReadBetterThanALaterWrite) {
 
 TEST(AnomalyCause, AnElectionAfterTheAnswerOfARestartedNodeIsNotItsCause) {
   ScriptedCluster cluster;
-  cluster.write("n1", 1).write("n1", 2).restart({"n1", "n2"}, 1).read("n2", 1).status("n3", "leader", 2);
+  cluster.write("n1", 1).write("n1", 2).restart({"n1", "n2"}, 1).read("n2", 1);
+  cluster.status("n3", "candidate", 2).status("n3", "leader", 2);
   EXPECT_EQ(cluster.read_everywhere(2).causes(), Causes{"restarted"});
 }
 
