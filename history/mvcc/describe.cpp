@@ -92,8 +92,9 @@ std::string describe(const Operation& operation) {
                                                                    : step_text(f, operation.input);
   if (operation.outcome == Outcome::fail) return asked + " refused" + labelled(operation.output, "refused", ": ");
   const auto found = listed(operation.output.get("kvs"));
+  const bool shows_one_value = found.size() == 1 && !found[0].get("value").is_null();
   const std::string seen = f != "range" || !operation.is_ok() ? ""
-                           : found.size() == 1                ? bare(found[0].get("value")) + ", "
+                           : shows_one_value                  ? bare(found[0].get("value")) + ", "
                                                               : fmt::format("{} keys, ", found.size());
   return asked + labelled(operation.output, "revision", " → " + seen + "revision ");
 }

@@ -9,6 +9,7 @@
 
 #include <faultline/text.hpp>
 
+#include "keys_only.hpp"
 #include "repeated_values.hpp"
 
 namespace faultline::mvcc {
@@ -76,6 +77,7 @@ class OperationReader {
       event_ = history_.invoked(all_.writes[unclear].writer);
       refuse_repeat(all_.writes[unclear], "a reply shows it, and the requests differ; give them different values");
     }
+    all_.unresolved_ranges = resolve_keys_only(all_, keys_only_steps_);
     return std::move(all_);
   }
 
@@ -121,6 +123,7 @@ class OperationReader {
     if (f == "put" || f == "range" || f == "delete") {
       request.kind = Request::Kind::transaction;
       request.is_serializable = f == "range" && flag_in(asked, "serializable");
+      request.is_keys_only = f == "range" && flag_in(asked, "keys_only");
       request.then_steps = append_each(all_.steps, {&asked, 1}, [&](auto& one) { return step(f, one, false); });
     } else if (f == "transaction") {
       request.kind = Request::Kind::transaction;
@@ -215,13 +218,17 @@ class OperationReader {
     return puts.back();
   }
 
-  KeyValue key_value(const Value& object) {
+  KeyValue key_value(const Value& object, bool has_value = true) {
     const KeyId key = key_in(object, "key");
     const Revision mod = number_in(object, "mod", 1);
     highest_ = std::max(highest_, mod);
     if (flag_in(object, "deleted")) return {.key = key, .mod = mod};
-    return {key, write_in(object, key),        number_in(object, "create"),
-            mod, number_in(object, "version"), lease_in(object)};
+    return {key,
+            has_value ? write_in(object, key) : none,
+            number_in(object, "create"),
+            mod,
+            number_in(object, "version"),
+            lease_in(object)};
   }
 
   KeyValue live_key_value(const Value& object) {
@@ -243,8 +250,11 @@ class OperationReader {
       }
       const bool deletes = step.kind == RequestStep::Kind::remove;
       step.count = number_in(results[i], deletes ? "deleted" : "count");
-      step.found =
-          append_each(all_.key_values, list_in(results[i], "kvs"), [&](auto& kv) { return live_key_value(kv); });
+      step.found = append_each(all_.key_values, list_in(results[i], "kvs"), [&](auto& kv) {
+        const bool lacks_value = request.is_keys_only && kv.get("value").is_null();
+        return lacks_value ? key_value(kv, /*has_value=*/false) : live_key_value(kv);
+      });
+      if (request.is_keys_only) keys_only_steps_.push_back(steps.begin + i);
       if (!deletes || step.count == 0) continue;
       request.made_revision = true;
       if (step.keys.end != only_this_key && results[i].get("kvs").is_null())
@@ -379,6 +389,7 @@ class OperationReader {
   std::map<std::int64_t, OperationIndex> progress_requests_;  // the last of each stream
   std::vector<std::int64_t> next_numbers_;                    // by watch: the least `n` of its next response
   RepeatedPuts repeated_;
+  std::vector<std::uint32_t> keys_only_steps_;
 };
 
 }  // namespace

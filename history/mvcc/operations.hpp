@@ -106,6 +106,7 @@ struct Request {
   Outcome outcome = Outcome::open;
   Refusal refusal = Refusal::other;
   bool is_serializable = false;
+  bool is_keys_only = false;
   bool took_else = false;
   bool made_revision = false;  // an acknowledged transaction that changed a key
   Slice conditions, then_steps, else_steps, responses;
@@ -140,9 +141,10 @@ struct Operations {
   const History* history = nullptr;
   Scope scope;
   bool has_clock_faults = false;
-  std::vector<std::string> keys;  // sorted; with the bounds of ranges
-  KeyRange used_keys;             // covers every key that is written, shown or compared
-  std::vector<Request> requests;  // by OperationIndex
+  std::size_t unresolved_ranges = 0;  // see resolve_keys_only()
+  std::vector<std::string> keys;      // sorted; with the bounds of ranges
+  KeyRange used_keys;                 // covers every key that is written, shown or compared
+  std::vector<Request> requests;      // by OperationIndex
   std::vector<Write> writes;
   std::vector<Watch> watches;
   std::vector<NotedCompaction> noted_compactions;
