@@ -116,6 +116,9 @@ class LogBuilder {
     const Request& request = all_.requests[writer];
     if (!request.is_indeterminate()) {
       report(Rule::refused_write_applied, shown, o, writer, [&] {
+        if (request.refusal == Request::Refusal::future)
+          return "but the transaction that writes it was refused because it reads a future revision " +
+                 log_.place(writer);
         return fmt::format("but {} {}",
                            request.is_ok() ? "the transaction that writes it took its other branch"
                            : request.refusal == Request::Refusal::compacted

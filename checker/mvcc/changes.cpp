@@ -33,7 +33,7 @@ class ChangeCheck {
       if (request.is_ok() && request.kind == Request::Kind::transaction && !request.made_revision)
         check_branch(o, request.took_else, request.header);
       for (const WatchResponse& response : all_.responses_of(request)) {
-        for (const WatchEvent& event : all_.events_of(response)) check_previous(event, response.watch, o);
+        for (const WatchEvent& event : all_.events_of(response)) check_previous(event, response, o);
       }
     }
   }
@@ -120,9 +120,11 @@ class ChangeCheck {
                 });
   }
 
-  void check_previous(const WatchEvent& event, WatchId id, OperationIndex poll) {
+  void check_previous(const WatchEvent& event, const WatchResponse& response, OperationIndex poll) {
+    const WatchId id = response.watch;
     const Watch& watch = all_.watches[id];
     const bool has_previous = event.previous.write != none;
+    if (has_previous) has_had_previous_[id] = true;
     if (!has_previous && !(watch.wants_previous && log_.includes[watch.creator])) return;
     const Revision revision = event.now.mod;
     const KeyState before = log_.state_at(event.now.key, revision - 1);
@@ -130,9 +132,12 @@ class ChangeCheck {
                      : before.put == nullptr || !before.is_certain || log_.scope.others_compact ||
                            log_.was_compaction_requested(revision, log_.history.completed(poll)))
       return;
+    // etcd may prepare a few responses before it has noted the option. A watch that never gets values has another bug.
+    constexpr std::int64_t last_early_response = 8;
+    const bool is_early = !has_had_previous_[id] && response.number <= last_early_response;
     log_.report(
-        {Rule::watch_wrong_prev_kv, poll, before.last == nullptr ? none : before.last->source, revision, event.now.key,
-         id},
+        {is_early ? Rule::watch_lacks_first_prev_kv : Rule::watch_wrong_prev_kv, poll,
+         before.last == nullptr ? none : before.last->source, revision, event.now.key, id},
         [&] {
           return fmt::format(
               "{} received the event of {} at revision {} {} with {}, but {}.", log_.watch_text(id, poll),
@@ -146,7 +151,8 @@ class ChangeCheck {
 
   Log& log_;
   const Operations& all_;
-  std::map<LeaseId, OperationIndex> revokes_;  // that were acknowledged
+  std::vector<bool> has_had_previous_ = std::vector<bool>(all_.watches.size());  // by watch
+  std::map<LeaseId, OperationIndex> revokes_;                                    // that were acknowledged
 };
 
 }  // namespace

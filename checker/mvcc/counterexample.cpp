@@ -83,11 +83,21 @@ Value with_field(const Value& object, std::string_view field, Value value) {
   return Value::map(std::move(entries));
 }
 
+// A keys-only range gets the values that it stands for, because the replies that showed them may be left out.
+Value with_resolved_values(const Operations& all, const Request& range, const Value& reply) {
+  std::vector<Value> entries;
+  for (const KeyValue& shown : all.found(all.answered(range).front()))
+    entries.push_back(with_field(reply.get("kvs").as_list()[entries.size()], "value", all.writes[shown.write].value));
+  return entries.empty() ? reply : with_field(reply, "kvs", Value::list(std::move(entries)));
+}
+
 // A response without `n` gets its number, so that leaving out another does not look like a lost event.
 Event with_numbered_responses(const Operations& all, EventIndex at) {
   Event event = all.history->event(at);
   const OperationIndex o = all.history->operation_of(at);
-  if (o == none || event.type != EventType::ok || all.requests[o].responses.size() == 0) return event;
+  if (o == none || event.type != EventType::ok) return event;
+  if (all.requests[o].is_keys_only) event.value = with_resolved_values(all, all.requests[o], event.value);
+  if (all.requests[o].responses.size() == 0) return event;
   std::vector<Value> numbered;
   for (const WatchResponse& response : all.responses_of(all.requests[o]))
     numbered.push_back(with_field(event.value.get("responses").as_list()[numbered.size()], "n", response.number));

@@ -33,6 +33,29 @@ std::vector<Exercised> counters_of(const Log& log) {
   return counters;
 }
 
+// A form is listed only if the history asks for it.
+std::vector<Exercised> counters_of_range_forms(const Operations& all) {
+  const History& history = *all.history;
+  std::uint64_t keys_only = 0, streamed = 0, chunked = 0;
+  bool asks_for_streams = false;
+  for (OperationIndex o = 0; o < all.requests.size(); ++o) {
+    const Request& request = all.requests[o];
+    if (!request.is_ok() || request.kind != Request::Kind::transaction || request.made_revision) continue;
+    keys_only += request.is_keys_only;
+    if (history.value(history.invoked(o)).get("stream").is_null()) continue;
+    asks_for_streams = true;
+    const Value chunks = history.value(history.completed(o)).get("chunks");
+    streamed += chunks.is_integer();
+    chunked += chunks.is_integer() && chunks.as_integer() > 1;
+  }
+  std::vector<Exercised> counters;
+  if (keys_only > 0) counters.push_back({"keys-only ranges", keys_only - all.unresolved_ranges});
+  if (all.unresolved_ranges > 0) counters.push_back({"keys-only ranges not compared", all.unresolved_ranges});
+  if (asks_for_streams)
+    counters.insert(counters.end(), {{"streamed ranges", streamed}, {"ranges in several chunks", chunked}});
+  return counters;
+}
+
 void explain(Verdict& verdict, const Log& log, const Violation& violation, const std::function<bool()>& stop) {
   const Counterexample example = shrink(log, violation, stop);
   const Violation& shown = example.violation;
@@ -45,6 +68,7 @@ void explain(Verdict& verdict, const Log& log, const Violation& violation, const
                                .doubt = example.is_minimal ? "" : "there was no time to shrink it further",
                                .excerpt = excerpt_of(log.all, example, stop),
                                .revisions = view_of(log, shown)});
+  verdict.anomalies.back().cause = cause_of(shown.rule);
   MvccProof::Violation proof{
       .name = std::string(name_of(shown.rule)),
       .culprit = shown.culprit,
@@ -134,6 +158,7 @@ Result<Verdict> verdict_of(const History& history, const CheckOptions& options) 
   const bool is_finished = !stop() && analyse(log, stop);
   const Duration decided = elapsed();
   verdict.counters = counters_of(log);
+  std::ranges::move(counters_of_range_forms(all), std::back_inserter(verdict.counters));
   verdict.mvcc.emplace();
   if (!log.violations.empty()) {
     verdict.kind = VerdictKind::invalid;

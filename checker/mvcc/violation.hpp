@@ -41,6 +41,9 @@ enum class Rule : std::uint8_t {
   progress_overtaken,
   progress_went_back,
   no_legal_log,
+  // These have the class of an earlier rule, and a cause of their own, so that neither hides the other.
+  progress_overtaken_below_start,
+  watch_lacks_first_prev_kv,
 };
 
 inline constexpr std::array<std::string_view, 29> rule_names{"refused-write-applied",
@@ -74,7 +77,18 @@ inline constexpr std::array<std::string_view, 29> rule_names{"refused-write-appl
                                                              "no-legal-log"};
 static_assert(rule_names.size() == static_cast<std::size_t>(Rule::no_legal_log) + 1);
 
-constexpr std::string_view name_of(Rule rule) { return rule_names[static_cast<std::size_t>(rule)]; }
+constexpr std::string_view name_of(Rule rule) {
+  if (rule == Rule::progress_overtaken_below_start) rule = Rule::progress_overtaken;
+  if (rule == Rule::watch_lacks_first_prev_kv) rule = Rule::watch_wrong_prev_kv;
+  return rule_names[static_cast<std::size_t>(rule)];
+}
+// Returns an empty text if the class is the cause.
+constexpr std::string_view cause_of(Rule rule) {
+  if (rule == Rule::progress_overtaken) return "progress-overtaken: skips events";
+  if (rule == Rule::progress_overtaken_below_start) return "progress-overtaken: below the start";
+  if (rule == Rule::watch_lacks_first_prev_kv) return "watch-wrong-prev-kv: missing in the first events";
+  return {};
+}
 constexpr bool forks_the_log(Rule rule) { return rule <= Rule::revision_conflict; }
 
 struct Violation {

@@ -225,8 +225,8 @@ class WatchCheck {
     const OperationIndex request = watch.earlier_progress_request;
     const bool is_overtaken = response.is_requested && cursor.last == 0 && request != none && log_.includes[request];
     if (response.revision < watch.start - 1) {
-      return log_.report({is_overtaken ? Rule::progress_overtaken : Rule::progress_before_start, poll, watch.creator,
-                          response.revision, none, id},
+      return log_.report({is_overtaken ? Rule::progress_overtaken_below_start : Rule::progress_before_start, poll,
+                          watch.creator, response.revision, none, id},
                          [&] {
                            return fmt::format(
                                "{} starts at revision {}, but was notified of progress at revision {} {}{}.",

@@ -50,6 +50,7 @@ class ViolationCheck {
       case watch_missed_compacted_delete:
         return is_watch && evidence_.compactions.contains(revision_) &&
                (is_contradictory(Extra::bookmarks) || is_contradictory(Extra::deadlines));
+      case watch_lacks_first_prev_kv:
       case watch_wrong_prev_kv: return is_watch && is_contradictory(Extra::missing_previous);
       case watch_stalled: return is_watch && is_contradictory(Extra::deadlines);
       case watch_out_of_order:
@@ -57,6 +58,7 @@ class ViolationCheck {
       case watch_outside_filter:
       case progress_went_back:
       case progress_before_start: return rules_that_streams_break().contains(rule);
+      case progress_overtaken_below_start:
       case progress_overtaken:
         if (rules_that_streams_break().contains(progress_before_start)) return true;
         [[fallthrough]];

@@ -132,6 +132,16 @@ std::vector<std::pair<std::string, Script>> violations() {
       {"watch-outside-filter", three_puts().watch("'start':2,'no_put':true", {events(kv("a", 2))})},
       {"watch-wrong-prev-kv",
        three_puts().put("a", 5).watch("'start':5,'prev_kv':true", {events(kv("a", 5, ",'prev':" + kv("a", 2)))})},
+      {"watch-wrong-prev-kv", three_puts().put("a", 5).watch("'start':5,'prev_kv':true", {events(kv("a", 5))})},
+      {"progress-overtaken", three_puts().watch("'start':9", {"'progress':4,'requested':true"}, "{'progress':true},")},
+      {"wrong-read", three_puts().read("a", 4, "{'key':'a','mod':2}", ",'keys_only':true")},
+      {"wrong-read", three_puts().read("a", 4, "", ",'keys_only':true")},
+      {"phantom-value", three_puts().read("a", 4, "{'key':'a','mod':3}", ",'keys_only':true")},
+      {"wrong-metadata", three_puts().read("a", 4, "{'key':'a','mod':4,'version':7}", ",'keys_only':true")},
+      {"refused-write-applied", three_puts()
+                                    .refused("put", "{'key':'c','value':5}", "other")
+                                    .read("c", 5, "{'key':'c','mod':5}", ",'keys_only':true")
+                                    .read("c", 5, kv("c", 5))},
       {"watch-stalled", three_puts().watch("'start':2", {events(kv("a", 2)), "'due':4"})},
       {"progress-before-events",
        three_puts().watch("'start':4", {"'progress':4,'requested':true", events(kv("a", 4))})},
@@ -202,8 +212,34 @@ TEST(MvccRules, EachViolationHasItsClassAPictureAMinimalHistoryAndACertificate) 
   }
 }
 
+TEST(MvccRules, FormsOfOneClassThatHarmDifferentlyHaveDifferentCauses) {
+  using Causes = std::vector<std::string>;
+  const auto causes = [](const Script& script) {
+    Causes found;
+    const Verdict verdict = checked_history(script.history()).verdict;
+    for (const Anomaly& anomaly : verdict.anomalies) found.push_back(anomaly.cause);
+    return found;
+  };
+  EXPECT_EQ(causes(three_puts().watch("'start':4", {"'progress':2,'requested':true", "'progress':4,'requested':true"},
+                                      "{'progress':true},")),
+            (Causes{"progress-overtaken: skips events", "progress-overtaken: below the start"}));
+  EXPECT_EQ(causes(three_puts().watch("'start':4,'prev_kv':true", {events(kv("a", 4))})),
+            Causes{"watch-wrong-prev-kv: missing in the first events"});
+  EXPECT_EQ(causes(three_puts().put("a", 5).watch("'start':4,'prev_kv':true",
+                                                  {events(kv("a", 4, ",'prev':" + kv("a", 2))), events(kv("a", 5))})),
+            Causes{""});
+}
+
 TEST(MvccRules, OdditiesThatEtcdAllowsAreValid) {
   const std::pair<const char*, Script> legal[] = {
+      {"keys only, without the lease", leased_key().read("a", 2, "{'key':'a','mod':2}", ",'keys_only':true")},
+      {"keys only, of a put of unknown outcome",
+       Script().lost("put", "{'key':'a','value':2}").read("a", 2, "{'key':'a','mod':2}", ",'keys_only':true")},
+      {"keys only, of either of two such puts", three_puts()
+                                                    .lost("put", "{'key':'c','value':8}")
+                                                    .lost("put", "{'key':'c','value':9}")
+                                                    .read("c", 5, "{'key':'c','mod':5}", ",'keys_only':true")
+                                                    .read("a", 5, kv("a", 4))},
       {"a silent watch", three_puts().watch("'start':2", {"'created':4"})},
       {"no prev_kv after a compaction",
        three_puts().compact(4).watch("'start':4,'prev_kv':true", {events(kv("a", 4))})},
