@@ -37,6 +37,10 @@ struct MvccSettings {
 
   // Not sampled: the cluster has other clients.
   bool others_write = false, others_compact = false;
+
+  // Forms of ranges that only a real etcd is asked for. Other runs neither sample nor record these two.
+  bool is_etcd = false;
+  bool keys_only = false, range_streams = false;
 };
 
 struct MvccChoices {
@@ -45,6 +49,7 @@ struct MvccChoices {
   std::vector<std::string> avoided = {};  // of avoidable_findings()
   bool is_shared = false;   // the cluster holds other data: nothing that could harm it is sampled or accepted
   bool sets_server = true;  // false: batch limit, catch-up entries and progress interval stay at the defaults
+  bool is_etcd = false;
 };
 
 // Bad input: an unknown name, a malformed value, or a pinned value that the cluster or an avoided finding rules out.

@@ -28,7 +28,7 @@ struct MvccClients final : Generator::Node {
         rng(std::move(r)),
         nodes(options.nodes),
         interval(std::llround(1e9 / options.rate)),
-        view(options.keys, sampled.fresh_keys) {}
+        view(options.keys, sampled) {}
 
   Step op(const Context& context) const override {
     WorkerSet ready = context.ready();

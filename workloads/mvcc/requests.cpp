@@ -13,6 +13,11 @@ constexpr std::size_t most_remembered_keys = 32, most_leases = 3;
 
 Value step_of(const Invocation& request) { return Value::map({{request.f, request.value}}); }
 
+// In the reply to a transaction, only the result of a put has no fields.
+bool has_put(const Event& completion) {
+  return completion.f == "put" || std::ranges::count(items_of(completion.value, "results"), Value::map({})) > 0;
+}
+
 class RequestSampler {
  public:
   RequestSampler(const MvccSettings& settings, StoreView& view, Instant now, Rng& rng)
@@ -30,7 +35,7 @@ class RequestSampler {
                           {settings_.range_deletes, 1, &RequestSampler::range_delete},
                           {settings_.transactions, 2, &RequestSampler::several_writes},
                           {settings_.compares, 2, &RequestSampler::guarded_write},
-                          {settings_.old_ranges, 2, &RequestSampler::old_range},
+                          {settings_.old_ranges && view_.oldest > 0, 2, &RequestSampler::old_range},
                           {settings_.old_ranges_in_writes, 1, &RequestSampler::write_with_old_range},
                           {settings_.leases, 2, &RequestSampler::lease_request}};
     std::uint64_t total = 0;
@@ -41,6 +46,20 @@ class RequestSampler {
       at -= kind.is_on ? kind.weight : 0;
     }
     FL_ASSERT(false && "the weights add up");
+  }
+
+  // Turns some single ranges into the forms that etcd serves by other code.
+  Invocation vary_form(Invocation range) {
+    Fields fields(range.value.as_map().begin(), range.value.as_map().end());
+    if (settings_.keys_only && rng_.chance(0.3)) fields.emplace_back("keys_only", true);
+    if (settings_.range_streams && rng_.chance(0.4)) {
+      fields.emplace_back("stream", true);
+      // etcd's first chunk has ten keys, so only a wide range gets a second one.
+      if (rng_.chance(0.5))
+        fields.insert(fields.end(), {{"key", first_key}, {"end", end_of_keys}, {"limit", rng_.between(8, 40)}});
+    }
+    range.value = Value::map(std::move(fields));
+    return range;
   }
 
   Invocation kubernetes() {
@@ -142,14 +161,15 @@ class RequestSampler {
 
 }  // namespace
 
-StoreView::StoreView(std::size_t key_count, bool has_fresh_keys) : keys(key_count), slides(has_fresh_keys) {}
+StoreView::StoreView(std::size_t key_count, const MvccSettings& settings)
+    : keys(key_count), slides(settings.fresh_keys), oldest(settings.others_write ? 0 : 1) {}
 
 std::string StoreView::key(std::uint64_t n) const {
   if (!slides) return fmt::format("k{:0{}}", n, std::to_string(keys).size());
   return fmt::format("k{:07}", n + static_cast<std::uint64_t>(values / values_per_fresh_key));
 }
 
-std::int64_t StoreView::recent(Rng& rng) const { return std::max<std::int64_t>(newest - rng.between(0, 50), 1); }
+std::int64_t StoreView::recent(Rng& rng) const { return std::max<std::int64_t>(newest - rng.between(0, 50), oldest); }
 
 void StoreView::observe(const Event& event, Instant now) {
   if (event.process == nemesis_process) {
@@ -162,6 +182,7 @@ void StoreView::observe(const Event& event, Instant now) {
   const std::int64_t revision = number_of(event.value, "revision");
   newest = std::max(newest, revision);
   if (event.f == "put") last_put = std::max(last_put, revision);
+  if (oldest == 0 && has_put(event)) oldest = revision;
   if (event.f == "grant")
     leases.push_back({number_of(event.value, "lease"), now + std::chrono::seconds(number_of(event.value, "ttl"))});
   const auto remember = [&](const Value& result) {
@@ -181,6 +202,7 @@ void StoreView::observe(const Event& event, Instant now) {
 Invocation sample_request(const MvccSettings& settings, StoreView& view, Instant now, Rng& rng) {
   RequestSampler sample(settings, view, now, rng);
   Invocation request = settings.kubernetes ? sample.kubernetes() : sample.random();
+  if (request.f == "range") return sample.vary_form(std::move(request));
   // The write changes the key, or its reply shows it anew.
   for (const Value& condition : items_of(request.value, "if")) view.mod.erase(condition.get("key"));
   return request;

@@ -19,6 +19,7 @@ struct Setting {
   std::variant<bool S::*, std::uint64_t S::*, Duration S::*> member;
   std::string_view sampled;           // one of these words, each as likely as the others
   std::uint64_t least = 0, most = 0;  // of a number; of a duration in milliseconds, where 0 allows "off"
+  bool needs_etcd = false;
 };
 
 constexpr std::string_view rarely_on = "on off off off off off", half_on = "on off", mostly_on = "on on on off";
@@ -36,6 +37,9 @@ constexpr Setting all_settings[] = {
     {"old-ranges-in-writes", "Transactions that put a key and read an old revision", &S::old_ranges_in_writes,
      rarely_on},
     {"serializable", "Reads from one member alone", &S::serializable, half_on},
+    {"keys-only", "Ranges that ask for no values; etcd only", &S::keys_only, half_on, 0, 0, true},
+    {"range-streams", "Ranges by `RangeStream`, where the member serves it; etcd only", &S::range_streams, half_on, 0,
+     0, true},
     {"leases", "Puts with leases, and revocations", &S::leases, half_on},
     {"fresh-keys", "The set of keys in use changes during the run", &S::fresh_keys, "on off off"},
     {"value-bytes", "The size of values", &S::value_bytes, "8 8 2000", 1, 100'000},
@@ -162,6 +166,7 @@ Result<std::vector<Constraint>> constraints_of(const MvccChoices& choices) {
                            "needs a daemon on this machine, without flags of your own",
                            "give it as a flag of the server"});
   }
+  if (!choices.is_etcd) constraints.push_back({"keys-only=off range-streams=off", "needs etcd", "add --target etcd"});
   for (const std::string& name : choices.avoided) {
     const auto finding = row_named<AvoidableFinding>(avoidable, "finding", name);
     if (!finding) return finding.error();
@@ -181,7 +186,8 @@ std::vector<MvccSettingInfo> mvcc_setting_infos() {
 std::span<const AvoidableFinding> avoidable_findings() { return avoidable; }
 
 Result<MvccSettings> sample_mvcc_settings(const MvccChoices& choices) {
-  MvccSettings settings{.others_write = choices.is_shared, .others_compact = choices.is_shared};
+  MvccSettings settings{
+      .others_write = choices.is_shared, .others_compact = choices.is_shared, .is_etcd = choices.is_etcd};
   const Rng rng = Rng(choices.seed).fork("mvcc settings");
   for (const Setting& row : all_settings) {
     const std::vector<std::string_view> words = words_in(row.sampled);
@@ -213,7 +219,9 @@ Result<MvccSettings> sample_mvcc_settings(const MvccChoices& choices) {
 
 std::vector<std::string> pins_of(const MvccSettings& settings) {
   std::vector<std::string> pins;
-  for (const Setting& row : all_settings) pins.push_back(pin_of(settings, row));
+  for (const Setting& row : all_settings) {
+    if (settings.is_etcd || !row.needs_etcd) pins.push_back(pin_of(settings, row));
+  }
   return pins;
 }
 

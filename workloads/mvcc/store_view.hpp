@@ -28,13 +28,13 @@ struct StoreView {
     Instant expires;
   };
 
-  StoreView(std::size_t key_count, bool has_fresh_keys);
+  StoreView(std::size_t key_count, const MvccSettings& settings);
 
   void observe(const Event& event, Instant now);
   // The n-th key in use; n == keys gives the end of their range.
   [[nodiscard]] std::string key(std::uint64_t n) const;
   [[nodiscard]] std::string any_key(Rng& rng) const { return key(rng.below(keys)); }
-  // One of the last 50 revisions.
+  // One of the last 50 revisions, and none below `oldest`.
   [[nodiscard]] std::int64_t recent(Rng& rng) const;
 
   std::size_t keys;
@@ -45,6 +45,9 @@ struct StoreView {
   std::int64_t compacted = 0;         // the highest compaction that was requested
   std::map<Value, std::int64_t> mod;  // of some keys, as last read
   std::vector<Lease> leases;          // whose grant was acknowledged
+  // The lowest revision that a request may name. A watch from an old revision makes a member scan all that came since,
+  // so in a shared cluster this is the run's first put. Until that is known it is 0, and requests name no revision.
+  std::int64_t oldest;
 };
 
 // The next request of a client that reads and writes.

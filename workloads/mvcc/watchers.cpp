@@ -16,6 +16,7 @@ Value create_request(std::int64_t& names, Fields fields) {
 Value progress_request() { return Value::map({{"progress", true}}); }
 
 std::int64_t sample_start(const MvccSettings& settings, const StoreView& view, Rng& rng) {
+  if (view.oldest == 0) return 0;
   std::vector<std::int64_t> starts{0, view.newest};
   if (settings.start_recent) starts.insert(starts.end(), 2, view.recent(rng));
   if (settings.start_compacted && view.compacted > 0) starts.insert(starts.end(), 2, view.compacted);
@@ -148,6 +149,7 @@ Invocation Watcher::list_and_watch(const MvccSettings& settings, const StoreView
   if (!listing_.is_complete) {
     due_ = now;
     fields.insert(fields.end(), {{"limit", view.slides ? 50 : 4}, {"revision", listing_.revision}});
+    if (settings.range_streams) fields.emplace_back("stream", true);
     return {"range", Value::map(std::move(fields)), {}};
   }
   fields.insert(fields.end(),
