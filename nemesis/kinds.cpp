@@ -45,9 +45,11 @@ constexpr std::array<Evidence, 1> bit_flip{{{"flipped_bits", "bits flipped"}}};
 constexpr std::array<Evidence, 1> truncated{{{"truncated_bytes", "bytes cut off"}}};
 constexpr std::array<Evidence, 1> wipe{{{"wiped", "data directories removed"}}};
 constexpr std::array<Evidence, 1> pressure{{{"slowed_events", "events slowed down"}}};
-constexpr std::array<Evidence, 6> administer{{{"compact", "compactions"},
+constexpr std::array<Evidence, 8> administer{{{"compact", "compactions"},
                                               {"defragment", "defragmentations"},
                                               {"transfer", "leader transfers"},
+                                              {"learner", "learners added"},
+                                              {"force-new-cluster", "clusters recovered from one member"},
                                               {"performed", "performed"},
                                               {"interrupted", "interrupted by a kill"},
                                               {"killed", "daemons killed"}}};

@@ -240,6 +240,8 @@ std::string membership_text(const Fault& fault) {
 
 std::string action_text(const Fault& fault) {
   const Value& name = fault.parameters.get("name");
+  if (name == Value("learner")) return "a learner is added";
+  if (name == Value("force-new-cluster")) return fmt::format("the cluster is recovered from {} alone", whom(fault));
   return fmt::format("{} {} asked to {}{}{}", whom(fault), is_or_are(fault), text_of(name),
                      name == Value("transfer") ? " leadership" : "",
                      fault.parameters.get("interrupt").is_null() ? "" : ", and killed");

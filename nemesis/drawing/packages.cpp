@@ -82,6 +82,7 @@ constexpr std::array<Question, 1> sequence_questions{{{"play", sequences}}};
 constexpr std::array<Question, 2> pressure_questions{{{"target", target_words}, {"size", sizes}}};
 constexpr std::array<Choice, 2> any_node{{{"primaries", 1}, {"one", 2}}};
 constexpr std::array<Question, 2> maintenance_questions{{{"target", any_node}, {"interrupt", usually}}};
+constexpr std::array<Question, 1> survivor_questions{{{"target", any_node}}};
 constexpr std::array<Question, 1> transfer_questions{{{"interrupt", usually}}};
 constexpr std::array<Question, 1> action_questions{{{"interrupt", rarely}}};
 
@@ -262,6 +263,12 @@ Fault draw_transfer(const Drawing& drawing, Rng& rng) {
   return draw_action("transfer", "primaries", answer, rng);
 }
 
+Fault draw_learner(const Drawing&, Rng&) { return fault_with("action", {{"name", "learner"}, {"target", "all"}}); }
+Fault draw_force_new_cluster(const Drawing& drawing, Rng& rng) {
+  const std::string_view survivor = Answers(survivor_questions, drawing, rng).target();
+  return fault_with("action", {{"name", "force-new-cluster"}, {"target", survivor}});
+}
+
 // A cluster performs an action on the first of its nodes that has the right role.
 Fault draw_described_action(const Drawing& drawing, Rng& rng) {
   Answers answer(action_questions, drawing, rng);
@@ -388,6 +395,9 @@ constexpr Package all_packages[] = {
      transfer_questions, draw_transfer, false},
     {actions_package, "action", "runs the operator commands under [actions] in a description", action_questions,
      draw_described_action, false},
+    {"learner", "action", "etcd: adds a learner, which stays until another node has to join", {}, draw_learner, false},
+    {"force-new-cluster", "action", "etcd: recovers the cluster from one member; the others join again, empty",
+     survivor_questions, draw_force_new_cluster, false},
 };
 
 }  // namespace
