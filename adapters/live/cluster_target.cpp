@@ -24,14 +24,12 @@ class BuiltInTarget final : public ClusterTarget {
     if (options_.machines) options_.machines->set_service_probe(service_probe());
     daemons_.programs = {options_.binary.empty() ? std::string(facts_.program) : options_.binary};
     daemons_.programs.insert(daemons_.programs.end(), options_.upgrades.begin(), options_.upgrades.end());
-    narrow_faults();
   }
   ~BuiltInTarget() override { (void)tear_down().ok(); }
 
   Result<void> set_up() override {
     if (auto found = find_programs(); !found) return found;
     auto up = cluster_->set_up();
-    if (up) narrow_faults();
     has_keys_ = up && system_.remove_keys && options_.machines && options_.machines->keeps_data();
     return up;
   }
@@ -44,8 +42,6 @@ class BuiltInTarget final : public ClusterTarget {
     const Result<void> down = cluster_->tear_down();
     return down ? removed : down;
   }
-
-  FaultPort& faults() override { return narrowed_ ? *narrowed_ : *cluster_; }
 
   std::unique_ptr<Client> open_client(boost::asio::any_io_executor executor, Process process,
                                       const NodeName& node) override {
@@ -94,10 +90,6 @@ class BuiltInTarget final : public ClusterTarget {
     return daemons_;
   }
 
-  void narrow_faults() {
-    if (system_.narrow_faults != nullptr) narrowed_ = system_.narrow_faults(*cluster_, options_, daemons());
-  }
-
   LocalClusterOptions with_system(LocalClusterOptions cluster) {
     cluster.framer = system_.framer;
     cluster.versions = 1 + options_.upgrades.size();
@@ -113,6 +105,7 @@ class BuiltInTarget final : public ClusterTarget {
     }
     cluster.membership = system_.membership;
     cluster.actions = system_.actions;
+    cluster.procedures = system_.procedures;
     cluster.node_spec = [this](const NodePlace& self, std::span<const NodePlace> all) {
       NodeSpec spec = system_.node_spec(options_, self, all);
       spec.command.insert(spec.command.begin(), daemons_.programs[self.version]);
@@ -120,6 +113,7 @@ class BuiltInTarget final : public ClusterTarget {
       return spec;
     };
     cluster.ready = [this](const NodePlace& node, Duration limit) -> Result<void> {
+      if (node.is_learner) return system_.procedures.learner_ready(node, limit);
       auto version = system_.ready(node.addresses.client, limit);
       if (!version) return version.error();
       const std::lock_guard lock(mutex_);
@@ -139,7 +133,6 @@ class BuiltInTarget final : public ClusterTarget {
   Daemons daemons_;
   std::string replica_summary_ = "not reached";
   std::atomic<bool> has_keys_ = false;
-  std::unique_ptr<FaultPort> narrowed_;
 };
 
 }  // namespace

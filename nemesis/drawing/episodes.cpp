@@ -33,6 +33,10 @@ Fault with_fields(std::string_view kind, std::vector<Value::Entry> parameters) {
   return {.kind = std::string(kind), .nodes = {}, .grudge = {}, .parameters = Value::map(std::move(parameters))};
 }
 
+bool changes_the_members(std::string_view group) {
+  return group == "membership" || group == "wipe" || group == "learner" || group == "force-new-cluster";
+}
+
 // Appends one episode to a schedule.
 class Episode {
  public:
@@ -184,7 +188,7 @@ void Episode::of_group(std::string_view group) {
   Fault fault = sampled(group, lasts, /*is_alone=*/true);
   const bool stays_alone = is_delicate(fault);
   // A member can only come back while the others serve.
-  const bool changes_members = fault.kind == "membership" || fault.kind == "wipe";
+  const bool changes_members = changes_the_members(group);
   const std::uint64_t outer = first(lasts, std::move(fault), !stays_alone && !changes_members);
   for (int depth = 0; depth < 2 && !stays_alone && rng_.chance(swarm_.nesting); ++depth)
     nest_in(outer, lasts, changes_members);
@@ -197,7 +201,7 @@ void Episode::nest_in(std::uint64_t outer, Duration outer_lasts, bool only_behin
   }
   const bool has_safe_action = !std::ranges::all_of(options_.drawing.actions, &NamedAction::is_delicate);
   std::erase_if(groups, [&](std::string_view group) {
-    return group == "membership" || group == "wipe" || (group == actions_package && !has_safe_action);
+    return changes_the_members(group) || (group == actions_package && !has_safe_action);
   });
   if (groups.empty()) return;
   const std::string_view group = rng_.pick(groups);

@@ -85,7 +85,7 @@ struct Cluster {
   // --- membership.cpp ---
   // Each step is repeated for `limit`. After a refusal the node is in doubt; an error is the harness's.
   Result<Refusal> take_out(std::size_t node, Duration limit, bool keeps_running = false);
-  Result<Refusal> bring_in(std::size_t node, Duration limit);
+  Result<Refusal> bring_in(std::size_t node, Duration limit, bool stays_learner = false);
   // REQUIRES: its daemon is down.
   Result<void> empty_data(std::size_t node);
   // Whether a majority of the members keeps clean disks if this one does not.

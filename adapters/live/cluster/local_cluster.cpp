@@ -6,6 +6,7 @@
 #include "faults/disk_calls.hpp"
 #include "faults/members.hpp"
 #include "faults/network.hpp"
+#include "faults/procedures.hpp"
 #include "faults/restarts.hpp"
 #include "faults/rot.hpp"
 #include "supervision/supervisor.hpp"
@@ -21,7 +22,8 @@ Result<std::unique_ptr<FaultHandler>> handler_of(Cluster& cluster, const Fault& 
   const auto make = [&]<class Action>(const Action& one) -> std::unique_ptr<FaultHandler> {
     return std::make_unique<Handler<Action>>(cluster, fault, one);
   };
-  auto handler = std::visit(make, asked.value());
+  auto handler = procedure_handler(cluster, fault);
+  if (!handler) handler = std::visit(make, asked.value());
   if (auto possible = handler->check(); !possible) return possible.error();
   return handler;
 }

@@ -24,6 +24,7 @@ Result<void> Cluster::empty_data(std::size_t node) {
   if (auto emptied = machines->empty_data(places[node]); !emptied) return emptied;
   if (nodes[node].disk) nodes[node].disk->forget();
   nodes[node].is_new = true;
+  places[node].is_learner = false;
   nodes[node].is_leaving = false;
   nodes[node].has_suffered = nodes[node].has_rotten = nodes[node].has_forgotten = false;
   return {};
@@ -78,15 +79,22 @@ Result<Refusal> Cluster::take_out(std::size_t node, Duration limit, bool keeps_r
 }
 
 // A node in doubt is taken out first: an attempt before this one may have got half way.
-Result<Refusal> Cluster::bring_in(std::size_t node, Duration limit) {
+Result<Refusal> Cluster::bring_in(std::size_t node, Duration limit, bool stays_learner) {
+  // etcd allows one learner at a time, and every node joins as one.
+  if (places.back().is_learner) {
+    if (auto out = take_out(places.back().index, limit); !out || out.value()) return out;
+  }
   if (nodes[node].standing == Standing::in_doubt) {
     if (auto out = take_out(node, limit); !out || out.value()) return out;
   }
   nodes[node].standing = Standing::in_doubt;
+  places[node].version = version;
   if (auto added = ask_members(options.membership->add, node, Steady::now() + limit); !added)
     return Refusal("it could not be added: " + added.error().message);
   places[node].joins = true;
+  places[node].is_learner = stays_learner;
   if (auto started = start_daemon(node); !started) return started.error();
+  if (stays_learner) return wait_until_ready({node}) ? Refusal() : Refusal("it did not start as a learner");
   if (auto promoted = ask_members(options.membership->promote, node, Steady::now() + step_limit); !promoted)
     return Refusal("it could not be promoted to a voter: " + promoted.error().message);
   nodes[node].standing = Standing::member;
@@ -122,6 +130,7 @@ Result<void> Cluster::restore_founders() {
   for (std::size_t node = 0; node < places.size(); ++node) {
     const bool founder = node < options.nodes.size();
     if (nodes[node].standing == (founder ? Standing::member : Standing::outside)) continue;
+    if (places[node].is_learner && nodes[node].state() == State::running) continue;
     if (founder) {
       if (auto back = restore_founder(node); !back) return back;
     } else if (const auto out = take_out(node, step_limit); !out) {

@@ -60,6 +60,7 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
   if (!failure && probe.compare) {
     std::vector<NodePlace> places;
     for (const std::size_t node : sound) places.push_back(cluster_.places[node]);
+    if (cluster_.places.back().is_learner) places.push_back(cluster_.places.back());
     cluster_.visit({0}, [&](std::size_t) { failure = probe.compare(places, is_stopping).failure; });
     if (!failure) return;
     failure->time = steady_now();

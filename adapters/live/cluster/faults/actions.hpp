@@ -25,7 +25,7 @@ class Handler<action::Administer> final : public FaultHandler {
     if (!cluster_.options.actions.contains(asked_.name))
       return Error::bad_input("this cluster has no action '" + asked_.name + "'",
                               is_built_in_action(asked_.name)
-                                  ? "use etcd or raft on this machine, or remove it"
+                                  ? "use etcd on this machine, or remove it; raft has compact, defragment and transfer"
                                   : "add it under [actions] in a description, or remove it");
     if (asked_.name == "transfer" && cluster_.options.nodes.size() < 2)
       return Error::bad_input("a leader transfer needs at least two nodes", "raise --nodes");

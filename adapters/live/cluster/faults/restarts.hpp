@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "cluster/handler.hpp"
+#include "procedures.hpp"
 
 namespace faultline::live {
 
@@ -85,12 +86,14 @@ class Handler<action::Upgrade> final : public RoundHandler {
       return Error::bad_input("fault 'upgrade' is not available: there is only one version of the daemon",
                               "name others with --upgrade-to, or use rolling");
     }
-    if (to_ <= versions) return {};
+    const auto& can_reach = cluster_.options.procedures.can_reach_version;
+    if (to_ <= versions) return can_reach ? can_reach(to_ - 1) : Result<void>();
     return Error::bad_input("fault 'upgrade': there is no version " + std::to_string(to_) + " of the daemon",
                             "known: 1 to " + std::to_string(versions));
   }
 
   Result<Value> apply() override {
+    if (auto prepared = prepare_version(cluster_, to_ - 1); !prepared) return prepared.error();
     cluster_.version = to_ - 1;
     taken_ = aimed_at();
     Fields done;
@@ -110,7 +113,8 @@ class Handler<action::Upgrade> final : public RoundHandler {
     auto value = start_missing();
     if (!value) return value.error();
     Fields done;
-    for (const std::size_t at : cluster_.members()) {
+    for (std::size_t at = 0; at < cluster_.nodes.size(); ++at) {
+      if (node(at).standing != Standing::member && !cluster_.places[at].is_learner) continue;
       if (cluster_.places[at].version == cluster_.version || node(at).state() != State::running) continue;
       if (auto back = restart(at, cluster_.version); !back) return back.error();
       done[name(at)] = cluster_.machines->program_of(*node(at).daemon);

@@ -36,8 +36,9 @@ struct TargetOptions {
   Duration ready_limit = std::chrono::seconds(60);
   EndpointsOptions
       access;  // its certificates, user and password, for daemons that the user's commands start. REQUIRES: they can be used
-  std::optional<MvccSettings> mvcc = {};       // server settings, for that workload
-  std::vector<std::string> server_flags = {};  // the user's own, after all others
+  std::optional<MvccSettings> mvcc = {};               // server settings, for that workload
+  std::vector<std::string> server_flags = {};          // the user's own, after all others
+  std::optional<std::uint64_t> catch_up_entries = {};  // that the log keeps after a snapshot
 };
 
 // What all targets on a LocalCluster share. The derived class makes the cluster, and tears it down while its callbacks still work.
@@ -99,9 +100,7 @@ struct SystemControl {
   MakeFramer framer;
   std::function<std::unique_ptr<RoleSource>(const NodePlace& node)> roles;
   std::optional<MembershipControl> membership;
-  // The cluster's faults less those that the system cannot survive. Asked before the nodes start, and again once they are ready.
-  std::unique_ptr<FaultPort> (*narrow_faults)(FaultPort& cluster, const TargetOptions& options,
-                                              const Daemons& daemons) = nullptr;
+  Procedures procedures = {};
   decltype(LocalClusterOptions::actions) actions = {};
 };
 

@@ -28,6 +28,7 @@
 #include <faultline/live/log_patterns.hpp>
 #include <faultline/live/machines.hpp>
 #include <faultline/live/network.hpp>
+#include <faultline/live/procedures.hpp>
 #include <faultline/live/status_probe.hpp>
 #include <faultline/rng.hpp>
 #include <faultline/system_event.hpp>
@@ -46,6 +47,8 @@ struct NodePlace {
   std::filesystem::path log_file;        // receives stdout and stderr; stays
   std::size_t version = 0;               // which of the versions of the daemon it runs, or runs next
   bool joins = false;                    // it was added to a running cluster, rather than founding it
+  bool is_learner = false;               // it stays in the configuration without a vote
+  bool forces_new_cluster = false;       // this start makes it the only member
 };
 
 // How members come and go, for systems that can do it while they run. Each makes one attempt within the limit, asking `contact`, and
@@ -133,6 +136,7 @@ struct LocalClusterOptions {
   std::map<std::string, PrepareAction> actions{};
   // A command that prints the stacks of the node's server, which has this pid. Empty: SIGQUIT or an unwinder is used.
   std::function<NodeSpec(const NodePlace& node, pid_t pid)> stacks_command{};
+  Procedures procedures{};
 };
 
 // Whether DiskOptions::images works here, by trying; the error says what is missing.

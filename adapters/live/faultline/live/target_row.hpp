@@ -51,6 +51,12 @@ struct LogCounter {
   std::string_view texts;  // separated by '|'
 };
 
+// A finding, as far as it is needed to recognise a known bug.
+struct Symptom {
+  std::string_view cause, sentence;
+  std::span<const std::string> evidence = {};
+};
+
 struct TargetRow {
   TargetFacts facts;
   std::unique_ptr<Target> (*start)(TargetOptions options);
@@ -59,6 +65,9 @@ struct TargetRow {
   // Checks what the system's replies promise beyond the workload's model, on the read path `reads`. Null: nothing.
   std::vector<SystemEvent> (*check_replies)(const History& history, std::string_view reads) = nullptr;
   std::span<const LogCounter> counters = {};
+  // Returns the sentence of the finding, which names the known bug that it matches, if there is one. `versions` is the
+  // target's entry under its own name in Target::describe().
+  std::string (*with_known_bug)(const Symptom& symptom, std::string_view versions) = nullptr;
 };
 
 }  // namespace faultline::live
