@@ -5,8 +5,11 @@
 
 #include <faultline/etcd/client.hpp>
 
+#include "codec/reply.hpp"
 #include "connection.hpp"
+#include "grpc/messages.hpp"
 #include "keeper.hpp"
+#include "quota.hpp"
 #include "watcher.hpp"
 
 namespace faultline::etcd {
@@ -19,6 +22,38 @@ using boost::asio::awaitable;
 // operations from those that can do some.
 constexpr Duration unreachable_rest = std::chrono::milliseconds(100);
 
+std::optional<ServerError> server_error_in(const Exchange& exchange) {
+  if (exchange.end != Exchange::End::replied || exchange.reply.status == 200) return std::nullopt;
+  const auto object = parse_object(exchange.reply.body);
+  return object ? parse_error(object->root()) : std::nullopt;
+}
+
+// A range that wants a stream falls back to Range where RangeStream is not served. Each request finds that out anew,
+// because the member's version may change.
+awaitable<Exchange> ask_through_gate(std::shared_ptr<Connection> connection,
+                                     std::shared_ptr<const ClientOptions> options, Request request,
+                                     Connection::Deadline deadline, bool wants_stream) {
+  ClientGate& gate = *options->gate;
+  const ClientGate::Ticket ticket = gate.ticket();
+  if (!ticket) {
+    connection->hang_up();
+    co_return Exchange{.end = Exchange::End::not_sent, .error = ClientGate::closed_text};
+  }
+  Exchange exchange;
+  bool is_served = false;
+  if (wants_stream && connection->is_grpc()) {
+    const Request streamed{grpc::range_stream_path, request.body};
+    exchange = co_await Connection::ask(connection, streamed, deadline);
+    const auto error = server_error_in(exchange);
+    is_served = !error || fate_of(*error) != Fate::not_this_api;
+  }
+  if (!is_served) exchange = co_await Connection::ask(connection, request, deadline);
+  if (!gate.is_valid(ticket)) co_return Exchange{.end = Exchange::End::lost, .error = ClientGate::closed_text};
+  const auto error = options->stops_when_full ? server_error_in(exchange) : std::nullopt;
+  if (error && error->message.ends_with("database space exceeded")) gate.stop(space_alarm());
+  co_return exchange;
+}
+
 // Takes shares of everything it uses: the client may be gone before it ends.
 awaitable<Event> perform_one(std::shared_ptr<Connection> connection, std::shared_ptr<const ClientOptions> options,
                              Event invocation) {
@@ -30,8 +65,9 @@ awaitable<Event> perform_one(std::shared_ptr<Connection> connection, std::shared
   }
   Conversation talk = std::move(started).value();
   const auto deadline = std::chrono::steady_clock::now() + options->operation_timeout;
+  const bool wants_stream = invocation.f == "range" && invocation.value.get("stream") == Value(true);
   while (true) {
-    const Exchange exchange = co_await Connection::ask(connection, talk.request(), deadline);
+    const Exchange exchange = co_await ask_through_gate(connection, options, talk.request(), deadline, wants_stream);
     std::optional<Completion> completion;
     if (exchange.end == Exchange::End::replied) {
       completion = talk.receive(exchange.reply);
@@ -76,7 +112,8 @@ awaitable<Event> hold_one(std::shared_ptr<Connection> connection, std::shared_pt
   std::optional<Completion> completion = talk.done();
   const auto deadline = std::chrono::steady_clock::now() + options->operation_timeout;
   while (!completion) {
-    const Exchange exchange = co_await Connection::ask(connection, talk.request(), deadline);
+    const Exchange exchange =
+        co_await ask_through_gate(connection, options, talk.request(), deadline, /*wants_stream=*/false);
     if (exchange.end == Exchange::End::replied) {
       completion = talk.receive(exchange.reply, now());
       continue;

@@ -84,6 +84,8 @@ asio::awaitable<std::optional<Exchange>> Connection::next_token(std::shared_ptr<
       continue;
     }
     if (login.token().number != after) break;
+    if (const auto rejection = login.rejection())
+      co_return Exchange{.end = End::not_sent, .error = rejection->message, .remedy = rejection->remedy};
     const Request request = login.request();
     const std::string no_token;
     Exchange exchange = co_await send(self, request, no_token, deadline);
@@ -92,6 +94,7 @@ asio::awaitable<std::optional<Exchange>> Connection::next_token(std::shared_ptr<
       co_return exchange;
     }
     auto token = parse_token(exchange.reply);
+    if (!token && rejects_password(exchange.reply)) login.note_rejection(token.error());
     if (!token)
       co_return Exchange{
           .end = End::not_sent, .reply = {}, .error = token.error().message, .remedy = token.error().remedy};

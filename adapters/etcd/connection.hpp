@@ -34,6 +34,11 @@ class Connection : public http::Connection {
   [[nodiscard]] std::unique_ptr<http::Stream> open_stream(std::string_view path,
                                                           const std::vector<std::string>& requests) const;
   void abandon() override;
+  // Closes an idle gRPC connection, for which a stopping member would wait. The next request opens another.
+  void hang_up() {
+    if (channel_) channel_->hang_up();
+  }
+  [[nodiscard]] bool is_grpc() const { return channel_ != nullptr; }
 
  private:
   static boost::asio::awaitable<Exchange> send(std::shared_ptr<Connection> self, const Request& request,

@@ -2,8 +2,10 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <condition_variable>
 #include <optional>
 #include <set>
+#include <thread>
 #include <utility>
 
 #include <faultline/etcd/client.hpp>
@@ -14,7 +16,10 @@
 
 #include "adapters/http/urls.hpp"
 #include "connection.hpp"
+#include "login.hpp"
 #include "member_comparison.hpp"
+#include "quota.hpp"
+#include "release.hpp"
 
 namespace faultline::etcd {
 namespace {
@@ -25,6 +30,8 @@ struct Node {
   NodeName name;  // its member's, once that is known; host:port as given before
   http::Url url;
   Gateway gateway;  // its address is known once it is set up
+  bool is_learner = false;
+  std::int64_t quota = 0;  // see ask_quota()
 };
 
 // Of a node that does not answer: what it answers by the other scheme says what is wrong; nothing: that is not it.
@@ -73,27 +80,31 @@ class EndpointsTarget final : public live::RunningTarget {
       : RunningTarget(std::move(options)), nodes_(std::move(nodes)) {}
 
   Result<void> set_up() override {
-    std::set<std::string> versions, protocols;
     for (Node& node : nodes_) {
-      auto resolved = http::resolve(node.url.given);  // once: a client never looks up names
-      if (!resolved) return resolved.error();
-      node.gateway.endpoint = std::move(resolved).value();
-      const auto version = ask_version(node.gateway, options_.ready_limit);
-      if (!version) return unusable(node, version.error());
-      auto status = ask_whether_it_serves(node.gateway, options_.ready_limit);
-      if (!status) return unusable(node, status.error());
-      if (status.value().version.empty()) status.value().version = version.value();
-      versions.insert(version.value());
-      protocols.insert(node.gateway.protocol->name());
-      // Which some users may not ask for.
-      const auto members = ask_members(node.gateway, options_.ready_limit);
-      name_node(node, status.value(), members ? members.value() : std::vector<Member>());
+      if (auto reached = reach(node); !reached) return reached;
     }
-    description_["etcd"] = fmt::format("{}", fmt::join(versions, ", "));
-    description_["protocol"] = fmt::format("{}", fmt::join(protocols, ", "));
+    std::ranges::copy_if(nodes_, std::back_inserter(learners_), &Node::is_learner);
+    if (learners_.size() == nodes_.size())
+      return Error::environment("--endpoints names only learners, which serve no writes", "add a voting member");
+    for (Node& learner : learners_) identify_learner(learner);
+    std::erase_if(nodes_, [](const Node& node) { return node.is_learner; });
+    description_.merge(describe_versions(versions_));
+    if (versions_.size() > 1)
+      description_["note on the versions"] =
+          "the members run different releases: " + escape_controls(description_["etcd"]);
+    description_["protocol"] = fmt::format("{}", fmt::join(protocols_, ", "));
     description_[live::replica_summary_key] = "not reached";
+    for (Node& node : nodes_) node.quota = ask_quota(node.gateway, probe_limit);
+    if (auto has_space = check_all_space({}); !has_space) return has_space;
+    description_["note on space"] = footprint();
+    space_watch_ = std::jthread([this](const std::stop_token& stop) { watch_space(stop); });
     is_up_ = true;
     return {};
+  }
+  std::optional<Error> lost() const override {
+    if (auto reason = gate_->stop_reason()) return reason;
+    const auto& login = nodes_.front().gateway.login;
+    return login ? login->rejection() : std::nullopt;
   }
   std::vector<NodeName> nodes() const override {
     std::vector<NodeName> names;
@@ -125,7 +136,9 @@ class EndpointsTarget final : public live::RunningTarget {
          .endpoint = node_called(name).gateway,
          .codec = {.reads = reads_of(options_.reads), .objects = options_.objects, .key_prefix = key_prefix_},
          .operation_timeout = options_.operation_timeout,
-         .outside = outside_});
+         .outside = outside_,
+         .gate = gate_,
+         .stops_when_full = true});
   }
 
   live::Endpoint client_endpoint(const NodeName& name) const override { return node_called(name).gateway.endpoint; }
@@ -142,6 +155,7 @@ class EndpointsTarget final : public live::RunningTarget {
     std::vector<ComparedMember> members;
     members.reserve(nodes_.size());
     for (const Node& node : nodes_) members.push_back({node.name, node.gateway});
+    for (const Node& learner : learners_) members.push_back({learner.name, learner.gateway, /*is_learner=*/true});
     live::ReplicaReport report = compare_members(members, key_prefix_, !options_.skips_hashkv, is_stopping);
     description_[live::replica_summary_key] = std::move(report.summary);
     if (report.failure) events_.push_back(std::move(*report.failure));
@@ -154,6 +168,7 @@ class EndpointsTarget final : public live::RunningTarget {
 
   // Any node will do.
   Result<void> tear_down() override {
+    space_watch_ = {};
     if (!std::exchange(is_up_, false)) return {};
     std::string errors;
     for (const Node& node : nodes_) {
@@ -167,6 +182,61 @@ class EndpointsTarget final : public live::RunningTarget {
   }
 
  private:
+  Result<void> reach(Node& node) {
+    auto resolved = http::resolve(node.url.given);  // once: a client never looks up names
+    if (!resolved) return resolved.error();
+    node.gateway.endpoint = std::move(resolved).value();
+    const auto version = ask_version(node.gateway, options_.ready_limit);
+    auto status = version ? ask_whether_it_serves(node.gateway, options_.ready_limit) : version.error();
+    if (version) versions_.insert(version.value());
+    // A learner refuses the login as well as the read, so its status may be out of reach for now.
+    node.is_learner = !status && status.error().message.ends_with("rpc not supported for learner");
+    if (node.is_learner) return {};
+    if (!status) return unusable(node, status.error());
+    if (status.value().version.empty()) status.value().version = version.value();
+    protocols_.insert(node.gateway.protocol->name());
+    // Some users may not ask for the members.
+    if (auto listed = ask_members(node.gateway, options_.ready_limit)) members_ = std::move(listed).value();
+    name_node(node, status.value(), members_);
+    return {};
+  }
+
+  void identify_learner(Node& learner) {
+    if (const auto status = ask_status(learner.gateway, probe_limit)) {
+      versions_.insert(status.value().version);
+      name_node(learner, status.value(), members_);
+    }
+    description_["note on " + learner.name] =
+        learner.name + " is a learner: it gets no clients, and its keys are compared at the end";
+  }
+
+  [[nodiscard]] std::string footprint() const {
+    const bool has_leases = are_held(options_.objects) || options_.objects == Objects::revisions;
+    const bool knows_quotas = std::ranges::count(nodes_, 0, &Node::quota) == 0;
+    return fmt::format("the run creates {}revisions, which take space until your next compaction; {}",
+                       has_leases ? "leases, which expire, and " : "",
+                       knows_quotas ? "it stops when a database reaches 90 % of its quota"
+                                    : "etcd does not report its quota, so check the free space yourself");
+  }
+
+  Result<void> check_all_space(const std::stop_token& stop) const {
+    for (const Node& node : nodes_) {
+      if (stop.stop_requested()) break;
+      if (auto has_space = check_space(node.gateway, node.quota, probe_limit); !has_space) return has_space;
+    }
+    return {};
+  }
+
+  void watch_space(const std::stop_token& stop) {
+    if (std::ranges::count(nodes_, 0, &Node::quota) == std::ssize(nodes_)) return;
+    std::mutex mutex;
+    std::unique_lock lock(mutex);
+    std::condition_variable_any wakeup;
+    while (!wakeup.wait_for(lock, stop, std::chrono::milliseconds(500), [&] { return stop.stop_requested(); })) {
+      if (const auto has_space = check_all_space(stop); !has_space) return gate_->stop(has_space.error());
+    }
+  }
+
   Result<std::map<std::string, std::int64_t>> folders(const std::string& prefix) override {
     const auto gateway = any_gateway(nodes_, options_.ready_limit);
     return gateway ? ask_folders(gateway.value(), prefix, options_.ready_limit) : gateway.error();
@@ -193,10 +263,14 @@ class EndpointsTarget final : public live::RunningTarget {
   }
 
   const std::shared_ptr<Outside> outside_ = std::make_shared<Outside>();
-  std::vector<Node> nodes_;
+  const std::shared_ptr<ClientGate> gate_ = std::make_shared<ClientGate>();
+  std::vector<Node> nodes_, learners_;  // set_up() moves the learners out of `nodes_`
+  std::vector<Member> members_;
+  std::set<std::string> versions_, protocols_;
   std::map<std::string, std::string> description_;
   std::vector<SystemEvent> events_;
   bool is_up_ = false;
+  std::jthread space_watch_;
 };
 
 Result<std::vector<Node>> nodes_of(const live::EndpointsOptions& options) {

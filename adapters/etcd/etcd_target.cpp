@@ -9,36 +9,51 @@
 #include <faultline/etcd/revisions.hpp>
 #include <faultline/etcd/target.hpp>
 #include <faultline/live/local_cluster.hpp>
+#include <faultline/live/programs.hpp>
 #include <faultline/text.hpp>
 
 #include <faultline/etcd/probe.hpp>
 
 #include "control/daemon.hpp"
+#include "control/recovery.hpp"
 #include "member_comparison.hpp"
 #include "upgrades.hpp"
 
 namespace faultline::etcd {
 namespace {
 
-std::map<std::string, std::string> describe_etcd(const live::TargetOptions& options, const live::Daemons& daemons,
+std::map<std::string, std::string> describe_etcd(const live::TargetOptions& options, const Releases& releases,
                                                  const ProtocolChoice& protocol) {
-  return {{"etcd", daemons.version},
-          {"protocol", protocol.name()},
-          {"reads", options.reads},
-          {"heartbeat interval", to_text(options.heartbeat_interval)},
-          {"election timeout", to_text(options.election_timeout)}};
+  auto description = describe_versions(releases.reported());
+  description.insert({{"protocol", protocol.name()},
+                      {"reads", options.reads},
+                      {"heartbeat interval", to_text(options.heartbeat_interval)},
+                      {"election timeout", to_text(options.election_timeout)}});
+  for (const std::string& version : releases.reported()) {
+    for (const auto& [name, value] : tuning_for(options, Release::parse(version))) {
+      std::string& settings = description["settings of " + version];
+      settings += fmt::format("{}{}={}", settings.empty() ? "" : ", ", name, value);
+    }
+  }
+  return description;
 }
 
 // The programs of upgrades lie here, also for other machines; which version those begin with only their daemons can tell.
-std::unique_ptr<FaultPort> forward_only(FaultPort& cluster, const live::TargetOptions& options,
-                                        const live::Daemons& daemons) {
-  if (options.upgrades.empty()) return nullptr;
-  std::vector<Minor> minors{options.machines ? minor_in("etcd Version: " + daemons.version)
-                                             : ask_minor(daemons.programs.front())};
-  for (const std::string& program : options.upgrades) minors.push_back(ask_minor(program));
-  // One that says nothing may be anything: then nothing is ruled out.
-  if (std::find(minors.begin(), minors.end(), Minor()) != minors.end()) return nullptr;
-  return without_ways_back(cluster, std::move(minors));
+std::shared_ptr<Releases> releases_of(const live::TargetOptions& options) {
+  std::vector<std::string> programs(1);
+  if (!options.machines) {
+    const auto found =
+        live::find_daemon(row.facts, options.binary.empty() ? std::string(row.facts.program) : options.binary);
+    if (found) programs.front() = found.value();
+  }
+  programs.insert(programs.end(), options.upgrades.begin(), options.upgrades.end());
+  return std::make_shared<Releases>(std::move(programs));
+}
+
+Result<void> follows_a_leader(const Gateway& node, Duration limit) {
+  const auto status = ask_status(node, limit);
+  if (!status) return status.error();
+  return status.value().leader != 0 ? Result<void>() : Error::environment("it knows no leader");
 }
 
 Result<std::string> version_if_it_serves(const Gateway& node, Duration limit) {
@@ -70,7 +85,8 @@ std::string new_key_prefix(const live::TargetOptions& options) {
   return options.machines ? "faultline/" + live::fresh_run_id() + "/" : "";
 }
 
-live::SystemControl control_of(const live::TargetOptions& options, const GatewayAt& at, const std::string& prefix) {
+live::SystemControl control_of(const live::TargetOptions& options, const GatewayAt& at, const std::string& prefix,
+                               const std::shared_ptr<ClientGate>& gate) {
   const auto remove_keys = [at, prefix](const live::Endpoint& node) {
     const auto deleted = delete_keys(at(node), prefix, std::chrono::seconds(5));
     return deleted ? Result<void>()
@@ -83,7 +99,8 @@ live::SystemControl control_of(const live::TargetOptions& options, const Gateway
   const ClientOptions shared{
       .codec = {.reads = reads_of(options.reads), .objects = options.objects, .key_prefix = prefix},
       .operation_timeout = options.operation_timeout,
-      .outside = std::make_shared<Outside>()};
+      .outside = std::make_shared<Outside>(),
+      .gate = gate};
   const auto client = [shared, at](boost::asio::any_io_executor executor, const NodeName& node,
                                    const live::ClientRoute& route) {
     ClientOptions own = shared;
@@ -115,7 +132,8 @@ live::SystemControl control_of(const live::TargetOptions& options, const Gateway
 }  // namespace
 
 live::SystemControl gateway_control(const live::TargetOptions& options) {
-  return control_of(options, gateways_of(options, live::Protocol::json), new_key_prefix(options));
+  return control_of(options, gateways_of(options, live::Protocol::json), new_key_prefix(options),
+                    std::make_shared<ClientGate>());
 }
 
 std::vector<SystemEvent> check_revisions(const History& history, std::string_view reads) {
@@ -125,23 +143,45 @@ std::vector<SystemEvent> check_revisions(const History& history, std::string_vie
 std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options) {
   const GatewayAt at = gateways_of(options, options.access.protocol);
   const std::string prefix = new_key_prefix(options);
-  live::SystemControl system = control_of(options, at, prefix);
-  system.status.compare = [at, prefix, with_hashkv = !options.access.skips_hashkv](
+  const auto gate = std::make_shared<ClientGate>();
+  const auto releases = releases_of(options);
+  const auto roster = std::make_shared<Roster>();
+  const auto recovery = std::make_shared<Recovery>(at, roster);
+  live::SystemControl system = control_of(options, at, prefix, gate);
+  system.ready = [at, releases](const live::Endpoint& node, Duration limit) {
+    auto version = version_if_it_serves(at(node), limit);
+    if (version) releases->note_reported(version.value());
+    return version;
+  };
+  system.status.compare = [at, prefix, roster, recovery, with_hashkv = !options.access.skips_hashkv](
                               const std::vector<live::NodePlace>& nodes, const std::function<bool()>& is_stopping) {
     std::vector<ComparedMember> members;
     members.reserve(nodes.size());
-    for (const live::NodePlace& node : nodes) members.push_back({node.name, at(node.addresses.client)});
-    return compare_members(members, prefix, with_hashkv, is_stopping);
+    for (const live::NodePlace& node : nodes)
+      members.push_back({node.name, at(node.addresses.client), node.is_learner});
+    live::ReplicaReport report = compare_members(members, prefix, with_hashkv, is_stopping, roster->removed());
+    if (!report.failure) report.failure = recovery->failure();
+    return report;
   };
-  const auto roster = std::make_shared<Roster>();
-  system.node_spec = [roster](const live::TargetOptions& given, const live::NodePlace& self,
-                              std::span<const live::NodePlace> all) { return daemon_spec(given, self, all, *roster); };
-  // Daemons that the user's own commands start cannot be told to join.
-  if (!options.machines) system.membership = membership_control(at, prefix, roster);
-  system.describe = [at](const live::TargetOptions& given, const live::Daemons& daemons) {
-    return describe_etcd(given, daemons, *at({}).protocol);
+  system.node_spec = [roster, releases](const live::TargetOptions& given, const live::NodePlace& self,
+                                        std::span<const live::NodePlace> all) {
+    return daemon_spec(given, self, all, *roster, *releases);
   };
-  system.narrow_faults = forward_only;
+  system.procedures = version_procedures(at, releases, options.machines ? Downgrades::forbidden : Downgrades::allowed);
+  // Daemons that the user's own commands start cannot be told to join, and their data must not be wiped.
+  if (!options.machines) {
+    system.membership = membership_control(at, prefix, roster);
+    if (!options.upgrades.empty()) system.membership->add = after_any_downgrade(system.membership->add, at, releases);
+    system.procedures.learner_ready = [at](const live::NodePlace& node, Duration limit) {
+      return follows_a_leader(at(node.addresses.client), limit);
+    };
+    system.procedures.hold_clients = std::bind_front(&ClientGate::hold, gate);
+    system.procedures.catch_up = std::bind_front(&Recovery::catch_up, recovery);
+    system.procedures.forced_new_cluster = std::bind_front(&Recovery::check_alone, recovery);
+  }
+  system.describe = [at, releases](const live::TargetOptions& given, const live::Daemons&) {
+    return describe_etcd(given, *releases, *at({}).protocol);
+  };
   // The term in etcd's status is that of the last entry it applied: a new leader still reports the old one.
   system.status.in_log = status_in_log;
   system.status.interval = std::chrono::milliseconds(250);

@@ -28,6 +28,16 @@ std::optional<Login::Turn> Login::turn() {
   return std::optional<Turn>(std::in_place, *this);
 }
 
+void Login::note_rejection(Error error) {
+  const std::lock_guard lock(mutex_);
+  rejection_ = std::move(error);
+}
+
+std::optional<Error> Login::rejection() const {
+  const std::lock_guard lock(mutex_);
+  return rejection_;
+}
+
 Request Login::request() const {
   const nlohmann::json body{{"name", user_}, {"password", password_}};
   return {"/v3/auth/authenticate", body.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace), false};
@@ -52,15 +62,18 @@ std::optional<Error> refusal(const Reply& reply) {
   if (wants_token(reply))
     return Error::environment("authentication is enabled",
                               "give --user NAME:PASSWORD, or --user NAME with --password-file or ETCDCTL_PASSWORD");
-  const auto object = parse_object(reply.body);
-  const auto error = object ? parse_error(object->root()) : std::nullopt;
-  if (!error) return std::nullopt;
-  if (error->message.starts_with("etcdserver: authentication failed"))
+  if (rejects_password(reply))
     return Error::environment("the user name or password is wrong", "check --user and the source of its password");
   if (denies_permission(reply))
     return Error::environment("this user may not read and write keys under faultline/",
                               "etcdctl role grant-permission ROLE --prefix=true readwrite faultline/");
   return std::nullopt;
+}
+
+bool rejects_password(const Reply& reply) {
+  const auto object = parse_object(reply.body);
+  const auto error = object ? parse_error(object->root()) : std::nullopt;
+  return error && error->message.starts_with("etcdserver: authentication failed");
 }
 
 bool denies_permission(const Reply& reply) {

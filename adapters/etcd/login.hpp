@@ -40,6 +40,10 @@ class Login {
   // Nothing: somebody is asking already.
   std::optional<Turn> turn();
 
+  // Once the password has been refused, it is not sent again: failed logins raise alerts, and cost the server much time.
+  void note_rejection(Error error);
+  [[nodiscard]] std::optional<Error> rejection() const;
+
   // {"name","password"}
   [[nodiscard]] Request request() const;
 
@@ -48,12 +52,14 @@ class Login {
   mutable std::mutex mutex_;  // guards everything below
   Token token_;
   bool is_asking_ = false;
+  std::optional<Error> rejection_;
 };
 
 // Whether a request was refused unread, for want of a token that is taken.
 bool wants_token(const Reply& reply);
 // Why the gateway lets nobody in like that, and what would help; nothing: that is not what the reply says.
 std::optional<Error> refusal(const Reply& reply);
+bool rejects_password(const Reply& reply);
 // The user is known, and may not do this.
 bool denies_permission(const Reply& reply);
 // What authenticate answered: a token, "" where users are off, else the error.

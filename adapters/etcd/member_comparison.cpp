@@ -30,13 +30,14 @@ std::string state_of(Json key_value) {
                      number("mod_revision"), number("lease"));
 }
 
-Result<KeyStates> ask_keys(const Gateway& gateway, const std::string& prefix, std::int64_t revision) {
+Result<KeyStates> ask_keys(const ComparedMember& member, const std::string& prefix, std::int64_t revision) {
   KeyStates keys;
   for (bool has_more = true; has_more;) {
     const std::size_t before = keys.size();
     const std::string range = range_of(prefix, keys.empty() ? "" : keys.rbegin()->first + '\0');
-    const auto page = ask_object(
-        gateway, {"/v3/kv/range", fmt::format(R"({{{},"revision":"{}","limit":500}})", range, revision)}, range_limit);
+    const std::string body =
+        fmt::format(R"({{{},"revision":"{}","limit":500,"serializable":{}}})", range, revision, member.is_learner);
+    const auto page = ask_object(member.gateway, {"/v3/kv/range", body}, range_limit);
     if (!page) return page.error();
     const auto listed = list_field(page.value().root(), "kvs");
     if (!listed) return Error::environment("its list of keys is malformed");
@@ -73,26 +74,42 @@ Result<StoreHash> ask_hashkv(const Gateway& gateway, std::int64_t revision) {
   return StoreHash{fmt::format("etcd {}, compaction point {}", version.value(), *compacted), *hash};
 }
 
+// Names and client URLs are left out, because a member publishes them by itself, some time after its start.
+std::string configuration_text(std::vector<Member> members) {
+  std::ranges::sort(members, {}, &Member::id);
+  std::vector<std::string> entries;
+  for (Member& member : members) {
+    std::ranges::sort(member.peer_urls);
+    entries.push_back(fmt::format("{} {:x} at {}", member.is_learner ? "learner" : "voter", member.id,
+                                  fmt::join(member.peer_urls, " ")));
+  }
+  return fmt::format("{}", fmt::join(entries, ", "));
+}
+
 class MemberComparison {
  public:
   MemberComparison(const std::vector<ComparedMember>& members, const std::string& prefix,
                    const std::function<bool()>& is_stopping)
-      : members_(members), prefix_(prefix), is_stopping_(is_stopping) {}
+      : members_(members), voters_(members), prefix_(prefix), is_stopping_(is_stopping) {
+    std::erase_if(voters_, [](const ComparedMember& member) { return member.is_learner; });
+  }
 
-  live::ReplicaReport run(bool with_hashkv) && {
+  live::ReplicaReport run(bool with_hashkv, const std::set<std::uint64_t>& removed) && {
     compare_revisions();
     if (!failure_ && revision_ > 0) compare_keys();
     if (!with_hashkv) summary_.emplace_back("HashKV: skipped (--skip-hashkv)");
     if (!failure_ && revision_ > 0 && with_hashkv) compare_hashes();
+    if (!failure_ && revision_ > 0) compare_member_lists(removed);
     return {.summary = escape_controls(fmt::format("{}", fmt::join(summary_, "; "))), .failure = std::move(failure_)};
   }
 
  private:
   // Calls `compare` on each member until one differs, and notes how many it could compare.
-  void each_member(std::string_view part, const std::function<Result<void>(const ComparedMember&)>& compare) {
+  void each_member(std::string_view part, const std::vector<ComparedMember>& members,
+                   const std::function<Result<void>(const ComparedMember&)>& compare) {
     std::size_t compared = 0;
     std::string left_out;
-    for (const ComparedMember& member : members_) {
+    for (const ComparedMember& member : members) {
       const auto done = is_stopping_() ? Error::environment("the run was stopped") : compare(member);
       if (failure_) return void(summary_.push_back(fmt::format("{}: members differ", part)));
       compared += done ? 1 : 0;
@@ -100,20 +117,20 @@ class MemberComparison {
     }
     summary_.push_back(compared < 2
                            ? fmt::format("{}: not compared{}", part, left_out)
-                           : fmt::format("{}: {} of {} members agree{}", part, compared, members_.size(), left_out));
+                           : fmt::format("{}: {} of {} members agree{}", part, compared, members.size(), left_out));
   }
 
   // After one member has shown a revision, no linearizable read may show a lower one.
   void compare_revisions() {
     std::string ahead;
-    for (const ComparedMember& member : members_) {
+    for (const ComparedMember& member : voters_) {
       if (is_stopping_()) break;
       const auto revision = ask_revision(member.gateway, prefix_, range_limit);
       if (!revision || revision.value() <= revision_) continue;
       revision_ = revision.value();
       ahead = member.name;
     }
-    each_member("revisions", [&](const ComparedMember& member) -> Result<void> {
+    each_member("revisions", voters_, [&](const ComparedMember& member) -> Result<void> {
       const auto revision = ask_revision(member.gateway, prefix_, range_limit);
       if (!revision) return revision.error();
       if (revision.value() < revision_) {
@@ -126,8 +143,8 @@ class MemberComparison {
 
   void compare_keys() {
     std::optional<std::pair<std::string, KeyStates>> first;
-    each_member("keys", [&](const ComparedMember& member) -> Result<void> {
-      auto keys = ask_keys(member.gateway, prefix_, revision_);
+    each_member("keys", members_, [&](const ComparedMember& member) -> Result<void> {
+      auto keys = ask_keys(member, prefix_, revision_);
       if (!keys) return keys.error();
       if (!first) {
         first.emplace(member.name, std::move(keys).value());
@@ -146,7 +163,7 @@ class MemberComparison {
 
   void compare_hashes() {
     std::optional<std::pair<std::string, StoreHash>> first;
-    each_member("HashKV", [&](const ComparedMember& member) -> Result<void> {
+    each_member("HashKV", voters_, [&](const ComparedMember& member) -> Result<void> {
       const auto own = ask_hashkv(member.gateway, revision_);
       if (!own) return own.error();
       if (!first) first.emplace(member.name, own.value());
@@ -162,6 +179,47 @@ class MemberComparison {
     });
   }
 
+  // A member answers from its own state, which a linearizable read brings up to date.
+  [[nodiscard]] Result<std::vector<Member>> current_list(const ComparedMember& member) const {
+    const auto current = ask_revision(member.gateway, prefix_, range_limit);
+    return current ? ask_members(member.gateway, range_limit) : current.error();
+  }
+
+  void compare_member_lists(const std::set<std::uint64_t>& removed) {
+    const ComparedMember* first = nullptr;
+    std::string first_text;
+    const auto still_lists = [&](const ComparedMember& member, const std::string& text) {
+      const auto again = current_list(member);
+      return again && configuration_text(again.value()) == text;
+    };
+    each_member("member lists", voters_, [&](const ComparedMember& member) -> Result<void> {
+      const auto listed = current_list(member);
+      if (!listed) return listed.error();
+      const std::string text = configuration_text(listed.value());
+      for (const Member& entry : listed.value()) {
+        if (!removed.contains(entry.id)) continue;
+        failure_ = {.kind = SystemEvent::Kind::diverged,
+                    .nodes = {member.name},
+                    .what = "removed member listed",
+                    .line = fmt::format("At the end of the run, {} lists member {:x}, which had been removed",
+                                        member.name, entry.id),
+                    .log = {member.name + ": " + text}};
+        return {};
+      }
+      if (first == nullptr) {
+        first = &member;
+        first_text = text;
+      }
+      if (text == first_text) return {};
+      // An operator may be changing the members just now.
+      if (!still_lists(*first, first_text) || !still_lists(member, text))
+        return Error::environment("the members changed meanwhile");
+      differ("different member lists", "have different lists of members", {first->name, first_text},
+             {member.name, text});
+      return {};
+    });
+  }
+
   // Each answer is a member's name and what it said.
   using Answer = std::pair<std::string, std::string>;
   void differ(std::string rule, std::string_view how, const Answer& a, const Answer& b) {
@@ -173,6 +231,7 @@ class MemberComparison {
   }
 
   const std::vector<ComparedMember>& members_;
+  std::vector<ComparedMember> voters_;
   const std::string& prefix_;
   const std::function<bool()>& is_stopping_;
   std::int64_t revision_ = 0;  // the highest that a member had when the comparison began
@@ -183,9 +242,10 @@ class MemberComparison {
 }  // namespace
 
 live::ReplicaReport compare_members(const std::vector<ComparedMember>& members, const std::string& prefix,
-                                    bool with_hashkv, const std::function<bool()>& is_stopping) {
+                                    bool with_hashkv, const std::function<bool()>& is_stopping,
+                                    const std::set<std::uint64_t>& removed) {
   if (members.size() < 2) return {.summary = "none, as there is only one member"};
-  return MemberComparison(members, prefix, is_stopping).run(with_hashkv);
+  return MemberComparison(members, prefix, is_stopping).run(with_hashkv, removed);
 }
 
 }  // namespace faultline::etcd

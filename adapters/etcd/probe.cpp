@@ -106,6 +106,11 @@ Result<MemberStatus> ask_whether_it_serves(const Gateway& gateway, Duration limi
   if (!told) return told.error();
   auto status = is_withheld ? MemberStatus() : parse_status(told.value());
   if (!status) return status.error();
+  // Every member of etcd has an id, with or without a leader.
+  if (!is_withheld && status.value().member_id == 0 && status.value().leader == 0)
+    return Error::environment(
+        named(gateway, "this is kine or another emulation of etcd: its status names no member and no leader"),
+        "name the members of a real etcd; kine serves only the requests that Kubernetes sends");
   if (!is_withheld && status.value().leader == 0) return Error::environment(named(gateway, "knows no leader"));
 
   auto read = Conversation::start(probe_invocation("read"), {});

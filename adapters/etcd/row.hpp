@@ -12,12 +12,14 @@ std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options);
 Result<std::unique_ptr<live::RunningTarget>> make_endpoints_target(live::EndpointsOptions options);
 // See revision_violations().
 std::vector<SystemEvent> check_revisions(const History& history, std::string_view reads);
+// See TargetRow. A bug matches only if one of the versions lacks its fix.
+std::string with_known_bug(const live::Symptom& symptom, std::string_view versions);
 
 // Of the workloads that can be said in etcd's JSON gateway.
 inline constexpr std::string_view gateway_models =
     "register|cas-register|kv|set|mutex|fencing|lease|txn|bank-total|mvcc";
 
-// As etcd 3.4 and 3.5 log them.
+// As etcd 3.4 to 3.7 log them.
 inline constexpr live::LogCounter log_counters[] = {
     {"snapshots sent", "daemon.log", R"(sent out successfully|"msg":"sent database snapshot",)"},
     {"compactions interrupted", "daemon.log", "resume scheduled compaction"}};
@@ -34,6 +36,7 @@ inline constexpr live::TargetRow row{.facts = {.name = "etcd",
                                      .start = make_etcd_target,
                                      .reach = make_endpoints_target,
                                      .check_replies = check_revisions,
-                                     .counters = log_counters};
+                                     .counters = log_counters,
+                                     .with_known_bug = with_known_bug};
 
 }  // namespace faultline::etcd

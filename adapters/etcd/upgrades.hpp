@@ -1,27 +1,29 @@
-// Upgrades: the faults of an etcd cluster, less the ways back that etcd refuses. Private to adapters/etcd.
+// etcd's rules for a change of version. Private to adapters/etcd.
 //
-// Once all members run 3.5 none of them starts as 3.4 any more; within 3.5 every way is open. So the first upgrade to a newer minor version
-// rules out what is older: such a fault fails, and says so, before anything is stopped.
-//
-// Thread rules: as for every FaultPort.
+// Within a minor version every change is allowed. Otherwise a cluster moves by one minor version at a time, and
+// finishes one move before the next. From 3.6 on it can move back, after a request to the downgrade API.
 #pragma once
 
-#include <memory>
-#include <string>
-#include <utility>
-#include <vector>
-
-#include <faultline/fault.hpp>
+#include "control/administration.hpp"
+#include "release.hpp"
 
 namespace faultline::etcd {
 
-// "etcd Version: 3.5.16…" is {3, 5}; {0, 0}: it says nothing of the kind.
-using Minor = std::pair<int, int>;
-Minor minor_in(const std::string& text);
-// By running the program.
-Minor ask_minor(const std::string& program);
+// A downgrade changes the format of the data, so it is forbidden where the data may be the user's.
+enum class Downgrades : std::uint8_t { forbidden, allowed };
 
-// `minors`: of the two or more versions that upgrades choose from; the first is where the cluster begins. The cluster outlives it.
-std::unique_ptr<FaultPort> without_ways_back(FaultPort& cluster, std::vector<Minor> minors);
+// Both return bad input for what etcd does not support. Nothing is ruled out for a release that is unknown.
+Result<void> check_step(Release from, Release to, Downgrades downgrades);
+// The cluster begins with the first of the releases, and may pass through the others.
+Result<void> check_reachable(const std::vector<Release>& releases, std::size_t version, Downgrades downgrades);
+
+// Fills in `can_reach_version` and `prepare_version`.
+live::Procedures version_procedures(const GatewayAt& at, const std::shared_ptr<Releases>& releases,
+                                    Downgrades downgrades);
+
+// Makes the step that adds a member fail while a downgrade is enabled. A new member could not start then, and etcd would
+// wait for its version before it ends the downgrade.
+live::MembershipControl::Step after_any_downgrade(live::MembershipControl::Step add, const GatewayAt& at,
+                                                  const std::shared_ptr<Releases>& releases);
 
 }  // namespace faultline::etcd

@@ -8,9 +8,11 @@ boost::asio::awaitable<Event> Watcher::perform(std::shared_ptr<Watcher> self, Ev
   using Clock = std::chrono::steady_clock;
   const auto deadline = Clock::now() + self->options_->operation_timeout;
   WatchStream& watches = self->watches_;
+  const ClientGate& gate = *self->options_->gate;
   if (opens_stream(invocation)) {
     self->stream_.reset();
-    watches = WatchStream(self->options_->codec.key_prefix);
+    watches = WatchStream(self->options_->codec.key_prefix, WatchStream::Ids::sequential);
+    self->ticket_ = gate.ticket();
     // A stream is refused for an expired token only after it has begun, so a read renews the token first.
     if (self->options_->endpoint.login) {
       const Request read = Conversation::start({.f = "begin"}, self->options_->codec).value().request();
@@ -25,8 +27,10 @@ boost::asio::awaitable<Event> Watcher::perform(std::shared_ptr<Watcher> self, Ev
   } else {
     watches.close("no stream is open");
   }
+  if (!gate.is_valid(self->ticket_)) watches.close(ClientGate::closed_text);
   for (const auto until = Clock::now() + wait_of(invocation); !watches.is_closed();) {
     const std::optional<Exchange> ended = co_await self->stream_->advance(until, deadline);
+    if (!gate.is_valid(self->ticket_)) watches.close(ClientGate::closed_text);
     for (const std::string& bytes : self->stream_->take()) watches.receive(bytes);
     if (ended) self->end(*ended);
     if (Clock::now() >= until) break;

@@ -26,6 +26,7 @@ class Watcher {
   std::shared_ptr<const ClientOptions> options_;
   std::unique_ptr<http::Stream> stream_;
   WatchStream watches_;
+  ClientGate::Ticket ticket_;  // taken when the stream was opened
 };
 
 }  // namespace faultline::etcd

@@ -29,6 +29,21 @@ bool compacts_by_itself(const Settings& settings) {
   return settings.text("server-flags").find("auto-compaction") != std::string::npos;
 }
 
+// With etcd's defaults, a short run never sends a snapshot. The workload mvcc has settings of its own for that.
+Result<void> settle_log_entries(Settings& settings) {
+  const bool is_local_etcd = settings.text("target") == "etcd" && !settings.is_described() &&
+                             !settings.given("endpoints") && !settings.given("inventory");
+  const bool applies = is_local_etcd && !settings.given("server-flags") && settings.text("workload") != "mvcc";
+  if (applies && settings.given("preset"))
+    sample_option(settings, "log-entries", {"10", "10", "100", "5000"}, Rng(settings.number("seed")).fork("preset"));
+  if (!settings.given("log-entries")) return {};
+  if (settings.number("log-entries") == 0) return Error::bad_input("--log-entries must be at least 1", "try 10");
+  if (applies) return {};
+  return Error::bad_input(
+      "--log-entries requires --target etcd on this machine, no --server-flags, and a workload other than mvcc",
+      "remove it; mvcc has the settings snapshot-count and catch-up-entries");
+}
+
 }  // namespace
 
 std::vector<std::string> server_flags(const Settings& settings) {
@@ -38,22 +53,26 @@ std::vector<std::string> server_flags(const Settings& settings) {
 }
 
 Result<std::optional<MvccSettings>> settle_mvcc(Settings& settings, bool has_schedule) {
+  if (auto settled = settle_log_entries(settings); !settled) return settled.error();
   if (settings.text("workload") != "mvcc") {
     if (!settings.given("mvcc") && !settings.given("avoid")) return std::optional<MvccSettings>();
     return Error::bad_input("--mvcc and --avoid require the workload mvcc", "add --workload mvcc, or remove them");
   }
   const bool is_shared = settings.given("endpoints") || settings.given("inventory");
+  const bool is_etcd = !settings.is_described() && (settings.text("target") == "etcd" || settings.given("endpoints"));
   auto sampled = sample_mvcc_settings({.seed = settings.number("seed"),
                                        .pinned = settings.list("mvcc"),
                                        .avoided = settings.list("avoid"),
                                        .is_shared = is_shared,
-                                       .sets_server = !is_shared && !settings.given("server-flags")});
+                                       .sets_server = !is_shared && !settings.given("server-flags"),
+                                       .is_etcd = is_etcd});
   if (!sampled) return sampled.error();
   sampled.value().others_compact |= compacts_by_itself(settings);
   settings.set("mvcc", join(pins_of(sampled.value()), ","));
   const Rng rng = Rng(settings.number("seed")).fork("mvcc options");
   sample_option(settings, "concurrency", {"12"}, rng);
-  sample_option(settings, "keys", {"3", "10"}, rng);
+  // A streamed range needs more than ten keys to have a second chunk.
+  sample_option(settings, "keys", {"3", sampled.value().range_streams ? "24" : "10"}, rng);
   if (is_shared || settings.is_described()) return std::optional(sampled.value());
   sample_option(settings, "rate", {"15/s", "40/s", "100/s", "200/s"}, rng);
   sample_option(settings, "operation-timeout", {"2s"}, rng);

@@ -40,9 +40,10 @@ Result<std::string> step_body(const StepName& step, const Value& asked, const Co
   const std::string keys = mvcc_range_fields(asked, options.key_prefix);
   if (step.f == "delete") return fmt::format(R"({{{},"prev_kv":true}})", keys);
   if (step.f == "range") {
-    return fmt::format(R"({{{},"limit":"{}","revision":"{}","serializable":{}}})", keys, whole_number(asked, "limit"),
+    return fmt::format(R"({{{},"limit":"{}","revision":"{}","serializable":{}{}}})", keys, whole_number(asked, "limit"),
                        whole_number(asked, "revision"),
-                       is_set(asked, "serializable") || options.reads == Reads::serializable);
+                       is_set(asked, "serializable") || options.reads == Reads::serializable,
+                       is_set(asked, "keys_only") ? R"(,"keys_only":true)" : "");
   }
   auto value = to_stored(asked.get("value"));
   if (!value) return value;
@@ -76,7 +77,8 @@ Result<Request> transaction_request(const Value& asked, const CodecOptions& opti
                  writes};
 }
 
-Result<std::vector<Value::Entry>> step_result(const StepName& step, std::string_view prefix, Json reply) {
+Result<std::vector<Value::Entry>> step_result(const StepName& step, std::string_view prefix, Json reply,
+                                              bool is_keys_only = false) {
   if (step.f == "put") return std::vector<Value::Entry>();
   const char* const counter = step.f == "delete" ? "deleted" : "count";
   const auto count = integer_field(reply, counter);
@@ -86,6 +88,8 @@ Result<std::vector<Value::Entry>> step_result(const StepName& step, std::string_
   for (const Json json : *listed) {
     auto fields = mvcc_key_value(json, prefix);
     if (!fields) return Error::environment("a key is malformed");
+    if (is_keys_only && bytes_field(json, "value") == "")
+      std::erase_if(*fields, [](const Value::Entry& entry) { return entry.first == Value("value"); });
     kvs.push_back(Value::map(std::move(*fields)));
   }
   return std::vector<Value::Entry>{{counter, *count}, {"kvs", Value::list(std::move(kvs))}};
@@ -165,13 +169,17 @@ Result<Value> mvcc_result(std::string_view f, const Value& asked, std::string_vi
   if (!revision || *revision < 1) return Error::environment("it has no revision");
   auto fields = f == "revoke"        ? std::vector<Value::Entry>()
                 : f == "transaction" ? transaction_result(asked, prefix, reply)
-                                     : step_result(*step_named(f), prefix, reply);
+                                     : step_result(*step_named(f), prefix, reply, is_set(asked, "keys_only"));
   if (!fields) return fields.error();
   fields.value().emplace_back("revision", *revision);
+  if (const std::int64_t chunks = integer_field(reply, "chunks").value_or(0); chunks > 0)
+    fields.value().emplace_back("chunks", chunks);
   return Value::map(std::move(fields).value());
 }
 
 Value mvcc_refusal(const Value& asked, const ServerError& error) {
+  // A stream of the newest state keeps reading at its first revision, which a compaction may remove meanwhile.
+  if (is_set(asked, "stream") && whole_number(asked, "revision") == 0) return asked;
   if (error.message.ends_with("revision has been compacted")) return Value::map({{"refused", "compacted"}});
   return error.message.ends_with("is a future revision") ? Value::map({{"refused", "future"}}) : asked;
 }

@@ -12,13 +12,13 @@ namespace {
 constexpr std::int64_t all_watches = -1;
 constexpr std::size_t longest_watch_message = std::size_t{64} << 20U;
 
-std::string create_message(const Value& create, const std::string& prefix) {
+std::string create_message(const Value& create, std::int64_t id, const std::string& prefix) {
   const bool no_put = is_set(create, "no_put"), no_delete = is_set(create, "no_delete");
   return fmt::format(
       R"({{"create_request":{{{},"start_revision":"{}","watch_id":"{}","filters":[{}{}{}],"prev_kv":{},"progress_notify":{},"fragment":{}}}}})",
-      mvcc_range_fields(create, prefix), whole_number(create, "start"), whole_number(create, "watch"),
-      no_put ? R"("NOPUT")" : "", no_put && no_delete ? "," : "", no_delete ? R"("NODELETE")" : "",
-      is_set(create, "prev_kv"), is_set(create, "notify"), is_set(create, "fragment"));
+      mvcc_range_fields(create, prefix), whole_number(create, "start"), id, no_put ? R"("NOPUT")" : "",
+      no_put && no_delete ? "," : "", no_delete ? R"("NODELETE")" : "", is_set(create, "prev_kv"),
+      is_set(create, "notify"), is_set(create, "fragment"));
 }
 
 std::optional<Value> watch_event(Json event, std::string_view prefix) {
@@ -38,17 +38,24 @@ std::optional<Value> watch_event(Json event, std::string_view prefix) {
 
 Duration wait_of(const Event& invocation) { return std::chrono::milliseconds(whole_number(invocation.value, "wait")); }
 
+std::int64_t WatchStream::id_of(std::int64_t name) {
+  const std::int64_t unused = ids_ == Ids::sequential ? std::ssize(id_by_name_) : name;
+  const std::int64_t id = id_by_name_.try_emplace(name, unused).first->second;
+  watches_[id].name = name;
+  return id;
+}
+
 std::vector<std::string> WatchStream::requests(const Event& invocation) {
   std::vector<std::string> messages;
   for (const Value& request : listed_in(invocation.value, "requests")) {
     if (const Value& create = request.get("create"); create.is_map()) {
-      watches_.try_emplace(whole_number(create, "watch"));
-      messages.push_back(create_message(create, prefix_));
+      messages.push_back(create_message(create, id_of(whole_number(create, "watch")), prefix_));
     } else if (is_set(request, "progress")) {
       messages.emplace_back(R"({"progress_request":{}})");
     } else {
-      watches_[whole_number(request, "cancel")].is_cancelled = true;
-      messages.push_back(fmt::format(R"({{"cancel_request":{{"watch_id":"{}"}}}})", whole_number(request, "cancel")));
+      const std::int64_t id = id_of(whole_number(request, "cancel"));
+      watches_[id].is_cancelled = true;
+      messages.push_back(fmt::format(R"({{"cancel_request":{{"watch_id":"{}"}}}})", id));
     }
   }
   return messages;
@@ -70,7 +77,7 @@ void WatchStream::close(std::string why) {
 }
 
 void WatchStream::record(std::int64_t id, std::vector<Value::Entry> fields) {
-  fields.insert(fields.end(), {{"watch", id}, {"n", watches_[id].responses++}});
+  fields.insert(fields.end(), {{"watch", watches_[id].name}, {"n", watches_[id].responses++}});
   responses_.push_back(Value::map(std::move(fields)));
 }
 
@@ -104,7 +111,9 @@ Result<void> WatchStream::receive_message(std::string_view message) {
   Watch& watch = known->second;
   if (says("created")) {
     watch.is_open = true;
-    record(*id, {{"created", revision}});
+    // When grpc-proxy joins a watch to another, it makes up a header without a member, and with the start as its revision.
+    const bool is_made_up = ids_ == Ids::sequential && !parse_header(*result).value_or(Header()).member_id;
+    record(*id, {{"created", is_made_up ? 0 : revision}});
   } else if (says("canceled") || *compacted > 0) {
     watch.is_open = false;
     record(*id, {*compacted > 0 ? Value::Entry("compacted", *compacted) : Value::Entry("canceled", true)});
@@ -126,7 +135,8 @@ Result<void> WatchStream::receive_message(std::string_view message) {
 Completion WatchStream::complete(const Event& invocation) {
   const Value& due = invocation.value.get("due");
   for (const Value& id : listed_in(due, "watches")) {
-    const auto watch = id.is_integer() ? watches_.find(id.as_integer()) : watches_.end();
+    const bool is_known = id.is_integer() && id_by_name_.contains(id.as_integer());
+    const auto watch = is_known ? watches_.find(id_by_name_.at(id.as_integer())) : watches_.end();
     if (!is_closed() && watch != watches_.end() && watch->second.is_open && !watch->second.is_cancelled)
       record(watch->first, {{"due", whole_number(due, "revision")}});
   }

@@ -81,6 +81,16 @@ std::set<std::string> Roster::get(const NodeName& node) const {
   return peers_.contains(node) ? peers_.at(node) : std::set<std::string>();
 }
 
+void Roster::note_removed(std::uint64_t id) {
+  const std::lock_guard lock(mutex_);
+  removed_.insert(id);
+}
+
+std::set<std::uint64_t> Roster::removed() const {
+  const std::lock_guard lock(mutex_);
+  return removed_;
+}
+
 live::MembershipControl membership_control(const GatewayAt& at, const std::string& prefix,
                                            const std::shared_ptr<Roster>& roster) {
   // etcd 3.4 lists members from the contact's own state; a linearizable read brings that up to date.
@@ -94,8 +104,12 @@ live::MembershipControl membership_control(const GatewayAt& at, const std::strin
       return change({gateway, std::move(members).value(), http_url(node.addresses.peer_advertise), limit}, node.name);
     };
   };
-  const auto remove = [](const MemberChange& change, const NodeName&) {
-    return change.find() == nullptr ? Result<void>() : change.ask("remove", *change.find());
+  const auto remove = [roster](const MemberChange& change, const NodeName&) {
+    const Member* member = change.find();
+    if (member == nullptr) return Result<void>();
+    auto removed = change.ask("remove", *member);
+    if (removed) roster->note_removed(member->id);
+    return removed;
   };
   const auto add = [roster](const MemberChange& change, const NodeName& node) {
     std::set<std::string> peers{change.peer_url};

@@ -22,10 +22,14 @@ class Roster {
  public:
   void set(const NodeName& node, std::set<std::string> peers);
   [[nodiscard]] std::set<std::string> get(const NodeName& node) const;
+  // The ids of the members that have left, which no list of members may have again.
+  void note_removed(std::uint64_t id);
+  [[nodiscard]] std::set<std::uint64_t> removed() const;
 
  private:
   mutable std::mutex mutex_;
   std::map<NodeName, std::set<std::string>> peers_;
+  std::set<std::uint64_t> removed_;
 };
 
 inline std::string http_url(const live::Endpoint& endpoint) { return "http://" + endpoint.to_string(); }

@@ -33,21 +33,37 @@ std::string initial_cluster(const live::NodePlace& self, std::span<const live::N
   return text;
 }
 
-// Under the names of 3.4, 3.5 and 3.6; each version skips those of the others.
-void add_sampled_settings(nlohmann::ordered_json& settings, const MvccSettings& sampled) {
-  settings["enable-grpc-gateway"] = true;
-  for (const char* name :
-       {"SnapshotCatchUpEntries", "experimental-snapshot-catch-up-entries", "snapshot-catchup-entries"})
-    settings[name] = sampled.catch_up_entries;
-  settings["experimental-compaction-batch-limit"] = sampled.batch_limit;
-  if (sampled.progress_interval > Duration())
-    settings["experimental-watch-progress-notify-interval"] = sampled.progress_interval.count();
+bool needs_config_file(const live::TargetOptions& options) {
+  return (options.mvcc || options.catch_up_entries) && !options.machines && options.server_flags.empty();
 }
 
 }  // namespace
 
+std::map<std::string, std::uint64_t> tuning_for(const live::TargetOptions& options, Release release) {
+  if (!needs_config_file(options)) return {};
+  // 3.6 refuses a setting under both of its names, and 3.7 silently ignores the old one.
+  const bool has_stable_names = !release.is_known() || release.minor >= 6;
+  const std::string prefix = has_stable_names ? "" : "experimental-";
+  const std::uint64_t kept = options.mvcc ? options.mvcc->catch_up_entries : options.catch_up_entries.value_or(0);
+  std::map<std::string, std::uint64_t> tuning;
+  if (has_stable_names) {
+    tuning["snapshot-catchup-entries"] = kept;
+  } else {
+    // Until a patch release of 3.5 gave it a key, this setting was read under the name of its field.
+    if (release < Release{5, 16}) tuning["SnapshotCatchUpEntries"] = kept;
+    if (release.minor == 5) tuning["experimental-snapshot-catch-up-entries"] = kept;
+  }
+  if (!options.mvcc) return tuning;
+  tuning[prefix + "compaction-batch-limit"] = options.mvcc->batch_limit;
+  const bool has_interval = has_stable_names || release >= Release{4, 11};
+  if (has_interval && options.mvcc->progress_interval > Duration())
+    tuning[prefix + "watch-progress-notify-interval"] =
+        static_cast<std::uint64_t>(options.mvcc->progress_interval.count());
+  return tuning;
+}
+
 live::NodeSpec daemon_spec(const live::TargetOptions& options, const live::NodePlace& self,
-                           std::span<const live::NodePlace> all, const Roster& roster) {
+                           std::span<const live::NodePlace> all, const Roster& roster, Releases& releases) {
   nlohmann::ordered_json settings{
       {"name", self.name},
       {"data-dir", (self.data_directory / "etcd").string()},  // created by etcd, with the rights it wants
@@ -63,8 +79,10 @@ live::NodeSpec daemon_spec(const live::TargetOptions& options, const live::NodeP
       {"snapshot-count", options.snapshot_entries},
       {"log-level", "info"}};
   live::NodeSpec spec{.environment = clean_environment()};
-  if (options.mvcc && !options.machines && options.server_flags.empty()) {
-    add_sampled_settings(settings, *options.mvcc);
+  if (self.forces_new_cluster) settings["force-new-cluster"] = true;
+  if (needs_config_file(options)) {
+    settings["enable-grpc-gateway"] = true;
+    for (const auto& [name, value] : tuning_for(options, releases.of(self.version))) settings[name] = value;
     const std::filesystem::path file = std::filesystem::absolute(self.log_file.parent_path() / "etcd.json");
     std::ofstream(file) << settings.dump(2, ' ', false, nlohmann::json::error_handler_t::replace)
                         << '\n';  // or etcd says that it is missing

@@ -25,6 +25,11 @@ Result<std::string> response_text(const Method& method, const std::string& respo
   return json && method.is_stream ? R"({"result":)" + json.value() + "}\n" : json;
 }
 
+Result<std::string> reply_text(const Method& method, const std::vector<std::string>& responses) {
+  if (responses.empty()) return std::string();
+  return method.path == range_stream_path ? decode_range_stream(responses) : response_text(method, responses.front());
+}
+
 // Converts the status of a finished call.
 Reply as_gateway_reply(const Reply& ended, std::string body) {
   if (ended.status == 0) return {200, "application/json", std::move(body)};
@@ -73,7 +78,7 @@ boost::asio::awaitable<Exchange> ask(std::shared_ptr<http::GrpcChannel> channel,
   }
   if (ended->end != Exchange::End::replied) co_return std::move(*ended);
   const std::vector<std::string> responses = channel->take();
-  auto body = responses.empty() ? Result<std::string>(std::string()) : response_text(method, responses.front());
+  auto body = reply_text(method, responses);
   if (!body) co_return Exchange{.error = body.error().message};
   ended->reply = as_gateway_reply(ended->reply, std::move(body).value());
   co_return std::move(*ended);

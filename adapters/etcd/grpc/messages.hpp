@@ -38,11 +38,16 @@ struct Method {
   bool is_stream = false;  // the gateway wraps each of its responses: {"result":…}
 };
 
+// The gateway has no such path. The reply is that of a range, with the number of its messages as `chunks`.
+inline constexpr const char* range_stream_path = "/v3/kv/rangestream";
+
 // Null: there is none.
 const Method* method_at(std::string_view path);
 // REQUIRES: the JSON is such a message, as the codec writes it.
 std::string encode(const Message& type, std::string_view json);
 // Unknown fields are skipped. An error: the bytes are no such message.
 Result<std::string> decode(const Message& type, std::string_view encoded);
+// Merges the messages of a RangeStream into one reply.
+Result<std::string> decode_range_stream(std::span<const std::string> chunks);
 
 }  // namespace faultline::etcd::grpc

@@ -89,12 +89,20 @@ constexpr Field member[] = {{1, "ID", uint64},
 constexpr Field member_request[] = {{1, "ID", uint64}};
 constexpr Field member_add_request[] = {{1, "peerURLs", text, {}, repeated}, {2, "isLearner", boolean}};
 constexpr Field member_list_response[] = {with_header, {2, "members", message, of(member), repeated}};
+constexpr std::string_view downgrade_actions[] = {"VALIDATE", "ENABLE", "CANCEL"};
+constexpr Field downgrade_request[] = {{1, "action", enumeration, {}, false, downgrade_actions}, {2, "version", text}};
+constexpr Field downgrade_info[] = {{1, "enabled", boolean}, {2, "targetVersion", text}};
 constexpr Field status_response[] = {with_header,
                                      {2, "version", text},
+                                     {3, "dbSize", int64},
                                      {4, "leader", uint64},
                                      {5, "raftIndex", uint64},
                                      {6, "raftTerm", uint64},
-                                     {7, "raftAppliedIndex", uint64}};
+                                     {7, "raftAppliedIndex", uint64},
+                                     {8, "errors", text, {}, repeated},
+                                     {11, "storageVersion", text},
+                                     {12, "dbSizeQuota", int64},
+                                     {13, "downgradeInfo", message, of(downgrade_info)}};
 constexpr Field hashkv_request[] = {{1, "revision", int64}};
 constexpr Field hashkv_response[] = {with_header, {2, "hash", uint64}, {3, "compact_revision", int64}};
 constexpr Field transfer_request[] = {{1, "targetID", uint64}};
@@ -103,6 +111,7 @@ constexpr Field login_response[] = {with_header, {2, "token", text}};
 
 constexpr Method methods[] = {
     {"/v3/kv/range", "/etcdserverpb.KV/Range", of(range_request), of(range_response)},
+    {range_stream_path, "/etcdserverpb.KV/RangeStream", of(range_request), of(range_response)},
     {"/v3/kv/put", "/etcdserverpb.KV/Put", of(put_request), of(header_only)},
     {"/v3/kv/deleterange", "/etcdserverpb.KV/DeleteRange", of(delete_request), of(delete_response)},
     {"/v3/kv/txn", "/etcdserverpb.KV/Txn", of(txn_request), of(txn_response)},
@@ -120,6 +129,7 @@ constexpr Method methods[] = {
     {"/v3/maintenance/defragment", "/etcdserverpb.Maintenance/Defragment", {}, of(header_only)},
     {"/v3/maintenance/transfer-leadership", "/etcdserverpb.Maintenance/MoveLeader", of(transfer_request),
      of(header_only)},
+    {"/v3/maintenance/downgrade", "/etcdserverpb.Maintenance/Downgrade", of(downgrade_request), of(header_only)},
     {"/v3/auth/authenticate", "/etcdserverpb.Auth/Authenticate", of(login_request), of(login_response)},
 };
 

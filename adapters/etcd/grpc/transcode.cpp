@@ -105,4 +105,20 @@ Result<std::string> decode(const Message& type, std::string_view encoded) {
   return json;
 }
 
+// Each chunk wraps a RangeResponse, and protobuf merges messages by concatenation.
+Result<std::string> decode_range_stream(std::span<const std::string> chunks) {
+  std::string merged;
+  try {
+    for (const std::string& chunk : chunks) {
+      for (protozero::pbf_reader in(chunk); in.next(1, protozero::pbf_wire_type::length_delimited);)
+        merged += in.get_bytes();
+    }
+  } catch (const protozero::exception& error) {
+    return Error::environment(fmt::format("a chunk of the reply is not a protobuf message: {}", error.what()));
+  }
+  auto json = decode(method_at(range_stream_path)->response, merged);
+  if (json && json.value() != "{}") json.value().insert(1, fmt::format(R"("chunks":{},)", chunks.size()));
+  return json;
+}
+
 }  // namespace faultline::etcd::grpc

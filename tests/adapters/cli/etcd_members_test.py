@@ -42,6 +42,16 @@ class Member(http.server.ThreadingHTTPServer):
     def answer(self, path, asked):
         store, fields = self.store, {}
         store.requests.append((path, asked))
+        if path == '/v3/auth/authenticate':
+            if self.defect != 'changes password' or store.revision > 5:
+                return 400, {'code': 3, 'message': 'etcdserver: authentication failed, invalid user ID or password'}
+            return 200, {'token': 'first'}
+        if self.defect == 'changes password' and store.revision > 5:
+            return 401, {'code': 16, 'message': 'etcdserver: invalid auth token'}
+        if self.defect == 'kine':
+            return 200, {'header': {}, 'version': '3.5.13'}
+        if self.defect == 'full' and path == '/v3/kv/put':
+            return 429, {'code': 8, 'message': 'etcdserver: mvcc: database space exceeded'}
         if path == '/v3/kv/put':
             store.revision += 1
             store.keys[decoded(asked['key'])] = {**asked, 'mod_revision': store.revision}
@@ -51,6 +61,7 @@ class Member(http.server.ThreadingHTTPServer):
             fields = {'leader': '1', 'version': '3.5.16'}
         elif path == '/v3/cluster/member/list':
             fields = {'members': [{'ID': str(number), 'name': f'm{number}'} for number in (1, 2, 3)]}
+            fields['members'][0]['isLearner'] = self.defect == 'demotes'
         elif path == '/v3/maintenance/hashkv':
             if self.defect == 'forbids':
                 return 403, {'code': 7, 'message': 'etcdserver: permission denied'}
@@ -85,7 +96,7 @@ class Gateway(http.server.BaseHTTPRequestHandler):
         self.wfile.write(text)
 
     def do_GET(self):
-        self.reply(200, {'etcdserver': '3.5.16'})
+        self.reply(200, {'etcdserver': '3.8.0' if self.server.defect == 'newer' else '3.5.16'})
 
     def do_POST(self):
         asked = json.loads(self.rfile.read(int(self.headers['Content-Length'])))
@@ -115,18 +126,50 @@ class Runs(unittest.TestCase):
 
 
 class Planted(Runs):
-    def found_with(self, defect, *more):
+    def serve(self, defect):
         self.store = Store()
         members = [Member(self.store, number, defect if number == 3 else '') for number in (1, 2, 3)]
         for member in members:
             threading.Thread(target=member.serve_forever, daemon=True).start()
             self.addCleanup(member.server_close)
             self.addCleanup(member.shutdown)
-        return self.findings([f'http://127.0.0.1:{member.server_port}' for member in members], *more)
+        return [f'http://127.0.0.1:{member.server_port}' for member in members]
+
+    def found_with(self, defect, *more):
+        return self.findings(self.serve(defect), *more)
+
+    def stopped_by(self, defect, *more):
+        """The paths of all requests of a run against the defective member alone."""
+        self.assertEqual(self.faultline('run', '--endpoints', self.serve(defect)[-1], '--workload', 'register', *more), 3, self.printed)
+        return [path for path, _ in self.store.requests]
+
+    def test_a_list_of_members_that_differs_is_found(self):
+        self.assertEqual(self.found_with('demotes'), {('diverged', 'different member lists')})
+        self.assertIn('m3: learner 1', (self.folder / 'runs/latest/verdict.json').read_text())
+
+    def test_every_version_is_named_and_a_newer_one_gets_a_note(self):
+        self.assertEqual(self.found_with('newer'), set())
+        self.assertIn('3.5.16, 3.8.0', self.printed)
+        self.assertIn('etcd 3.8.0 is newer than 3.7', self.printed)
+
+    def test_kine_is_refused_by_name(self):
+        self.assertEqual(self.stopped_by('kine'), ['/v3/maintenance/status'])
+        self.assertIn('this is kine', self.printed)
+
+    def test_no_put_follows_the_first_that_finds_no_space(self):
+        self.assertEqual(self.stopped_by('full', '--concurrency', '1').count('/v3/kv/put'), 1)
+        self.assertIn('etcdctl alarm disarm', self.printed)
+
+    def test_a_refused_password_is_not_sent_again(self):
+        for defect, logins in ('', 1), ('changes password', 2):
+            self.assertEqual(self.stopped_by(defect, '--user', 'alice:wrong-one').count('/v3/auth/authenticate'), logins)
+            self.assertIn('the user name or password is wrong', self.printed)
 
     def test_equal_members_are_valid_and_only_read_outside_the_prefix(self):
         self.assertEqual(self.found_with(''), set())
         self.assertIn('ends with HashKV', self.printed)
+        self.assertIn('member lists: 3 of 3 members agree', self.printed)
+        self.assertIn('the run creates revisions', self.printed)
         self.assertIn('revisions: 3 of 3 members agree; keys: 3 of 3 members agree; HashKV: 3 of 3 members agree', self.printed)
         for path, asked in self.store.requests:
             if path in ('/v3/kv/put', '/v3/kv/deleterange'):

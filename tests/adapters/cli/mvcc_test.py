@@ -150,8 +150,15 @@ class Etcd(AsAUser):
         threading.Thread(target=recorder.serve_forever, daemon=True).start()
         self.addCleanup(recorder.shutdown)
         for seed in range(1, 13):
+            before = int(json.loads(post(recorder.etcd, '/v3/kv/put', b'{"key": "eA=="}')[1])['header']['revision'])
+            earlier_requests = len(recorder.requests)
             self.expect(f'faultline run --workload mvcc --endpoints http://127.0.0.1:{recorder.server_port} --protocol json --seed {seed} '
                         '--rate 200/s --time-limit 2s', 2, 'Watches were not tested')
+            for path, asked in recorder.requests[earlier_requests:]:
+                for name, value in fields(asked):
+                    # A list may read on at the revision that was the newest when it began.
+                    self.assertFalse(name == 'revision' and 0 < int(value) < before, asked)
+                    self.assertFalse(name == 'start_revision' and 0 < int(value) <= before, asked)
         allowed = {'kv/put', 'kv/range', 'kv/deleterange', 'kv/txn', 'watch', 'lease/grant', 'lease/revoke', 'maintenance/status', 'cluster/member/list'}
         self.assertEqual({path.removeprefix('/v3/') for path, _ in recorder.requests}, allowed)
         granted = {asked['ID'] for path, asked in recorder.requests if path == '/v3/lease/grant'}

@@ -132,11 +132,14 @@ def check_run(faultline, mode, folder):
         etcd = Etcd(mode)
         threading.Thread(target=etcd.serve_forever, daemon=True).start()
         try:
-            seen = run(run_command(faultline, etcd, *watched), folder, 0 if mode in WILLING else 2)
+            seen = run(run_command(faultline, etcd, *watched), folder, 0 if mode in WILLING else {'full': 3}.get(mode, 2))
         finally:
             etcd.ended.set()
             etcd.shutdown()
             etcd.server_close()
+        if mode == 'full':
+            require('etcdctl alarm disarm' in seen['reason'] and not seen['findings'], 'full: the run does not stop with the remedy', seen)
+            continue
         outcomes = collections.Counter({name: seen[name] for name in ('succeeded', 'failed', 'open')})
         require(sum(outcomes.values()) == seen['operations'] > 0, f'{mode}: the outcomes do not add up', seen)
         if mode in WILLING:
@@ -148,7 +151,7 @@ def check_run(faultline, mode, folder):
 
 def check_campaign(faultline, folder):
     """A cell whose runs showed nothing is not green."""
-    etcd = Etcd('full')
+    etcd = Etcd('refuses')
     threading.Thread(target=etcd.serve_forever, daemon=True).start()
     pathlib.Path(folder, 'night.toml').write_text(f'''name = "full"
 [budget]
@@ -172,7 +175,7 @@ seeds = "1..2"
         etcd.server_close()
     require(seen['verdict'] == 'unknown' and seen['unknown'] == 2 and seen['valid'] == 0, 'a campaign of nothing is not unknown', seen)
     page = pathlib.Path(folder, 'night', 'index.html').read_text(encoding='utf-8')
-    require('database space exceeded' in page, 'the page of the campaign does not name the cause', seen)
+    require(CAUSES['refuses'] in page, 'the page of the campaign does not name the cause', seen)
 
 
 def main():

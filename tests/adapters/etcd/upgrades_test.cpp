@@ -1,4 +1,4 @@
-// Which upgrades an etcd cluster is asked for.
+// Which changes of version an etcd cluster is asked for.
 #include <gtest/gtest.h>
 
 #include "adapters/etcd/upgrades.hpp"
@@ -6,48 +6,36 @@
 namespace faultline::etcd {
 namespace {
 
-// Takes every fault, and remembers them.
-struct Willing final : FaultPort {
-  std::vector<NodeName> nodes() const override { return {"n1"}; }
-  std::vector<NodeName> primaries() override { return {}; }
-  Result<void> supports(const Fault&) const override { return {}; }
-  Result<Value> apply(const Fault& fault) override {
-    applied.push_back(fault);
-    return Value();
-  }
-  Result<Value> heal(const Fault&) override { return Value(); }
-  Result<Value> heal_all() override { return Value(); }
-  std::vector<Fault> applied;
-};
-
-Fault upgrade_to(std::int64_t version) {
-  return {.kind = "upgrade", .nodes = {"n1"}, .parameters = Value::map({{"to", version}})};
+std::string refusal_of_step(Release from, Release to, Downgrades downgrades = Downgrades::allowed) {
+  const auto checked = check_step(from, to, downgrades);
+  return checked ? "" : checked.error().message;
 }
 
-TEST(Upgrades, ReadTheVersionThatAProgramNames) {
-  EXPECT_EQ(minor_in("etcd Version: 3.5.16\nGit SHA: x\n"), (Minor{3, 5}));
-  EXPECT_EQ(minor_in("etcd: unknown flag"), Minor());
+TEST(Upgrades, MoveByOneMinorVersionAtMost) {
+  EXPECT_EQ(refusal_of_step({4, 23}, {5, 0}), "");
+  EXPECT_EQ(refusal_of_step({5, 30}, {5, 16}), "");
+  EXPECT_EQ(refusal_of_step({}, {7, 4}), "");
+  EXPECT_EQ(refusal_of_step({5, 30}, {7, 4}), "fault 'upgrade': etcd cannot skip a minor version, as from 3.5 to 3.7");
+  EXPECT_EQ(refusal_of_step({7, 4}, {5, 30}), "fault 'upgrade': etcd cannot skip a minor version, as from 3.7 to 3.5");
 }
 
-TEST(Upgrades, NeverLeadBackToAnOlderMinorVersion) {
-  Willing cluster;
-  const auto faults = without_ways_back(cluster, {{3, 4}, {3, 5}, {3, 5}});
-  EXPECT_TRUE(faults->apply(upgrade_to(1)).ok());
-  EXPECT_TRUE(faults->apply(upgrade_to(3)).ok());
-  EXPECT_TRUE(faults->apply(upgrade_to(2)).ok());
-  const auto back = faults->apply(upgrade_to(1));
-  ASSERT_FALSE(back.ok());
-  EXPECT_EQ(back.error().message, "fault 'upgrade': etcd cannot be downgraded from 3.5 to 3.4");
-  EXPECT_TRUE(faults->apply({.kind = "kill", .nodes = {"n1"}}).ok());
-  EXPECT_EQ(cluster.applied.size(), 4U);
+TEST(Upgrades, LeadBackOnlyWhereThereIsAnApiAndTheDataIsDisposable) {
+  EXPECT_EQ(refusal_of_step({7, 4}, {6, 17}), "");
+  EXPECT_EQ(refusal_of_step({6, 17}, {5, 30}), "");
+  EXPECT_NE(refusal_of_step({5, 30}, {4, 23}), "");
+  EXPECT_NE(refusal_of_step({7, 4}, {6, 17}, Downgrades::forbidden), "");
 }
 
-TEST(Upgrades, AnOlderVersionThanTheFirstIsRefusedBeforehand) {
-  Willing cluster;
-  const auto faults = without_ways_back(cluster, {{3, 5}, {3, 4}, {3, 5}});
-  EXPECT_TRUE(faults->supports(upgrade_to(1)).ok());
-  EXPECT_FALSE(without_ways_back(cluster, {{3, 5}, {3, 4}})->supports(upgrade_to(1)).ok()) << "it can go nowhere";
-  EXPECT_FALSE(faults->supports(upgrade_to(2)).ok());
+TEST(Upgrades, AVersionWithoutAPathToItIsRefusedBeforehand) {
+  const auto reaches = [](const std::vector<Release>& releases, std::size_t version) {
+    return check_reachable(releases, version, Downgrades::allowed).ok();
+  };
+  EXPECT_TRUE(reaches({{5}, {7}, {6}}, 1));
+  EXPECT_FALSE(reaches({{4}, {7}, {5}}, 1));
+  EXPECT_TRUE(reaches({{5}, {4}, {5}}, 0));
+  EXPECT_FALSE(reaches({{5}, {4}, {5}}, 1));
+  EXPECT_FALSE(reaches({{5}, {4}}, 0)) << "it can go nowhere";
+  EXPECT_TRUE(reaches({{}, {7}}, 1));
 }
 
 }  // namespace

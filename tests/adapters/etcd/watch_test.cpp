@@ -57,6 +57,33 @@ TEST(WatchStream, AnErrorOrGarbageClosesItAndNothingIsDueThen) {
   }
 }
 
+TEST(WatchStream, SequentialIdsAreTranslatedBothWaysAndAMadeUpRevisionIsDropped) {
+  WatchStream stream("p/", WatchStream::Ids::sequential);
+  stream.requests(watch_poll(R"({"requests":[{"create":{"watch":70,"key":"a"}},{"create":{"watch":90,"key":"a"}}]})"));
+  stream.receive(R"({"result":{"header":{"revision":"300"},"created":true,"watch_id":"1"}})"
+                 "\n");
+  stream.receive(R"({"result":{"header":{"revision":"4","member_id":"5"},"created":true}})"
+                 "\n");
+  EXPECT_EQ(stream.complete(watch_poll(R"({"due":{"revision":9,"watches":[70]}})")).value,
+            parse_json(R"({"responses":[{"watch":90,"n":0,"created":0},{"watch":70,"n":0,"created":4},
+                {"watch":70,"n":1,"due":9}]})")
+                .value());
+  EXPECT_EQ(stream.requests(watch_poll(R"({"requests":[{"cancel":90}]})")).at(0),
+            R"({"cancel_request":{"watch_id":"1"}})");
+}
+
+TEST(GrpcMessages, TheChunksOfARangeAreMergedInOrder) {
+  const auto chunk = [](std::string_view json) {
+    const std::string range = grpc::encode(grpc::method_at("/v3/kv/range")->response, json);
+    return std::string{'\x0a', static_cast<char>(range.size())} + range;
+  };
+  std::vector chunks{chunk(R"({"kvs":[{"key":"YQ=="}]})"), chunk(R"({"kvs":[{"key":"Yg=="}],"count":2})")};
+  EXPECT_EQ(grpc::decode_range_stream(chunks).value(),
+            R"({"chunks":2,"kvs":[{"key":"YQ=="},{"key":"Yg=="}],"count":"2"})");
+  chunks.back().pop_back();
+  EXPECT_FALSE(grpc::decode_range_stream(chunks).ok());
+}
+
 TEST(GrpcMessages, AComparisonWithZeroKeepsItsFieldAndListsKeepTheirOrder) {
   const grpc::Message& type = grpc::method_at("/v3/kv/txn")->request;
   const std::string encoded = grpc::encode(type, R"({"compare":[{"mod_revision":"0","target":"MOD"},{"version":-1}]})");

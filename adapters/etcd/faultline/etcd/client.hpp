@@ -23,6 +23,7 @@
 #include <memory>
 
 #include <faultline/etcd/access.hpp>
+#include <faultline/etcd/client_gate.hpp>
 #include <faultline/etcd/codec.hpp>
 #include <faultline/etcd/holding.hpp>
 #include <faultline/live/client.hpp>
@@ -47,6 +48,8 @@ struct ClientOptions {
   Duration operation_timeout = std::chrono::seconds(5);  // below the server's own 7 s
   std::size_t reply_bytes_max = 8U << 20U;
   std::shared_ptr<Outside> outside;  // needed for locks and leases
+  std::shared_ptr<ClientGate> gate = std::make_shared<ClientGate>();
+  bool stops_when_full = false;  // the first NOSPACE error stops all clients of the gate
 };
 
 std::unique_ptr<live::Client> make_client(boost::asio::any_io_executor executor, ClientOptions options);

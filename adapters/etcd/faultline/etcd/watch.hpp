@@ -21,7 +21,12 @@ Duration wait_of(const Event& invocation);
 
 class WatchStream {
  public:
-  explicit WatchStream(std::string key_prefix) : prefix_(std::move(key_prefix)) {}
+  // The ids in messages. etcd's grpc-proxy ignores the id that a client asks for, and counts the watches of a stream from
+  // 0. Asking for just those ids works with and without it.
+  enum class Ids : std::uint8_t { as_in_history, sequential };
+
+  explicit WatchStream(std::string key_prefix, Ids ids = Ids::as_in_history)
+      : prefix_(std::move(key_prefix)), ids_(ids) {}
 
   // The messages to send for this operation.
   std::vector<std::string> requests(const Event& invocation);
@@ -36,16 +41,20 @@ class WatchStream {
 
  private:
   struct Watch {
+    std::int64_t name = 0;  // in the history
     std::int64_t responses = 0;
     bool is_open = false, is_cancelled = false;  // by this client
     std::vector<Value> fragments;                // events of a response that is not whole yet
   };
 
   Result<void> receive_message(std::string_view message);
+  std::int64_t id_of(std::int64_t name);
   void record(std::int64_t id, std::vector<Value::Entry> fields);
 
   std::string prefix_, partial_, closed_;
-  std::map<std::int64_t, Watch> watches_;
+  std::map<std::int64_t, Watch> watches_;  // by the id in messages
+  Ids ids_;
+  std::map<std::int64_t, std::int64_t> id_by_name_;
   std::vector<Value> responses_;
   bool has_unsent_ = false;
 };

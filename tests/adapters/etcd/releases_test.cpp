@@ -1,0 +1,44 @@
+// What depends on etcd's release: the note on a new one, and the known bugs.
+#include <gtest/gtest.h>
+
+#include "adapters/etcd/release.hpp"
+#include "adapters/etcd/row.hpp"
+
+namespace faultline::etcd {
+namespace {
+
+TEST(EtcdReleases, AreReadWithAnySuffix) {
+  EXPECT_EQ(Release::parse("3.5.16\nGit SHA: x\n"), (Release{5, 16}));
+  EXPECT_EQ(Release::parse("3.10.0-rc.1"), (Release{10, 0}));
+  for (const char* other : {"", "3.", "3.x", "3.99999999999", "unknown"})
+    EXPECT_FALSE(Release::parse(other).is_known());
+}
+
+TEST(EtcdReleases, OnlyOneThatIsNewerThanTheKnownGetsANote) {
+  EXPECT_EQ(describe_versions({"3.6.17", "3.7.99"}), (std::map<std::string, std::string>{{"etcd", "3.6.17, 3.7.99"}}));
+  for (const char* newer : {"3.8.0", "3.10.1", "4.0.0"})
+    EXPECT_TRUE(describe_versions({newer}).contains("note on the release"));
+}
+
+TEST(EtcdKnownBugs, MatchOnlyReleasesThatLackTheFix) {
+  const live::Symptom missed{"watch-missed-compacted-delete", "A delete is missing."};
+  for (const char* versions : {"3.4.23", "3.5.15", "3.5.15, 3.6.0"})
+    EXPECT_TRUE(
+        with_known_bug(missed, versions).starts_with("Matches etcd issue #18089, fixed in 3.4.34, 3.5.16. A delete"));
+  for (const char* versions : {"3.4.34", "3.5.17"})
+    EXPECT_TRUE(with_known_bug(missed, versions).starts_with("Matches etcd issue #19179"));
+  for (const char* versions : {"3.4.36", "3.5.18", "3.7.4", "unknown"})
+    EXPECT_EQ(with_known_bug(missed, versions), missed.sentence);
+}
+
+TEST(EtcdKnownBugs, AnotherSymptomOfTheSameClassMatchesNone) {
+  const std::string lines[] = {"failed to find database snapshot file"};
+  EXPECT_TRUE(with_known_bug({"panic", "n3 crashed.", lines}, "3.7.1").starts_with("Matches etcd issue #22340"));
+  EXPECT_EQ(with_known_bug({"panic", "n3 crashed."}, "3.7.1"), "n3 crashed.");
+  EXPECT_EQ(with_known_bug({"refused-write-applied", "It took its other branch."}, "3.6.17"),
+            "It took its other branch.");
+  EXPECT_EQ(with_known_bug({"watch-wrong-prev-kv", "It is wrong."}, "3.7.4"), "It is wrong.");
+}
+
+}  // namespace
+}  // namespace faultline::etcd
