@@ -47,6 +47,9 @@ class LiveRun {
       if (described && (described->node.status || !described->checks.empty()))
         console_.note("[node] status and [cluster] check are not used with --endpoints");
     }
+    for (const auto& [name, text] : target_.describe()) {
+      if (name.starts_with("note on ")) console_.note(text);
+    }
     const auto recovery = plan_recovery();
     if (!recovery) return recovery.error();
     auto world = open_world(plan_.events, config_.system.is_described);

@@ -30,9 +30,10 @@ struct SystemConfig {
   std::optional<live::remote::RemoteOptions> remote;
   std::size_t nodes = 3;
   live::NetworkKind network = live::NetworkKind::automatic;
-  std::string binary;                          // empty: the usual one
-  std::vector<std::string> upgrades;           // further versions of it
-  std::vector<std::string> server_flags = {};  // the user's own
+  std::string binary;                             // empty: the usual one
+  std::vector<std::string> upgrades;              // further versions of it
+  std::vector<std::string> server_flags = {};     // the user's own
+  std::optional<std::uint64_t> log_entries = {};  // between two snapshots of etcd, and kept after one
   std::string reads, fsync = "always";
   double max_clock_drift = 0.01;
   Duration recovery_limit = std::chrono::seconds(30);

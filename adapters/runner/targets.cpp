@@ -145,6 +145,9 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
                               .access = system.access,
                               .mvcc = config.mvcc,
                               .server_flags = system.server_flags};
+  if (config.faults.has("learner") && !system.description && !machines) ++options.spares;
+  options.catch_up_entries = system.log_entries;
+  options.snapshot_entries = system.log_entries.value_or(options.snapshot_entries);
   if (config.mvcc && !machines) {
     options.election_timeout = config.mvcc->election_timeout;
     options.heartbeat_interval = config.mvcc->election_timeout / 10;

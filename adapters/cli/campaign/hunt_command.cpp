@@ -52,10 +52,17 @@ toml::table hunted_target(const Settings& settings) {
   return target;
 }
 
+// The word `etcd` stands for the list that ships with faultline, unless the user has a file of that name.
+fs::path known_file(const std::string& given) {
+  std::error_code ignored;
+  if (given != "etcd" || fs::is_regular_file(given, ignored)) return given;
+  return fs::read_symlink("/proc/self/exe", ignored).parent_path().parent_path() / "share/faultline/etcd-known.toml";
+}
+
 // The known findings come first, so that their errors have the lines of the user's file.
 Result<std::string> campaign_file_of(const Settings& settings) {
   if (const auto described = described_by(settings); !described) return described.error();
-  const auto known = settings.given("known") ? read_file(settings.text("known")) : Result<std::string>("");
+  const auto known = settings.given("known") ? read_file(known_file(settings.text("known"))) : Result<std::string>("");
   if (!known) return Error::bad_input(known.error().message, "give --known a file with [[known]] tables");
   const std::string name = plain_name(name_of_target(settings));
   toml::table hunt{{"target", name}};

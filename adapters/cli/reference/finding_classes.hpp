@@ -26,7 +26,7 @@ inline constexpr ReferenceRow finding_classes[] = {
      "these"},
     {"Nodes of a live run", "diverged",
      "With the clients stopped, nodes at one position have different digests, or a node never catches up; or etcd's "
-     "members differ in revision, keys or HashKV. Signature: which of these"},
+     "members differ in revision, keys, HashKV or lists of members. Signature: which of these"},
     {"Nodes of a live run", "revision",
      "The revisions in etcd's replies contradict each other. Signature: `went back` or `used twice`"},
     {"Nodes of a live run", "asserted",

@@ -208,6 +208,7 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
   if (settings.text("protocol") == "grpc") system.access.protocol = live::Protocol::grpc;
   if (settings.text("protocol") == "json") system.access.protocol = live::Protocol::json;
   system.server_flags = server_flags(settings);
+  if (settings.given("log-entries")) system.log_entries = settings.number("log-entries");
   config.mvcc = mvcc.value();
   if (described) {
     auto complete = systems::with_needs(described->system, where_nodes_are(settings, *described));

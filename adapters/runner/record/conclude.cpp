@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "adapters/platform/read_file.hpp"
+#include "known_bugs.hpp"
 #include "node_logs.hpp"
 #include "online_watch.hpp"
 #include "results/judge.hpp"
@@ -161,6 +162,7 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
   if (is_abandoned) input.ending = Ending::interrupted;
   const auto certificate =
       is_abandoned ? std::nullopt : check_history(config, input, was_interrupted, console, progress);
+  name_known_bugs(config.system, input);
   if (config.is_deterministic) input.story = story_of_failure(input);
   describe_tool(input);
   // If a file could not be written, the verdict on the disk says so, too.
