@@ -19,7 +19,7 @@
 #include "login.hpp"
 #include "member_comparison.hpp"
 #include "quota.hpp"
-#include "release.hpp"
+#include "releases/release.hpp"
 
 namespace faultline::etcd {
 namespace {

@@ -17,7 +17,7 @@
 #include "control/daemon.hpp"
 #include "control/recovery.hpp"
 #include "member_comparison.hpp"
-#include "upgrades.hpp"
+#include "releases/upgrades.hpp"
 
 namespace faultline::etcd {
 namespace {

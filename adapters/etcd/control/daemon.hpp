@@ -7,7 +7,7 @@
 
 #include <faultline/live/cluster_target.hpp>
 
-#include "adapters/etcd/release.hpp"
+#include "adapters/etcd/releases/release.hpp"
 #include "administration.hpp"
 
 namespace faultline::etcd {

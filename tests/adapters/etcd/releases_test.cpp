@@ -1,7 +1,7 @@
 // What depends on etcd's release: the note on a new one, and the known bugs.
 #include <gtest/gtest.h>
 
-#include "adapters/etcd/release.hpp"
+#include "adapters/etcd/releases/release.hpp"
 #include "adapters/etcd/row.hpp"
 
 namespace faultline::etcd {

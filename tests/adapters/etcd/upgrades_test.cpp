@@ -1,7 +1,7 @@
 // Which changes of version an etcd cluster is asked for.
 #include <gtest/gtest.h>
 
-#include "adapters/etcd/upgrades.hpp"
+#include "adapters/etcd/releases/upgrades.hpp"
 
 namespace faultline::etcd {
 namespace {

@@ -31,6 +31,8 @@ constexpr KnownBug known_bugs[] = {
      "watches from the compaction point, after a crash during that compaction"},
     {"etcd issue #15220", "progress-before-events", "", "3.4.25, 3.5.8",
      "clients that request progress while a watch lags, and resume from the answer"},
+    {"etcd issue #15220", "progress-went-back", "", "3.4.25, 3.5.8",
+     "clients that request progress, since the answer is not ordered with the events"},
     {"etcd issue #20221", "progress-before-start", "", "3.4.38, 3.5.22, 3.6.2",
      "watches from a revision that their member has not reached"},
     {"etcd issue #20221", "watch-event-before-start", "", "3.4.38, 3.5.22, 3.6.2",
@@ -84,8 +86,10 @@ std::string with_known_bug(const live::Symptom& symptom, std::string_view versio
     const auto is_affected = [&](Release release) { return lacks_fix(bug, release); };
     if (!has_symptom(bug, symptom) || std::ranges::none_of(releases_in(versions), is_affected)) continue;
     const std::string fix = bug.fixed_in.empty() ? "with no known fix" : fmt::format("fixed in {}", bug.fixed_in);
+    const char* const full_stop = symptom.sentence.ends_with('.') ? "" : ".";
     // The name comes first, because lists of findings clip their sentences.
-    return fmt::format("Matches {}, {}. {} That bug affects {}.", bug.name, fix, symptom.sentence, bug.affects);
+    return fmt::format("Matches {}, {}. {}{} That bug affects {}.", bug.name, fix, symptom.sentence, full_stop,
+                       bug.affects);
   }
   return std::string(symptom.sentence);
 }

@@ -4,7 +4,7 @@
 // finishes one move before the next. From 3.6 on it can move back, after a request to the downgrade API.
 #pragma once
 
-#include "control/administration.hpp"
+#include "adapters/etcd/control/administration.hpp"
 #include "release.hpp"
 
 namespace faultline::etcd {
