@@ -232,14 +232,19 @@ TEST(MvccRules, FormsOfOneClassThatHarmDifferentlyHaveDifferentCauses) {
 
 TEST(MvccRules, OdditiesThatEtcdAllowsAreValid) {
   const std::pair<const char*, Script> legal[] = {
-      {"keys only, without the lease", leased_key().read("a", 2, "{'key':'a','mod':2}", ",'keys_only':true")},
-      {"keys only, of a put of unknown outcome",
-       Script().lost("put", "{'key':'a','value':2}").read("a", 2, "{'key':'a','mod':2}", ",'keys_only':true")},
-      {"keys only, of either of two such puts", three_puts()
+      {"keys only, without the lease",
+       leased_key().read("a", 2, "{'key':'a','mod':2}", ",'keys_only':true").put("b", 3).put("a", 4)},
+      {"keys only, of a put of unknown outcome", Script()
+                                                     .lost("put", "{'key':'a','value':2}")
+                                                     .read("a", 2, "{'key':'a','mod':2}", ",'keys_only':true")
+                                                     .put("b", 3)
+                                                     .put("a", 4)},
+      {"keys only, of either of two such puts", Script()
                                                     .lost("put", "{'key':'c','value':8}")
                                                     .lost("put", "{'key':'c','value':9}")
-                                                    .read("c", 5, "{'key':'c','mod':5}", ",'keys_only':true")
-                                                    .read("a", 5, kv("a", 4))},
+                                                    .read("c", 2, "{'key':'c','mod':2}", ",'keys_only':true")
+                                                    .put("b", 3)
+                                                    .put("a", 4)},
       {"a silent watch", three_puts().watch("'start':2", {"'created':4"})},
       {"no prev_kv after a compaction",
        three_puts().compact(4).watch("'start':4,'prev_kv':true", {events(kv("a", 4))})},
