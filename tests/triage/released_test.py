@@ -26,6 +26,8 @@ class Released(WithStore):
         super().setUp()
         shutil.copytree(ROOT / 'tests/triage/released', self.folder, dirs_exist_ok=True)
         self.sh('sed -i s/2026-12-28/2020-01-01/ nights/*')  # earlier than any clock
+        # A resumed hunt writes its record under the old name, which a second attempt would then miss.
+        self.sh('for night in nights/*; do mv $night ${night/20261228/20200101}; done')
 
     def test_its_results_merge_with_their_findings(self):
         self.assertEqual({one['id'] for one in json.loads(self.sh('faultline merge hunt --json', 1))['findings']}, {CRASH, ANOMALY})
