@@ -32,7 +32,8 @@ def pass_lines_on():
 
 def append(name, pairs):
     with open(name, 'a') as file:
-        file.write(''.join('\n' + json.dumps(pair) for pair in pairs))
+        # A power loss may leave zeros or a torn entry behind the last one, so each has a line break on both sides.
+        file.write(''.join(f'\n{json.dumps(pair)}\n' for pair in pairs))
         file.flush()
         os.fsync(file.fileno())
 
