@@ -107,7 +107,7 @@ class Pinned(AsAUser):
         return [version for version, _ in itertools.groupby(start['etcd-version'] for start in self.starts_of(node))]
 
     def test_real_settings_and_forms_of_ranges_take_effect(self):
-        lag = self.schedule((0.5, 2, {'kind': 'kill', 'nodes': ['n3']}))
+        lag = self.schedule((0.5, 3.5, {'kind': 'kill', 'parameters': {'target': 'follower'}}))
         pins = '--keys 24 --mvcc keys-only=on,range-streams=on,notify=on,progress=off,deletes=off,range-deletes=off,leases=on'
         for version in '3.6.17', '3.7.4':
             exercised = self.sound_run(version, f'{MVCC} {pins} {lag}', 5, lambda run: run['exercised']['snapshots sent'])['exercised']
