@@ -70,7 +70,7 @@ std::optional<Answer> Calls::answer_files() {
     case SYS_syncfs: return state_.sync_all(), GoOn{};
     case SYS_mmap: return map(fd(4));
     case SYS_fcntl: return set_flags(fd(0), static_cast<int>(arg(2)));
-    case SYS_io_submit: return state_.mark_blind({0, 1}, "the daemon", "uses AIO"), GoOn{};
+    case SYS_io_submit: return submit(arg(1), arg(2));
     default: return std::nullopt;
   }
 }

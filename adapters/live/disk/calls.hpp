@@ -97,6 +97,7 @@ class Calls {
   Answer write(Write asked);
   Answer write_to(const File& file, const Write& asked, int status_flags);
   Answer gather(std::uint64_t vectors, std::uint64_t count, std::optional<std::uint64_t> offset, int flags);
+  Answer submit(std::uint64_t count, std::uint64_t blocks);
   Answer copy(int to);
   Answer read(int descriptor);
   Answer resize(std::optional<File> file, std::uint64_t size);

@@ -1,11 +1,13 @@
 // Calls about the data of files.
 #include <fcntl.h>
+#include <linux/aio_abi.h>
 #include <linux/falloc.h>
 #include <sys/uio.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "calls.hpp"
 
@@ -56,6 +58,17 @@ std::uint64_t holes_in(const Descriptor& file, const struct stat& status, std::u
   return std::min(holes, lacking);
 }
 
+// Where the last data between `begin` and `end` ends; `begin` if there are only holes.
+std::uint64_t end_of_data(const Descriptor& reader, std::uint64_t begin, std::uint64_t end) {
+  for (auto at = static_cast<off_t>(begin); std::cmp_less(at, end);) {
+    const off_t data = ::lseek(reader.get(), at, SEEK_DATA);
+    if (data < 0 && errno == ENXIO) return static_cast<std::uint64_t>(at);
+    at = data < 0 ? data : ::lseek(reader.get(), data, SEEK_HOLE);
+    if (at < 0) break;
+  }
+  return end;
+}
+
 }  // namespace
 
 Answer Calls::write(Write asked) {
@@ -65,7 +78,7 @@ Answer Calls::write(Write asked) {
   if (flags < 0 || (flags & O_ACCMODE) == O_RDONLY || asked.bytes.empty()) return GoOn{};
   if ((flags & O_DIRECT) != 0) {
     state_.mark_blind(file->id, file->path, "is written with O_DIRECT");
-    return GoOn{};
+    return before(DiskCall::write, file->path).value_or(GoOn{});
   }
   if (auto ruled = before(DiskCall::write, file->path)) return std::move(*ruled);
   return after(DiskCall::write, file->path, write_to(*file, asked, flags));
@@ -126,6 +139,33 @@ Answer Calls::gather(std::uint64_t vectors, std::uint64_t count, std::optional<s
   return write({.descriptor = fd(0), .bytes = std::move(bytes), .offset = offset, .flags = flags});
 }
 
+// The kernel performs these writes unseen, but their submission can be slow or fail. The first block that concerns a data
+// file decides for the whole call.
+Answer Calls::submit(std::uint64_t count, std::uint64_t blocks) {
+  state_.mark_blind({0, 1}, "the daemon", "uses AIO");
+  constexpr std::uint64_t most_blocks = 64;
+  const std::string pointers = Callers::memory(thread(), blocks, std::min(count, most_blocks) * sizeof(std::uint64_t));
+  for (std::size_t at = 0; at + sizeof(std::uint64_t) <= pointers.size(); at += sizeof(std::uint64_t)) {
+    std::uint64_t address = 0;
+    std::memcpy(&address, pointers.data() + at, sizeof address);
+    iocb block{};
+    const std::string bytes = Callers::memory(thread(), address, sizeof block);
+    if (bytes.size() < sizeof block) break;
+    std::memcpy(&block, bytes.data(), sizeof block);
+    const bool writes = block.aio_lio_opcode == IOCB_CMD_PWRITE || block.aio_lio_opcode == IOCB_CMD_PWRITEV;
+    const bool syncs = block.aio_lio_opcode == IOCB_CMD_FSYNC || block.aio_lio_opcode == IOCB_CMD_FDSYNC;
+    const auto file = writes || syncs ? data_file(static_cast<int>(block.aio_fildes)) : std::nullopt;
+    if (!file) continue;
+    // An event loop submits with this flag, and a slow disk does not block it. It repeats the write in another thread.
+    if (writes && (block.aio_rw_flags & RWF_NOWAIT) != 0 && state_.rules.slows_writes()) return Failed{EAGAIN};
+    if (auto ruled = before(writes ? DiskCall::write : DiskCall::fsync, file->path)) return std::move(*ruled);
+    const int error = syncs ? state_.rules.sync(file->path).error : 0;
+    if (error != 0) return Failed{error};
+    break;
+  }
+  return GoOn{};
+}
+
 // From descriptor to descriptor, inside the kernel: what is written there is known only once it is.
 Answer Calls::copy(int to) {
   if (const auto file = data_file(to))
@@ -148,7 +188,9 @@ Answer Calls::resize(std::optional<File> file, std::uint64_t size) {
   const Descriptor reader = reader_of(file->handle);
   const std::uint64_t gone = size < old_size ? old_size - size : 0;
   const bool is_kept = gone <= most_at_once;
-  std::string cut = gone > 0 && is_kept ? read_old(reader, size, gone) : std::string();
+  // A preallocated log ends in many megabytes of holes, which come back as zeros without being copied.
+  std::string cut =
+      gone > 0 && is_kept ? read_old(reader, size, end_of_data(reader, size, old_size) - size) : std::string();
   const std::uint64_t freed = gone - holes_in(file->handle, file->status, size, old_size);
   Answer answer = GoOn{};
   if (performs_) {

@@ -47,6 +47,13 @@ Duration Rules::delay(DiskCall call) {
   return sum;
 }
 
+bool Rules::slows_writes() const {
+  return std::ranges::any_of(rules_, [](const auto& entry) {
+    const auto* slow = std::get_if<SlowRule>(&entry.second.rule);
+    return slow != nullptr && !slow->only_syncs;
+  });
+}
+
 std::function<void()> Rules::crash(DiskCall call, std::string_view path, bool after) {
   for (auto& [id, active] : rules_) {
     auto* point = std::get_if<CrashRule>(&active.rule);

@@ -20,6 +20,7 @@ class Rules {
 
   // How much longer the call takes; counts it.
   Duration delay(DiskCall call);
+  [[nodiscard]] bool slows_writes() const;
   // The crash point this call reaches, at this edge; counts it. At most once each.
   std::function<void()> crash(DiskCall call, std::string_view path, bool after);
   // The watch that this call meets, at this edge; tells of it. At most once each.

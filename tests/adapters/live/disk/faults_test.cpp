@@ -1,6 +1,8 @@
 // Every fault of a disk bites a supervised child and ends when it is taken back.
+#include <linux/aio_abi.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 
 #include <atomic>
 #include <chrono>
@@ -207,6 +209,59 @@ TEST(DiskFaults, PagesThatWereDroppedLeaveTheCacheWhenTheDaemonEnds) {
   Rng rng(1);
   ASSERT_TRUE(supervisor->lose(DiskLoss::keep, rng).ok());
   EXPECT_EQ(bytes_of(folder.data() / "f"), std::string(4, '\0'));
+}
+
+// Submits one byte by AIO: 0 if the kernel took it, else the errno.
+int submit_write(int file, int flags) {
+  aio_context_t context = 0;
+  if (::syscall(SYS_io_setup, 1, &context) != 0) return errno;
+  iocb block{};
+  block.aio_lio_opcode = IOCB_CMD_PWRITE;
+  block.aio_fildes = static_cast<std::uint32_t>(file);
+  block.aio_buf = reinterpret_cast<std::uint64_t>("x");
+  block.aio_nbytes = 1;
+  block.aio_rw_flags = flags;
+  iocb* blocks[] = {&block};
+  return ::syscall(SYS_io_submit, context, 1, blocks) == 1 ? 0 : errno;
+}
+
+TEST(DiskFaults, AWriteByAioFailsOrWaitsAsAnyOther) {
+  DiskFolder folder;
+  auto supervisor = supervise(folder);
+  const auto submit = [&](int flags) {
+    return run_child(*supervisor, [&] { return submit_write(open_file(folder, "f"), flags); });
+  };
+  const auto failing = supervisor->add(ErrorRule{.reads = false, .error = ENOSPC, .probability = 1, .file = {}});
+  EXPECT_EQ(submit(0), ENOSPC);
+  EXPECT_EQ(supervisor->remove(failing).count, 1U);
+  EXPECT_EQ(bytes_of(folder.data() / "f"), "");
+  const auto slow = supervisor->add(SlowRule{.latency = std::chrono::milliseconds(10)});
+  EXPECT_EQ(submit(RWF_NOWAIT), EAGAIN) << "an event loop is not blocked";
+  const std::uint64_t slowed_without_write = supervisor->effect(slow).count;
+  EXPECT_EQ(submit(0), 0);
+  EXPECT_EQ(supervisor->remove(slow).count, 2 * slowed_without_write + 1);
+  EXPECT_EQ(bytes_of(folder.data() / "f"), "x");
+}
+
+TEST(DiskFaults, APowerLossUndoesTheTruncationOfAFileWithHoles) {
+  constexpr off_t size = 4 << 20, middle = 1 << 20;
+  DiskFolder folder;
+  auto supervisor = supervise(folder);
+  EXPECT_EQ(run_child(*supervisor,
+                      [&] {
+                        const int file = open_file(folder, "f");
+                        FL_STEP(::ftruncate(file, size) == 0 && ::pwrite(file, "a", 1, 5) == 1);
+                        FL_STEP(::pwrite(file, "b", 1, middle) == 1 && ::syncfs(file) == 0);
+                        FL_STEP(::ftruncate(file, 2) == 0 && ::pwrite(file, "c", 1, 2 * middle) == 1);
+                        return 0;
+                      }),
+            0);
+  Rng rng(1);
+  ASSERT_TRUE(supervisor->lose(DiskLoss::lose_unsynced, rng).ok());
+  std::string durable(size, '\0');
+  durable[5] = 'a';
+  durable[middle] = 'b';
+  EXPECT_TRUE(bytes_of(folder.data() / "f") == durable);
 }
 
 TEST(DiskFaults, CallsOfASlowDiskWaitAndOthersDoNot) {
