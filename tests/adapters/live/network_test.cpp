@@ -381,6 +381,27 @@ TEST(PacketFilter, NftDropsAndCounts) {
   expect_filter_to_drop_and_count(FilterTool::nft);
 }
 
+TEST(PacketFilter, RulesSentByNetlinkAreThoseThatNftWouldLoad) {
+  FL_SKIP_UNLESS(running_as_root());
+  const std::string name = "fl-" + fresh_run_id() + "-filter";
+  ASSERT_TRUE(create_namespace(name).ok());
+  const std::string space = namespace_path(name);
+  const FilterSpec plan{.name = "faultline_x", .harness = "10.99.0.254", .sources = {"10.99.0.1", "10.99.0.2"}};
+  PacketFilter filter(FilterTool::nft, plan, space);
+  ASSERT_TRUE(filter.set_up().ok());
+  const auto listing = [&] { return run_checked({"nft", "list", "ruleset"}, "", space).value(); };
+  for (const Dropped& dropped :
+       {Dropped{.sources = {0, 1}, .others = {"10.99.64.7"}}, Dropped{.sources = {1}}, Dropped{}}) {
+    ASSERT_TRUE(filter.drop(dropped).ok());
+    const std::string by_netlink = listing();
+    ASSERT_TRUE(run_checked({"nft", "-f", "-"}, nft_rules(plan, dropped), space).ok());
+    EXPECT_EQ(by_netlink, listing());
+  }
+  ASSERT_TRUE(run_checked({"nft", "flush", "ruleset"}, "", space).ok());
+  EXPECT_FALSE(filter.drop({.sources = {0}}).ok()) << "a rule that the kernel refuses is an error";
+  EXPECT_TRUE(delete_namespace(name).ok());
+}
+
 TEST(PacketFilter, IptablesDropsAndCounts) {
   FL_SKIP_UNLESS(running_as_root());
   expect_filter_to_drop_and_count(FilterTool::iptables);

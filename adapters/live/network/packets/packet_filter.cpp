@@ -27,6 +27,15 @@ std::vector<std::string> source_matches(const FilterSpec& plan, std::size_t sour
   return matches;
 }
 
+// The rules of nft_rules(), for a table without ports, clients' connections and IPv6.
+std::vector<NftSocket::Rule> address_rules(const FilterSpec& plan, const Dropped& dropped) {
+  std::vector<NftSocket::Rule> rules;
+  if (!dropped.empty() && !plan.harness.empty()) rules.push_back({plan.harness, ""});
+  for (const std::size_t source : dropped.sources) rules.push_back({plan.sources[source], counter_name(source)});
+  for (const std::string& address : dropped.others) rules.push_back({address, "from_others"});
+  return rules;
+}
+
 constexpr std::string_view and_table = "+table";
 std::string table_of(const std::string& tool) { return tool.starts_with(iptables_mangle) ? "mangle" : "filter"; }
 
@@ -194,11 +203,17 @@ Result<void> PacketFilter::set_up() {
                     ? run_checked({"nft", "-f", "-"}, nft_setup(plan_), name_space_)
                     : run_checked({"iptables-restore", "--noflush", "-w", "5"}, iptables_setup(plan_), name_space_);
   if (!loaded) return loaded.error();
+  if (tool_ != FilterTool::nft || table_family(plan_) != "ip" || !plan_.ports.empty() || !plan_.clients.empty())
+    return {};
+  auto opened = NftSocket::open(name_space_, plan_.name);
+  if (!opened) return opened.error();
+  socket_ = std::move(opened).value();
   return {};
 }
 
 Result<void> PacketFilter::drop(const Dropped& dropped) {
   FL_ASSERT(dropped.clients.empty() || !plan_.clients.empty());
+  if (socket_) return socket_->replace_rules(address_rules(plan_, dropped));
   if (tool_ == FilterTool::nft) {
     auto loaded = run_checked({"nft", "-f", "-"}, nft_rules(plan_, dropped), name_space_);
     if (!loaded) return loaded.error();
@@ -213,6 +228,7 @@ Result<void> PacketFilter::drop(const Dropped& dropped) {
 }
 
 Result<std::int64_t> PacketFilter::dropped_packets() {
+  if (socket_) return socket_->counted_packets();
   if (tool_ == FilterTool::nft) {
     auto listing = run_checked({"nft", "list", "counters", "table", table_family(plan_), plan_.name}, "", name_space_);
     if (!listing) return listing.error();

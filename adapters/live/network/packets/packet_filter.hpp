@@ -7,12 +7,15 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include <faultline/result.hpp>
+
+#include "nft_socket.hpp"
 
 namespace faultline::live {
 
@@ -85,6 +88,7 @@ class PacketFilter {
   FilterTool tool_;
   FilterSpec plan_;
   std::string name_space_;
+  std::optional<NftSocket> socket_;  // if its rules need only match IPv4 addresses
   std::int64_t dropped_before_ = 0;  // iptables: by rules that are gone
 };
 

@@ -12,6 +12,7 @@
 #include <optional>
 
 #include "local/spawn.hpp"
+#include "netlink.hpp"
 
 namespace faultline::live {
 namespace {
@@ -20,34 +21,12 @@ constexpr std::uint32_t queue_length = 16384;
 constexpr std::size_t buffer_bytes = 128U << 10U;
 constexpr int receive_bytes = 8 << 20;
 
-template <class T>
-std::string_view bytes_of(const T& value) {
-  return {reinterpret_cast<const char*>(&value), sizeof value};
-}
-
-std::string attribute(std::uint16_t type, std::string_view payload) {
-  nlattr header{};
-  header.nla_len = static_cast<std::uint16_t>(NLA_HDRLEN + payload.size());
-  header.nla_type = type;
-  std::string text(bytes_of(header));
-  text += payload;
-  text.resize(NLA_ALIGN(text.size()), '\0');
-  return text;
-}
+using netlink::attribute;
+using netlink::bytes_of;
 
 std::string message(std::uint16_t type, std::uint16_t flags, std::string_view attributes) {
-  nlmsghdr header{};
-  header.nlmsg_len = static_cast<std::uint32_t>(sizeof(nlmsghdr) + sizeof(nfgenmsg) + attributes.size());
-  header.nlmsg_type = static_cast<std::uint16_t>((NFNL_SUBSYS_QUEUE << 8) | type);
-  header.nlmsg_flags = static_cast<std::uint16_t>(NLM_F_REQUEST | flags);
-  nfgenmsg family{};
-  family.nfgen_family = AF_UNSPEC;
-  family.version = NFNETLINK_V0;
-  family.res_id = htons(queue_number);
-  std::string text(bytes_of(header));
-  text += bytes_of(family);
-  text += attributes;
-  return text;
+  return netlink::request({.subsystem = NFNL_SUBSYS_QUEUE, .type = type, .flags = flags, .resource = queue_number},
+                          attributes);
 }
 
 struct Queued {
@@ -57,21 +36,11 @@ struct Queued {
 
 // The attributes of an NFQNL_MSG_PACKET.
 Queued parse(std::string_view attributes) {
-  Queued queued;
-  while (attributes.size() >= NLA_HDRLEN) {
-    nlattr header{};
-    std::memcpy(&header, attributes.data(), sizeof header);
-    if (header.nla_len < NLA_HDRLEN || header.nla_len > attributes.size()) break;
-    const std::string_view payload = attributes.substr(NLA_HDRLEN, header.nla_len - NLA_HDRLEN);
-    const int type = header.nla_type & NLA_TYPE_MASK;
-    if (type == NFQA_PACKET_HDR && payload.size() >= sizeof(nfqnl_msg_packet_hdr)) {
-      nfqnl_msg_packet_hdr packet{};
-      std::memcpy(&packet, payload.data(), sizeof packet);
-      queued.id = ntohl(packet.packet_id);
-    } else if (type == NFQA_PAYLOAD) {
-      queued.packet = payload;
-    }
-    attributes.remove_prefix(std::min<std::size_t>(NLA_ALIGN(header.nla_len), attributes.size()));
+  Queued queued{.id = {}, .packet = netlink::find_attribute(attributes, NFQA_PAYLOAD)};
+  const std::string_view header = netlink::find_attribute(attributes, NFQA_PACKET_HDR);
+  if (nfqnl_msg_packet_hdr packet{}; header.size() >= sizeof packet) {
+    std::memcpy(&packet, header.data(), sizeof packet);
+    queued.id = ntohl(packet.packet_id);
   }
   return queued;
 }
