@@ -47,7 +47,8 @@ std::vector<SystemEvent> events_of_kinds(const History& history, SystemEvent::Ki
                                  .term = integer_or_none(fields.get("term")),
                                  .commit = integer_or_none(fields.get("commit")),
                                  .applied = integer_or_none(fields.get("applied")),
-                                 .digest = text_or_empty(fields.get("digest"))},
+                                 .digest = text_or_empty(fields.get("digest")),
+                                 .members = text_or_empty(fields.get("members"))},
                       .start = integer_or_none(fields.get("start")).value_or(0),
                       .wipes = integer_or_none(fields.get("wipes")).value_or(0),
                       .cause = text_or_empty(fields.get("cause")),
@@ -66,6 +67,7 @@ std::string NodeStatus::to_string() const {
   if (commit) add("commit " + std::to_string(*commit));
   if (applied) add("applied " + std::to_string(*applied));
   if (!digest.empty()) add("digest " + digest);
+  if (!members.empty()) add("members " + members);
   return text;
 }
 
@@ -86,6 +88,7 @@ Event to_note(const SystemEvent& event) {
   if (status.commit) fields.emplace_back("commit", *status.commit);
   if (status.applied) fields.emplace_back("applied", *status.applied);
   if (!status.digest.empty()) fields.emplace_back("digest", status.digest);
+  if (!status.members.empty()) fields.emplace_back("members", status.members);
   if (event.start > 0) fields.emplace_back("start", event.start);
   if (event.wipes > 0) fields.emplace_back("wipes", event.wipes);
   if (!event.cause.empty()) fields.emplace_back("cause", event.cause);

@@ -24,7 +24,10 @@ constexpr std::array<Evidence, 4> kill{{{"killed", "daemons killed"},
 constexpr std::array<Evidence, 1> restart{{{"restarted", "daemons restarted in turn"}}};
 constexpr std::array<Evidence, 1> upgrade{{{"upgraded", "daemons of another version"}}};
 constexpr std::array<Evidence, 1> pause{{{"paused", "daemons paused"}}};
-constexpr std::array<Evidence, 2> membership{{{"removed", "members removed"}, {"added", "members added"}}};
+constexpr std::array<Evidence, 3> membership{
+    {{"removed", "members removed"}, {"added", "members added"}, {"requested", "changes requested once"}}};
+constexpr std::array<Evidence, 2> load{
+    {{"throttled", "times silenced or slowed"}, {"burst_writes", "writes in bursts"}}};
 constexpr std::array<Evidence, 1> clog{{{"held_packets", "packets held back"}}};
 constexpr std::array<Evidence, 6> packet{{{"delayed_packets", "packets delayed"},
                                           {"lost_packets", "packets lost"},
@@ -120,6 +123,7 @@ action::Any read_packet(Parameters& p) {
                                   .corrupt = p.number("corrupt", a_probability).value_or(0)}};
   if (const auto rate = p.throughput("rate")) packet.rules.rate = std::max<std::uint64_t>(*rate, 1);
   packet.links = links_of(p);
+  p.word("direction", TwoWords{"in", "out"});  // resolve() turns it into links
   if (std::none_of(effects.begin(), effects.end(), [&](std::string_view name) { return p.has(name); }))
     p.refuse(Error::bad_input("this packet fault has no effect", "give one of " + joined(effects)));
   return packet;
@@ -153,10 +157,27 @@ action::Any read_pressure(Parameters& p) {
 
 action::Any read_membership(Parameters& p) {
   const action::Membership membership{.grows = needed_word(p, "change", TwoWords{"shrink", "grow"}) == 1,
-                                      .keeps_running = p.flag("keeps_running")};
+                                      .keeps_running = p.flag("keeps_running"),
+                                      .once = p.flag("once")};
+  if (membership.once && membership.keeps_running)
+    p.refuse(Error::bad_input("'keeps_running' cannot be used with 'once', which always leaves the node running",
+                              "remove 'keeps_running'"));
   if (membership.grows && membership.keeps_running)
     p.refuse(Error::bad_input("'keeps_running' applies only to a member that is removed", "remove it"));
   return membership;
+}
+
+action::Any read_load(Parameters& p) {
+  constexpr std::array<std::string_view, 3> patterns{"silence", "trickle", "burst"};
+  constexpr std::uint64_t most_writes = 500, most_bytes = 1 << 20;
+  const action::Load usual;
+  const action::Load load{.pattern = static_cast<action::Load::Pattern>(needed_word(p, "pattern", patterns)),
+                          .every = p.duration("every").value_or(usual.every),
+                          .writes = p.count("writes").value_or(usual.writes),
+                          .bytes = p.size("bytes").value_or(usual.bytes)};
+  if (load.writes > most_writes || load.bytes > most_bytes)
+    p.refuse(Error::bad_input("this burst is too large", "send at most 500 writes of 1MiB"));
+  return load;
 }
 
 action::Any read_clock(Parameters& p) {
@@ -270,6 +291,8 @@ constexpr KindRow kind_rows[] = {
     {{"pressure", "yellow", "limits the CPU time of nodes", shows::pressure, "pressure"}, read_pressure},
     {{"action", "bluish-green", "sends an administrator's request, and may kill the node during it", shows::administer},
      read_action},
+    {{"load", "black", "silences or slows the clients, or sends a burst of writes to one node", shows::load, "load"},
+     read_load},
 };
 static_assert(std::size(kind_rows) == std::variant_size_v<action::Any>, "every action has one row");
 

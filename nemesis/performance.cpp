@@ -22,19 +22,26 @@ struct Due {
   std::shared_ptr<const Fault> aimed = nullptr;  // with its relative victims filled in
 };
 
-bool is_before(const Due& a, const Due& b) { return a.time < b.time; }
+// A fault that ends when another begins makes way for it.
+bool is_before(const Due& a, const Due& b) { return std::tuple(a.time, !a.ends) < std::tuple(b.time, !b.ends); }
+
+// Whether the end of this fault would cure a stuck follower, although the fault does not keep a healthy one behind.
+bool outlasts_the_check(const Fault& fault) {
+  if (fault.kind == "load") return fault.parameters.get("pattern") != Value("burst");
+  return fault.parameters.get("once") == Value(true);
+}
 
 struct Script {
   Schedule schedule;
   HasHappened happened;
   Nodes nodes;
+  bool checks_replicas = false;
 };
 
-// In order, each as soon as its time has come and the nemesis is free.
+// Each decision begins as soon as its time has come and the nemesis is free. It ends only after its start has completed.
 struct Performance final : Generator::Node {
   Step op(const Context& context) const override;
   [[nodiscard]] std::optional<Generator> update(const Context& context, const Event& event) const override;
-  // REQUIRES: the nemesis is free.
   void begin_waiting_for_recovery(Instant now);
 
   std::shared_ptr<const Script> script;
@@ -45,6 +52,8 @@ struct Performance final : Generator::Node {
   Instant stops_waiting = never;     // for the next of those; never: an earlier decision has not ended
 
  private:
+  enum class Check : std::uint8_t { done, needed, in_flight };
+
   void add(const Due& one) { due.insert(std::upper_bound(due.begin(), due.end(), one, is_before), one); }
   [[nodiscard]] const Decision& decision_at(std::size_t index) const { return script->schedule.decisions[index]; }
   [[nodiscard]] const EventTrigger& trigger(std::size_t index) const {
@@ -53,8 +62,18 @@ struct Performance final : Generator::Node {
   [[nodiscard]] bool sees_events();
   void release_paced(Instant now);
   void release_patient(const Event& completion);
+  void complete(const Event& completion);
+  [[nodiscard]] bool has_episode_ended() const;
+  [[nodiscard]] bool is_check_pending() const { return check_ != Check::done && disturbing_.empty(); }
+  [[nodiscard]] bool is_held(const Due& one) const;
+  [[nodiscard]] bool wants_check(Instant now) const;
   [[nodiscard]] Step ask(const Context& context) const;
-  [[nodiscard]] Step perform(const Context& context) const;
+  [[nodiscard]] Step perform(const Context& context, std::size_t position) const;
+  [[nodiscard]] Step begin_check(const Context& context) const;
+
+  std::vector<Due> in_flight_;           // each with the time at which it began
+  std::vector<std::size_t> disturbing_;  // have begun and not ended, and may keep a follower behind
+  Check check_ = Check::done;
 };
 
 // Moves those whose event has come; whether there were any.
@@ -67,10 +86,17 @@ bool Performance::sees_events() {
   return moved > 0;
 }
 
+// Whether the next decision that waits for recovery has its turn.
+bool Performance::has_episode_ended() const {
+  if (paced.empty() || stops_waiting != never) return false;
+  const auto is_earlier = [&](const Due& one) { return one.decision < paced.back(); };
+  return std::ranges::none_of(due, is_earlier) && std::ranges::none_of(in_flight_, is_earlier);
+}
+
 void Performance::begin_waiting_for_recovery(Instant now) {
-  if (paced.empty() || stops_waiting != never) return;
-  if (std::ranges::any_of(due, [&](const Due& one) { return one.decision < paced.back(); })) return;
-  stops_waiting = now + std::get<RecoveryTrigger>(trigger(paced.back()).what).within;
+  if (!has_episode_ended()) return;
+  const Duration within = std::get<RecoveryTrigger>(trigger(paced.back()).what).within;
+  if (within == Duration() || !is_check_pending()) stops_waiting = now + within;
 }
 
 void Performance::release_paced(Instant now) {
@@ -99,6 +125,44 @@ void Performance::release_patient(const Event& completion) {
   });
 }
 
+void Performance::complete(const Event& completion) {
+  if (completion.f == await_replicas_f) {
+    if (check_ == Check::in_flight) check_ = Check::done;
+    return;
+  }
+  // A world that performs one operation at a time need not repeat the extras of an invocation.
+  const Value& id = completion.extra.get("decision");
+  const auto found = std::ranges::find_if(in_flight_, [&](const Due& one) {
+    return id.is_null() || id == Value(static_cast<std::int64_t>(decision_at(one.decision).id));
+  });
+  if (found == in_flight_.end()) return;
+  const Due done = *found;
+  in_flight_.erase(found);
+  const Decision& decision = decision_at(done.decision);
+  const Value& late = completion.extra.get("late");
+  const Instant began = done.time + Duration(late.is_integer() ? late.as_integer() : 0);
+  if (done.ends) {
+    std::erase(disturbing_, done.decision);
+  } else if (decision.lasts && *decision.lasts < never - began) {
+    add({began + *decision.lasts, done.decision, true, done.aimed});
+  }
+  if (script->checks_replicas && decision.fault.kind != "load") check_ = Check::needed;
+  release_patient(completion);
+}
+
+// Inside a fault that is still in force it ends on time, since no check is possible then.
+bool Performance::is_held(const Due& one) const {
+  if (!one.ends || check_ == Check::done || !outlasts_the_check(decision_at(one.decision).fault)) return false;
+  return std::ranges::all_of(
+      disturbing_, [&](std::size_t decision) { return std::ranges::count(in_flight_, decision, &Due::decision) > 0; });
+}
+
+bool Performance::wants_check(Instant now) const {
+  if (check_ != Check::needed || !disturbing_.empty() || !in_flight_.empty()) return false;
+  return has_episode_ended() ||
+         std::ranges::any_of(due, [&](const Due& one) { return one.time <= now && is_held(one); });
+}
+
 Step Performance::op(const Context& context) const {
   const bool has_waited = context.now >= stops_waiting;
   if (watched.empty() && !has_waited) return ask(context);
@@ -111,23 +175,36 @@ Step Performance::op(const Context& context) const {
 }
 
 Step Performance::ask(const Context& context) const {
-  const Instant next_look = std::min(stops_waiting, watched.empty() ? never : context.now + look_again);
-  if (!due.empty()) {
-    return due.front().time <= context.now ? perform(context) : Step::pending(std::min(due.front().time, next_look));
+  Instant next_look = std::min(stops_waiting, watched.empty() ? never : context.now + look_again);
+  for (std::size_t position = 0; position < due.size(); ++position) {
+    if (due[position].time > context.now) {
+      next_look = std::min(next_look, due[position].time);
+      break;
+    }
+    if (!is_held(due[position])) return perform(context, position);
   }
-  const bool is_busy = !context.free.contains(nemesis_worker);
-  return watched.empty() && paced.empty() && (patient.empty() || !is_busy) ? Step::exhausted()
-                                                                           : Step::pending(next_look);
+  if (wants_check(context.now)) return begin_check(context);
+  const bool has_more = !due.empty() || !watched.empty() || !paced.empty() || !in_flight_.empty();
+  return has_more ? Step::pending(next_look) : Step::exhausted();
 }
 
-Step Performance::perform(const Context& context) const {
-  const Due& next = due.front();
-  const Decision& decision = decision_at(next.decision);
+Step Performance::begin_check(const Context& context) const {
   auto rest = std::make_shared<Performance>(*this);
-  rest->due.erase(rest->due.begin());
+  rest->check_ = Check::in_flight;
+  return Step::invoke(context.only(WorkerSet::of(nemesis_worker)), {await_replicas_f, {}, {}},
+                      Generator(std::move(rest)));
+}
+
+Step Performance::perform(const Context& context, std::size_t position) const {
+  Due next = due[position];
+  const Decision& decision = decision_at(next.decision);
   const auto* on = std::get_if<EventTrigger>(&decision.when);
-  if (on != nullptr && !next.ends && decision.lasts && *decision.lasts < never - context.now)
-    rest->add({context.now + *decision.lasts, next.decision, true, next.aimed});
+  // A punctual fault with a time ends as written, so that it stays in order with the others.
+  if (on != nullptr || context.now - next.time > punctuality) next.time = context.now;
+  auto rest = std::make_shared<Performance>(*this);
+  rest->due.erase(rest->due.begin() + static_cast<std::ptrdiff_t>(position));
+  rest->in_flight_.push_back(next);
+  if (!next.ends && !outlasts_the_check(decision.fault)) rest->disturbing_.push_back(next.decision);
   Step step = Step::invoke(
       context.only(WorkerSet::of(nemesis_worker)),
       {(next.ends ? "stop-" : "start-") + decision.fault.kind, to_value(next.aimed ? *next.aimed : decision.fault), {}},
@@ -140,17 +217,46 @@ Step Performance::perform(const Context& context) const {
 
 std::optional<Generator> Performance::update(const Context&, const Event& event) const {
   const bool is_of_nemesis = event.process == nemesis_process;
-  const bool matters = is_of_nemesis ? event.type != EventType::invoke && !(patient.empty() && paced.empty())
+  const bool matters = is_of_nemesis ? event.type != EventType::invoke
                                      : stops_waiting != never && event.type == EventType::ok && shows_recovery(event.f);
   if (!matters) return std::nullopt;
   auto next = std::make_shared<Performance>(*this);
   if (is_of_nemesis) {
-    next->release_patient(event);
+    next->complete(event);
     next->begin_waiting_for_recovery(event.time);
   } else {
     next->release_paced(event.time);
   }
   return Generator(std::move(next));
+}
+
+Result<Generator> perform_script(Script given) {
+  Performance start;
+  start.script = std::make_shared<const Script>(std::move(given));
+  const Script& script = *start.script;
+  std::string unseen;
+  for (std::size_t i = 0; i < script.schedule.decisions.size(); ++i) {
+    const Decision& decision = script.schedule.decisions[i];
+    if (script.nodes.empty() && victims_in(decision) != HealTrigger::Victims::own)
+      return Error::bad_input(
+          fmt::format("scheduled fault {} has relative victims, and the nodes are not known", decision.id));
+    if (const auto* at = std::get_if<Duration>(&decision.when)) {
+      start.due.push_back({Instant(*at), i});
+    } else if (const auto& on = std::get<EventTrigger>(decision.when); needs_watching(on)) {
+      start.watched.push_back(i);
+      unseen += fmt::format("{}{}", unseen.empty() ? "" : ", ", decision.id);
+    } else {
+      (std::holds_alternative<HealTrigger>(on.what) ? start.patient : start.paced).push_back(i);
+    }
+  }
+  if (!script.happened && !unseen.empty()) {
+    return Error::bad_input(fmt::format("this target cannot observe these trigger events: {}", unseen),
+                            "give these faults an \"at\" instead of their \"on\"");
+  }
+  std::stable_sort(start.due.begin(), start.due.end(), is_before);
+  std::ranges::reverse(start.paced);
+  start.begin_waiting_for_recovery(Instant());
+  return make_generator<Performance>(std::move(start));
 }
 
 }  // namespace
@@ -165,34 +271,11 @@ Result<Generator> replay(const Schedule& schedule, HasHappened happened) {
 }
 
 Result<Generator> replay(const Schedule& schedule, HasHappened happened, const Nodes& nodes) {
-  auto script = std::make_shared<const Script>(Script{schedule, std::move(happened), nodes});
-  Performance start;
-  std::string unseen;
-  for (std::size_t i = 0; i < schedule.decisions.size(); ++i) {
-    const Decision& decision = schedule.decisions[i];
-    if (nodes.empty() && victims_in(decision) != HealTrigger::Victims::own)
-      return Error::bad_input(
-          fmt::format("scheduled fault {} has relative victims, and the nodes are not known", decision.id));
-    if (const auto* at = std::get_if<Duration>(&decision.when)) {
-      start.due.push_back({Instant(*at), i});
-      if (decision.lasts && *decision.lasts < Duration::max() - *at)
-        start.due.push_back({Instant(*at + *decision.lasts), i, true});
-    } else if (const auto& on = std::get<EventTrigger>(decision.when); needs_watching(on)) {
-      start.watched.push_back(i);
-      unseen += fmt::format("{}{}", unseen.empty() ? "" : ", ", decision.id);
-    } else {
-      (std::holds_alternative<HealTrigger>(on.what) ? start.patient : start.paced).push_back(i);
-    }
-  }
-  if (!script->happened && !unseen.empty()) {
-    return Error::bad_input(fmt::format("this target cannot observe these trigger events: {}", unseen),
-                            "give these faults an \"at\" instead of their \"on\"");
-  }
-  std::stable_sort(start.due.begin(), start.due.end(), is_before);
-  std::ranges::reverse(start.paced);
-  start.script = std::move(script);
-  start.begin_waiting_for_recovery(Instant());
-  return make_generator<Performance>(std::move(start));
+  return perform_script({schedule, std::move(happened), nodes});
+}
+
+Result<Generator> replay_with_checks(const Schedule& schedule, HasHappened happened, const Nodes& nodes) {
+  return perform_script({schedule, std::move(happened), nodes, /*checks_replicas=*/true});
 }
 
 }  // namespace faultline

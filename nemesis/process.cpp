@@ -40,6 +40,10 @@ constexpr std::string_view start_prefix = "start-", stop_prefix = "stop-";
 Event NemesisProcess::perform(const Event& invocation, FaultPort& port) {
   const std::string_view f = invocation.f;
   if (f == "heal-all") return heal_all(invocation, port);
+  if (f == await_replicas_f) {
+    const auto seen = port.await_replicas();
+    return seen ? completion(invocation, seen.value()) : completion(invocation, Value(), &seen.error());
+  }
   if (f.starts_with(start_prefix)) return start(invocation, port);
   if (f.starts_with(stop_prefix)) return stop(invocation, port);
   const Error unknown =
@@ -62,13 +66,14 @@ Event NemesisProcess::start(const Event& invocation, FaultPort& port) {
   const Fault& fault = resolved.value();
   if (const auto supported = port.supports(fault); !supported)
     return completion(invocation, to_value(fault), &supported.error());
-  active_.push_back({invocation.value, fault});
+  active_.push_back({invocation.value, invocation.extra.get("decision"), fault});
   return completion(invocation, fault, port.apply(fault));
 }
 
 Event NemesisProcess::stop(const Event& invocation, FaultPort& port) {
-  const auto found = std::find_if(active_.begin(), active_.end(),
-                                  [&](const Active& active) { return active.asked == invocation.value; });
+  const auto found = std::find_if(active_.begin(), active_.end(), [&](const Active& active) {
+    return active.asked == invocation.value && active.decision == invocation.extra.get("decision");
+  });
   if (found != active_.end()) {
     const Fault fault = found->fault;
     active_.erase(found);

@@ -62,34 +62,41 @@ Performed read_notes(const History& history, std::uint64_t seed, bool keeps_role
     std::size_t decision;
     Duration at;
     Fault fault;  // as it was resolved
+    Value id;     // of the decision, if its notes have one
   };
   Schedule schedule{.seed = seed, .decisions = {}};
   std::vector<Begun> active;  // oldest first
   std::vector<InjectedFault> injected;
-  Instant asked{};
-  std::optional<Fault> wanted;
+  // The operations of different decisions may overlap, so a completion finds its invocation by the decision.
+  std::map<Value, Event> invocations;
   for (const EventIndex note : history.notes()) {
     const Event event = history.event(note);
+    if (!event.f.starts_with("start-") && !event.f.starts_with("stop-")) continue;
+    const Value& id = event.extra.get("decision");
     if (event.type == EventType::invoke) {
-      asked = event.time == no_time ? Instant{} : event.time;
-      const auto invoked = fault_of_note(event.value);
-      wanted =
-          keeps_roles && invoked && needs_primaries(invoked.value()) ? std::optional(invoked.value()) : std::nullopt;
+      invocations[id] = invocations[Value()] = event;
       continue;
     }
     const auto fault = fault_of_note(event.value);
-    if (!fault) continue;  // heal-all, or notes of another tool
-    const Duration at = asked.time_since_epoch();
+    if (!fault) continue;  // notes of another tool
+    const Event& invocation = invocations[invocations.contains(id) ? id : Value()];
+    const Value& late = event.extra.get("late");
+    const Duration asked = invocation.time == no_time ? Duration() : invocation.time.time_since_epoch();
+    const Duration at = asked + Duration(late.is_integer() ? late.as_integer() : 0);
     if (event.f == "start-" + fault.value().kind && event.error().is_null()) {
-      active.push_back({schedule.decisions.size(), at, fault.value()});
-      Decision decision{.id = id_of(event, schedule), .when = at, .lasts = {}, .fault = wanted.value_or(fault.value())};
+      const auto invoked = fault_of_note(invocation.value);
+      const bool keeps_role = keeps_roles && invoked && needs_primaries(invoked.value());
+      active.push_back({schedule.decisions.size(), at, fault.value(), id});
+      Decision decision{
+          .id = id_of(event, schedule), .when = at, .lasts = {}, .fault = keeps_role ? invoked.value() : fault.value()};
       if (auto on = event_of(event, schedule)) decision.when = std::move(*on);
       const Duration applied = std::max(at, event.time.time_since_epoch());
       injected.push_back({decision, at, applied, event.value.get("done")});
       schedule.decisions.push_back(std::move(decision));
     } else if (event.f == "stop-" + fault.value().kind) {
-      const auto ended =
-          std::find_if(active.begin(), active.end(), [&](const Begun& begun) { return begun.fault == fault.value(); });
+      const auto ended = std::ranges::find_if(active, [&](const Begun& begun) {
+        return begun.fault == fault.value() && (id.is_null() || begun.id.is_null() || begun.id == id);
+      });
       if (ended == active.end()) continue;
       schedule.decisions[ended->decision].lasts = std::max(Duration::zero(), at - ended->at);
       injected[ended->decision].decision.lasts = schedule.decisions[ended->decision].lasts;

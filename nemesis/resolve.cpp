@@ -15,8 +15,8 @@ namespace {
 constexpr std::array<std::string_view, 9> shapes{"halves",    "random_halves", "isolate_one",
                                                  "minority",  "bridge",        "majorities_ring",
                                                  "primaries", "one_way",       "follower"};
-constexpr std::array<std::string_view, 7> targets{"one",    "minority", "majority", "primaries",
-                                                  "random", "all",      "follower"};
+constexpr std::array<std::string_view, 8> targets{"one",    "minority", "majority", "primaries",
+                                                  "random", "all",      "follower", "followers"};
 
 // Of `count` at random, in the cluster's order.
 Nodes some(const Nodes& nodes, std::size_t count, Rng& rng) {
@@ -38,13 +38,13 @@ Nodes select(std::string_view target, const Nodes& nodes, const Nodes& primaries
   if (target == "random") return some(nodes, 1 + rng.below(n), rng);
   if (target == "minority") return some(nodes, 1 + rng.below(std::max<std::size_t>(1, n - quorum(n))), rng);
   const bool leads = target == "primaries";
-  FL_ASSERT(leads || target == "follower");
+  FL_ASSERT(leads || target == "follower" || target == "followers");
   Nodes known;
   for (const NodeName& node : nodes) {
     if ((std::find(primaries.begin(), primaries.end(), node) != primaries.end()) == leads) known.push_back(node);
   }
   if (known.empty()) return some(nodes, 1, rng);
-  return leads ? known : some(known, 1, rng);
+  return target == "follower" ? some(known, 1, rng) : known;
 }
 
 Grudge shape_grudge(std::string_view shape, const Nodes& nodes, const Nodes& primaries, Rng& rng) {
@@ -126,7 +126,7 @@ Result<void> validate_membership(const Fault& fault, const Nodes& nodes) {
   static constexpr std::array<std::string_view, 3> few{"one", "primaries", "follower"};
   const Value& change = fault.parameters.get("change");
   const Value& target = fault.parameters.get("target");
-  if (change.as_text() == "grow") {
+  if (change.as_text() == "grow" && fault.parameters.get("once") != Value(true)) {
     if (target.is_null() && fault.grudge.empty()) return {};
     return Error::bad_input("adding a member takes no target", R"(e.g. {"change":"grow"})");
   }
@@ -190,6 +190,20 @@ Value draw_clients(std::size_t clients, const Grudge& grudge, const Nodes& nodes
   return Value::map(std::move(cut_off));
 }
 
+// A packet fault with a direction applies only to the links into its nodes, or out of them.
+Fault with_directed_links(Fault fault, const Nodes& nodes) {
+  const std::string_view direction = text_of(fault.parameters, "direction");
+  if (direction.empty() || fault.nodes.empty()) return fault;
+  std::vector<Value> links;
+  for (const NodeName& own : fault.nodes) {
+    for (const NodeName& other : nodes) {
+      if (other != own) links.push_back(direction == "in" ? Value::list({other, own}) : Value::list({own, other}));
+    }
+  }
+  fault.parameters = with_parameter(fault.parameters, "links", Value::list(std::move(links)));
+  return fault;
+}
+
 Fault resolve_partition(const Fault& fault, const Nodes& nodes, const Nodes& primaries, Rng& rng) {
   Fault resolved = fault;
   const std::string_view shape = text_of(fault.parameters, "shape");
@@ -221,7 +235,8 @@ bool is_explicit(const Fault& fault) {
 bool needs_primaries(const Fault& fault) {
   if (is_explicit(fault)) return false;
   for (const std::string_view name : {"shape", "of", "target"}) {
-    if (text_of(fault.parameters, name) == "primaries" || text_of(fault.parameters, name) == "follower") return true;
+    const std::string_view word = text_of(fault.parameters, name);
+    if (word == "primaries" || word == "follower" || word == "followers") return true;
   }
   return false;
 }
@@ -235,7 +250,7 @@ Result<void> validate(const Fault& fault, const Nodes& nodes) {
 Result<Fault> resolve(const Fault& fault, const Nodes& nodes, const Nodes& primaries, Rng& rng) {
   if (nodes.empty()) return Error::environment("there is no node a fault could hit");
   if (const auto valid = validate(fault, nodes); !valid) return valid.error();
-  if (is_explicit(fault)) return fault;
+  if (is_explicit(fault)) return with_directed_links(fault, nodes);
   Fault resolved = fault;
   const Nodes now_primary = needs_primaries(fault) ? primaries : Nodes();
   if (needs_primaries(fault) && primaries.empty()) {
@@ -258,7 +273,7 @@ Result<Fault> resolve(const Fault& fault, const Nodes& nodes, const Nodes& prima
       target.is_list() ? node_list(target, "'target'").value() : select(target.as_text(), nodes, now_primary, rng);
   // Two nodes may believe that they lead; both at once may be more than a cluster can miss.
   if (fault.kind == "membership" && !target.is_list()) resolved.nodes.resize(1);
-  return resolved;
+  return with_directed_links(std::move(resolved), nodes);
 }
 
 }  // namespace faultline

@@ -49,6 +49,7 @@ std::string whom(const Fault& fault) {
   const std::string word = text_of(target);
   if (word == "primaries") return "the leader";
   if (word == "follower") return "a follower";
+  if (word == "followers") return "every follower";
   if (word == "one") return "one node";
   if (word == "all") return "every node";
   if (word == "minority" || word == "majority") return "a " + word + " of the nodes";
@@ -232,7 +233,18 @@ std::string disk_text(const Fault& fault) {
   return fmt::format("a file{} on {} loses its last {}", file, disk, text_of(p.get("bytes")));
 }
 
+std::string load_text(const Fault& fault) {
+  const Value& pattern = fault.parameters.get("pattern");
+  if (pattern == Value("silence")) return "the clients are silent";
+  if (pattern == Value("trickle")) return "the clients slow down to a trickle";
+  return fmt::format("{} {} sent a burst of writes", whom(fault), is_or_are(fault));
+}
+
 std::string membership_text(const Fault& fault) {
+  if (fault.parameters.get("once") == Value(true)) {
+    const bool grows = fault.parameters.get("change") == Value("grow");
+    return fmt::format("{} is asked once to {}", whom(fault), grows ? "add a member" : "remove itself");
+  }
   if (fault.parameters.get("change") == Value("grow")) return "a new member joins";
   return fmt::format("{} {} removed from the cluster{}", whom(fault), is_or_are(fault),
                      fault.parameters.get("keeps_running") == Value(true) ? ", and left running" : "");
@@ -320,6 +332,7 @@ std::string sentence(const Fault& fault) {
   if (kind == "clock") return clock_text(fault);
   if (kind == "membership") return membership_text(fault);
   if (kind == "action") return action_text(fault);
+  if (kind == "load") return load_text(fault);
   if (kind == "pause") return fmt::format("{} {} paused", whom(fault), is_or_are(fault));
   if (kind == "restart")
     return fmt::format(

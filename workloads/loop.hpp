@@ -46,7 +46,7 @@ class Loop {
       generator_ = std::move(*step.next);
       if (step.is_invoke()) {
         invoke(std::move(step.event), asked);
-      } else if (step.until == never && free_ == all_) {
+      } else if (step.until == never && free_ == all_ && faults_in_flight_.empty()) {
         fail(Error::environment("the generator waits for an event, but nothing is outstanding that could cause one"));
       } else {
         wait(std::min(step.until, deadline));
@@ -63,7 +63,8 @@ class Loop {
       const auto is_of_these = [&](const auto& hanging) {
         return workers.contains(worker_of(hanging.first, processes_.size()));
       };
-      if ((free_ & workers) == workers && std::ranges::none_of(replaced_, is_of_these)) return true;
+      const bool awaits_fault = workers.contains(nemesis_worker) && !faults_in_flight_.empty();
+      if ((free_ & workers) == workers && std::ranges::none_of(replaced_, is_of_these) && !awaits_fault) return true;
       if (world_.now() >= deadline) return false;
       wait(deadline);
     }
@@ -117,7 +118,7 @@ class Loop {
 
   RunResult result() && {
     RunResult result;
-    result.outstanding = all_.size() - free_.size() + replaced_.size();
+    result.outstanding = all_.size() - free_.size() + replaced_.size() + faults_in_flight_.size();
     result.history = std::move(history_);
     result.failure = std::move(failure_);
     result.stopped = stop_ != Stop::no;
@@ -187,8 +188,12 @@ class Loop {
     FL_ASSERT(free_.contains(worker));
     FL_ASSERT(event.type == EventType::invoke && event.process == asked.process_of(worker));
     event.time = asked.now;
-    free_.erase(worker);
-    slot(worker) = event;
+    if (worker == nemesis_worker && options_.overlaps_faults) {
+      faults_in_flight_.push_back(event);
+    } else {
+      free_.erase(worker);
+      slot(worker) = event;
+    }
     rng_of_next_ = rng_.fork(++dispatched_);
     if (!record(event)) return;
     world_.dispatch(event);
@@ -209,6 +214,7 @@ class Loop {
   void complete(Event event) {
     const Instant now = world_.now();
     const Worker worker = worker_of(event.process, processes_.size());
+    if (worker == nemesis_worker && options_.overlaps_faults) slot(worker) = take_fault_in_flight(event);
     const auto replaced = replaced_.extract(event.process);
     if (std::string broken = replaced ? contradiction(event, replaced.mapped()) : contradiction(event, slot(worker));
         !broken.empty()) {
@@ -231,6 +237,16 @@ class Loop {
     }
     if (!record(event)) return;
     generator_ = generator_.update(context(now), event);
+  }
+
+  std::optional<Event> take_fault_in_flight(const Event& completion) {
+    const auto found = std::ranges::find_if(faults_in_flight_, [&](const Event& invocation) {
+      return invocation.f == completion.f && invocation.extra.get("decision") == completion.extra.get("decision");
+    });
+    if (found == faults_in_flight_.end()) return std::nullopt;
+    Event invocation = std::move(*found);
+    faults_in_flight_.erase(found);
+    return invocation;
   }
 
   // What is wrong with a completion of this worker; empty if nothing is.
@@ -276,6 +292,7 @@ class Loop {
   std::vector<std::optional<Event>> outstanding_;  // by worker, the nemesis first
   std::vector<bool> is_probing_;                   // by client worker: its outstanding operation is a probe
   std::map<Process, Event> replaced_;              // invocations of processes that their workers have left
+  std::vector<Event> faults_in_flight_;            // invocations of the nemesis, with overlaps_faults
   Instant next_look_for_hanging_{};
   ServiceProbe* probe_ = nullptr;
   std::uint64_t dispatched_ = 0;

@@ -143,6 +143,15 @@ SystemEvent ServiceProbe::stall(const Availability& wanted) const {
   return event;
 }
 
+Invocation burst_write(const WorkloadInfo& workload, std::int64_t nth, std::size_t bytes) {
+  // These lie above the keys and the values of the probes.
+  constexpr std::int64_t first_key = 1000, keys = 100, first_value = 3'000'000;
+  Invocation write = write_probe(workload, static_cast<Worker>(first_key + nth % keys), first_value + nth);
+  if (write.value.is_string())
+    write.value = fmt::format("{:0>{}}", write.value.as_text(), std::max<std::size_t>(bytes, 1));
+  return write;
+}
+
 std::vector<Invocation> reads_of_keys(const WorkloadInfo& workload, const std::vector<Value>& keys) {
   if (workload.objects == Objects::transactions) return transactions_that_read(keys);
   std::vector<Invocation> reads;

@@ -11,6 +11,7 @@
 #include <cmath>
 #include <set>
 
+#include "cold_keys.hpp"
 #include "locks.hpp"
 #include "mvcc/mvcc.hpp"
 #include "transactions.hpp"
@@ -215,6 +216,12 @@ Result<Work> use_revisions(const Rng& rng, const WorkloadOptions& options) {
   return Work{mvcc_workload::clients(rng.fork("operations"), options, settings), mvcc_workload::ending, true};
 }
 
+Generator with_cold_keys(const Rng& rng, const WorkloadInfo& info, const WorkloadOptions& options, Generator hot) {
+  const auto next = [](ColdKeys& keys, const Context&, Rng& r) { return std::optional(keys.next(r)); };
+  Generator cold = unfold<ColdKeys>(rng.fork("operations"), ColdKeys(info.model == "kv", options.deletes), next);
+  return mix(rng.fork("mix"), {{9, std::move(hot)}, {1, std::move(cold)}});
+}
+
 struct WorkloadRow {
   WorkloadInfo info;
   Result<Work> (*work)(const Rng& rng, const WorkloadOptions& options);
@@ -297,6 +304,8 @@ Result<Workload> make_workload(std::string_view name, const WorkloadOptions& opt
   if (!work) return work.error();
   const auto interval = Duration(std::llround(1e9 / options.rate));
   Generator& unpaced = work.value().operations;
+  if (options.cold_keys && row.value()->info.objects == Objects::values)
+    unpaced = with_cold_keys(rng.fork("cold keys"), row.value()->info, options, std::move(unpaced));
   return Workload{.info = row.value()->info,
                   .clients = work.value().is_paced ? unpaced : stagger(rng.fork("pace"), interval, std::move(unpaced)),
                   .final_reads = options.final_reads ? std::move(work.value().final_reads) : nullptr};

@@ -149,7 +149,8 @@ LocalClusterOptions ClusterTarget::cluster_options() const {
           .needs = options_.needs,
           .machines = options_.machines,
           .ready_limit = options_.ready_limit,
-          .disks = options_.disks};
+          .disks = options_.disks,
+          .environment = options_.environment};
 }
 
 // Of the kinds that need nothing of the run but a system and machines that can take them.

@@ -14,15 +14,14 @@
 
 #include <atomic>
 #include <cerrno>
-#include <condition_variable>
 #include <deque>
 #include <map>
-#include <mutex>
-#include <thread>
 
+#include <faultline/load.hpp>
 #include <faultline/nemesis.hpp>
 
 #include "history/base/descriptor.hpp"
+#include "nemesis_threads.hpp"
 
 namespace faultline::live {
 
@@ -31,95 +30,9 @@ using Clock = std::chrono::steady_clock;
 
 namespace {
 
-// The nemesis's thread and what it shares with the world. Lives until both are done with it.
-struct NemesisDesk {
-  explicit NemesisDesk(Rng rng) : process(std::move(rng)) {}
-
-  std::mutex mutex;
-  std::condition_variable changed;
-  std::deque<Event> asked;
-  std::deque<Event> done;
-  bool closing = false;
-  bool ended = false;
-  Descriptor bell;         // eventfd: written after `done` has grown
-  NemesisProcess process;  // used by the thread alone
-  std::shared_ptr<EventBoard> events;
-
-  void work(Target& target);
-  void finish(Event completion);
-};
-
-// The target's port as long as the world wants it: the nemesis makes several calls for one event, and none may begin once the world is
-// closing, since the target may go next.
-struct GuardedPort final : FaultPort {
-  GuardedPort(FaultPort& guarded, NemesisDesk& its_desk) : port(guarded), desk(its_desk) {}
-  FaultPort& port;
-  NemesisDesk& desk;
-
-  [[nodiscard]] bool is_closing() const {
-    const std::lock_guard lock(desk.mutex);
-    return desk.closing;
-  }
-  static Error closing() { return Error::environment("the run was ended"); }
-
-  [[nodiscard]] std::vector<NodeName> nodes() const override {
-    return is_closing() ? std::vector<NodeName>() : port.nodes();
-  }
-  std::vector<NodeName> primaries() override { return is_closing() ? std::vector<NodeName>() : port.primaries(); }
-  [[nodiscard]] Result<void> supports(const Fault& fault) const override {
-    return is_closing() ? Result<void>(closing()) : port.supports(fault);
-  }
-  Result<Value> apply(const Fault& fault) override {
-    return is_closing() ? Result<Value>(closing()) : port.apply(fault);
-  }
-  Result<Value> heal(const Fault& fault) override { return is_closing() ? Result<Value>(closing()) : port.heal(fault); }
-  Result<Value> heal_all() override { return is_closing() ? Result<Value>(closing()) : port.heal_all(); }
-};
-
 void ring(int bell) {
   const std::uint64_t one = 1;
   [[maybe_unused]] const auto n = ::write(bell, &one, sizeof one);
-}
-
-Event refused(const Event& invocation, const std::string& why) {
-  Event completion = invocation;
-  completion.type = EventType::info;
-  completion.time = no_time;
-  return completion.with("error", why);
-}
-
-void NemesisDesk::finish(Event completion) {
-  const Value& decision = completion.extra.get("decision");
-  if (events && decision.is_integer()) events->performed(static_cast<std::uint64_t>(decision.as_integer()));
-  const std::lock_guard lock(mutex);
-  done.push_back(std::move(completion));
-  if (!closing) ring(bell.get());
-}
-
-// One call after the other. Once `closing` is seen the target is not touched any more.
-void NemesisDesk::work(Target& target) {
-  Result<void> entered;
-  bool first = true;
-  for (;;) {
-    Event invocation;
-    {
-      std::unique_lock lock(mutex);
-      changed.wait(lock, [&] { return closing || !asked.empty(); });
-      if (closing) break;
-      invocation = std::move(asked.front());
-      asked.pop_front();
-    }
-    if (std::exchange(first, false)) entered = target.enter_client_network();
-    if (!entered) {
-      finish(refused(invocation, entered.error().to_string()));
-      continue;
-    }
-    GuardedPort port(target.faults(), *this);
-    finish(process.perform(invocation, port));
-  }
-  const std::lock_guard lock(mutex);
-  ended = true;
-  changed.notify_all();
 }
 
 // An operation under way. Its coroutine or its deadline answers it, whichever comes first.
@@ -168,15 +81,16 @@ struct LiveWorld::Impl {
   std::map<std::uint64_t, Pending> pending;  // by number, which is the order of their deadlines, too
   std::uint64_t last_number = 0;
   bool is_watching = false;
-  std::shared_ptr<NemesisDesk> desk;
-  std::thread nemesis;
+  std::int64_t burst_writes = 0;  // sent so far
+  Descriptor nemesis_bell;        // eventfd: it has a completion
+  std::optional<NemesisThreads> nemesis;
   Descriptor bell;  // eventfd: an interruption
   std::atomic<bool> interrupted{false};
   // Last, so that it goes first: what is pending in it refers to everything above.
   asio::io_context context{1};
   asio::executor_work_guard<asio::io_context::executor_type> work{context.get_executor()};
   asio::posix::stream_descriptor bell_reader{context};
-  asio::posix::stream_descriptor desk_reader{context};
+  asio::posix::stream_descriptor nemesis_reader{context};
   asio::steady_timer first_deadline{context};
 
   Result<void> open();
@@ -188,10 +102,11 @@ struct LiveWorld::Impl {
   Client& client_of(Process process, Slot& slot);
   void prepare_clients();
   void start(const Event& invocation);
+  void send_burst(const Event& completion);
   void close();
 };
 
-// A bell only ends the wait; what it announces lies in the flag or on the desk.
+// A bell only ends the wait; what it announces lies in the flag or with the nemesis.
 void LiveWorld::Impl::listen(asio::posix::stream_descriptor& reader) {
   reader.async_wait(asio::posix::stream_descriptor::wait_read, [this, &reader](const boost::system::error_code& error) {
     if (error) return;
@@ -204,33 +119,30 @@ void LiveWorld::Impl::listen(asio::posix::stream_descriptor& reader) {
 Result<void> LiveWorld::Impl::open() {
   home = Descriptor(::open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC));
   if (auto entered = target.enter_client_network(); !entered) return entered;
-  desk = std::make_shared<NemesisDesk>(Rng(options.seed).fork("nemesis process"));
-  desk->events = options.events;
-  for (Descriptor* each : {&bell, &desk->bell}) {
+  for (Descriptor* each : {&bell, &nemesis_bell}) {
     *each = Descriptor(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK));
     if (!*each)
       return Error::environment("cannot create an eventfd: " + errno_text(errno),
                                 "raise the limit of open files (ulimit -n)");
   }
   // The readers own duplicates: interrupt() may ring until the very end of the world.
-  for (auto [reader, each] : {std::pair(&bell_reader, &bell), std::pair(&desk_reader, &desk->bell)}) {
+  for (auto [reader, each] : {std::pair(&bell_reader, &bell), std::pair(&nemesis_reader, &nemesis_bell)}) {
     const int duplicate = ::fcntl(each->get(), F_DUPFD_CLOEXEC, 0);
     if (duplicate < 0) return Error::environment("cannot duplicate a descriptor: " + errno_text(errno));
     reader->assign(duplicate);
     listen(*reader);
   }
-  try {
-    nemesis = std::thread([shared = desk, &system = target] { shared->work(system); });
-  } catch (const std::system_error& e) {
-    return Error::environment(std::string("cannot start a thread: ") + e.what());
-  }
-  return {};
+  nemesis.emplace(
+      target, Rng(options.seed).fork("nemesis process"), options.events, [this] { ring(nemesis_bell.get()); },
+      options.nemesis_limit);
+  return nemesis->start();
 }
 
 void LiveWorld::Impl::collect() {
-  const std::lock_guard lock(desk->mutex);
-  for (auto& event : desk->done) completions.push_back(std::move(event));
-  desk->done.clear();
+  for (Event& completion : nemesis->take_completions()) {
+    if (completion.f == "start-load" && completion.error().is_null()) send_burst(completion);
+    completions.push_back(std::move(completion));
+  }
 }
 
 // The new client of a worker whose process retired is pinned to the same node. The old one still lives while it is opened, to hand on what it may.
@@ -300,16 +212,24 @@ void LiveWorld::Impl::start(const Event& invocation) {
       });
 }
 
-// The nemesis's call gets its time to end; after that its thread keeps the desk, and nothing of the world.
-void LiveWorld::Impl::close() {
-  if (nemesis.joinable()) {
-    std::unique_lock lock(desk->mutex);
-    desk->closing = true;
-    desk->changed.notify_all();
-    const bool ended = desk->changed.wait_for(lock, options.nemesis_limit, [&] { return desk->ended; });
-    lock.unlock();
-    ended ? nemesis.join() : nemesis.detach();
+// The writes are not awaited, and their answers are dropped.
+void LiveWorld::Impl::send_burst(const Event& completion) {
+  const auto fault = fault_of_note(completion.value);
+  const auto load = fault ? load_of(fault.value()) : std::nullopt;
+  if (!load || load->pattern != action::Load::Pattern::burst || !options.burst_write) return;
+  const NodeName& node = fault.value().nodes.front();
+  const auto worker = static_cast<std::size_t>(std::ranges::find(nodes, node) - nodes.begin());
+  for (std::uint64_t n = 0; n < load->writes; ++n) {
+    const Invocation write = options.burst_write(burst_writes++, load->bytes);
+    const Event invocation{
+        .process = static_cast<Process>(worker), .f = write.f, .key = write.key, .value = write.value};
+    const std::shared_ptr<Client> client = target.open_extra_client(context.get_executor(), invocation.process, node);
+    asio::co_spawn(context, perform(client, invocation), [](const std::exception_ptr&, const Event&) {});
   }
+}
+
+void LiveWorld::Impl::close() {
+  nemesis.reset();
   slots.clear();
 }
 
@@ -343,9 +263,7 @@ void LiveWorld::dispatch(const Event& invocation) {
     FL_ASSERT(invocation.process >= 0);
     return impl_->start(invocation);
   }
-  const std::lock_guard lock(impl_->desk->mutex);
-  impl_->desk->asked.push_back(invocation);
-  impl_->desk->changed.notify_all();
+  impl_->nemesis->submit(invocation);
 }
 
 std::optional<Event> LiveWorld::next_completion(Instant until) {

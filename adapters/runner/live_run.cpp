@@ -94,7 +94,8 @@ class LiveRun {
                                            .operation_limit = config_.operation_timeout * 3,
                                            .events = std::move(events),
                                            .nemesis_limit = std::chrono::seconds(1),
-                                           .stops_preparing = std::move(stops_preparing)});
+                                           .stops_preparing = std::move(stops_preparing),
+                                           .burst_write = std::bind_front(burst_write, config_.workload)});
   }
 
   // Probes the cluster before the run's clock starts, in a world of its own.
@@ -166,13 +167,7 @@ class LiveRun {
   }
 
   Plan plan(const RecoveryPlan& recovery) {
-    const Generator &clients = plan_.workload.clients, &faults = plan_.faults.faults;
-    Plan plan{.main = config_.faults.packages.empty() ? on_clients(clients)
-                      : config_.mvcc                  ? with_nemesis_in_view(clients, faults, !config_.faults.schedule)
-                                                      : by_role(clients, faults)};
-    // Such a schedule sees the clients' events, to know when the cluster serves.
-    if (config_.faults.schedule && follows_history(*config_.faults.schedule))
-      plan.main = any({config_.mvcc ? clients : on_clients(clients), faults});
+    Plan plan{.main = main_generator(config_, plan_)};
     if (!config_.faults.packages.empty()) plan.heal = plan_.faults.heal;
     plan.final = final_reads_for(plan_.workload, config_.check.consistency);
     plan.recovery = recovery;
@@ -185,6 +180,7 @@ class LiveRun {
                        .time_limit = config_.time_limit,
                        .operation_timeout = config_.operation_timeout};
     options.replace_after = config_.replace_after;
+    options.overlaps_faults = config_.faults.schedule.has_value();
     options.drain_limit = options.operation_timeout * 3 + std::chrono::seconds(1);
     // The target bounds its own wait for the nodes, and reports those that do not come back.
     options.heal_limit = std::chrono::minutes(2) + 4 * config_.system.recovery_limit;

@@ -5,6 +5,7 @@
 #include <faultline/live/cluster_target.hpp>
 #include <faultline/live/containers.hpp>
 #include <faultline/live/remote.hpp>
+#include <faultline/recipe.hpp>
 #include <faultline/schedule.hpp>
 #include <faultline/systems/description.hpp>
 
@@ -34,6 +35,7 @@ struct SystemConfig {
   std::vector<std::string> upgrades;              // further versions of it
   std::vector<std::string> server_flags = {};     // the user's own
   std::optional<std::uint64_t> log_entries = {};  // between two snapshots of etcd, and kept after one
+  std::optional<std::uint64_t> gomaxprocs = {};
   std::string reads, fsync = "always";
   double max_clock_drift = 0.01;
   Duration recovery_limit = std::chrono::seconds(30);
@@ -52,6 +54,9 @@ struct FaultConfig {
   std::vector<std::string> actions = {};  // of the description, that the package `actions` may perform; empty: all
   std::filesystem::path marks;            // the file in which the user notes faults of their own; empty: none
   bool is_sampled = false;  // the schedule is a preset's: a fault that cannot be injected is only recorded
+  // Of a preset, for landmarks.json: the recipes of its composed episodes, and the words that it could have sampled.
+  std::vector<Recipe> recipes = {};
+  RecipeSpace recipe_space = {};
 
   [[nodiscard]] const std::vector<std::string>& set_up_for() const { return prepared.empty() ? packages : prepared; }
   [[nodiscard]] bool has(std::string_view package) const {
@@ -83,6 +88,7 @@ struct RunConfig {
   Duration operation_timeout = std::chrono::seconds(5);
   Duration replace_after{};  // a client that hangs; zero: never
   Duration silence{};        // the mean time between bursts of operations; zero: a steady rate
+  bool has_cold_keys = false, deletes_cold_keys = false;
   bool writes_landmarks = false;
 
   bool is_deterministic = false;

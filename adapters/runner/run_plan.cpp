@@ -2,6 +2,7 @@
 
 #include <faultline/consistency.hpp>
 #include <faultline/isolation.hpp>
+#include <faultline/load.hpp>
 #include <faultline/short_run.hpp>
 
 #include "refusals.hpp"
@@ -30,7 +31,7 @@ Result<Nemesis> drawn_faults(const RunConfig& config) {
 Result<Nemesis> scheduled_faults(const RunConfig& config, const std::shared_ptr<live::EventBoard>& events) {
   HasHappened happened;
   if (events) happened = [events](std::uint64_t decision) { return events->when(decision); };
-  auto performed = replay(*config.faults.schedule, std::move(happened), node_names(config.system));
+  auto performed = replay_with_checks(*config.faults.schedule, std::move(happened), node_names(config.system));
   if (!performed) return performed.error();
   return Nemesis{.faults = std::move(performed).value(), .heal = Invocation{"heal-all", {}, {}}};
 }
@@ -100,7 +101,21 @@ Result<Schedule> drawn_schedule(const RunConfig& config) {
   return schedule;
 }
 
+Generator main_generator(const RunConfig& config, const RunPlan& plan) {
+  const Generator &clients = plan.workload.clients, &faults = plan.faults.faults;
+  if (config.faults.packages.empty()) return on_clients(clients);
+  // Such a schedule sees the clients' events, to know when the cluster serves.
+  const bool sees_clients = config.faults.schedule && follows_history(*config.faults.schedule);
+  if (config.mvcc)
+    return sees_clients ? any({clients, faults}) : with_nemesis_in_view(clients, faults, !config.faults.schedule);
+  const Generator load = config.faults.has("load") ? under_load_faults(on_clients(clients)) : on_clients(clients);
+  return any({load, sees_clients ? faults : on_nemesis(faults)});
+}
+
 Result<RunPlan> plan_run(const RunConfig& config) {
+  if (config.faults.has("load") && !takes_load_faults(config.workload))
+    return Error::bad_input(fmt::format("the fault 'load' cannot be used with the workload {}", config.workload.name),
+                            "remove the fault, or choose a workload without leases and watches");
   if (auto checked = check_mechanisms(config); !checked) return checked.error();
   auto workload =
       make_workload(config.workload.name,
@@ -111,7 +126,9 @@ Result<RunPlan> plan_run(const RunConfig& config) {
                      .ttl = config.ttl,
                      .nodes = config.system.is_running() ? config.system.access.urls.size() : config.system.nodes,
                      .mvcc = config.mvcc,
-                     .wide_reads = true});
+                     .wide_reads = true,
+                     .cold_keys = config.has_cold_keys,
+                     .deletes = config.deletes_cold_keys});
   if (!workload) return workload.error();
   if (config.silence > Duration())
     workload.value().clients = in_bursts(Rng(config.seed).fork("bursts"), config.silence, workload.value().clients);

@@ -17,6 +17,9 @@ struct RunPlan {
 // Bad input: options out of range, a consistency level or a fault that the run cannot have.
 Result<RunPlan> plan_run(const RunConfig& config);
 
+// The clients and the nemesis together.
+Generator main_generator(const RunConfig& config, const RunPlan& plan);
+
 // The faults that the run would draw, if each took no time to inject. Every group has one, if need be after the run's end.
 Result<Schedule> drawn_schedule(const RunConfig& config);
 

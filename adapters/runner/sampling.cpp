@@ -78,7 +78,11 @@ std::map<std::string, Weights, std::less<>> pinned_weights(const FaultConfig& fa
   return weights;
 }
 
-Result<Schedule> sample_schedule(const RunConfig& config, const PresetOptions& preset) {
+bool takes_load_faults(const WorkloadInfo& workload) {
+  return !are_held(workload.objects) && workload.objects != Objects::revisions;
+}
+
+EpisodeOptions episode_options(const RunConfig& config, const PresetOptions& preset) {
   EpisodeOptions options{.seed = config.seed,
                          .duration = config.time_limit,
                          .nodes = node_names(config.system),
@@ -93,9 +97,19 @@ Result<Schedule> sample_schedule(const RunConfig& config, const PresetOptions& p
   // An aimed fault may come at any time.
   if (preset.aim) std::erase_if(options.drawing.actions, [](const NamedAction& action) { return action.is_delicate; });
   if (options.drawing.actions.empty()) std::erase(options.groups, actions_package);
-  auto schedule = sample_episodes(options);
-  if (!schedule || !preset.aim) return schedule;
-  return with_aim(std::move(schedule).value(), *preset.aim, options);
+  options.election_time =
+      preset.election_time.value_or(config.mvcc ? options.drawing.scale : options.drawing.scale / 2);
+  options.recipe = preset.recipe;
+  const auto& description = config.system.description;
+  options.sees_elections =
+      !description || description->node.leader || (description->node.status && !description->node.status->role.empty());
+  // Containers and remote hosts may have no spare node.
+  const bool has_spare = !config.system.containers && !config.system.remote;
+  options.adds_without_vote =
+      has_spare && (!description || (description->membership && !description->membership->promote.empty()));
+  // Each write of a burst needs a client of its own.
+  if (description && !description->client.run.empty()) options.most_burst_writes = 8;
+  return options;
 }
 
 }  // namespace faultline::runner

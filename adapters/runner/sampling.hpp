@@ -19,7 +19,12 @@ struct PresetOptions {
   std::vector<std::string> groups;
   std::optional<Duration> recovery_time;  // default: the election timeout of the workload mvcc, or 1 s
   std::optional<Aim> aim;
+  std::optional<Duration> election_time = {};  // default: half of the recovery time
+  Recipe recipe = {};
 };
-Result<Schedule> sample_schedule(const RunConfig& config, const PresetOptions& preset);
+EpisodeOptions episode_options(const RunConfig& config, const PresetOptions& preset);
+
+// Clients that hold leases or poll watches cannot be silenced.
+bool takes_load_faults(const WorkloadInfo& workload);
 
 }  // namespace faultline::runner

@@ -49,13 +49,21 @@ Result<void> check_packet_mechanism(const SystemConfig& system, const FaultConfi
                           "remove one of them");
 }
 
+// Supervising reads stops a daemon at each read of a socket too, so a schedule that fails none does without it.
+bool may_fail_reads(const FaultConfig& faults) {
+  if (!faults.schedule || !faults.prepared.empty()) return faults.has("disk");
+  return std::ranges::any_of(faults.schedule->decisions, [](const Decision& decision) {
+    return decision.fault.parameters.get("call") == Value("read");
+  });
+}
+
 // Calls of a daemon are seen only if it was started for that.
 live::DiskOptions disks_of(const FaultConfig& faults, std::uint64_t seed) {
   if (faults.uses_disk_images) return {.images = true, .seed = seed};
   const auto calls = triggers_of<CallTrigger>(faults);
   return {.supervised = faults.has("disk") || faults.has("power") || faults.has("crash") || faults.has("slow-sync") ||
                         !calls.empty(),
-          .reads = faults.has("disk") || std::ranges::count(calls, "read", &CallTrigger::call) > 0,
+          .reads = may_fail_reads(faults) || std::ranges::count(calls, "read", &CallTrigger::call) > 0,
           .seed = seed};
 }
 
@@ -146,6 +154,7 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
                               .mvcc = config.mvcc,
                               .server_flags = system.server_flags};
   if (config.faults.has("learner") && !system.description && !machines) ++options.spares;
+  if (system.gomaxprocs) options.environment["GOMAXPROCS"] = std::to_string(*system.gomaxprocs);
   options.catch_up_entries = system.log_entries;
   options.snapshot_entries = system.log_entries.value_or(options.snapshot_entries);
   if (config.mvcc && !machines) {

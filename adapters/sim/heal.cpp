@@ -105,6 +105,7 @@ struct Healing {
   }
   void operator()(const action::Upgrade&) {}     // it is never applied
   void operator()(const action::Administer&) {}  // nor is this
+  void operator()(const action::Load&) {}        // nor this
   void operator()(const action::Pause&) {
     Fields resumed;
     std::uint64_t held = 0;

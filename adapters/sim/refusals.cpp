@@ -42,7 +42,12 @@ struct Refusal {
   Result<void> operator()(const action::Administer&) const {
     return Error::bad_input("fault 'action' is not available in the simulator", "run it live");
   }
+  Result<void> operator()(const action::Load&) const {
+    return Error::bad_input("fault 'load' is not available in the simulator", "run it live");
+  }
   Result<void> operator()(const action::Membership& membership) const {
+    if (membership.once)
+      return Error::bad_input("a member change cannot be requested only once in the simulator", "remove 'once'");
     if (membership.keeps_running)
       return Error::bad_input("a removed member cannot keep running in the simulator", "remove 'keeps_running'");
     if (engine.system.changes_members()) return membership.grows ? Result<void>() : hits_somebody();

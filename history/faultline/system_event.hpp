@@ -17,7 +17,8 @@ namespace faultline {
 struct NodeStatus {
   std::string role = {};  // in the system's own words; "leader" if it leads
   std::optional<std::int64_t> term = {}, commit = {}, applied = {};
-  std::string digest = {};  // of its data
+  std::string digest = {};   // of its data
+  std::string members = {};  // of its configuration, in a form that is equal for equal configurations
 
   [[nodiscard]] bool leads() const { return role == "leader"; }
   // "leader in term 3, commit 17"

@@ -324,21 +324,22 @@ class OperationReader {
 
   // A compaction whose revision was not recorded may have been at any.
   void read_notes() {
-    EventIndex pending = none;
+    std::map<Value, EventIndex> pending;  // by decision, since those of a schedule may overlap
     for (const EventIndex note : history_.notes()) {
       const std::string& f = history_.functions()[history_.function(note)];
       all_.has_clock_faults |= f == "start-clock";
       const Value& fault = history_.value(note);
       if (f != "start-action" || fault.get("parameters").get("name") != Value("compact")) continue;
+      const Value& decision = history_.extra(note).get("decision");
       if (history_.type(note) == EventType::invoke) {
-        pending = note;
+        pending[decision] = note;
         continue;
       }
-      const EventIndex invoked = std::exchange(pending, none);
+      const auto invoked = pending.extract(decision);
       if (const Value& revision = fault.get("done").get("revision"); revision.is_integer())
-        all_.noted_compactions.push_back({invoked == none ? 0 : invoked, note, revision.as_integer()});
+        all_.noted_compactions.push_back({invoked ? invoked.mapped() : 0, note, revision.as_integer()});
     }
-    all_.scope.others_compact |= pending != none;
+    all_.scope.others_compact |= !pending.empty();
   }
 
   // Gives keys their final ids.

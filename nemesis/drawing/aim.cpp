@@ -8,7 +8,7 @@
 namespace faultline {
 namespace {
 
-constexpr std::array<std::string_view, 4> aimed_faults{"kill", "power", "pause", "partition"};
+constexpr std::array<std::string_view, 5> aimed_faults{"kill", "power", "pause", "partition", "slow-disk"};
 constexpr std::array<std::string_view, 4> aimed_victims{"node", "leader", "another", "all"};
 
 Result<EventTrigger> trigger_at(const Aim& aim, const NodeName& node, std::uint64_t nth) {
@@ -19,13 +19,18 @@ Result<EventTrigger> trigger_at(const Aim& aim, const NodeName& node, std::uint6
 }
 
 // For the leader or for all; other victims replace its target.
-Fault fault_of(const Aim& aim, const Nodes& nodes) {
+Fault fault_of(const Aim& aim, const EpisodeOptions& options) {
+  const Nodes& nodes = options.nodes;
   std::vector<Value::Entry> parameters{{aim.fault == "partition" ? "shape" : "target", "primaries"}};
-  if (aim.fault == "power") parameters.emplace_back("disk", "lose_unsynced");
-  Fault fault{.kind = aim.fault == "power" ? "kill" : aim.fault,
-              .nodes = {},
-              .grudge = {},
-              .parameters = Value::map(std::move(parameters))};
+  std::string kind = aim.fault;
+  if (aim.fault == "power") {
+    kind = "kill";
+    parameters.emplace_back("disk", "lose_unsynced");
+  } else if (aim.fault == "slow-disk") {
+    kind = "slow_disk";
+    parameters.emplace_back("latency", exact(rounded(options.drawing.scale / 4)));
+  }
+  Fault fault{.kind = std::move(kind), .nodes = {}, .grudge = {}, .parameters = Value::map(std::move(parameters))};
   return aim.victim == "all" ? aimed_at_nodes(std::move(fault), nodes, nodes) : fault;
 }
 
@@ -85,11 +90,11 @@ Schedule with_aim(Schedule schedule, const Aim& aim, const EpisodeOptions& optio
     const auto victims = aim.victim == "node" ? same : aim.victim == "another" ? another : own;
     for (const Decision& decision : schedule.decisions) {
       if (decision.fault.parameters.get("name") == action)
-        add({HealTrigger{decision.id, true, victims}}, fault_of(aim, nodes));
+        add({HealTrigger{decision.id, true, victims}}, fault_of(aim, options));
     }
   } else {
     for (std::size_t n = 0; n < nodes.size(); ++n) {
-      Fault fault = fault_of(aim, nodes);
+      Fault fault = fault_of(aim, options);
       if (aim.victim == "node" || aim.victim == "another")
         fault = aimed_at_nodes(std::move(fault), {nodes[(n + (aim.victim == "node" ? 0 : 1)) % nodes.size()]}, nodes);
       const std::uint64_t nth = log_uniform(1, aim.times, rng), later = nth + log_uniform(1, aim.times, rng);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "composed.hpp"
 #include "draw.hpp"
 #include "strict.hpp"
 
@@ -67,13 +68,7 @@ class Episode {
   }
 
  private:
-  static bool can_aim(const EpisodeOptions& options, std::string_view group) {
-    const auto own = options.weights.find(group);
-    const auto is_set = [&](const char* question) { return own->second.contains(question); };
-    return std::ranges::count(options.groups, group) > 0 &&
-           (own == options.weights.end() || !(is_set("target") || is_set("shape") || is_set("links")));
-  }
-  [[nodiscard]] bool can_aim(std::string_view group) const { return can_aim(options_, group); }
+  [[nodiscard]] bool can_aim(std::string_view group) const { return faultline::can_aim(options_, group); }
 
   // Log-uniform, in hundredths of the scale.
   Duration time(std::uint64_t low, std::uint64_t high) {
@@ -91,8 +86,9 @@ class Episode {
     const bool hurries = may_hurry && !schedule_.decisions.empty() && rng_.chance(0.15);
     const Duration gap = time(2, std::min<std::uint64_t>(swarm_.longest, 150));
     takes_ += gap + lasts.value_or(Duration());
-    return add_decision({RecoveryTrigger{hurries ? Duration() : 4 * options_.drawing.scale}, gap}, lasts,
-                        std::move(fault));
+    // A live cluster that does not recover gets no further fault, since that could cure it.
+    const Duration patience = options_.is_live ? options_.duration : 4 * options_.drawing.scale;
+    return add_decision({RecoveryTrigger{hurries ? Duration() : patience}, gap}, lasts, std::move(fault));
   }
   std::uint64_t during(std::uint64_t earlier, Duration after, Victims victims, Duration lasts, Fault fault) {
     return add_decision({HealTrigger{earlier, true, victims}, after}, lasts, std::move(fault));
@@ -135,10 +131,11 @@ std::vector<Episode::Pattern> Episode::possible_patterns(const EpisodeOptions& o
       {"removal under a fault", 3, &Episode::removal_under_fault, {"membership", "kill"}, 3},
       {"clock step", 2, &Episode::clock_step, {"clock", "clock"}, 1}};
   std::erase_if(patterns, [&](const Pattern& pattern) {
-    return options.nodes.size() < pattern.least_nodes || !can_aim(options, pattern.needs[0]) ||
-           !can_aim(options, pattern.needs[1]);
+    return options.nodes.size() < pattern.least_nodes || !faultline::can_aim(options, pattern.needs[0]) ||
+           !faultline::can_aim(options, pattern.needs[1]);
   });
   for (const std::string& group : options.groups) {
+    if (group == "load" && options.groups.size() > 1) continue;  // it shows little by itself
     const auto listed = std::ranges::find(group_weights, group, &Choice::word);
     patterns.push_back({group, listed == group_weights.end() ? 1 : listed->weight});
   }
@@ -315,16 +312,24 @@ Result<Schedule> sample_episodes(const EpisodeOptions& options) {
   const Duration scale = options.drawing.scale;
   if (scale < std::chrono::milliseconds(100) || scale > std::chrono::hours(1))
     return Error::bad_input(fmt::format("a recovery time of {} is out of range", to_text(scale)), "choose 100ms to 1h");
+  const Duration election = options.election_time;
+  if (election != Duration() && (election < std::chrono::milliseconds(20) || election > std::chrono::hours(1)))
+    return Error::bad_input(fmt::format("an election time of {} is out of range", to_text(election)),
+                            "choose 20ms to 1h");
   const Rng rng = Rng(options.seed).fork("episodes");
   const Episode::Swarm swarm = sample_swarm(options, rng.fork("swarm"));
   Schedule schedule{.seed = options.seed, .decisions = {}};
+  const Error too_long = Error::bad_input(
+      fmt::format("a run of {} would have more than {} faults", to_text(options.duration), most_decisions),
+      "shorten the time limit; `faultline hunt` makes many short runs");
+  if (const std::vector<Recipe> recipes = sample_recipes(options); !recipes.empty()) {
+    compose_episodes(options, recipes, most_decisions, schedule);
+    if (schedule.decisions.size() >= most_decisions) return too_long;
+    return schedule;
+  }
   Duration filled{};
   for (std::uint64_t number = 0; filled < options.duration && !swarm.patterns.empty(); ++number) {
-    if (schedule.decisions.size() >= most_decisions) {
-      return Error::bad_input(
-          fmt::format("a run of {} would have more than {} faults", to_text(options.duration), most_decisions),
-          "shorten the time limit; `faultline hunt` makes many short runs");
-    }
+    if (schedule.decisions.size() >= most_decisions) return too_long;
     filled += Episode(options, swarm, rng.fork(number), schedule).add();
   }
   return schedule;

@@ -84,6 +84,8 @@ constexpr std::array<Choice, 2> any_node{{{"primaries", 1}, {"one", 2}}};
 constexpr std::array<Question, 2> maintenance_questions{{{"target", any_node}, {"interrupt", usually}}};
 constexpr std::array<Question, 1> survivor_questions{{{"target", any_node}}};
 constexpr std::array<Question, 1> transfer_questions{{{"interrupt", usually}}};
+constexpr std::array<Choice, 3> load_patterns{{{"burst", 2}, {"silence", 1}, {"trickle", 1}}};
+constexpr std::array<Question, 1> load_questions{{{"pattern", load_patterns}}};
 constexpr std::array<Question, 1> action_questions{{{"interrupt", rarely}}};
 
 // --- answers ---------------------------------------------------------------------------------------------------------
@@ -342,6 +344,12 @@ Fault draw_disk(const Drawing& drawing, Rng& rng) {
   return fault_with(kind, std::move(entries));
 }
 
+Fault draw_load(const Drawing& drawing, Rng& rng) {
+  const std::string_view pattern = Answers(load_questions, drawing, rng)("pattern");
+  if (pattern != "burst") return fault_with("load", {{"pattern", pattern}, {"target", "all"}});
+  return fault_with("load", {{"pattern", pattern}, {"target", "primaries"}, {"writes", rng.between(20, 200)}});
+}
+
 Fault draw_wipe(const Drawing&, Rng&) { return fault_with("wipe", {{"target", "one"}}); }
 
 Fault draw_pressure(const Drawing& drawing, Rng& rng) {
@@ -398,6 +406,8 @@ constexpr Package all_packages[] = {
     {"learner", "action", "etcd: adds a learner, which stays until another node has to join", {}, draw_learner, false},
     {"force-new-cluster", "action", "etcd: recovers the cluster from one member; the others join again, empty",
      survivor_questions, draw_force_new_cluster, false},
+    {"load", "load", "silences or slows the clients, or sends a burst of writes to the leader", load_questions,
+     draw_load, false},
 };
 
 }  // namespace

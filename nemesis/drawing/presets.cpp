@@ -24,7 +24,7 @@ constexpr std::array<Word, 14> everything{"partition", "kill",  "pause", "member
 constexpr std::array<Word, 15> and_sequences{"partition", "kill",   "pause",  "membership", "directed",
                                              "clog",      "packet", "frames", "power",      "crash",
                                              "clock",     "disk",   "wipe",   "pressure",   sequences_package};
-constexpr std::array<Word, 22> hunting{"partition", "kill",
+constexpr std::array<Word, 23> hunting{"partition", "kill",
                                        "pause",     "rolling",
                                        "upgrade",   "membership",
                                        "directed",  "clog",
@@ -34,7 +34,8 @@ constexpr std::array<Word, 22> hunting{"partition", "kill",
                                        "wipe",      "pressure",
                                        "compact",   "defragment",
                                        "transfer",  actions_package,
-                                       "learner",   "force-new-cluster"};
+                                       "learner",   "force-new-cluster",
+                                       "load"};
 constexpr std::array<std::pair<Word, Word>, 1> lease{{{"reads", "lease"}}};
 constexpr std::array<std::pair<Word, Word>, 1> often{{{"snapshot_entries", "16"}}};
 

@@ -94,6 +94,8 @@ struct Pressure {
 struct Membership {
   bool grows = false;
   bool keeps_running = false;  // a removed member runs on with its data until the fault ends
+  // The fault's node is asked once, to remove itself or to add a spare that is never started. No other node is asked.
+  bool once = false;
 };
 struct Clock {
   enum class Change : std::uint8_t { jump, rate, strobe, freeze };
@@ -151,9 +153,18 @@ struct Administer {
   std::optional<double> interrupt;  // the node is killed after this share of the time that the request usually takes
 };
 
+// A change of what the clients do. A live run performs it; the nodes are not touched.
+struct Load {
+  enum class Pattern : std::uint8_t { silence, trickle, burst };
+  Pattern pattern = Pattern::silence;
+  Duration every = std::chrono::milliseconds(250);  // trickle: the least time between two operations
+  std::uint64_t writes = 100;                       // burst: sent to the fault's first node at once
+  std::uint64_t bytes = 0;                          // burst: of each value, if the workload writes strings
+};
+
 using Any =
     std::variant<Partition, Clog, SwizzleClog, Packet, Kill, Restart, Upgrade, Pause, Pressure, Membership, Clock,
-                 CrashPoint, IoError, FsyncError, FullDisk, SlowDisk, BitFlip, Truncate, Wipe, Administer>;
+                 CrashPoint, IoError, FsyncError, FullDisk, SlowDisk, BitFlip, Truncate, Wipe, Administer, Load>;
 
 // The fault need not be resolved, and its target or shape is not looked at: see validate(). `nodes`: those that it may name; empty: any.
 // Bad input: an unknown kind, parameter or node, a value of the wrong type or out of range, a parameter that is missing.

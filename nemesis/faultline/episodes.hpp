@@ -3,10 +3,11 @@
 // A seed enables two to four patterns (swarm testing): single fault groups, and sequences that name nodes by role. An
 // episode is one pattern, often with further faults inside it or right after it. The next episode begins when the
 // cluster serves again, and sometimes before. Durations are in units of the system's recovery time, Drawing::scale.
-// docs/hunting.md lists the sequences. Pure.
+// A live run may instead repeat one or two composed episodes; see recipe.hpp. docs/hunting.md lists both kinds. Pure.
 #pragma once
 
 #include <faultline/nemesis.hpp>
+#include <faultline/recipe.hpp>
 #include <faultline/schedule.hpp>
 
 namespace faultline {
@@ -20,7 +21,19 @@ struct EpisodeOptions {
   // By group. One with weights for its target or shape keeps them, and takes no part in sequences.
   std::map<std::string, Weights, std::less<>> weights = {};
   bool is_live = true;  // the simulator has no lasting clock steps, and stops a removed member at once
+
+  // The rest is for composed episodes.
+  Duration election_time{};  // their unit, from the loss of a leader to the next one; zero: none is composed
+  Recipe recipe = {};        // parts that the first one has. Without any, half of the seeds compose episodes
+  bool sees_elections = false;
+  bool adds_without_vote = false;  // so that a member which is added and never started costs no majority
+  std::uint64_t most_burst_writes = 200;
 };
+
+// The words that composed episodes can have with these options.
+RecipeSpace recipe_space(const EpisodeOptions& options);
+// The recipes of the episodes that sample_episodes() composes for this seed; none if it takes patterns.
+std::vector<Recipe> sample_recipes(const EpisodeOptions& options);
 
 // Bad input: an unknown group, or a duration or scale out of range.
 Result<Schedule> sample_episodes(const EpisodeOptions& options);
@@ -30,7 +43,7 @@ struct Aim {
   // A trigger without node and count: {"log":PATTERN}, {"call":"rename","file":"snap/*","edge":"after"} or
   // {"role":"leader"}. Or {"action":NAME}, the moment when that action has been performed.
   Value on;
-  std::string fault = "kill";   // or power, pause, partition
+  std::string fault = "kill";   // or power, pause, partition, slow-disk
   std::string victim = "node";  // that reached the landmark; or leader, another, all
   Duration delay{};             // at most
   std::uint64_t times = 1;      // about how often a node reaches the landmark in one run

@@ -15,6 +15,9 @@
 
 namespace faultline {
 
+// The `f` of the nemesis's operation that calls FaultPort::await_replicas().
+inline constexpr const char* await_replicas_f = "await-replicas";
+
 // The host of a replica, by name: "n1".
 using NodeName = std::string;
 
@@ -55,6 +58,9 @@ struct FaultPort {
   // the value says what was probed ({"reachable_pairs":6,"running":["n1","n2","n3"]}), an error names what is still
   // broken. Idempotent.
   virtual Result<Value> heal_all() = 0;
+  // Waits until every follower has caught up with the leader, and changes nothing. A world that cannot see its
+  // replicas returns at once. A follower that stays behind is a finding of the world, not an error of this call.
+  virtual Result<Value> await_replicas() { return Value(); }
 };
 
 }  // namespace faultline

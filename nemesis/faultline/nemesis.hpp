@@ -128,19 +128,20 @@ Result<Nemesis> make_nemesis(std::span<const std::string> names, const NemesisOp
 
 // Process -1 at work, for worlds: resolves the faults it is asked for, applies and heals them through the port,
 // remembers what is active. One owner; perform() blocks as long as the port does, so a live world calls it from a
-// thread of its own.
+// thread of its own. While one perform() waits in the port's apply(), heal() or await_replicas(), another may begin: it
+// touches nothing of this object after that call.
 class NemesisProcess {
  public:
   explicit NemesisProcess(Rng rng) : rng_(std::move(rng)) {}
 
   // The completion: same process, f, key and extras, type info, no time. Never throws; whatever fails is in its `error`. A
-  // `stop` ends the oldest active fault that was asked for with the same value; a fault with explicit nodes or grudge
+  // `stop` ends the oldest active fault that was asked for with the same value and `decision`; a fault with explicit nodes or grudge
   // even if it is not remembered. A fault that could not be applied stays active, for it may have been applied in part.
   Event perform(const Event& invocation, FaultPort& port);
 
  private:
   struct Active {
-    Value asked;
+    Value asked, decision;
     Fault fault;
   };
   Event start(const Event& invocation, FaultPort& port);

@@ -119,13 +119,21 @@ Schedule aimed_at_roles(Schedule schedule);
 // history.)
 using HasHappened = std::function<std::optional<Instant>(std::uint64_t decision)>;
 
+// A fault that is in force later than this after its time counts as late. The completion of its start then has the
+// extra `late`, in nanoseconds, if the world was the cause.
+inline constexpr Duration punctuality = std::chrono::milliseconds(50);
+
 // Performs the schedule as process -1, at its times since the run began and after the events it waits for; a decision
-// that is late happens at once. What lasts, lasts from when it was asked for, if it waited for an event. Invocations
+// that is late happens at once, and keeps its duration. Invocations
 // carry the extra `decision`, and `on` with the trigger if there is one. Without `happened`, a schedule that waits for
 // frames, calls, roles or log lines is refused, naming the decisions.
 Result<Generator> replay(const Schedule& schedule, HasHappened happened = {});
 // The same for a schedule with relative victims, which needs the cluster's nodes. A recovery is seen only if the generator
 // is told of the clients' events too, as under any(); under on_nemesis() each such wait takes its whole time.
 Result<Generator> replay(const Schedule& schedule, HasHappened happened, const Nodes& nodes);
+// The same, and it looks before anything can cure a stuck follower. Once the faults of an episode have ended, it invokes
+// `await-replicas`. Until that completes, it neither waits for recovery nor ends a silence, a trickle or a member change
+// that was requested once.
+Result<Generator> replay_with_checks(const Schedule& schedule, HasHappened happened, const Nodes& nodes);
 
 }  // namespace faultline

@@ -62,9 +62,9 @@ Decision in_round(Decision decision, const Decision* opening, std::size_t round,
         },
         event->what);
   } else if (decision.id == opening->id) {
-    // The pauses differ, so that the rounds do not all meet the system's timers in the same phase.
+    // A round must not cure a stall that the one before has caused. The pauses differ, so that the rounds do not all meet the system's timers in the same phase.
     const Duration pause = milliseconds(300 + round * 173 % 500);
-    decision.when = EventTrigger{RecoveryTrigger{seconds(4)}, pause};
+    decision.when = EventTrigger{RecoveryTrigger{std::chrono::minutes(1)}, pause};
   } else {
     const Duration delay = in_milliseconds(start_of(decision) - start_of(*opening));
     decision.when = EventTrigger{HealTrigger{.decision = opening->id + id_offset, .at_start = true}, delay};
@@ -103,6 +103,8 @@ FaultTimeline::FaultTimeline(const History& history, Instant until)
     const Duration lasts = in_milliseconds(one.decision.lasts.value_or(needed));
     faults_.push_back({.id = one.decision.id, .when = one.asked, .lasts = lasts, .fault = one.decision.fault});
   }
+  // A slow action completes after faults that began later.
+  std::ranges::stable_sort(faults_, {}, start_of);
 }
 
 // Faults belong together if they overlap, follow closely, or one waited for the other.
@@ -171,10 +173,14 @@ Decision FaultTimeline::aimed(Decision decision, std::span<const Decision> earli
     decision.fault = asked_for_.at(decision.id);
     return decision;
   }
-  const Nodes victims = movable_victims(decision.fault);
+  // A fault that followed the victims of another means the same on any nodes, whatever its kind.
+  const bool was_relative = victims_in(recorded.decision) != HealTrigger::Victims::own;
+  const Nodes victims =
+      was_relative && !decision.fault.nodes.empty() ? decision.fault.nodes : movable_victims(decision.fault);
   if (victims.empty()) return decision;
   for (const Decision& other : earlier) {
-    if (nodes_hit_by(other.fault) != victims) continue;
+    const bool was_in_flight = injected_.at(other.id).applied > recorded.asked + punctuality;
+    if (nodes_hit_by(other.fault) != victims || was_in_flight) continue;
     // The trigger counts from when the other fault has been applied.
     const InjectedFault& anchor = injected_.at(other.id);
     const Duration delay = in_milliseconds(start - start_of(other) - (anchor.applied - anchor.asked));
@@ -183,7 +189,8 @@ Decision FaultTimeline::aimed(Decision decision, std::span<const Decision> earli
   }
   // Damage to disks must stay on one node, since a system need not survive it on a majority.
   const std::string& kind = decision.fault.kind;
-  const bool may_move = kind == "kill" || kind == "pause" || kind == "partition";
+  const bool is_damage = kind == "bit_flip" || kind == "truncate" || kind == "fsync_error";
+  const bool may_move = (was_relative && !is_damage) || kind == "kill" || kind == "pause" || kind == "partition";
   const std::string role = may_move && victims.size() == 1 ? role_of(victims.front(), recorded.asked) : "";
   if (!role.empty()) decision.fault = aimed_at_role(decision.fault, role);
   return decision;

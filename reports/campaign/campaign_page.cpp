@@ -314,6 +314,20 @@ void write_coverage(HtmlWriter& html, const CampaignReport& report) {
   html.close("section").line_break();
 }
 
+void write_episode_pairs(HtmlWriter& html, const HuntSummary& hunt) {
+  if (hunt.episode_pairs == 0) return;
+  const std::size_t injected = hunt.episode_pairs - hunt.pairs_never_injected.size();
+  html.element(
+      "p", {},
+      fmt::format("An episode combines a condition, a disruption, a command and a load. Of the {} pairs of these "
+                  "that the system can take, {} took effect together.",
+                  hunt.episode_pairs, injected));
+  if (hunt.pairs_never_injected.empty()) return;
+  html.open("details").element("summary", {}, "The other pairs, as --episode takes them").open("ul");
+  for (const std::string& pair : hunt.pairs_never_injected) html.value_element("li", {}, pair);
+  html.close("ul").close("details");
+}
+
 void write_landmarks(HtmlWriter& html, const HuntSummary& hunt) {
   constexpr std::size_t most_rows = 300;
   open_section(html, "Situations that were reached, and never reached");
@@ -321,6 +335,7 @@ void write_landmarks(HtmlWriter& html, const HuntSummary& hunt) {
     html.open("p").text("These faults were never injected; the system or this machine may not offer them: ");
     html.value(with_commas(hunt.groups_never_injected)).close("p");
   }
+  write_episode_pairs(html, hunt);
   html.element("p", {},
                "The hunt times some faults to an event of the nodes, such as a log line, a file call or an election. "
                "It varies the "

@@ -124,6 +124,8 @@ struct HuntSummary {
   std::vector<HuntLandmark> landmarks;           // in the order in which it aims at them
   std::vector<std::string> groups_never_injected;
   std::vector<std::string> workloads_never_run = {};
+  std::size_t episode_pairs = 0;  // of the main parts of composed episodes, that the system can take
+  std::vector<std::string> pairs_never_injected = {};  // "condition=slow-disk,load=burst"
 };
 // The stage of a hunt's run, such as "sampled", in words that need no manual.
 std::string stage_text(const std::string& stage);

@@ -134,6 +134,7 @@ void measure(FaultBand& band, const Value& fault) {
     band.action = outside(parameters.get("name").as_text(), 40);
     if (!parameters.get("interrupt").is_null()) band.amount = "killed";
   }
+  if (band.kind == "load") band.amount = show_key(parameters.get("pattern"), 12);
   if (band.kind == "packet") band.amount = packet_effects(parameters);
   if (band.kind != "clock") return;
   if (const Value& by = parameters.get("by"); by.is_string()) {
@@ -206,6 +207,7 @@ class BandReader {
   std::vector<FaultBand> read() {
     for (const EventIndex note : history_.notes()) {
       const std::string_view f = history_.functions()[history_.function(note)];
+      if (completes_a_decision(note, f)) continue;
       if (f.starts_with("start-") || f == "start") {
         start(note, f == "start" ? "fault" : f.substr(6));
       } else if (f.starts_with("stop-") || f == "stop") {
@@ -220,6 +222,24 @@ class BandReader {
   }
 
  private:
+  // The operations of a schedule's decisions may overlap, so their completions find the band by the decision.
+  bool completes_a_decision(EventIndex note, std::string_view f) {
+    const auto invoked = invoked_decisions_.find(history_.extra(note).get("decision"));
+    if (invoked == invoked_decisions_.end() || history_.type(note) == EventType::invoke) return false;
+    const Value& described = description(history_.value(note));
+    FaultBand& band = bands_[invoked->second];
+    if (!f.starts_with("start-")) {
+      measure_end(band, described);
+      return true;
+    }
+    describe(band, described);
+    band.applied = note;
+    std::vector<OpenBand>& open = open_[std::string(f.substr(6))];
+    const auto its = std::ranges::find(open, invoked->second, &OpenBand::band);
+    if (its != open.end() && names_target(described)) its->hit = without_counts(described);
+    return true;
+  }
+
   void mark(EventIndex note) {
     if (history_.value(note) != Value("end")) {
       marks_.push_back(bands_.size());
@@ -251,7 +271,9 @@ class BandReader {
     }
     FaultBand band{.kind = outside(kind, 40), .from = note, .applied = note};
     describe(band, described);
-    open.push_back({bands_.size(), history_.extra(note).get("decision"), fault, fault});
+    const Value& decision = history_.extra(note).get("decision");
+    if (history_.type(note) == EventType::invoke && !decision.is_null()) invoked_decisions_[decision] = bands_.size();
+    open.push_back({bands_.size(), decision, fault, fault});
     bands_.push_back(std::move(band));
     unanswered_.insert(kind);
     unanswered_stops_.erase(kind);
@@ -320,6 +342,7 @@ class BandReader {
   std::size_t last_closed_ = SIZE_MAX;
   std::vector<std::size_t> marks_;  // that have not ended
   std::map<std::string, std::vector<OpenBand>> open_;
+  std::map<Value, std::size_t> invoked_decisions_;     // their bands
   std::vector<OpenBand> healed_;                       // by a heal-all that has not completed
   std::set<std::string> unanswered_;                   // kinds whose last start may still be completed
   std::map<std::string, EventType> unanswered_stops_;  // likewise for stops, with the type of that note
@@ -424,6 +447,7 @@ std::string FaultBand::in_words() const {
   if (kind == "action")
     return who + " was asked to " + (action == "transfer" ? "transfer leadership" : action) +
            (amount.empty() ? "" : ", and killed");
+  if (kind == "load") return amount == "burst" ? who + " was sent a burst of writes" : "the clients were held back";
   const std::string packets = (is_inbound ? "packets to " : "packets of ") + who;
   if (kind == "clog") return packets + " were held back";
   if (kind == "packet") return "a fault began on " + packets + (amount.empty() ? "" : " (" + amount + ")");

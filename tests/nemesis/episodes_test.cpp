@@ -174,6 +174,13 @@ TEST(Aim, EachNodeGetsDecisionsThatWaitForItsOwnLandmark) {
   EXPECT_EQ(watched.size(), 3U);
 }
 
+TEST(Aim, ASlowDiskIsAValidSchedule) {
+  const Aim aim = aim_from_value(parse_json(R"({"on":{"log":"snap"},"fault":"slow-disk"})").value()).value();
+  const auto schedule = schedule_from_value(to_value(with_aim({}, aim, hunting(1))), all_three);
+  ASSERT_TRUE(schedule.ok());
+  EXPECT_EQ(schedule.value().decisions.at(0).fault.kind, "slow_disk");
+}
+
 TEST(Aim, WhatIsMalformedIsRefused) {
   for (const char* text : {R"({"on":"snap"})", R"({"on":{"heal":1}})", R"({"on":{"log":"a"},"fault":"kil"})",
                            R"({"on":{"log":"a"},"times":0})", R"({"on":{"log":"a"},"delay":5})", R"({"log":"a"})"})

@@ -77,6 +77,10 @@ class ServiceProbe {
   std::int64_t last_value_;
 };
 
+// The nth write of a run's bursts. Like a probe it is not recorded, and touches no key of the workload. A value that is a
+// string is padded to `bytes`.
+Invocation burst_write(const WorkloadInfo& workload, std::int64_t nth, std::size_t bytes);
+
 // Operations of the workload's kind that read these keys.
 std::vector<Invocation> reads_of_keys(const WorkloadInfo& workload, const std::vector<Value>& keys);
 

@@ -73,6 +73,9 @@ struct RunOptions {
   // The operation stays in flight, and its true completion is recorded. Zero: never. REQUIRES: the world can perform
   // operations of several processes of one worker.
   Duration replace_after{};
+  // The nemesis stays free while its operations are in flight, so that a fault can begin inside another one's start or
+  // end. REQUIRES: the world can perform several at once, and repeats their extra `decision` in the completions.
+  bool overlaps_faults = false;
 };
 
 struct RunResult {

@@ -58,6 +58,10 @@ struct WorkloadOptions {
   // long-fork: a read covers up to 20 keys instead of one pair. Two replicas of a real database disagree about the order
   // of two commits only for a moment, and seldom within one pair.
   bool wide_reads = false;
+  // register, cas-register, kv-append: a tenth of the operations go to cold keys, which are written once and then only
+  // read. A value that a snapshot leaves out is thus not overwritten before a read can miss it.
+  bool cold_keys = false;
+  bool deletes = false;  // every other cold key is deleted in time. REQUIRES: the clients know `delete`
 };
 
 // What the keys of a workload stand for: a client performs `read` differently on each.

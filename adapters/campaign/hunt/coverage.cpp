@@ -26,6 +26,16 @@ Value with_edge(const Value& on, const char* edge) {
   return Value::map(std::move(fields));
 }
 
+// Digests are added up, so that the order of the runs does not matter. The sum stays a whole number of JSON.
+std::uint64_t digest_of(const std::string& run, std::uint64_t times) { return Rng(times).fork(run).below(INT32_MAX); }
+
+// A crash harms most while files are replaced.
+double reluctance_for(const Value& on) {
+  const std::string call = as_string(on.get("call"));
+  if (call == "rename") return 0.15;
+  return call.empty() || call == "write" ? 1 : 0.25;
+}
+
 void keep_cheapest(std::vector<BaseRun>& bases) {
   std::ranges::stable_sort(bases, {}, &BaseRun::cpu_seconds);
   bases.resize(std::min(bases.size(), most_bases));
@@ -35,6 +45,7 @@ void keep_cheapest(std::vector<BaseRun>& bases) {
 
 void Coverage::add_run(const Value& landmarks, const std::string& id, double cpu_seconds, bool can_be_base) {
   groups_.merge(strings_in<std::set<std::string>>(landmarks.get("groups")));
+  can_slow_disks_ = can_slow_disks_ || !landmarks.get("parts").get("condition").get("slow-disk").is_null();
   if (!can_be_base) return;
   if (landmarks_.size() >= most_landmarks)
     std::erase_if(landmarks_, [](const Entry& one) { return one.second.runs < 2; });
@@ -43,6 +54,8 @@ void Coverage::add_run(const Value& landmarks, const std::string& id, double cpu
     if (landmarks_.size() >= most_landmarks && !landmarks_.contains(name)) continue;
     Landmark& landmark = landmarks_.try_emplace(name, Landmark{seen.get("on")}).first->second;
     ++landmark.runs;
+    landmark.burst += digest_of(id, as_count(seen.get("times")));
+    if (seen.get("catching_up") == Value(true)) ++landmark.runs_catching_up;
     landmark.bases.push_back({id, cpu_seconds, as_count(seen.get("times")), as_count(landmarks.get("nodes"))});
     keep_cheapest(landmark.bases);
   }
@@ -66,21 +79,35 @@ std::vector<Aim> Coverage::cells_of(const Landmark& landmark, Duration recovery_
       }
     }
   }
+  if (can_slow_disks_) cells.push_back({is_call ? with_edge(landmark.on, "before") : landmark.on, "slow-disk", "node"});
   return cells;
 }
 
 std::vector<const Coverage::Entry*> Coverage::ranked(bool by_tries) const {
-  const auto cost = [by_tries](const Entry* entry) {
-    const Landmark& landmark = entry->second;
-    const std::string call = as_string(landmark.on.get("call"));
+  struct Burst {
     double tries = 1;
-    for (const auto& cell : landmark.tries) tries += by_tries ? static_cast<double>(cell.second) : 0;
-    return tries * std::sqrt(static_cast<double>(landmark.runs)) * (call.empty() || call == "write" ? 1 : 0.25);
+    bool is_catching_up = false;  // Only log lines tell, and they speak for the calls that come with them.
   };
+  std::map<std::uint64_t, Burst> bursts;
+  std::map<const Entry*, double> own_tries;
   std::vector<const Entry*> entries;
   for (const Entry& entry : landmarks_) {
-    if (entry.second.runs >= 2) entries.push_back(&entry);
+    const Landmark& landmark = entry.second;
+    if (landmark.runs < 2) continue;
+    entries.push_back(&entry);
+    for (const auto& cell : landmark.tries) own_tries[&entry] += by_tries ? static_cast<double>(cell.second) : 0;
+    Burst& burst = bursts[landmark.burst];
+    burst.tries += own_tries[&entry];
+    burst.is_catching_up = burst.is_catching_up || 2 * landmark.runs_catching_up > landmark.runs;
   }
+  const auto cost = [&](const Entry* entry) {
+    const Landmark& landmark = entry->second;
+    const Burst& burst = bursts.at(landmark.burst);
+    const double rarity = std::sqrt(static_cast<double>(landmark.runs));
+    // Its own tries count once more, so that the turn of a burst passes from one of its landmarks to the next.
+    const double tries = burst.tries + own_tries.at(entry);
+    return tries * rarity * reluctance_for(landmark.on) * (burst.is_catching_up ? 0.25 : 1);
+  };
   std::ranges::stable_sort(entries, {}, cost);
   return entries;
 }
@@ -115,9 +142,12 @@ void Coverage::mark_covered(const AimedCell& aimed) { landmarks_.at(aimed.landma
 
 void Coverage::merge(const Coverage& other) {
   groups_.insert(other.groups_.begin(), other.groups_.end());
+  can_slow_disks_ = can_slow_disks_ || other.can_slow_disks_;
   for (const auto& [name, theirs] : other.landmarks_) {
     Landmark& landmark = landmarks_.try_emplace(name, Landmark{theirs.on}).first->second;
     landmark.runs += theirs.runs;
+    landmark.burst += theirs.burst;
+    landmark.runs_catching_up += theirs.runs_catching_up;
     landmark.bases.insert(landmark.bases.end(), theirs.bases.begin(), theirs.bases.end());
     keep_cheapest(landmark.bases);
     for (const auto& [cell, tries] : theirs.tries) landmark.tries[cell] += tries;
@@ -158,22 +188,30 @@ Value Coverage::to_value() const {
     for (const auto& [cell, count] : landmark.tries) tries.emplace_back(cell, count_value(count));
     landmarks.emplace_back(name, Value::map({{"on", landmark.on},
                                              {"runs", count_value(landmark.runs)},
+                                             {"burst", count_value(landmark.burst)},
+                                             {"runs_catching_up", count_value(landmark.runs_catching_up)},
                                              {"bases", Value::list(std::move(bases))},
                                              {"tries", Value::map(std::move(tries))},
                                              {"covered", list_of_strings(landmark.covered)}}));
   }
-  return Value::map({{"groups", list_of_strings(groups_)}, {"landmarks", Value::map(std::move(landmarks))}});
+  return Value::map({{"groups", list_of_strings(groups_)},
+                     {"slow_disks", can_slow_disks_},
+                     {"landmarks", Value::map(std::move(landmarks))}});
 }
 
 Coverage Coverage::from_value(const Value& value) {
   Coverage coverage;
   coverage.groups_ = strings_in<std::set<std::string>>(value.get("groups"));
+  coverage.can_slow_disks_ = value.get("slow_disks") == Value(true);
   for (const auto& [name, stored] : entries_in(value.get("landmarks"))) {
     Landmark landmark{stored.get("on"), as_count(stored.get("runs"))};
     for (const Value& base : items_in(stored.get("bases")))
       landmark.bases.push_back({as_string(base.get("run")), as_seconds(base.get("cpu_seconds")),
                                 as_count(base.get("times")), as_count(base.get("nodes"))});
     for (const auto& [cell, count] : entries_in(stored.get("tries"))) landmark.tries[as_string(cell)] = as_count(count);
+    // An earlier version stored no digest, so each of its landmarks is a burst of its own.
+    landmark.burst = stored.get("burst").is_null() ? digest_of(as_string(name), 0) : as_count(stored.get("burst"));
+    landmark.runs_catching_up = as_count(stored.get("runs_catching_up"));
     landmark.covered = strings_in<std::set<std::string>>(stored.get("covered"));
     if (!landmark.bases.empty()) coverage.landmarks_.emplace(as_string(name), std::move(landmark));
   }

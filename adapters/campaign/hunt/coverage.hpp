@@ -1,7 +1,8 @@
 // Coverage: the landmarks that a hunt has seen, and the faults that it has aimed at them. Pure.
 //
 // A cell is a landmark with a fault, a victim and a delay. A landmark counts once two runs have reached it, because a log
-// template with an unmasked id is new in every run.
+// template with an unmasked id is new in every run. Landmarks that the same runs have reached equally often are one burst,
+// such as the calls that create a member or the lines of a traceback, and share one turn.
 #pragma once
 
 #include <faultline/campaign_report.hpp>
@@ -47,15 +48,18 @@ class Coverage {
     std::vector<BaseRun> bases = {};                  // the cheapest
     std::map<std::string, std::uint64_t> tries = {};  // by cell
     std::set<std::string> covered = {};
+    std::uint64_t burst = 0;             // a digest of the runs that reached it, and of how often they did
+    std::uint64_t runs_catching_up = 0;  // in which it mostly came from nodes that had just returned
   };
   using Entry = std::pair<const std::string, Landmark>;
 
   [[nodiscard]] std::vector<Aim> cells_of(const Landmark& landmark, Duration recovery_time) const;
-  // Rare ones and changes of the directory first; `by_tries`: those that were tried less, too.
+  // Rare ones, changes of the directory and steps of catching up first; `by_tries`: those that were tried less, too.
   [[nodiscard]] std::vector<const Entry*> ranked(bool by_tries) const;
 
   std::map<std::string, Landmark> landmarks_;  // by name
   std::set<std::string> groups_;
+  bool can_slow_disks_ = false;
 };
 
 }  // namespace faultline::campaign

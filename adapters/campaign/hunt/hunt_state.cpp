@@ -16,6 +16,7 @@ void HuntState::merge(const HuntState& shard) {
   shrinking_seconds += shard.shrinking_seconds;
   recovery_time = std::max(recovery_time, shard.recovery_time);
   coverage.merge(shard.coverage);
+  episodes.merge(shard.episodes);
   if (workloads.empty()) workloads = shard.workloads;
   const auto rank = [](const HuntFinding& one) {
     return std::tuple(!one.is_bundled, !one.has_recurred, one.faults.value_or(none), !one.was_shrunk);
@@ -31,6 +32,9 @@ void HuntState::amend(CampaignReport& report, const std::string& directory) cons
   hunt.cpu_seconds = cpu_seconds;
   hunt.recovery_seconds = std::chrono::duration<double>(recovery_time).count();
   hunt.landmarks = coverage.rows();
+  EpisodeCoverage::Pairs pairs = episodes.main_pairs();
+  hunt.episode_pairs = pairs.possible;
+  hunt.pairs_never_injected = std::move(pairs.missing);
   for (const std::string_view group : find_preset("hunt").value()->packages) {
     // A schedule does not tell a directed partition from another.
     if (group != "directed" && !coverage.injected_groups().contains(std::string(group)))
@@ -89,6 +93,7 @@ std::string to_json(const HuntState& state, const FindingTally& tally) {
                                         {"recovery_ms", state.recovery_time / std::chrono::milliseconds(1)},
                                         {"workloads", list_of_strings(state.workloads)},
                                         {"coverage", state.coverage.to_value()},
+                                        {"episodes", state.episodes.to_value()},
                                         {"findings", Value::map(std::move(findings))}})) +
          "\n";
 }
@@ -107,7 +112,8 @@ Result<HuntState> hunt_state_from(std::string_view json) {
                   .is_finished = stored.get("finished") == Value(true),
                   .recovery_time = std::chrono::milliseconds(as_count(stored.get("recovery_ms"))),
                   .coverage = Coverage::from_value(stored.get("coverage")),
-                  .workloads = strings_in<std::vector<std::string>>(stored.get("workloads"))};
+                  .workloads = strings_in<std::vector<std::string>>(stored.get("workloads")),
+                  .episodes = EpisodeCoverage::from_value(stored.get("episodes"))};
   for (const auto& [key, one] : entries_in(stored.get("findings"))) {
     // An id names a directory.
     const std::string id = as_string(key);

@@ -15,7 +15,6 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr const char* recovery_stage = "one kill";
-constexpr std::size_t runs_before_aiming = 20;
 
 std::string in_milliseconds(Duration time) { return fmt::format("{}ms", time / milliseconds(1)); }
 
@@ -36,7 +35,8 @@ Options options_for(const Matrix& matrix, const std::string& workload, Options u
 Options fixed_run(const Matrix& matrix, const std::string& workload, const Options& faults) {
   Options options = options_for(matrix, workload, {{"time-limit", "8s"}});
   std::erase_if(options, [](const auto& option) {
-    return option.first == "actions" || option.first == "without" || option.first == "recovery-time";
+    return option.first == "actions" || option.first == "without" || option.first == "recovery-time" ||
+           option.first == "election-time";
   });
   for (const auto& [name, text] : faults) options[name] = text;
   return options;
@@ -82,9 +82,11 @@ Options HuntPlanner::sampled_options(const Matrix& matrix, const std::string& wo
   return options_for(matrix, workload, {{"preset", "hunt"}});
 }
 
-// The main workload has at least half of the runs. The kinds of objects share the rest evenly.
+// The main workload and kv-append have most of the runs. The kinds of objects share the rest evenly.
 std::string HuntPlanner::sample_workload(Rng& rng) const {
   const std::vector<std::string>& all = offer_.workloads;
+  // An append shows an entry that was applied twice or skipped, however often the key is written afterwards.
+  if (all.front() != "mvcc" && std::ranges::count(all, "kv-append") > 0 && rng.chance(0.3)) return "kv-append";
   if (all.size() == 1 || rng.chance(all.front() == "mvcc" ? 0.75 : 0.5)) return all.front();
   std::map<Objects, std::vector<std::string>> by_objects;
   for (std::size_t i = 1; i < all.size(); ++i) by_objects[find_workload(all[i]).value().objects].push_back(all[i]);
@@ -121,8 +123,21 @@ Options HuntPlanner::next_sampled(Rng& rng) const {
   if (is_measured) options.emplace("recovery-time", in_milliseconds(state_.recovery_time));
   options.emplace("time-limit", in_milliseconds(std::clamp<Duration>(
                                     is_measured ? 12 * state_.recovery_time : Duration(), seconds(15), seconds(60))));
+  if (const Duration election = state_.episodes.election_time();
+      election > Duration() && options.at("workload") != "mvcc")
+    options.emplace("election-time", in_milliseconds(std::clamp<Duration>(election, milliseconds(100), seconds(5))));
+  // Half of the other runs compose episodes by themselves, and the rest take patterns.
+  if (const Recipe recipe = state_.episodes.propose(rng); !recipe.empty() && rng.chance(0.55))
+    options.emplace("episode", to_text(recipe));
   avoid_frequent_findings(options, rng);
   return options;
+}
+
+// A single node has no composed episodes, so more of its runs are aimed.
+bool HuntPlanner::is_time_to_aim(std::uint64_t run_number) const {
+  const bool has_explored = state_.seconds * 4 >= std::chrono::duration<double>(matrix_.budget.total).count();
+  const std::uint64_t every = state_.episodes.main_pairs().possible > 0 ? 4 : 2;
+  return has_explored && run_number % every == 0;
 }
 
 PlannedRun HuntPlanner::next() {
@@ -132,7 +147,7 @@ PlannedRun HuntPlanner::next() {
   if (!first_runs_.empty()) {
     std::tie(run.stage, run.spec.options) = std::move(first_runs_.front());
     first_runs_.pop_front();
-  } else if (sampled_done_ >= runs_before_aiming && number % 2 == 0) {
+  } else if (is_time_to_aim(number)) {
     run.aimed = state_.coverage.take_next(state_.recovery_time > Duration() ? state_.recovery_time : seconds(1), rng);
   }
   if (const auto base = run.aimed ? std::ranges::find(matrix_.runs, run.aimed->base, &RunSpec::id) : matrix_.runs.end();
@@ -154,6 +169,7 @@ void HuntPlanner::learn(const PlannedRun& run, const Record& record, const Value
   sampled_done_ += is_sampled ? 1 : 0;
   state_.coverage.add_run(landmarks, record.run, record.measured.cpu_seconds,
                           is_sampled && record.outcome != Outcome::broken);
+  state_.episodes.add_run(landmarks);
   if (run.aimed && as_count(landmarks.get("aimed")) > 0) state_.coverage.mark_covered(*run.aimed);
   // A system that never stops serving, such as a sharded one, has timeouts all the same.
   if (const Value& measured = landmarks.get("recovery_ms"); run.stage == recovery_stage && measured.is_integer())

@@ -1,7 +1,8 @@
 // HuntPlanner: chooses each next run of a hunt from what the earlier ones showed. Pure.
 //
 // First the regression tests, a run without faults, one that measures the recovery time, and one with each action.
-// Then runs with the preset `hunt`; after twenty of them, every other run repeats one with a fault aimed at a landmark.
+// Then runs with the preset `hunt`; most compose episodes, with the pairs of parts that are still missing. Once a quarter of
+// the budget is spent, every fourth run repeats an earlier one with a fault aimed at a landmark.
 #pragma once
 
 #include "hunt_state.hpp"
@@ -40,6 +41,7 @@ class HuntPlanner {
  private:
   [[nodiscard]] std::string sample_workload(Rng& rng) const;
   [[nodiscard]] Options next_sampled(Rng& rng) const;
+  [[nodiscard]] bool is_time_to_aim(std::uint64_t run_number) const;
   void avoid_frequent_findings(Options& options, Rng& rng) const;
 
   const Matrix& matrix_;

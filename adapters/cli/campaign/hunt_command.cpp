@@ -110,7 +110,7 @@ Result<campaign::HuntOffer> offer_of(const campaign::Matrix& matrix, Console& co
   const campaign::Subject& target = matrix.targets[matrix.hunt->target];
   if (target.simulated) return Error::bad_input("a hunt requires a live target", "use `faultline sim --preset hunt`");
   campaign::RunSpec run{.target = matrix.hunt->target, .options = target.options};
-  for (const char* name : {"without", "recovery-time", "mvcc", "avoid"}) run.options.erase(name);
+  for (const char* name : {"without", "recovery-time", "election-time", "mvcc", "avoid"}) run.options.erase(name);
   if (!matrix.hunt->workloads.empty()) run.options["workload"] = matrix.hunt->workloads.front();
   run.options["nemesis"] = "none";
   const auto settings = settings_of(matrix, run);

@@ -194,6 +194,11 @@ std::vector<OptionSpec> run_options() {
       {"without", list, "FAULTS", "", "with --preset: exclude these fault groups", live.packages},
       {"recovery-time", duration, "DURATION", "",
        "with --preset: duration of a failover, which scales all faults (default: 1s)", ""},
+      {"election-time", duration, "DURATION", "",
+       "with --preset: time from the loss of a leader to the next one, which scales composed episodes (default: half "
+       "of the recovery time)",
+       ""},
+      {"episode", list, "PART=WORD,…", "", "with --preset: repeat a composed episode that has these parts", ""},
       {"aim", text, "JSON", "",
        "with --preset: also inject a fault at a log line, a file call, an election or an action", ""},
       {"landmarks", flag, "", "", "write landmarks.json, which lists what --aim can wait for", ""},
@@ -228,6 +233,10 @@ std::vector<OptionSpec> run_options() {
        ""},
       {"silence", duration, "DURATION", "",
        "send operations in bursts, with silences of about this length between them", ""},
+      {"cold-keys", choice, "USE", "",
+       "also use keys that are written once and then only read; with `delete`, half of them are deleted in time",
+       "none|read|delete"},
+      {"gomaxprocs", number, "N", "", "set GOMAXPROCS for the nodes, unless their description sets it", ""},
       {"recovers-within", duration, "DURATION", "",
        "time allowed for the cluster to serve again after healing (default: 30s)", ""},
       {"skip-hashkv", flag, "", "", "etcd: compare the members without HashKV, which reads the whole database", ""},
@@ -465,7 +474,7 @@ std::optional<std::string> not_a_choice(const OptionSpec& option, std::string_vi
 
 // Of the numbers that something must be left of, and not too much for its addresses or bits.
 std::pair<std::uint64_t, std::uint64_t> range_of(std::string_view option) {
-  if (option == "nodes") return {1, 100};
+  if (option == "nodes" || option == "gomaxprocs") return {1, 100};
   if (option == "concurrency") return {1, static_cast<std::uint64_t>(max_workers)};
   if (option == "keys" || option == "tries") return {1, 1'000'000};
   return {0, std::numeric_limits<std::uint64_t>::max()};

@@ -25,7 +25,8 @@ inline constexpr ReferenceRow finding_classes[] = {
      "The status probe shows two leaders in a term, or a term or commit index that went back. Signature: which of "
      "these"},
     {"Nodes of a live run", "diverged",
-     "With the clients stopped, nodes at one position have different digests, or a node never catches up; or etcd's "
+     "With all faults healed, nodes have different digests at one position or different members, or a node never "
+     "catches up; or etcd's "
      "members differ in revision, keys, HashKV or lists of members. Signature: which of these"},
     {"Nodes of a live run", "revision",
      "The revisions in etcd's replies contradict each other. Signature: `went back` or `used twice`"},

@@ -92,6 +92,8 @@ runner::RunConfig plain_config(const Settings& settings, std::string system_name
           .operation_timeout = settings.duration("operation-timeout"),
           .replace_after = settings.optional_duration("replace-after").value_or(Duration()),
           .silence = settings.optional_duration("silence").value_or(Duration()),
+          .has_cold_keys = settings.given("cold-keys") && settings.text("cold-keys") != "none",
+          .deletes_cold_keys = settings.text("cold-keys") == "delete",
           .writes_landmarks = settings.flag("landmarks"),
           .is_deterministic = settings.flag("deterministic"),
           .out = settings.text("out")};
@@ -171,10 +173,20 @@ Result<void> check_option_pairs(const Settings& settings, bool has_schedule) {
     return Error::bad_input("--guest-path requires --deterministic", "remove it");
   if (has_schedule && settings.given("preset"))
     return Error::bad_input("--preset cannot be used with --schedule", "remove one of them");
-  for (const char* name : {"aim", "recovery-time", "without"}) {
+  for (const char* name : {"aim", "recovery-time", "election-time", "episode", "without"}) {
     if (settings.given(name) && !settings.given("preset"))
       return Error::bad_input(fmt::format("--{} requires --preset", name), "add --preset hunt");
   }
+  return {};
+}
+
+Result<void> check_cold_keys(const runner::RunConfig& config, const std::optional<Described>& described) {
+  if (config.has_cold_keys && config.workload.objects != Objects::values)
+    return Error::bad_input(fmt::format("--cold-keys cannot be used with the workload {}", config.workload.name),
+                            "choose register, cas-register or kv-append");
+  if (config.deletes_cold_keys && !described)
+    return Error::bad_input("--cold-keys delete requires a described system whose client knows `delete`",
+                            "use --cold-keys read; the workload mvcc deletes keys of etcd and raftd");
   return {};
 }
 
@@ -209,6 +221,8 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
   if (settings.text("protocol") == "json") system.access.protocol = live::Protocol::json;
   system.server_flags = server_flags(settings);
   if (settings.given("log-entries")) system.log_entries = settings.number("log-entries");
+  if (settings.given("gomaxprocs")) system.gomaxprocs = settings.number("gomaxprocs");
+  if (auto usable = check_cold_keys(config, described); !usable) return usable.error();
   config.mvcc = mvcc.value();
   if (described) {
     auto complete = systems::with_needs(described->system, where_nodes_are(settings, *described));
@@ -243,7 +257,7 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
     if (auto possible = names_faults && !config.is_deterministic ? runner::refuse_impossible(config) : Result<void>();
         !possible)
       return possible.error();
-    if (auto sampled = sample_faults(settings, config, groups); !sampled) return sampled.error();
+    if (auto sampled = sample_faults(settings, config, groups, console); !sampled) return sampled.error();
     if (auto settled = settle_fault_keys(settings, {}, true, true); !settled) return settled.error();
   }
   if (schedule != nullptr) config.faults.schedule = *schedule;

@@ -2,6 +2,7 @@
 
 #include <faultline/formats.hpp>
 #include <faultline/swarm.hpp>
+#include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
@@ -27,7 +28,13 @@ void sample_size(Settings& settings, const std::optional<Described>& described) 
   if (settings.given("inventory") || target_row(settings).facts.is_one_server) return;
   if (!described)
     return sample_if_open(settings, "nodes", {"3", "3", "3", settings.text("workload") == "mvcc" ? "1" : "5"});
-  if (described->containers || described->system.sizes.empty()) return;
+  if (described->containers) return;
+  if (described->system.sizes.empty()) {
+    // Many a small Raft cannot elect a leader alone, so one node is sampled only where `nodes` lists it.
+    const bool treats_nodes_alike = described->system.least_nodes == 1 && described->system.node.roles.empty();
+    if (treats_nodes_alike) sample_if_open(settings, "nodes", {"3", "3", "3", "3", "3", "3", "4", "5"});
+    return;
+  }
   const std::vector<std::size_t>& sizes = described->system.sizes;
   std::vector<std::string> words{std::to_string(sizes.front())};
   for (const std::size_t size : sizes) words.push_back(std::to_string(size));
@@ -55,6 +62,36 @@ void sample_load(Settings& settings, const Settings& usual, bool starts_programs
   if (!are_held(workload.objects)) sample_if_open(settings, "silence", {"0s", "0s", "0s", "500ms"});
 }
 
+// Only an HTTP table says whether the system can delete. The checks for weaker levels do not take deletes.
+void sample_cold_keys(Settings& settings, const Settings& usual, const std::optional<Described>& described) {
+  if (find_workload(usual.text("workload")).value().objects != Objects::values) return;
+  const std::string level = usual.text("consistency");
+  const bool deletes =
+      described && described->system.client.http.contains("delete") && (level.empty() || level == "linearizable");
+  sample_if_open(settings, "cold-keys", {"none", deletes ? "delete" : "read", deletes ? "delete" : "read"});
+}
+
+// With one thread, which is its default on one core, a Go program shows few of its races.
+void sample_go_threads(Settings& settings) {
+  const bool is_set = settings.given("gomaxprocs") || std::getenv("GOMAXPROCS") != nullptr;
+  if (!is_set && !settings.given("inventory") && one_of<int>(settings, "gomaxprocs", {0, 0, 1}) == 1)
+    settings.set("gomaxprocs", "2");
+}
+
+// A hunt pins words that another size or workload could take, so one that this run cannot take is no error.
+void note_impossible_words(const EpisodeOptions& options, const RecipeSpace& space, Console& console) {
+  for (const auto& [part, word] : options.recipe) {
+    const auto words = space.find(part);
+    if (words != space.end() && words->second.contains(word)) continue;
+    std::vector<std::string> known;
+    if (words != space.end()) {
+      for (const auto& entry : words->second) known.push_back(entry.first);
+    }
+    console.note(fmt::format("--episode: {}={} is not possible in this run{}", part, escape_controls(word),
+                             known.empty() ? "" : "; it samples one of " + join(known, ", ")));
+  }
+}
+
 bool is_among(std::string_view name, std::initializer_list<std::string_view> names) {
   return std::ranges::count(names, name) > 0;
 }
@@ -65,6 +102,7 @@ bool is_promised(const runner::RunConfig& config, const std::string& group) {
   if (!is_durable && is_among(group, {"power", "slow-sync", "crash", "disk"})) return false;
   // A lease is a promise about time.
   if (are_held(config.workload.objects) && is_among(group, {"clock", "pressure"})) return false;
+  if (group == "load" && !runner::takes_load_faults(config.workload)) return false;
   if (config.mvcc && group == "compact" && !config.mvcc->compact_at_deletes) return false;
   return !system.description || std::ranges::count(system.description->untolerated, group) == 0;
 }
@@ -103,6 +141,8 @@ Result<void> sample_settings(Settings& settings) {
   usual.set("nemesis", "none");
   if (auto settled = settle_target(usual, described.value()); !settled) return settled;
   sample_load(settings, usual, described.value() && !described.value()->system.client.run.empty());
+  sample_cold_keys(settings, usual, described.value());
+  sample_go_threads(settings);
   return {};
 }
 
@@ -116,9 +156,15 @@ std::vector<std::string> possible_groups(const Settings& settings, const runner:
   return groups;
 }
 
-Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const std::vector<std::string>& groups) {
-  runner::PresetOptions preset{
-      .groups = groups, .recovery_time = settings.optional_duration("recovery-time"), .aim = {}};
+Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const std::vector<std::string>& groups,
+                           Console& console) {
+  const auto recipe = parse_recipe(join(settings.list("episode"), ","));
+  if (!recipe) return Error::bad_input("--episode: " + recipe.error().message, recipe.error().remedy);
+  runner::PresetOptions preset{.groups = groups,
+                               .recovery_time = settings.optional_duration("recovery-time"),
+                               .aim = {},
+                               .election_time = settings.optional_duration("election-time"),
+                               .recipe = recipe.value()};
   for (const std::string& group : settings.list("without")) std::erase(preset.groups, group);
   if (settings.given("aim")) {
     const auto value = parse_json(settings.text("aim"));
@@ -126,8 +172,14 @@ Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const 
     if (!aim) return Error::bad_input("--aim: " + aim.error().message, aim.error().remedy);
     preset.aim = aim.value();
   }
-  auto schedule = runner::sample_schedule(config, preset);
+  const EpisodeOptions options = runner::episode_options(config, preset);
+  auto schedule = sample_episodes(options);
   if (!schedule) return schedule.error();
+  if (preset.aim) schedule = with_aim(std::move(schedule).value(), *preset.aim, options);
+  config.faults.recipes = sample_recipes(options);
+  config.faults.recipe_space = recipe_space(options);
+  note_impossible_words(options, config.faults.recipe_space, console);
+  for (const Recipe& episode : config.faults.recipes) console.log("episode " + to_text(episode));
   config.faults.packages = runner::packages_of(schedule.value());
   if (config.faults.packages.empty() && settings.text("preset") != "none")
     return Error::bad_input(
@@ -136,7 +188,8 @@ Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const 
   config.faults.schedule = std::move(schedule).value();
   config.faults.is_sampled = true;
   settings.set("nemesis", config.faults.packages.empty() ? "none" : join(config.faults.packages, ","));
-  for (const char* name : {"preset", "without", "recovery-time", "aim", "actions"}) settings.unset(name);
+  for (const char* name : {"preset", "without", "recovery-time", "election-time", "episode", "aim", "actions"})
+    settings.unset(name);
   return {};
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "adapters/runner/run_config.hpp"
+#include "console.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {
@@ -13,6 +14,7 @@ Result<void> sample_settings(Settings& settings);
 std::vector<std::string> possible_groups(const Settings& settings, const runner::RunConfig& config);
 
 // Gives `config` its schedule, and `settings` the options that repeat it without the preset.
-Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const std::vector<std::string>& groups);
+Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const std::vector<std::string>& groups,
+                           Console& console);
 
 }  // namespace faultline::cli

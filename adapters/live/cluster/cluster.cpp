@@ -10,6 +10,7 @@
 
 #include "handler.hpp"
 #include "local/this_machine.hpp"
+#include "nemesis_threads.hpp"
 #include "supervision/supervisor.hpp"
 
 namespace faultline::live {
@@ -110,17 +111,35 @@ Result<void> Cluster::prepare_start(std::size_t node) {
                                        prepared.error().remedy);
 }
 
-// Not for long: some servers listen only once they have a leader.
-void Cluster::wait_until_listening(std::size_t node) const {
+// Not for long: some servers listen only once they have a leader. Only then are their clocks changed, since the process
+// may have been a script until then.
+void Cluster::wait_until_listening(const Indices& which) {
+  if (!options.listens || which.empty()) return;
   const auto until = Steady::now() + std::chrono::seconds(3);
-  visit({node}, [&](std::size_t) {
-    while (!stopping && Steady::now() < until && nodes[node].state() == State::running &&
-           !options.listens(places[node]))
-      std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  for (const std::size_t node : which) ++nodes[node].starts_awaited;
+  wait_unlocked([&, known = places] {
+    visit(which, [&](std::size_t node) {
+      while (!stopping && Steady::now() < until && nodes[node].state() == State::running &&
+             !options.listens(known[node]))
+        std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    });
   });
+  for (const std::size_t node : which) {
+    ClusterNode& at = nodes[node];
+    if (--at.starts_awaited > 0 || at.state() != State::running) continue;
+    for (const ClockChange& change : clock_changes(node))
+      (void)at.clock->change(at.pid(), change).ok();  // else its clocks are right
+  }
 }
 
 Result<void> Cluster::start_daemon(std::size_t node) {
+  const bool was_new = nodes[node].is_new;
+  if (auto launched = launch_daemon(node); !launched) return launched;
+  if (!was_new || !clock_changes(node).empty()) wait_until_listening({node});
+  return {};
+}
+
+Result<void> Cluster::launch_daemon(std::size_t node) {
   if (supervisor) supervisor->before_start(node);
   if (auto prepared = prepare_start(node); !prepared) return prepared;
   ClusterNode& at = nodes[node];
@@ -128,6 +147,7 @@ Result<void> Cluster::start_daemon(std::size_t node) {
   NodeSpec again = options.node_spec(places[node], places);
   spec.command = std::move(again.command);
   spec.environment = std::move(again.environment);
+  spec.environment.insert(options.environment.begin(), options.environment.end());
   spec.user = std::move(again.user);
   if (supervisor) supervisor->direct_assertions(node, spec);
   if (supervisor) supervisor->ask_for_backtraces(spec);
@@ -154,26 +174,69 @@ Result<void> Cluster::start_daemon(std::size_t node) {
     // A daemon that has ended already has no network to join, and the wait for its readiness reports its end.
     return !was_new && at.daemon->ended_unasked() ? Result<void>() : joined;
   }
-  if (!options.listens || (was_new && changes.empty())) return {};
-  wait_until_listening(node);
-  for (const ClockChange& change : changes) (void)at.clock->change(at.pid(), change).ok();  // else its clocks are right
   return {};
 }
 
 Result<void> Cluster::stop_daemon(std::size_t node, Duration grace) {
   if (supervisor) supervisor->dismiss(node);
-  return nodes[node].daemon->stop(grace);
+  Result<void> stopped;
+  wait_unlocked([&] { stopped = nodes[node].daemon->stop(grace); });
+  return stopped;
 }
 
+std::vector<Result<void>> Cluster::kill_at_once(const Indices& which) {
+  std::vector<Result<void>> outcomes(nodes.size());
+  {
+    std::vector<std::jthread> threads;
+    for (const std::size_t node : which)
+      threads.emplace_back([&, node] { outcomes[node] = nodes[node].daemon->kill(); });
+  }
+  return outcomes;
+}
+
+// All are launched before any is waited for.
 Result<Fields> Cluster::start_those_down(const Indices& which) {
   Fields back;
+  Indices launched;
+  Failures failures;
   for (const std::size_t node : which) {
-    if (nodes[node].state() != State::down || !nodes[node].should_run()) continue;
+    if (nodes[node].state() != State::down || !nodes[node].should_run() || nodes[node].is_restarting) continue;
     if (is_under("kill", node) || is_under("wipe", node) || is_under("action", node)) continue;
-    if (auto started = start_daemon(node); !started) return started.error();
+    if (!failures.check(launch_daemon(node))) continue;
+    launched.push_back(node);
     back[places[node].name] = nodes[node].pid();
   }
+  wait_until_listening(launched);
+  if (failures.any()) return failures.error();
   return back;
+}
+
+void Cluster::wait_unlocked(const std::function<void()>& wait) {
+  if (!may_unlock) return wait();
+  may_unlock = false;
+  ++waiting_faults;
+  mutex.unlock();
+  let_next_fault_begin();
+  wait();
+  mutex.lock();
+  --waiting_faults;
+  may_unlock = true;
+  wait_ended.notify_all();
+}
+
+void Cluster::sleep_unlocked(Duration time) {
+  const auto until = Steady::now() + time;
+  wait_unlocked([&] {
+    do {
+      std::this_thread::sleep_for(std::min<Duration>(until - Steady::now(), std::chrono::milliseconds(10)));
+    } while (!stopping && Steady::now() < until);
+  });
+}
+
+Result<void> Cluster::ask_unlocked(const std::function<Result<void>()>& request) {
+  Result<void> answer = Error::environment("cannot enter the client network");
+  wait_unlocked([&] { visit({0}, [&](std::size_t) { answer = request(); }); });
+  return answer;
 }
 
 Result<void> Cluster::tear_down() {
@@ -286,14 +349,15 @@ std::string Cluster::where_it_listens(std::size_t node) const {
                             : fmt::format("; it listens on {}", fmt::join(*addresses, ", "));
 }
 
-Result<void> Cluster::wait_for_node(std::size_t node, Steady::time_point until) const {
+Result<void> Cluster::wait_for_node(const NodePlace& place, Steady::time_point until) const {
+  const std::size_t node = place.index;
   constexpr auto pause = std::chrono::milliseconds(20);
   std::string last = "it was not asked";
   while (Steady::now() < until) {
     if (stopping) return node_error(node, "not ready when the run was ended; last answer: " + last);
     if (nodes[node].state() == State::down) return node_error(node, "its process " + nodes[node].daemon->end());
     const Duration limit = std::min<Duration>(options.attempt_limit, until - Steady::now());
-    const auto ready = options.ready(places[node], limit);
+    const auto ready = options.ready(place, limit);
     if (ready) return {};
     last = ready.error().message;
     std::this_thread::sleep_for(pause);
@@ -302,10 +366,12 @@ Result<void> Cluster::wait_for_node(std::size_t node, Steady::time_point until) 
       node, "not ready within " + to_text(options.ready_limit) + "; last answer: " + last + where_it_listens(node));
 }
 
-Result<void> Cluster::wait_until_ready(const Indices& which) const {
+Result<void> Cluster::wait_until_ready(const Indices& which) {
   const auto until = Steady::now() + options.ready_limit;
   std::vector<Result<void>> outcomes(nodes.size(), Error::environment("cannot enter the client network"));
-  visit(which, [&](std::size_t node) { outcomes[node] = wait_for_node(node, until); });
+  wait_unlocked([&, known = places] {
+    visit(which, [&](std::size_t node) { outcomes[node] = wait_for_node(known[node], until); });
+  });
   Failures failures;
   for (const std::size_t node : which) {
     if (failures.check(outcomes[node]) && supervisor) supervisor->became_ready(node);

@@ -1,10 +1,12 @@
 // Cluster: the nodes of a LocalCluster, and the steps that the handlers of faults are made of. Private to adapters/live/cluster.
 //
-// Owned by LocalCluster and used under its lock, but for `options`, `limits`, `stopping` and what `machines` can do.
+// Owned by LocalCluster and used under its lock, but for `options`, `limits`, `stopping` and what `machines` can do. The lock is
+// released only in wait_unlocked(), so every step may assume that nothing changes between two such waits.
 #pragma once
 
 #include <atomic>
 #include <chrono>
+#include <condition_variable>
 #include <mutex>
 
 #include <faultline/live/local_cluster.hpp>
@@ -27,7 +29,7 @@ enum class Standing : std::uint8_t { outside, member, in_doubt };
 // The system's reason for not making a change; nothing if it has made it.
 using Refusal = std::optional<std::string>;
 
-// While other faults may be in force. No other fault begins or ends meanwhile.
+// While other faults may be in force.
 inline constexpr Duration membership_step_limit = std::chrono::seconds(6);
 
 struct ClusterNode {
@@ -41,17 +43,22 @@ struct ClusterNode {
   bool has_rotten = false;                            // what was durable has changed
   bool has_forgotten = false;                         // a power loss took something
   bool is_leaving = false;                            // its removal was asked for, and it still has its data
+  bool is_joining = false;                            // it was added and started, and is not known to have a vote
+  bool is_restarting = false;                         // the fault `restart` or `upgrade` keeps it down
+  unsigned starts_awaited = 0;                        // how many faults wait for it to listen
   bool has_passing_clock_fault = false;               // since everything was last healed
   std::vector<ClockChange> lasting_clock_steps = {};  // of faults that have ended
-  pid_t noted_exit = 0;                               // the last process whose end was noted
+  // Its position in the log when it failed to confirm a request to remove itself. If it gets further, it is a member.
+  std::optional<std::int64_t> unconfirmed_removal_at = {};
+  pid_t noted_exit = 0;  // the last process whose end was noted
 
   [[nodiscard]] State state() const { return daemon->state(); }
   [[nodiscard]] pid_t pid() const { return daemon->identity().pid; }
   [[nodiscard]] bool has_bent_clock() const { return state() != State::down && clock->bends(pid()); }
   // A daemon that ends because its disk fails does what it should, and is no finding. After a power loss it must recover.
   [[nodiscard]] bool is_excused() const { return has_suffered; }
-  // A node whose removal is in doubt may be needed for a majority.
-  [[nodiscard]] bool should_run() const { return standing == Standing::member || is_leaving; }
+  // A node whose removal or promotion is in doubt may be needed for a majority.
+  [[nodiscard]] bool should_run() const { return standing == Standing::member || is_leaving || is_joining; }
   // REQUIRES: it does not run.
   [[nodiscard]] std::string why_idle() const {
     return state() == State::paused ? "is paused" : "is down (" + daemon->end() + ")";
@@ -71,13 +78,21 @@ struct Cluster {
   [[nodiscard]] std::vector<NodeName> primaries() const;
   // With the faults that are on the node.
   Result<void> start_daemon(std::size_t node);
+  // Kills them at the same moment. The outcomes are by node.
+  std::vector<Result<void>> kill_at_once(const Indices& which);
   // Those of these members that ended and are not held down by a fault: {"n1":4711}.
   Result<Fields> start_those_down(const Indices& which);
   // By SIGTERM, and SIGKILL after the grace.
   Result<void> stop_daemon(std::size_t node, Duration grace);
-  Result<void> wait_until_ready(const Indices& which) const;
+  Result<void> wait_until_ready(const Indices& which);
   // Runs the work for each of these nodes at once, in threads that are in the client network, and waits for all.
   void visit(const Indices& which, const std::function<void(std::size_t)>& work) const;
+  // Runs the wait without the lock if a fault has called it, so that other faults can begin and end meanwhile. The wait
+  // may use daemons, the network's enter() and the callbacks of `options`, with copies of places.
+  void wait_unlocked(const std::function<void()>& wait);
+  void sleep_unlocked(Duration time);
+  // One request from the client network, without the lock.
+  Result<void> ask_unlocked(const std::function<Result<void>()>& request);
   void note_exits();
   // With the last lines of its log.
   [[nodiscard]] Error node_error(std::size_t node, const std::string& what) const;
@@ -86,6 +101,8 @@ struct Cluster {
   // Each step is repeated for `limit`. After a refusal the node is in doubt; an error is the harness's.
   Result<Refusal> take_out(std::size_t node, Duration limit, bool keeps_running = false);
   Result<Refusal> bring_in(std::size_t node, Duration limit, bool stays_learner = false);
+  // One attempt at one node. The node stays in doubt and keeps its daemon, whatever the answer.
+  Refusal request_once(std::size_t contact, std::size_t node, bool adds);
   // REQUIRES: its daemon is down.
   Result<void> empty_data(std::size_t node);
   // Whether a majority of the members keeps clean disks if this one does not.
@@ -113,6 +130,11 @@ struct Cluster {
   NetworkLimits limits;
   std::atomic<bool> stopping{false};
   std::mutex mutex;
+  std::condition_variable wait_ended;  // a fault has the lock again
+  std::size_t waiting_faults = 0;      // in wait_unlocked()
+  bool may_unlock = false;             // the holder of the lock lets faults begin while it waits
+  bool is_in_procedure = false;        // see FaultHandler::is_procedure()
+  std::uint64_t faults_begun = 0;      // other than `load`
   std::unique_ptr<Leftovers> leftovers;
   std::shared_ptr<Machines> machines;
   std::unique_ptr<Network> network;
@@ -129,11 +151,12 @@ struct Cluster {
  private:
   Result<void> build();
   Result<void> prepare_start(std::size_t node);
-  void wait_until_listening(std::size_t node) const;
+  Result<void> launch_daemon(std::size_t node);
+  void wait_until_listening(const Indices& which);
   [[nodiscard]] std::string where_it_listens(std::size_t node) const;
   Result<ClusterNode> make_node(const NodePlace& place) const;
-  Result<void> wait_for_node(std::size_t node, Steady::time_point until) const;
-  Result<void> ask_members(const MembershipControl::Step& step, std::size_t node, Steady::time_point until) const;
+  Result<void> wait_for_node(const NodePlace& place, Steady::time_point until) const;
+  Result<void> ask_members(const MembershipControl::Step& step, std::size_t node, Steady::time_point until);
   Result<void> restore_founders();
   Result<void> restore_founder(std::size_t node);
   Result<void> bring_back_forgetful();

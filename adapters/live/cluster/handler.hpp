@@ -33,9 +33,14 @@ class FaultHandler {
   virtual Result<Value> heal() = 0;
   // Whether only its own heal() ends it; of other faults it is enough to reset network, clocks and daemons.
   [[nodiscard]] virtual bool needs_healing() const { return false; }
+  // Whether it changes the members or restarts them in turn. Such faults are applied and healed one at a time.
+  [[nodiscard]] virtual bool is_procedure() const { return false; }
   // The cluster is torn down: lets go of what could keep a daemon from ending.
   virtual void release() {}
   virtual void daemon_started(std::size_t /*node*/) {}
+
+  // Until apply() has returned, it cannot be healed.
+  bool is_applied = false;
 
   [[nodiscard]] const Fault& fault() const { return fault_; }
   [[nodiscard]] const Burden& burden() const { return burden_; }
@@ -56,6 +61,13 @@ class FaultHandler {
   }
 
   void skip(std::size_t at, const std::string& why) { skipped_[name(at)] = why; }
+  // If not, it is skipped.
+  bool is_running_member(std::size_t at) {
+    const bool is_member = node(at).standing == Standing::member;
+    if (is_member && node(at).state() == State::running) return true;
+    skip(at, is_member ? node(at).why_idle() : "is not a member now");
+    return false;
+  }
   // The outcome of apply(): the fields and who was skipped; an error if that was everybody.
   [[nodiscard]] Result<Value> applied(bool hit_any, Fields fields) const {
     if (!hit_any)

@@ -132,7 +132,8 @@ Result<Value> Cluster::heal_all() {
     const ClusterNode& at = nodes[node];
     failures.check(at.daemon->resume());
     if (!at.should_run() || at.state() != State::down) continue;
-    if (at.daemon->ended_unasked() && !at.is_excused() && !at.is_leaving) died[places[node].name] = at.daemon->end();
+    if (at.daemon->ended_unasked() && !at.is_excused() && at.standing == Standing::member)
+      died[places[node].name] = at.daemon->end();
     failures.check(start_daemon(node));
   }
   const Fields clocks = settle_clocks(failures);
@@ -145,6 +146,8 @@ Result<Value> Cluster::heal_all() {
     visit({0}, [&](std::size_t) { failures.check(options.serves()); });
   for (ClusterNode& node : nodes) node.has_suffered = node.has_rotten;
   if (failures.any()) return failures.error("read the logs of the nodes");
+  // The writes of the recovery check could cure a follower that is stuck.
+  if (supervisor) supervisor->await_replicas();
 
   std::vector<Value> running;
   for (const std::size_t node : members()) {

@@ -4,6 +4,7 @@
 #include "faults/clock.hpp"
 #include "faults/daemons.hpp"
 #include "faults/disk_calls.hpp"
+#include "faults/load.hpp"
 #include "faults/members.hpp"
 #include "faults/network.hpp"
 #include "faults/procedures.hpp"
@@ -29,6 +30,34 @@ Result<std::unique_ptr<FaultHandler>> handler_of(Cluster& cluster, const Fault& 
 }
 
 Error not_set_up() { return Error::environment("the cluster is not set up"); }
+
+// While it exists, the cluster's waits release the lock. A procedure first waits for the one before it.
+// REQUIRES: the lock is held.
+class Overlappable {
+ public:
+  Overlappable(Cluster& cluster, bool is_procedure) : cluster_(cluster), is_procedure_(is_procedure) {
+    cluster_.may_unlock = true;
+    while (is_procedure_ && cluster_.is_in_procedure) cluster_.sleep_unlocked(std::chrono::milliseconds(5));
+    if (is_procedure_) cluster_.is_in_procedure = true;
+  }
+  ~Overlappable() {
+    cluster_.may_unlock = false;
+    if (is_procedure_) cluster_.is_in_procedure = false;
+  }
+  Overlappable(const Overlappable&) = delete;
+  Overlappable& operator=(const Overlappable&) = delete;
+
+ private:
+  Cluster& cluster_;
+  const bool is_procedure_;
+};
+
+// Takes the lock once no fault is in the middle of a step.
+std::unique_lock<std::mutex> lock_without_faults(Cluster& cluster) {
+  std::unique_lock lock(cluster.mutex);
+  cluster.wait_ended.wait(lock, [&] { return cluster.waiting_faults == 0; });
+  return lock;
+}
 
 }  // namespace
 
@@ -110,7 +139,7 @@ Result<void> LocalCluster::set_up() {
 
 Result<void> LocalCluster::tear_down() {
   stop_waiting();
-  const std::lock_guard lock(cluster_->mutex);
+  const auto lock = lock_without_faults(*cluster_);
   return cluster_->tear_down();
 }
 
@@ -145,19 +174,25 @@ Result<Value> LocalCluster::apply(const Fault& fault) {
   auto made = handler_of(*cluster_, fault);
   if (!made) return made.error();
   if (!cluster_->is_set_up()) return not_set_up();
+  const Overlappable scope(*cluster_, made.value()->is_procedure());
   cluster_->note_exits();
-  FaultHandler& handler = *cluster_->active.emplace_back(std::move(made).value());
-  auto done = handler.apply();
-  if (!done && !handler.holds_any()) cluster_->active.pop_back();
+  cluster_->faults_begun += fault.kind == "load" ? 0 : 1;
+  FaultHandler* const handler = cluster_->active.emplace_back(std::move(made).value()).get();
+  auto done = handler->apply();
+  handler->is_applied = true;
+  if (!done && !handler->holds_any())
+    std::erase_if(cluster_->active, [handler](const auto& each) { return each.get() == handler; });
   return done;
 }
 
 Result<Value> LocalCluster::heal(const Fault& fault) {
   const std::lock_guard lock(cluster_->mutex);
-  cluster_->note_exits();
   auto& active = cluster_->active;
-  const auto found =
-      std::find_if(active.begin(), active.end(), [&](const auto& each) { return each->fault() == fault; });
+  const auto is_it = [&](const auto& each) { return each->is_applied && each->fault() == fault; };
+  auto found = std::ranges::find_if(active, is_it);
+  const Overlappable scope(*cluster_, found != active.end() && (*found)->is_procedure());
+  cluster_->note_exits();
+  found = std::ranges::find_if(active, is_it);  // it may have waited for another procedure
   if (found == active.end()) return Value::map({});
   const std::unique_ptr<FaultHandler> healed = std::move(*found);
   active.erase(found);
@@ -165,8 +200,15 @@ Result<Value> LocalCluster::heal(const Fault& fault) {
 }
 
 Result<Value> LocalCluster::heal_all() {
-  const std::lock_guard lock(cluster_->mutex);
+  const auto lock = lock_without_faults(*cluster_);
   return cluster_->is_set_up() ? cluster_->heal_all() : not_set_up();
+}
+
+Result<Value> LocalCluster::await_replicas() {
+  const std::lock_guard lock(cluster_->mutex);
+  if (!cluster_->is_set_up()) return not_set_up();
+  const Overlappable scope(*cluster_, /*is_procedure=*/false);
+  return cluster_->supervisor ? cluster_->supervisor->await_replicas() : Value();
 }
 
 Result<void> LocalCluster::watch(std::shared_ptr<EventBoard> board) {

@@ -25,7 +25,7 @@ Result<void> Cluster::empty_data(std::size_t node) {
   if (nodes[node].disk) nodes[node].disk->forget();
   nodes[node].is_new = true;
   places[node].is_learner = false;
-  nodes[node].is_leaving = false;
+  nodes[node].is_leaving = nodes[node].is_joining = false;
   nodes[node].has_suffered = nodes[node].has_rotten = nodes[node].has_forgotten = false;
   return {};
 }
@@ -37,8 +37,7 @@ bool Cluster::may_rot(std::size_t node) const {
 }
 
 // Asks one running member after the other, others before the node itself, until one does it.
-Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size_t node,
-                                  Steady::time_point until) const {
+Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size_t node, Steady::time_point until) {
   std::string last = "no member is running";
   while (Steady::now() < until && !stopping) {
     Indices contacts;
@@ -51,20 +50,21 @@ Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size
     for (const std::size_t contact : contacts) {
       const Duration limit = std::min<Duration>(options.attempt_limit, until - Steady::now());
       if (limit <= Duration::zero() || stopping) break;
-      Result<void> done = Error::environment("cannot enter the client network");
-      visit({contact}, [&](std::size_t at) { done = step(places[at], places[node], limit); });
+      if (nodes[contact].state() != State::running) continue;
+      const auto done = ask_unlocked([&, known = places] { return step(known[contact], known[node], limit); });
       if (done) return done;
       last = places[contact].name + " says: " + done.error().message;
     }
-    // A node that has ended will not catch up.
-    if (&step == &options.membership->promote && nodes[node].state() == State::down) break;
-    std::this_thread::sleep_for(attempt_pause);
+    // A node that has ended will not catch up, unless a fault has killed it and will start it again.
+    if (&step == &options.membership->promote && nodes[node].state() == State::down && !is_under("kill", node)) break;
+    sleep_unlocked(attempt_pause);
   }
   return Error::environment(last);
 }
 
 Result<Refusal> Cluster::take_out(std::size_t node, Duration limit, bool keeps_running) {
   if (supervisor) supervisor->dismiss(node);
+  nodes[node].unconfirmed_removal_at.reset();
   ClusterNode& at = nodes[node];
   at.is_leaving = at.is_leaving || at.standing == Standing::member;  // a daemon that ends then is no finding
   at.standing = Standing::in_doubt;
@@ -76,6 +76,21 @@ Result<Refusal> Cluster::take_out(std::size_t node, Duration limit, bool keeps_r
   if (auto emptied = empty_data(node); !emptied) return emptied.error();
   at.standing = Standing::outside;
   return Refusal();
+}
+
+Refusal Cluster::request_once(std::size_t contact, std::size_t node, bool adds) {
+  ClusterNode& at = nodes[node];
+  at.standing = Standing::in_doubt;
+  if (!adds) {
+    if (supervisor) supervisor->dismiss(node);
+    at.is_leaving = true;
+  }
+  const MembershipControl::Step& step = adds ? options.membership->add : options.membership->remove;
+  const auto done =
+      ask_unlocked([&, known = places] { return step(known[contact], known[node], options.attempt_limit); });
+  if (done) return {};
+  if (!adds && supervisor) at.unconfirmed_removal_at = supervisor->position_of(node);
+  return done.error().message;
 }
 
 // A node in doubt is taken out first: an attempt before this one may have got half way.
@@ -93,11 +108,13 @@ Result<Refusal> Cluster::bring_in(std::size_t node, Duration limit, bool stays_l
     return Refusal("it could not be added: " + added.error().message);
   places[node].joins = true;
   places[node].is_learner = stays_learner;
+  nodes[node].is_joining = !stays_learner;
   if (auto started = start_daemon(node); !started) return started.error();
   if (stays_learner) return wait_until_ready({node}) ? Refusal() : Refusal("it did not start as a learner");
   if (auto promoted = ask_members(options.membership->promote, node, Steady::now() + step_limit); !promoted)
     return Refusal("it could not be promoted to a voter: " + promoted.error().message);
   nodes[node].standing = Standing::member;
+  nodes[node].is_joining = false;
   return wait_until_ready({node}) ? Refusal()
                                   : Refusal("not ready within " + to_text(options.ready_limit) + " after it was added");
 }

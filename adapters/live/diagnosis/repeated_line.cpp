@@ -36,14 +36,14 @@ std::optional<RepeatedLine> find_repeated_line(const std::vector<StallLog>& logs
   constexpr std::size_t least_count = 3;
   std::vector<std::string> names;
   for (const StallLog& log : logs) names.push_back(log.node);
-  std::set<std::string> routine, of_sound_nodes;
+  std::set<std::string> routine, of_sound_nodes, of_stuck_nodes;
   for (const StallLog& log : logs) {
     for (const auto& entry : count_templates(log.healthy, names)) routine.insert(entry.first);
   }
   std::vector<Repetition> candidates;
   for (const StallLog& log : logs) {
     for (auto& [pattern, seen] : count_templates(log.recent, names)) {
-      if (!log.is_stuck) of_sound_nodes.insert(pattern);
+      (log.is_stuck ? of_stuck_nodes : of_sound_nodes).insert(pattern);
       if (seen.count < least_count) continue;
       seen.node = log.node;
       candidates.push_back({seen, pattern, {!routine.contains(pattern), reports_trouble(seen.line), log.is_stuck}});
@@ -51,7 +51,8 @@ std::optional<RepeatedLine> find_repeated_line(const std::vector<StallLog>& logs
   }
   // An access log says nothing about a stall.
   std::erase_if(candidates, [&](const Repetition& one) {
-    return routine.contains(one.pattern) && of_sound_nodes.contains(one.pattern) && !reports_trouble(one.seen.line);
+    const bool is_ordinary = routine.contains(one.pattern) || of_stuck_nodes.contains(one.pattern);
+    return is_ordinary && of_sound_nodes.contains(one.pattern) && !reports_trouble(one.seen.line);
   });
   if (candidates.empty()) return std::nullopt;
   const Repetition best =

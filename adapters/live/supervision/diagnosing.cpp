@@ -93,7 +93,8 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
   const bool asks_for_leader = evidence.leads.empty() && cluster_.options.leads;
   const std::vector<NodeName> leaders = asks_for_leader ? cluster_.primaries() : std::vector<NodeName>();
   // Healthy nodes complain too for a moment after healing, so the first part of the wait is left out.
-  const Instant since = std::max(healed_at_, steady_now() - 2 * recovery_limit_) + recovery_limit_ / 5;
+  const Instant waited_since = is_lag(stall) ? stall.time : healed_at_;
+  const Instant since = std::max(waited_since, steady_now() - 2 * recovery_limit_) + recovery_limit_ / 5;
   std::vector<StallLog> logs;
   for (const std::size_t node : cluster_.members()) {
     if (cluster_.nodes[node].state() != State::running) continue;
@@ -164,7 +165,9 @@ void Supervisor::examine_stuck_nodes(std::vector<SystemEvent> failures) {
   for (std::size_t node = 0; node < nodes_.size(); ++node) dismiss(node);
   cluster_.note_exits();
   for (ClusterNode& node : cluster_.nodes) node.noted_exit = node.pid();
-  for (SystemEvent& event : failures) event = with_stall_cause(std::move(event));
+  for (SystemEvent& event : failures) {
+    if (event.cause.empty()) event = with_stall_cause(std::move(event));
+  }
   std::map<std::size_t, std::vector<std::string>> stacks;
   for (SystemEvent& event : failures) {
     // The stuck nodes come first. The others follow, since a follower may be stuck because of its leader.

@@ -10,7 +10,7 @@
 namespace faultline::live {
 
 Result<void> Supervisor::check_final_state(const std::function<bool()>& is_stopping) {
-  compare_replicas(is_stopping);
+  if (!has_diverged_) compare_replicas(is_stopping);
   if (!cluster_.options.final_checks || is_stopping()) return {};
   Result<std::vector<SystemEvent>> failed = Error::environment("cannot enter the client network");
   cluster_.visit({0}, [&](std::size_t) { failed = cluster_.options.final_checks(is_stopping); });
@@ -38,20 +38,16 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
   if (!probe.ask || 2 * sound.size() <= members || !(probe.is_required || status_->has_samples())) return;
   ReplicaComparison comparison;
   Patience patience(steady_now(), recovery_limit_);
+  CpuWait cpu_wait(cluster_);
   for (;;) {
-    ReplicaComparison::Answers answers;
-    for (const std::size_t node : sound)
-      answers.emplace(cluster_.places[node].name, Error::environment("it was not asked"));
-    cluster_.visit(sound, [&](std::size_t node) {
-      answers.at(cluster_.places[node].name) = probe.ask(cluster_.places[node], cluster_.options.attempt_limit, true);
-    });
+    auto answers = ask_replicas(sound, /*wants_digest=*/true);
     const Instant now = steady_now();
     comparison.add(std::move(answers), now);
     if (is_stopping()) return;
     // A node that has crashed meanwhile will not catch up. The others are compared without it.
     const auto is_down = [this](std::size_t node) { return cluster_.nodes[node].state() == State::down; };
     if (std::ranges::any_of(sound, is_down)) return compare_replicas(is_stopping);
-    allow_for_overload(patience, recovery_limit_);
+    cpu_wait.allow_for_starvation(patience);
     if (comparison.is_decided() || patience.is_over(now)) break;
     std::this_thread::sleep_for(pause);
     patience.slept(pause, steady_now() - now);

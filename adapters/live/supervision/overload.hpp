@@ -1,22 +1,35 @@
-// Overload: Patience notices when this thread wakes late, but the scheduler can keep it prompt while the daemons starve.
+// CpuWait: whether a daemon is starved of CPU time, by its own wait for a core. Private to adapters/live.
+//
+// Patience notices when its own thread wakes late, but the scheduler can keep that one prompt while the daemons starve. The
+// machine's load says nothing about them, since it counts other cores too. Used under the cluster's lock.
 #pragma once
 
 #include <faultline/recovery.hpp>
 
-#include <algorithm>
-#include <cstdlib>
-#include <thread>
+#include "cluster/cluster.hpp"
 
 namespace faultline::live {
 
-// Counts the whole limit as lost if the machine is overloaded. A hunt has a load of about 4 for each core, and healthy etcd
-// clusters stop electing leaders at about 30.
-inline void allow_for_overload(Patience& patience, Duration limit) {
-  constexpr double most_load_per_core = 12;
-  double load = 0;
-  if (!patience.is_starved() && ::getloadavg(&load, 1) == 1 &&
-      load > most_load_per_core * std::max(1U, std::thread::hardware_concurrency()))
-    patience.slept({}, limit);
-}
+// The times of one thread since its start.
+struct ThreadTimes {
+  Duration running{}, waiting{};
+};
+
+// Whether a thread with these times was starved during `elapsed`. One that spins beside a few others waits much too, but
+// it also runs.
+[[nodiscard]] bool was_starved(const ThreadTimes& gained, Duration elapsed);
+
+class CpuWait {
+ public:
+  explicit CpuWait(const Cluster& cluster) : cluster_(cluster) {}
+
+  // Counts the time since the last look as lost if a daemon was starved during it. It looks once a second.
+  void allow_for_starvation(Patience& patience);
+
+ private:
+  const Cluster& cluster_;
+  Instant last_look_ = no_time;
+  std::map<std::string, ThreadTimes> threads_;  // by directory in /proc
+};
 
 }  // namespace faultline::live

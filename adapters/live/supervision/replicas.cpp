@@ -6,13 +6,10 @@
 #include <algorithm>
 
 namespace faultline::live {
-namespace {
 
 std::optional<std::int64_t> position_of(const NodeStatus& status) {
   return status.applied ? status.applied : status.commit;
 }
-
-}  // namespace
 
 void ReplicaComparison::add(Answers answers, Instant now) {
   if (began_ == no_time) began_ = now;

@@ -13,6 +13,8 @@
 
 namespace faultline::live {
 
+std::optional<std::int64_t> position_of(const NodeStatus& status);
+
 class ReplicaComparison {
  public:
   using Answers = std::map<std::string, Result<NodeStatus>>;  // by node

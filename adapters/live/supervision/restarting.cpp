@@ -35,6 +35,7 @@ Result<Indices> Supervisor::bring_back_members() {
   std::vector<std::string> answers(nodes_.size());
   Indices given_up, unready;
   Patience patience(steady_now(), recovery_limit_);
+  CpuWait cpu_wait(cluster_);
   for (bool is_over = false; !is_over;) {
     if (cluster_.stopping) return Error::environment("the run was ended before its nodes were ready");
     auto down = start_members_that_are_down();
@@ -54,7 +55,7 @@ Result<Indices> Supervisor::bring_back_members() {
     std::erase_if(unready, is_settled);
     // Without a majority the others cannot be expected to be ready.
     if (2 * given_up.size() >= members.size()) unready.clear();
-    allow_for_overload(patience, recovery_limit_);
+    cpu_wait.allow_for_starvation(patience);
     const Instant before = steady_now();
     is_over = unready.empty() || patience.is_over(before);
     if (!is_over) std::this_thread::sleep_for(pause);

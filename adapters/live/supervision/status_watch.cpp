@@ -1,6 +1,7 @@
 #include "status_watch.hpp"
 
 #include "log_follower.hpp"
+#include "replicas.hpp"
 
 namespace faultline::live {
 
@@ -48,6 +49,7 @@ bool StatusWatch::ask_once(std::size_t index, Duration attempt_limit) {
   lock.lock();
   if (answer && node.start == start && node.is_running) {
     NodeStatus& status = answer.value();
+    has_seen_leader_ = has_seen_leader_ || status.leads();
     if (probe_.in_log) {
       status.role = node.logged ? node.logged->role : "";
       status.term = node.logged ? node.logged->term : std::nullopt;
@@ -135,6 +137,16 @@ std::map<NodeName, bool> StatusWatch::roles() const {
       leads[node.place.name] = node.last->status.leads();
   }
   return leads;
+}
+
+std::optional<std::int64_t> StatusWatch::position(std::size_t node) const {
+  const std::lock_guard lock(mutex_);
+  return nodes_[node].last ? position_of(nodes_[node].last->status) : std::nullopt;
+}
+
+bool StatusWatch::has_seen_leader() const {
+  const std::lock_guard lock(mutex_);
+  return has_seen_leader_;
 }
 
 bool StatusWatch::has_samples() const {

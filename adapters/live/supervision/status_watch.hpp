@@ -33,6 +33,10 @@ class StatusWatch {
   [[nodiscard]] std::vector<NodeName> leaders() const;
   // Whether each running node leads, as far as its last sample names a role.
   [[nodiscard]] std::map<NodeName, bool> roles() const;
+  // The applied or else the commit index of its last sample.
+  [[nodiscard]] std::optional<std::int64_t> position(std::size_t node) const;
+  // Whether `ask` has ever named a leader.
+  [[nodiscard]] bool has_seen_leader() const;
   // Whether any node has given a status yet.
   [[nodiscard]] bool has_samples() const;
 
@@ -57,7 +61,7 @@ class StatusWatch {
   const Record record_;
   mutable std::mutex mutex_;  // guards the next three
   std::vector<Node> nodes_;
-  bool has_begun_ = false, has_samples_ = false;
+  bool has_begun_ = false, has_samples_ = false, has_seen_leader_ = false;
   std::vector<std::jthread> threads_;
 };
 

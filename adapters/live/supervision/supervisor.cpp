@@ -85,7 +85,9 @@ void Supervisor::look_after(std::size_t node) {
   if (watched.restart_at != no_time && steady_now() >= watched.restart_at) {
     watched.restart_at = no_time;
     ++watched.restarts;
+    cluster_.may_unlock = true;
     (void)cluster_.start_those_down({node}).ok();  // healing tries again, and reports the error
+    cluster_.may_unlock = false;
   }
   // Without the lock, so that no fault waits for the answer.
   if (!watched.is_ready && !watched.is_dismissed && !watched.readiness.valid() &&

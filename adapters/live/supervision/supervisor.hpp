@@ -14,6 +14,7 @@
 #include "diagnosis/core_dumps.hpp"
 #include "log_follower.hpp"
 #include "log_watch.hpp"
+#include "replicas.hpp"
 #include "status_watch.hpp"
 
 namespace faultline::live {
@@ -53,6 +54,11 @@ class Supervisor {
   // With all faults healed: starts the members that are down and waits until they are ready. Records those that do not
   // come back, and returns those of them that are down. The error is the harness's.
   Result<Indices> bring_back_members();
+
+  // See LocalCluster::await_replicas(). A follower that stays behind, or differs from the leader, is recorded.
+  Value await_replicas();
+  // By its last status sample.
+  [[nodiscard]] std::optional<std::int64_t> position_of(std::size_t node) const;
 
   // See Target::check_final_state().
   Result<void> check_final_state(const std::function<bool()>& is_stopping);
@@ -95,6 +101,8 @@ class Supervisor {
   void record_assertion(std::size_t node, std::string_view line);  // every line of a log or of assertions; any thread
   void tell_status_watch(std::size_t node);
   void compare_replicas(const std::function<bool()>& is_stopping);
+  ReplicaComparison::Answers ask_replicas(const Indices& which, bool wants_digest);
+  [[nodiscard]] Indices replicas_to_await() const;
   [[nodiscard]] bool are_local() const { return cluster_.machines->can(Ability::open_logs, {}).ok(); }
   void record(SystemEvent event);
   void blame_harness(Error error);
@@ -125,7 +133,8 @@ class Supervisor {
   Instant healed_at_ = {};
   bool has_had_fault_ = false;
   bool is_healed_ = false;          // the members were brought back, and no fault has begun since
-  std::optional<SystemEvent> lag_;  // found by compare_replicas(), and not examined yet
+  bool has_diverged_ = false;       // await_replicas() has recorded a finding
+  std::optional<SystemEvent> lag_;  // found by it or by compare_replicas(), and not examined yet
   mutable std::mutex mutex_;        // guards the next four
   std::vector<SystemEvent> events_;
   std::optional<Error> harness_error_;

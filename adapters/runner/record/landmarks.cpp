@@ -1,6 +1,7 @@
 #include "landmarks.hpp"
 
 #include <faultline/episodes.hpp>
+#include <faultline/fault_timeline.hpp>
 #include <faultline/finding.hpp>
 
 #include <fmt/format.h>
@@ -16,26 +17,57 @@ constexpr std::size_t most_log_landmarks = 500;
 struct Sighting {
   Value on;
   std::uint64_t count = 0;
+  std::uint64_t while_catching_up = 0;
 };
 using Sightings = std::map<std::string, Sighting>;
+// The times at which each node came back from a kill, a pause or the minority side of a partition.
+using Returns = std::multimap<NodeName, Duration>;
 
-void add_log_lines(Sightings& all, const RunInfo& run, Duration until) {
-  std::map<std::string, std::uint64_t> templates;
+Returns returns_in(const History& history, std::size_t nodes) {
+  Returns returns;
+  for (const InjectedFault& injected : injected_faults(history)) {
+    const Fault& fault = injected.decision.fault;
+    if (!injected.decision.lasts) continue;
+    const Duration healed = injected.applied + *injected.decision.lasts;
+    for (const NodeName& node : fault.nodes) {
+      if (fault.kind == "kill" || fault.kind == "pause") returns.emplace(node, healed);
+    }
+    for (const auto& [node, unheard] : fault.grudge) {
+      if (2 * unheard.size() > nodes) returns.emplace(node, healed);
+    }
+  }
+  return returns;
+}
+
+bool is_catching_up(const Returns& returns, const NodeName& node, Duration time) {
+  constexpr Duration time_to_catch_up = std::chrono::seconds(2);
+  const auto [first, last] = returns.equal_range(node);
+  return std::any_of(first, last,
+                     [&](const auto& one) { return one.second <= time && time < one.second + time_to_catch_up; });
+}
+
+void add_log_lines(Sightings& all, const RunInfo& run, const Returns& returns, Duration until) {
+  Sightings templates;
   for (const NodeLog& log : run.logs) {
     if (!log.file.ends_with("/daemon.log")) continue;
     for (const LogLine& line : log.lines) {
       if (line.since < Duration() || line.since > until) continue;
       std::string masked = log_template(line.text.substr(0, line.text.find('\n')));
-      if (templates.size() < most_log_landmarks || templates.contains(masked)) ++templates[std::move(masked)];
+      if (templates.size() >= most_log_landmarks && !templates.contains(masked)) continue;
+      Sighting& seen = templates[std::move(masked)];
+      ++seen.count;
+      if (is_catching_up(returns, log.node, line.since)) ++seen.while_catching_up;
     }
   }
   // Templates that differ only in their masks or their ends are one landmark.
-  for (const auto& [masked, count] : templates) {
+  for (const auto& [masked, seen] : templates) {
     const std::string pattern = pattern_of_template(masked);
     if (pattern.empty()) continue;
     std::string name = "log " + pattern;
     for (std::size_t at = 0; (at = name.find(".*?", at)) != std::string::npos;) name.replace(at, 3, " … ");
-    all.try_emplace(name, Sighting{Value::map({{"log", pattern}})}).first->second.count += count;
+    Sighting& sum = all.try_emplace(name, Sighting{Value::map({{"log", pattern}})}).first->second;
+    sum.count += seen.count;
+    sum.while_catching_up += seen.while_catching_up;
   }
 }
 
@@ -55,6 +87,43 @@ std::optional<Duration> longest_recovery(const History& history) {
     }
   }
   return longest;
+}
+
+// The times from the loss of a leader until another node says that it leads, while that fault lasts.
+std::vector<Value> election_milliseconds(const History& history) {
+  const std::vector<SystemEvent> samples = system_events(history, SystemEvent::Kind::status);
+  std::vector<Value> times;
+  for (const InjectedFault& injected : injected_faults(history)) {
+    const Fault& fault = injected.decision.fault;
+    const bool removes_leader =
+        (fault.kind == "kill" || fault.kind == "pause") && fault.parameters.get("target") == Value("primaries");
+    const bool cuts_leader = fault.parameters.get("shape") == Value("primaries");
+    if (!(removes_leader || cuts_leader) || !fault.parameters.get("fallback").is_null()) continue;
+    const Instant lost(injected.applied);
+    Nodes old_leader;
+    for (const SystemEvent& sample : samples) {
+      if (!sample.status.leads()) continue;
+      if (sample.time <= lost) {
+        old_leader = sample.nodes;
+        continue;
+      }
+      if (sample.nodes == old_leader) continue;
+      if (sample.time - lost < injected.decision.lasts.value_or(Duration()))
+        times.emplace_back((sample.time - lost) / std::chrono::milliseconds(1));
+      break;
+    }
+  }
+  return times;
+}
+
+Value space_value(const RecipeSpace& space) {
+  std::vector<Value::Entry> parts;
+  for (const auto& [part, words] : space) {
+    std::vector<Value::Entry> weights;
+    for (const auto& [word, weight] : words) weights.emplace_back(word, static_cast<std::int64_t>(weight));
+    parts.emplace_back(part, Value::map(std::move(weights)));
+  }
+  return Value::map(std::move(parts));
 }
 
 }  // namespace
@@ -82,7 +151,7 @@ std::string pattern_of_template(std::string_view masked) {
 
 Value landmarks_of(const RunConfig& config, const History& history, const RunInfo& run, const Observed& observed) {
   Sightings all;
-  add_log_lines(all, run, config.time_limit);
+  add_log_lines(all, run, returns_in(history, run.nodes), config.time_limit);
   for (const auto& [kind, count] : observed.file_calls) {
     const auto& [call, glob] = kind;
     if (!glob.empty())
@@ -105,7 +174,9 @@ Value landmarks_of(const RunConfig& config, const History& history, const RunInf
   std::vector<Value> landmarks, groups;
   for (const auto& [name, seen] : all) {
     const auto times = static_cast<std::int64_t>(std::max<std::uint64_t>(1, seen.count / run.nodes));
-    landmarks.push_back(Value::map({{"name", name}, {"on", seen.on}, {"times", times}}));
+    const bool is_of_catching_up = 2 * seen.while_catching_up > seen.count;
+    landmarks.push_back(
+        Value::map({{"name", name}, {"on", seen.on}, {"times", times}, {"catching_up", is_of_catching_up}}));
   }
   for (const std::string& group : packages_of(injected)) groups.emplace_back(group);
   std::vector<Value::Entry> fields{{"schema", 1},
@@ -113,6 +184,12 @@ Value landmarks_of(const RunConfig& config, const History& history, const RunInf
                                    {"groups", Value::list(std::move(groups))},
                                    {"nodes", static_cast<std::int64_t>(run.nodes)},
                                    {"aimed", aimed}};
+  std::vector<Value> episodes;
+  for (const Recipe& recipe : config.faults.recipes)
+    episodes.emplace_back(to_text(parts_with_effect(recipe, injected)));
+  fields.insert(fields.end(), {{"episodes", Value::list(std::move(episodes))},
+                               {"parts", space_value(config.faults.recipe_space)},
+                               {"elections_ms", Value::list(election_milliseconds(history))}});
   if (const auto recovery = longest_recovery(history))
     fields.emplace_back("recovery_ms", std::chrono::duration_cast<std::chrono::milliseconds>(*recovery).count());
   return Value::map(std::move(fields));

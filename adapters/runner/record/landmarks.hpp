@@ -5,7 +5,8 @@
 //
 // `times` is the mean for one node. `groups` are those of the injected faults, and `aimed` counts the aimed ones among them.
 // `recovery_ms` is the longest time from a kill, or from the restart if that came first, to a successful write; it is
-// absent without such a write. Pure.
+// absent without such a write. `elections_ms` are the times from the loss of a leader to the next one. `episodes` are the
+// recipes of a preset, as far as they took effect, and `parts` the words that it could have sampled. Pure.
 #pragma once
 
 #include <faultline/report.hpp>

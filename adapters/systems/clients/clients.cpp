@@ -43,6 +43,7 @@ class Clients::Worker {
         timer_(executor) {}
 
   [[nodiscard]] bool is_busy() const { return is_busy_; }
+  void stay_with(const NodeName& node) { only_node_ = node; }
 
   // A program that has answered once has started and connected, whatever it has answered.
   asio::awaitable<void> prepare() {
@@ -67,7 +68,7 @@ class Clients::Worker {
       if (!all_.mistake_) all_.mistake_ = all_.mistake_in(answer, question, number_);
     } else {
       answer = co_await ask(node, question);
-      route_.answered(node, needs_leader, answer, all_.node_named(answer.redirect));
+      if (only_node_.empty()) route_.answered(node, needs_leader, answer, all_.node_named(answer.redirect));
     }
     const Deadline answered = Steady::now();
     const auto server = all_.node_named(answer.served_by);
@@ -90,6 +91,7 @@ class Clients::Worker {
   };
 
   [[nodiscard]] NodeName next_node(bool needs_leader) const {
+    if (!only_node_.empty()) return only_node_;
     const auto& leaders = all_.options_.leaders;
     return route_.next(needs_leader, needs_leader && leaders ? leaders() : std::vector<NodeName>());
   }
@@ -148,6 +150,7 @@ class Clients::Worker {
   Route& route_;
   asio::steady_timer timer_;
   std::map<NodeName, Link> links_;
+  NodeName only_node_;  // empty: it follows the route
   bool is_busy_ = false;
 };
 
@@ -313,6 +316,14 @@ std::unique_ptr<live::Client> Clients::open(asio::any_io_executor executor, Proc
   const std::size_t number = static_cast<std::size_t>(process) % options_.concurrency;
   auto worker = system_.client.reconnects ? workers_[number].lock() : nullptr;
   if (!worker || worker->is_busy()) workers_[number] = worker = std::make_shared<Worker>(*this, executor, number, node);
+  return std::make_unique<Worker::Handle>(std::move(worker));
+}
+
+std::unique_ptr<live::Client> Clients::open_extra(asio::any_io_executor executor, Process process,
+                                                  const NodeName& node) {
+  auto worker =
+      std::make_shared<Worker>(*this, executor, static_cast<std::size_t>(process) % options_.concurrency, node);
+  worker->stay_with(node);
   return std::make_unique<Worker::Handle>(std::move(worker));
 }
 

@@ -69,6 +69,8 @@ class Clients {
   // The first node through which an operation succeeds, within the limit of readiness.
   Result<NodeName> wait_until_served() const;
   std::unique_ptr<live::Client> open(asio::any_io_executor executor, Process process, const NodeName& node);
+  // See Target::open_extra_client().
+  std::unique_ptr<live::Client> open_extra(asio::any_io_executor executor, Process process, const NodeName& node);
   [[nodiscard]] std::shared_ptr<Channel> channel(asio::any_io_executor executor, Site site, std::size_t worker) const;
   // For requests that are no operations, which wait for `limit`. `log` names the file of its standard error.
   [[nodiscard]] std::shared_ptr<Channel> probe_channel(asio::any_io_executor executor, Site site,

@@ -12,6 +12,18 @@
 #include "protocol.hpp"
 
 namespace faultline::systems {
+namespace {
+
+// Two nodes may list the same members in different orders.
+std::string sorted_if_list(const std::string& text) {
+  const auto json = text.starts_with('[') ? parse_json(text) : Result<Value>(Value());
+  if (!json || !json.value().is_list()) return text;
+  std::vector<Value> items(json.value().as_list().begin(), json.value().as_list().end());
+  std::sort(items.begin(), items.end());
+  return to_json(Value::list(std::move(items)));
+}
+
+}  // namespace
 
 Result<NodeStatus> status_in(std::string_view answer, const StatusDescription& fields) {
   constexpr std::size_t longest = 200;
@@ -40,6 +52,8 @@ Result<NodeStatus> status_in(std::string_view answer, const StatusDescription& f
                     .commit = number(fields.commit),
                     .applied = number(fields.applied),
                     .digest = text(fields.digest)};
+  status.members = sorted_if_list(text(fields.members));
+  if (status.members.size() > 10 * longest) status.members = hexadecimal(sha256(status.members));
   if (status.role == "false") status.role = "not leader";
   if (status.digest.size() > longest) status.digest = hexadecimal(sha256(status.digest));
   if (problem) return *problem;

@@ -115,7 +115,8 @@ StatusDescription read_status(Section& section, const ProbeScope& scope) {
                                      {"term", &status.term},
                                      {"commit", &status.commit},
                                      {"applied", &status.applied},
-                                     {"digest", &status.digest}}) {
+                                     {"digest", &status.digest},
+                                     {"members", &status.members}}) {
     if (section.find(key) == nullptr) continue;
     has_field = true;
     *pointer = section.text(key);

@@ -105,6 +105,10 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
                                             const NodeName& node) override {
     return clients_.open(std::move(executor), process, node);
   }
+  std::unique_ptr<live::Client> open_extra_client(asio::any_io_executor executor, Process process,
+                                                  const NodeName& node) override {
+    return clients_.open_extra(std::move(executor), process, node);
+  }
   std::optional<Error> lost() const override { return clients_.mistake() ? clients_.mistake() : cluster_->lost(); }
   Clients& clients() override { return clients_; }
   Texts describe() const override {

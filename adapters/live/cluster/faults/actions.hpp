@@ -38,14 +38,13 @@ class Handler<action::Administer> final : public FaultHandler {
     if (!candidates.empty())
       std::ranges::rotate(candidates, candidates.begin() + cluster_.actions_begun++ % std::ssize(candidates));
     for (const std::size_t at : candidates) {
-      Result<PreparedAction> prepared = Error::environment("cannot enter the client network");
-      if (node(at).state() == State::running) {
-        cluster_.visit({at}, [&](std::size_t) {
-          prepared = cluster_.options.actions.at(asked_.name)(cluster_.places[at], cluster_.options.attempt_limit);
-        });
+      if (node(at).state() != State::running) {
+        skip(at, node(at).why_idle());
+        continue;
       }
+      const auto prepared = prepare(cluster_.places[at]);
       if (prepared) return fence_and_perform(at, prepared.value());
-      skip(at, node(at).state() == State::running ? prepared.error().message : node(at).why_idle());
+      skip(at, prepared.error().message);
     }
     return applied(false, {});
   }
@@ -55,8 +54,7 @@ class Handler<action::Administer> final : public FaultHandler {
     if (!back) return back.error();
     Fields done{{"restarted", to_value(back.value())}};
     if (!undo_) return to_value(done);
-    Result<void> undone = Error::environment("cannot enter the client network");
-    cluster_.visit({0}, [&](std::size_t) { undone = undo_(); });
+    const Result<void> undone = cluster_.ask_unlocked(undo_);
     undone ? done["undone"] = true : done["undo_refused"] = undone.error().message;
     return to_value(done);
   }
@@ -64,6 +62,16 @@ class Handler<action::Administer> final : public FaultHandler {
   bool needs_healing() const override { return static_cast<bool>(undo_); }
 
  private:
+  Result<PreparedAction> prepare(const NodePlace& place) {
+    Result<PreparedAction> prepared = Error::environment("cannot enter the client network");
+    cluster_.wait_unlocked([&, known = place] {
+      cluster_.visit({known.index}, [&](std::size_t) {
+        prepared = cluster_.options.actions.at(asked_.name)(known, cluster_.options.attempt_limit);
+      });
+    });
+    return prepared;
+  }
+
   Result<Value> fence_and_perform(std::size_t at, const PreparedAction& action) {
     Fields killed;
     if (!action.stops.empty()) {
@@ -91,13 +99,15 @@ class Handler<action::Administer> final : public FaultHandler {
     });
     Duration& usual = cluster_.action_times.try_emplace(asked_.name, std::chrono::milliseconds(50)).first->second;
     if (asked_.interrupt) {
-      std::this_thread::sleep_until(began + std::chrono::duration_cast<Duration>(usual * *asked_.interrupt));
+      const auto moment = began + std::chrono::duration_cast<Duration>(usual * *asked_.interrupt);
+      cluster_.wait_unlocked([&] { std::this_thread::sleep_until(moment); });
       if (node(at).daemon->kill()) {
         taken_.push_back(at);
         killed[name(at)] = node(at).pid();
       }
     }
     if (!killed.empty()) done["killed"] = to_value(killed);
+    cluster_.wait_unlocked([&] { reply.wait(); });
     const Result<void> sent = reply.get();
     if (sent || holds(at))
       done[is_built_in_action(asked_.name) ? asked_.name : "performed"] = Value::list({Value(name(at))});

@@ -33,6 +33,8 @@ class Handler<action::Clock> final : public FaultHandler {
     for (const std::size_t at : aimed_at()) {
       if (node(at).state() != State::running) {
         skip(at, node(at).why_idle());
+      } else if (node(at).starts_awaited > 0) {
+        skip(at, "is starting");
       } else if (const auto changed = node(at).clock->change(node(at).pid(), change_); !changed) {
         skip(at, changed.error().message);
       } else {
@@ -44,6 +46,7 @@ class Handler<action::Clock> final : public FaultHandler {
     if (holds_any()) let_them_look();
     Seen seen;
     for (const std::size_t at : taken_) {
+      if (!is_still_bent(at)) continue;
       const std::uint64_t since = reads(at) - reads_before_[at];
       const auto skew = node(at).clock->read_back();
       skew ? seen.add(name(at), skew_of(skew.value(), change_.group), since) : skip(at, skew.error().message);
@@ -67,7 +70,7 @@ class Handler<action::Clock> final : public FaultHandler {
     for (const std::size_t at : taken_) {
       if (stays_) node(at).lasting_clock_steps.push_back(change_);
       // A daemon that was restarted is bent anew, and one that is down, or paused, is dealt with when it is back.
-      if (!node(at).has_bent_clock() || node(at).state() != State::running) continue;
+      if (!is_still_bent(at)) continue;
       ClockControl& clock = *node(at).clock;
       const std::uint64_t now = reads(at), before = reads_before_[at];
       const auto skew = clock.read_back();
@@ -127,12 +130,18 @@ class Handler<action::Clock> final : public FaultHandler {
   [[nodiscard]] std::uint64_t reads(std::size_t at) const { return node(at).clock->reads(change_.group); }
 
   // For a tenth of a second, and up to a whole one for a daemon that has not looked by then: on a busy machine it may not have run.
-  void let_them_look() const {
+  void let_them_look() {
     const auto until = Steady::now() + std::chrono::seconds(1);
-    const auto has_looked = [this](const auto& before) { return reads(before.first) != before.second; };
+    const auto has_looked = [this](const auto& before) {
+      return !is_still_bent(before.first) || reads(before.first) != before.second;
+    };
     do {
-      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+      cluster_.sleep_unlocked(std::chrono::milliseconds(100));
     } while (!std::all_of(reads_before_.begin(), reads_before_.end(), has_looked) && Steady::now() < until);
+  }
+
+  [[nodiscard]] bool is_still_bent(std::size_t at) const {
+    return node(at).has_bent_clock() && node(at).state() == State::running;
   }
 
   // Sets a node's clocks right, and then as the clock faults that are still active want them.

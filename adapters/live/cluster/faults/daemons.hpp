@@ -1,8 +1,6 @@
 // The faults of one daemon alone: kill (also as a power loss), pause, pressure.
 #pragma once
 
-#include <thread>
-
 #include "cluster/handler.hpp"
 #include "disk_calls.hpp"
 
@@ -29,26 +27,29 @@ class Handler<action::Kill> final : public FaultHandler {
   Result<Value> apply() override { return loss_ == DiskLoss::keep ? kill() : cut_power(); }
 
   Result<Value> heal() override {
-    Fields back;
-    Failures failures;
-    for (const std::size_t at : taken_) {
-      auto started = cluster_.start_those_down({at});
-      if (failures.check(started)) back.merge(started.value());
-    }
-    if (failures.any()) return failures.error();
-    return Value::map({{"restarted", to_value(back)}});
+    const auto back = cluster_.start_those_down(taken_);
+    if (!back) return back.error();
+    return Value::map({{"restarted", to_value(back.value())}});
   }
 
  private:
+  [[nodiscard]] Indices victims_that_are_up() const {
+    Indices up = aimed_at();
+    std::erase_if(up, [this](std::size_t at) { return node(at).state() == State::down; });
+    return up;
+  }
+
   Result<Value> kill() {
     Fields killed;
+    const Indices up = victims_that_are_up();
+    const auto outcomes = cluster_.kill_at_once(up);
     for (const std::size_t at : aimed_at()) {
-      if (node(at).state() == State::down) {
+      if (std::ranges::count(up, at) == 0) {
         // A second kill of a node that is down by the nemesis keeps it down until both are healed.
         if (cluster_.is_under("kill", at)) taken_.push_back(at);
         skip(at, node(at).why_idle());
-      } else if (const auto done = node(at).daemon->kill(); !done) {
-        skip(at, done.error().message);
+      } else if (!outcomes[at]) {
+        skip(at, outcomes[at].error().message);
       } else {
         taken_.push_back(at);
         killed[name(at)] = node(at).pid();
@@ -67,13 +68,12 @@ class Handler<action::Kill> final : public FaultHandler {
     Fields killed;
     Failures failures;
     const auto holds = hold_syncs(failures);
-    for (const std::size_t at : aimed_at()) {
-      if (node(at).state() != State::down) {
-        if (!failures.check(node(at).daemon->kill())) break;
-        killed[name(at)] = node(at).pid();
-      }
-      taken_.push_back(at);  // one that was down is without power, too
+    const Indices up = victims_that_are_up();
+    const auto outcomes = cluster_.kill_at_once(up);
+    for (const std::size_t at : up) {
+      if (failures.check(outcomes[at])) killed[name(at)] = node(at).pid();
     }
+    taken_ = aimed_at();  // one that was down is without power, too
     Fields value{{"killed", to_value(killed)}};
     for (const auto& [at, rule] : holds) {
       const auto held = node(at).disk->remove(rule);
@@ -98,8 +98,7 @@ class Handler<action::Kill> final : public FaultHandler {
       const auto added = node(at).disk->add(SlowRule{.latency = hold_ + std::chrono::seconds(1), .only_syncs = true});
       if (failures.check(added, name(at))) rules.emplace(at, added.value());
     }
-    const auto until = Steady::now() + hold_;
-    while (Steady::now() < until && !cluster_.stopping) std::this_thread::sleep_for(std::chrono::milliseconds(2));
+    cluster_.sleep_unlocked(hold_);
     return rules;
   }
 

@@ -6,11 +6,12 @@
 namespace faultline::live {
 
 // {"removed":["n1"]} or {"added":["n4"]}; healed: {"returned":["n1"]} or {"left":["n4"]}. Either with {"refused":{"n1":why}}.
+// Requested once: {"requested":["n1"]}, with {"unconfirmed":why}. Healing undoes it by the usual steps.
 template <>
 class Handler<action::Membership> final : public FaultHandler {
  public:
   Handler(Cluster& cluster, const Fault& fault, const action::Membership& asked)
-      : FaultHandler(cluster, fault), grows_(asked.grows), keeps_running_(asked.keeps_running) {}
+      : FaultHandler(cluster, fault), grows_(asked.grows), keeps_running_(asked.keeps_running), once_(asked.once) {}
 
   Result<void> check() const override {
     if (cluster_.options.membership) return machines_can(Ability::joining);
@@ -19,12 +20,16 @@ class Handler<action::Membership> final : public FaultHandler {
         "use partition, packet, clog, kill, pause or clock");
   }
 
+  bool is_procedure() const override { return true; }
+
   Result<Value> apply() override {
-    taken_ = aimed_at();
+    if (once_ && !is_running_member(aimed_at().front())) return applied(false, {});
+    if (!once_ || !grows_) taken_ = aimed_at();
     for (std::size_t at = cluster_.options.nodes.size(); grows_ && taken_.empty() && at < cluster_.nodes.size(); ++at) {
       if (node(at).standing == Standing::outside) taken_.push_back(at);
     }
     if (taken_.empty()) return Error::environment("no spare node is left to be added");
+    if (once_) return request_once(aimed_at().front());
     return move_taken(grows_, grows_ ? "added" : "removed");
   }
 
@@ -34,6 +39,13 @@ class Handler<action::Membership> final : public FaultHandler {
   }
 
  private:
+  Value request_once(std::size_t contact) {
+    taken_.resize(1);
+    Fields value{{"requested", Value::list({Value(name(contact))})}};
+    if (const Refusal refusal = cluster_.request_once(contact, taken_.front(), grows_)) value["unconfirmed"] = *refusal;
+    return to_value(value);
+  }
+
   Result<Value> move_taken(bool in, const char* counter) {
     std::vector<Value> moved;
     Fields refused;
@@ -48,7 +60,7 @@ class Handler<action::Membership> final : public FaultHandler {
     return to_value(value);
   }
 
-  bool grows_, keeps_running_;
+  bool grows_, keeps_running_, once_;
 };
 
 // The daemon is killed and its data removed. What it had promised is forgotten, so nobody may start it as the member it was: it is in
@@ -65,6 +77,8 @@ class Handler<action::Wipe> final : public FaultHandler {
         "fault 'wipe' is not available: this target cannot add a member again that has lost its data",
         "use partition, kill, pause or clock");
   }
+
+  bool is_procedure() const override { return true; }
 
   Result<Value> apply() override {
     std::size_t configured = 0;

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <csignal>
-#include <thread>
 
 #include "cluster/handler.hpp"
 
@@ -28,7 +27,7 @@ inline Result<void> prepare_version(Cluster& cluster, std::size_t version) {
     } else if (is_ready.error().kind == ErrorKind::bad_input || Steady::now() - last_healthy > unhealthy_limit) {
       return is_ready.error();
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+    cluster.sleep_unlocked(std::chrono::milliseconds(200));
   }
   return Error::environment("the cluster did not become ready for the change of version");
 }
@@ -38,6 +37,8 @@ inline Result<void> prepare_version(Cluster& cluster, std::size_t version) {
 class LearnerHandler final : public FaultHandler {
  public:
   using FaultHandler::FaultHandler;
+
+  bool is_procedure() const override { return true; }
 
   Result<Value> apply() override {
     // A growing membership takes the first spare.
@@ -67,7 +68,10 @@ class ForceNewClusterHandler final : public FaultHandler {
     return Error::bad_input("a recovery from one member needs at least two nodes", "raise --nodes");
   }
 
+  bool is_procedure() const override { return true; }
+
   Result<Value> apply() override {
+    cluster_.may_unlock = false;  // a fault inside this step could make it lose writes
     procedures().hold_clients(true);
     auto done = recover_from_first_sound_node();
     procedures().hold_clients(false);

@@ -1,12 +1,10 @@
 // The faults `restart` and `upgrade`: daemons are stopped as an administrator does it (SIGTERM, and SIGKILL after a
 // grace) and started again, each once the one before is ready; an upgrade starts another version of the daemon.
 //
-// A whole round is one call of apply(), as the next step depends on the one before. A node that does not come back ends the round: the
-// others stay as they are, and heal() starts it again. Mixed versions end by going on: heal() brings every node to the version asked for
+// A whole round is one call of apply(), as the next step depends on the one before; other faults can land inside it. A node that does not
+// come back ends the round: the others stay as they are, and heal() starts it again. Mixed versions end by going on: heal() brings every node to the version asked for
 // last.
 #pragma once
-
-#include <thread>
 
 #include "cluster/handler.hpp"
 #include "procedures.hpp"
@@ -14,27 +12,26 @@
 namespace faultline::live {
 
 class RoundHandler : public FaultHandler {
+ public:
+  bool is_procedure() const override { return true; }
+
  protected:
   RoundHandler(Cluster& cluster, const Fault& fault, const action::Restart& asked)
       : FaultHandler(cluster, fault), asked_(asked) {}
 
-  // If not, it is skipped.
-  bool takes_part(std::size_t at) {
-    const bool is_member = node(at).standing == Standing::member;
-    if (is_member && node(at).state() == State::running) return true;
-    skip(at, is_member ? node(at).why_idle() : "is not a member now");
-    return false;
-  }
-
-  // The node is ready when this returns.
+  // The node is ready when this returns, unless another fault has killed it meanwhile.
   Result<void> restart(std::size_t at, std::size_t version) {
-    if (auto stopped = cluster_.stop_daemon(at, asked_.grace.value_or(cluster_.options.stop_grace)); !stopped)
-      return stopped;
-    const auto until = Steady::now() + asked_.down;
-    while (Steady::now() < until && !cluster_.stopping) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+    node(at).is_restarting = true;
+    const auto stopped = cluster_.stop_daemon(at, asked_.grace.value_or(cluster_.options.stop_grace));
+    if (stopped) cluster_.sleep_unlocked(asked_.down);
+    node(at).is_restarting = false;
+    if (!stopped) return stopped;
     cluster_.places[at].version = version;
+    if (cluster_.is_under("kill", at)) return {};
     if (auto started = cluster_.start_daemon(at); !started) return started;
-    return cluster_.wait_until_ready({at});
+    const auto ready = cluster_.wait_until_ready({at});
+    const bool was_killed = node(at).state() == State::down && !node(at).daemon->ended_unasked();
+    return was_killed ? Result<void>() : ready;
   }
 
   // Starts whoever did not come back.
@@ -58,7 +55,7 @@ class Handler<action::Restart> final : public RoundHandler {
     taken_ = aimed_at();
     Fields done;
     for (const std::size_t at : taken_) {
-      if (!takes_part(at)) continue;
+      if (!is_running_member(at)) continue;
       if (auto back = restart(at, cluster_.places[at].version); !back) return back.error();
       done[name(at)] = node(at).pid();
     }
@@ -98,7 +95,7 @@ class Handler<action::Upgrade> final : public RoundHandler {
     taken_ = aimed_at();
     Fields done;
     for (const std::size_t at : taken_) {
-      if (!takes_part(at)) continue;
+      if (!is_running_member(at)) continue;
       if (cluster_.places[at].version == cluster_.version) {
         skip(at, "already runs this version");
         continue;

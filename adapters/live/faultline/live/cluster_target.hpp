@@ -36,9 +36,10 @@ struct TargetOptions {
   Duration ready_limit = std::chrono::seconds(60);
   EndpointsOptions
       access;  // its certificates, user and password, for daemons that the user's commands start. REQUIRES: they can be used
-  std::optional<MvccSettings> mvcc = {};               // server settings, for that workload
-  std::vector<std::string> server_flags = {};          // the user's own, after all others
-  std::optional<std::uint64_t> catch_up_entries = {};  // that the log keeps after a snapshot
+  std::optional<MvccSettings> mvcc = {};                // server settings, for that workload
+  std::vector<std::string> server_flags = {};           // the user's own, after all others
+  std::optional<std::uint64_t> catch_up_entries = {};   // that the log keeps after a snapshot
+  std::map<std::string, std::string> environment = {};  // see LocalClusterOptions
 };
 
 // What all targets on a LocalCluster share. The derived class makes the cluster, and tears it down while its callbacks still work.

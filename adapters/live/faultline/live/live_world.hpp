@@ -1,10 +1,10 @@
-// LiveWorld: the World of real daemons: one io_context, run by whoever calls next_completion(), and one thread for the nemesis.
+// LiveWorld: the World of real daemons: one io_context, run by whoever calls next_completion(), and threads for the nemesis.
 //
 // Time is the steady clock since the world was opened. A process >= 0 is performed by its worker's client (worker = process mod
 // concurrency, pinned to node worker mod N); when the worker's process changes, because the last one retired after `info`, the old client
 // is dropped and a new one opened. An operation that is not done within the operation limit completes as `info` and its client, whatever
-// it still does, is dropped. The nemesis (process -1) makes the blocking calls of the FaultPort in a thread of its own, one at a time,
-// in order.
+// it still does, is dropped. The nemesis (process -1) makes the blocking calls of the FaultPort in threads of its own. They begin in
+// order, and overlap only where the port lets them. The world itself sends the bursts of the fault `load`.
 //
 // Recording rule: the caller records an invocation before dispatch(), which starts the client only in the next next_completion(); a
 // completion gets its time when it leaves next_completion(), after the client has all of it.
@@ -19,6 +19,7 @@
 #include <memory>
 #include <optional>
 
+#include <faultline/generator.hpp>
 #include <faultline/live/target.hpp>
 #include <faultline/world.hpp>
 
@@ -32,6 +33,8 @@ struct LiveWorldOptions {
   Duration nemesis_limit = std::chrono::seconds(3);     // how long the destructor waits for a FaultPort call under way
   // If set, open() prepares the client of every worker, and time begins after that. It waits until this returns true.
   std::function<bool()> stops_preparing = {};
+  // The nth write of the run's bursts, with a value of about this size. Empty: a burst sends nothing.
+  std::function<Invocation(std::int64_t nth, std::size_t bytes)> burst_write = {};
 };
 
 class LiveWorld final : public World {

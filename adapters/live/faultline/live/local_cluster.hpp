@@ -4,8 +4,9 @@
 // A Target builds on it: it says by callbacks how a node is started, when it is ready and whether it leads; the cluster does the rest:
 // network, daemons, logs under `<run directory>/nodes/<name>/`, scratch folders, faults, healing, leftovers journal.
 //
-// Thread rules: every public call may come from any thread and is serialised by one lock, so that faults on a daemon cannot interleave
-// (a paused node may be killed; a node that is down cannot be paused). Every call is bounded by the limits of the options; stop_waiting()
+// Thread rules: every public call may come from any thread and is serialised by one lock, which guards all state of the cluster (a paused node
+// may be killed; a node that is down cannot be paused). A fault releases it while it waits for the system: for the reply to an action or a
+// member change, or for a daemon to stop or to start. Every call is bounded by the limits of the options; stop_waiting()
 // ends waits early. The callbacks run in threads of the cluster's own that have entered the client network, several at once for
 // different nodes, and must keep to the limit they are given.
 #pragma once
@@ -137,6 +138,8 @@ struct LocalClusterOptions {
   // A command that prints the stacks of the node's server, which has this pid. Empty: SIGQUIT or an unwinder is used.
   std::function<NodeSpec(const NodePlace& node, pid_t pid)> stacks_command{};
   Procedures procedures{};
+  // Variables for every daemon whose own specification does not set them.
+  std::map<std::string, std::string> environment{};
 };
 
 // Whether DiskOptions::images works here, by trying; the error says what is missing.
@@ -201,6 +204,8 @@ class LocalCluster final : public FaultPort, public EventPort {
   // {"reachable_pairs":6,"running":["n1","n2","n3"],"dropped_packets":…}, plus "died":{"n2":"killed by signal 6 …"} for daemons that had
   // ended by themselves; they are started again.
   Result<Value> heal_all() override;
+  // {"caught_up":["n2","n3"]}, {"behind":["n3"]} or {"unchecked":why}. It needs supervise() and a status probe.
+  Result<Value> await_replicas() override;
 
   // --- EventPort ---------------------------------------------------------------------------------------------------------------------
   // Frames, of a system whose frames have names, through the proxy or by the keepers of remote nodes; calls of nodes whose disks are

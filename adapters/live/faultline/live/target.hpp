@@ -35,6 +35,11 @@ struct Target {
   // A client for a process on the node it is pinned to.
   virtual std::unique_ptr<Client> open_client(boost::asio::any_io_executor executor, Process process,
                                               const NodeName& node) = 0;
+  // The same for one operation beside the process's own. It shares no connection, and stays with its node.
+  virtual std::unique_ptr<Client> open_extra_client(boost::asio::any_io_executor executor, Process process,
+                                                    const NodeName& node) {
+    return open_client(std::move(executor), process, node);
+  }
   // Where a node serves clients. REQUIRES: set_up() succeeded.
   [[nodiscard]] virtual Endpoint client_endpoint(const NodeName& node) const = 0;
   // Version strings and whatever a report should show: {"etcd":"3.4.23","network":"namespaces (nft)"}.

@@ -53,6 +53,7 @@ struct StatusDescription {
   std::string log;                                  // instead: a regular expression with named groups
   std::string role, term, commit, applied, digest;  // JSON pointers; empty: the answer does not have it
   std::string leader = "leader";                    // the role of a leader
+  std::string members = {};                         // a JSON pointer, too
 };
 
 // How a daemon is prepared and started. It may differ between nodes.

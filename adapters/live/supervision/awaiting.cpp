@@ -1,0 +1,85 @@
+// The check between two episodes, and before the recovery check: do the followers catch up without help?
+#include <faultline/recovery.hpp>
+
+#include "catch_up.hpp"
+#include "overload.hpp"
+#include "supervisor.hpp"
+
+namespace faultline::live {
+namespace {
+
+Value unchecked(const char* why) { return Value::map({{"unchecked", why}}); }
+
+Value node_list_as(const char* name, const std::vector<std::string>& nodes) {
+  return Value::map({{name, Value::list({nodes.begin(), nodes.end()})}});
+}
+
+}  // namespace
+
+std::optional<std::int64_t> Supervisor::position_of(std::size_t node) const { return status_->position(node); }
+
+ReplicaComparison::Answers Supervisor::ask_replicas(const Indices& which, bool wants_digest) {
+  ReplicaComparison::Answers answers;
+  for (const std::size_t node : which)
+    answers.emplace(cluster_.places[node].name, Error::environment("it was not asked"));
+  const LocalClusterOptions& options = cluster_.options;
+  cluster_.wait_unlocked([&, places = cluster_.places] {
+    cluster_.visit(which, [&](std::size_t node) {
+      answers.at(places[node].name) = options.status.ask(places[node], options.attempt_limit, wants_digest);
+    });
+  });
+  return answers;
+}
+
+// A node whose writes failed for a while must catch up if it still runs. One with damaged files need not.
+Indices Supervisor::replicas_to_await() const {
+  Indices replicas;
+  std::size_t sound_members = 0;
+  for (std::size_t node = 0; node < cluster_.nodes.size(); ++node) {
+    const ClusterNode& at = cluster_.nodes[node];
+    if (at.state() != State::running || at.has_rotten) continue;
+    if (at.standing == Standing::member) ++sound_members;
+    if (at.standing == Standing::member || at.unconfirmed_removal_at) replicas.push_back(node);
+  }
+  // Without a majority, a node that is behind has nobody to catch up from.
+  return 2 * sound_members > cluster_.members().size() && replicas.size() > 1 ? replicas : Indices();
+}
+
+Value Supervisor::await_replicas() {
+  if (!cluster_.options.status.ask || !status_->has_seen_leader()) return unchecked("no status probe names a leader");
+  if (has_diverged_) return unchecked("the replicas are known to differ");
+  std::map<std::string, std::int64_t> doubtful;
+  for (const NodePlace& place : cluster_.places) {
+    if (const auto position = cluster_.nodes[place.index].unconfirmed_removal_at) doubtful[place.name] = *position;
+  }
+  const std::uint64_t faults_before = cluster_.faults_begun;
+  CatchUp catch_up(recovery_limit_, std::move(doubtful), steady_now());
+  std::optional<Patience> patience;
+  CpuWait cpu_wait(cluster_);
+  constexpr Duration longest_pause = std::chrono::milliseconds(200);
+  for (Duration pause = std::chrono::milliseconds(20);; pause = std::min(2 * pause, longest_pause)) {
+    const Indices replicas = replicas_to_await();
+    if (replicas.empty()) return unchecked("too few members run");
+    auto answers = ask_replicas(replicas, /*wants_digest=*/false);
+    if (cluster_.stopping || cluster_.faults_begun != faults_before) return unchecked("it was interrupted");
+    const Instant now = steady_now();
+    catch_up.add(std::move(answers), now);
+    if (!patience && catch_up.leader_seen() != no_time) patience.emplace(now, recovery_limit_);
+    if (patience) cpu_wait.allow_for_starvation(*patience);
+    if (catch_up.is_decided() || (patience && patience->is_over(now))) break;
+    cluster_.sleep_unlocked(pause);
+    if (patience) patience->slept(pause, steady_now() - now);
+  }
+  if (!patience) return unchecked("there is no leader");
+  auto failure = catch_up.failure();
+  if (!failure) return node_list_as("caught_up", catch_up.caught_up());
+  if (patience->is_starved()) return unchecked("the nodes were starved of CPU time");
+  Value outcome = node_list_as(is_lag(*failure) ? "behind" : "differing", failure->nodes);
+  has_diverged_ = true;
+  // The roles and the logs have to be read now, since the rest of the run may cure it.
+  if (is_lag(*failure)) lag_ = with_stall_cause(*failure);
+  record(std::move(*failure));
+  return outcome;
+}
+
+}  // namespace faultline::live

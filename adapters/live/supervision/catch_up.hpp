@@ -1,0 +1,47 @@
+// CatchUp: whether the followers of a healed cluster catch up with its leader, under any load or none. Pure; one thread.
+//
+// Each follower must reach the position that the leader had when it was first seen. The leader sets the goal, because
+// without new writes a correct leader may itself stay behind an earlier one. Each must then have the leader's members,
+// and its digest if both are at one position. A difference counts only if it lasts.
+#pragma once
+
+#include <set>
+
+#include "replicas.hpp"
+
+namespace faultline::live {
+
+class CatchUp {
+ public:
+  // `doubtful`: nodes that may have been removed, each with the position that it had then. Such a node is compared only
+  // if it has got further since, and is never blamed for staying behind.
+  CatchUp(Duration recovery_limit, std::map<std::string, std::int64_t> doubtful, Instant now);
+
+  // One answer of every node that runs.
+  void add(ReplicaComparison::Answers answers, Instant now);
+  // Whether more rounds are useless, although the recovery limit has not passed.
+  [[nodiscard]] bool is_decided() const;
+  // A `diverged` event, for when it is decided or the limit has passed.
+  [[nodiscard]] std::optional<SystemEvent> failure() const;
+  // When the first leader was seen; no_time if none was.
+  [[nodiscard]] Instant leader_seen() const { return leader_seen_; }
+  [[nodiscard]] const std::vector<std::string>& caught_up() const { return caught_up_; }
+
+ private:
+  void compare(const std::string& node, const NodeStatus& status);
+  [[nodiscard]] bool has_lasting_difference() const;
+
+  const Duration grace_;  // for an election, for a difference, and for a doubtful node
+  const std::map<std::string, std::int64_t> doubtful_;
+  const Instant began_;
+  Instant now_, leader_seen_ = no_time, differs_since_ = no_time;
+  std::optional<std::int64_t> goal_;
+  // The rest is of the last round.
+  ReplicaComparison::Answers answers_;
+  std::string leader_;
+  std::vector<std::string> caught_up_, behind_;
+  std::string differing_, difference_;  // the first follower that differs from the leader, and in what
+  bool has_open_node_ = false;          // one that gave no answer, or a doubtful one that is behind
+};
+
+}  // namespace faultline::live

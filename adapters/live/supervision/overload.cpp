@@ -1,0 +1,50 @@
+#include "overload.hpp"
+
+#include <sstream>
+
+#include "local/procfs.hpp"
+
+namespace faultline::live {
+namespace {
+
+// Empty where the kernel keeps no statistics.
+std::map<std::string, ThreadTimes> thread_times_of(pid_t daemon) {
+  namespace fs = std::filesystem;
+  std::map<std::string, ThreadTimes> threads;
+  for (const pid_t process : family_of(daemon)) {
+    std::error_code error;
+    for (fs::directory_iterator at("/proc/" + std::to_string(process) + "/task", error), end; !error && at != end;
+         at.increment(error)) {
+      std::istringstream fields(read_proc(at->path() / "schedstat"));
+      Duration::rep running = 0, waiting = 0;
+      if (fields >> running >> waiting) threads[at->path()] = {Duration(running), Duration(waiting)};
+    }
+  }
+  return threads;
+}
+
+}  // namespace
+
+bool was_starved(const ThreadTimes& gained, Duration elapsed) {
+  return gained.waiting > elapsed / 2 && gained.waiting > 15 * gained.running;
+}
+
+void CpuWait::allow_for_starvation(Patience& patience) {
+  const Instant now = steady_now();
+  // The first look only starts the clock, so that a short wait costs nothing.
+  if (last_look_ == no_time) last_look_ = now;
+  const Duration elapsed = now - last_look_;
+  if (elapsed < std::chrono::seconds(1) || !cluster_.machines->can(Ability::open_logs, {})) return;
+  last_look_ = now;
+  bool is_starved = false;
+  for (const ClusterNode& node : cluster_.nodes) {
+    if (node.state() != State::running) continue;
+    for (const auto& [thread, times] : thread_times_of(node.pid())) {
+      const ThreadTimes before = std::exchange(threads_.try_emplace(thread, times).first->second, times);
+      is_starved = is_starved || was_starved({times.running - before.running, times.waiting - before.waiting}, elapsed);
+    }
+  }
+  if (is_starved) patience.slept({}, elapsed);
+}
+
+}  // namespace faultline::live

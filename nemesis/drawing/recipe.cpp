@@ -1,0 +1,99 @@
+#include <faultline/recipe.hpp>
+
+#include <algorithm>
+#include <array>
+
+#include "draw.hpp"
+#include "history/base/phrases.hpp"
+#include "strict.hpp"
+
+namespace faultline {
+namespace {
+
+struct RecipePart {
+  std::string_view name;
+  std::string_view qualifies = {};             // the part without which it means nothing
+  std::array<std::string_view, 4> kinds = {};  // of the faults that it injects
+};
+
+constexpr std::array<RecipePart, 8> recipe_parts{{
+    {"condition", {}, {"slow_disk", "io_error", "fsync_error", "packet"}},
+    {"condition-on", "condition"},
+    {"disruption", {}, {"partition", "pause", "kill"}},
+    {"disruption-on", "disruption"},
+    {"length", "disruption"},
+    {"sequel", "disruption"},
+    {"command", {}, {"action", "membership"}},
+    {"load", {}, {"load"}},
+}};
+
+bool is_absent(const Recipe& recipe, std::string_view part) {
+  const auto found = recipe.find(part);
+  return found == recipe.end() || found->second == "none";
+}
+
+void drop_qualifiers_of_absent_parts(Recipe& recipe) {
+  for (const RecipePart& part : recipe_parts) {
+    if (!part.qualifies.empty() && is_absent(recipe, part.qualifies)) recipe.erase(std::string(part.name));
+  }
+}
+
+}  // namespace
+
+Recipe sample_recipe(const RecipeSpace& space, const Recipe& pinned, Rng& rng) {
+  constexpr int most_attempts = 100;
+  for (int attempt = 0; attempt < most_attempts; ++attempt) {
+    Recipe recipe;
+    for (const auto& [part, words] : space) {
+      std::vector<Choice> choices;
+      for (const auto& [word, weight] : words) choices.push_back({word, weight});
+      const auto pin = pinned.find(part);
+      const bool is_pinned = pin != pinned.end() && words.contains(pin->second);
+      if (!choices.empty()) recipe[part] = is_pinned ? pin->second : std::string(pick(choices, rng));
+    }
+    drop_qualifiers_of_absent_parts(recipe);
+    // A leader that was just elected is lost too soon for anything else to happen.
+    if (const auto victim = recipe.find("disruption-on"); victim != recipe.end() && victim->second == "each-leader") {
+      for (const char* part : {"condition", "condition-on", "command", "sequel"}) recipe.erase(part);
+    }
+    if (!is_absent(recipe, "condition") || !is_absent(recipe, "disruption") || !is_absent(recipe, "command"))
+      return recipe;
+  }
+  return {};
+}
+
+Recipe parts_with_effect(Recipe recipe, const Schedule& injected) {
+  for (const RecipePart& part : recipe_parts) {
+    const auto word = recipe.find(part.name);
+    if (word == recipe.end() || !part.qualifies.empty() || word->second == "none" || word->second == "steady") continue;
+    const auto is_of_part = [&](const Decision& decision) {
+      return std::ranges::count(part.kinds, decision.fault.kind) > 0;
+    };
+    if (std::ranges::none_of(injected.decisions, is_of_part)) recipe.erase(word);
+  }
+  drop_qualifiers_of_absent_parts(recipe);
+  return recipe;
+}
+
+std::string to_text(const Recipe& recipe) {
+  std::string text;
+  for (const auto& [part, word] : recipe) text += fmt::format("{}{}={}", text.empty() ? "" : ",", part, word);
+  return text;
+}
+
+Result<Recipe> parse_recipe(std::string_view text) {
+  std::vector<std::string_view> names;
+  for (const RecipePart& part : recipe_parts) names.push_back(part.name);
+  Recipe recipe;
+  for (const std::string& item : text.empty() ? std::vector<std::string>() : split(text, ',')) {
+    const std::size_t equals = item.find('=');
+    if (equals == std::string::npos)
+      return Error::bad_input(in_quotes(item) + " is not PART=WORD", "write it as in condition=slow-disk");
+    const std::string part = item.substr(0, equals);
+    if (std::ranges::count(names, part) == 0) return unknown_word("part of an episode", part, names);
+    recipe[part] = item.substr(equals + 1);
+  }
+  return recipe;
+}
+
+}  // namespace faultline

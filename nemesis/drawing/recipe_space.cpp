@@ -1,0 +1,89 @@
+// Which words a cluster can take in its composed episodes, how likely each is, and which recipes a seed has.
+#include <algorithm>
+
+#include "composed.hpp"
+
+namespace faultline {
+namespace {
+
+// The user may have fixed `nemesis.disk.kind`.
+bool allows_disk_fault(const EpisodeOptions& options, std::string_view kind) {
+  if (!can_aim(options, "disk")) return false;
+  const auto own = options.weights.find("disk");
+  if (own == options.weights.end() || !own->second.contains("kind")) return true;
+  const auto kinds = find_package("disk").value()->questions.front().choices;
+  const auto position = std::ranges::find(kinds, kind, &Choice::word) - kinds.begin();
+  return own->second.at("kind")[static_cast<std::size_t>(position)] > 0;
+}
+
+// The commands of an operator. One that changes the leader matters most.
+std::map<std::string, std::uint64_t> commands_of(const EpisodeOptions& options) {
+  std::map<std::string, std::uint64_t> commands{{"none", 5}};
+  const auto add = [&](const std::string& name) { commands[name] = name == "transfer" ? 5 : 2; };
+  for (const char* group : {"compact", "defragment", "transfer"}) {
+    if (can_aim(options, group)) add(group);
+  }
+  for (const NamedAction& action : options.drawing.actions) {
+    if (can_aim(options, actions_package) && !action.is_delicate) add(action.name);
+  }
+  if (can_aim(options, "membership") && options.nodes.size() >= 3) {
+    commands["remove-member"] = 1;
+    if (options.adds_without_vote) commands["add-member"] = 3;
+  }
+  return commands;
+}
+
+}  // namespace
+
+bool can_aim(const EpisodeOptions& options, std::string_view group) {
+  const auto own = options.weights.find(group);
+  const auto is_set = [&](const char* question) { return own->second.contains(question); };
+  return std::ranges::count(options.groups, group) > 0 &&
+         (own == options.weights.end() || !(is_set("target") || is_set("shape") || is_set("links")));
+}
+
+RecipeSpace recipe_space(const EpisodeOptions& options) {
+  if (options.election_time == Duration() || options.nodes.size() < 2) return {};
+  RecipeSpace space{{"condition", {{"none", 5}}},
+                    {"condition-on", {{"leader", 3}, {"follower", 2}, {"followers", 3}, {"all", 1}}},
+                    {"disruption", {{"none", 4}}},
+                    {"disruption-on", {{"leader", 8}, {"follower", 4}}},
+                    {"length", {{"short", 1}, {"election", 2}, {"long", 3}}},
+                    {"sequel", {{"none", 8}, {"next-leader", 1}}},
+                    {"command", commands_of(options)},
+                    {"load", {{"steady", 4}}}};
+  const auto add = [&](bool is_possible, const char* part, const char* word, std::uint64_t weight) {
+    if (is_possible) space[part][word] = weight;
+  };
+  add(allows_disk_fault(options, "slow_disk"), "condition", "slow-disk", 5);
+  add(allows_disk_fault(options, "io_error"), "condition", "failing-writes", 4);
+  add(allows_disk_fault(options, "fsync_error"), "condition", "failing-sync", 1);
+  add(can_aim(options, "packet"), "condition", "delay-in", 2);
+  add(can_aim(options, "packet"), "condition", "delay-out", 1);
+  add(can_aim(options, "partition"), "disruption", "partition", 7);
+  add(can_aim(options, "pause"), "disruption", "pause", 2);
+  add(can_aim(options, "kill"), "disruption", "kill", 2);
+  add(can_aim(options, "power"), "disruption", "power", 1);
+  add(options.sees_elections && options.nodes.size() >= 3, "disruption-on", "each-leader", 1);
+  add(can_aim(options, "kill"), "sequel", "leader-restart", 3);
+  add(can_aim(options, "kill"), "sequel", "crash-on-return", 3);
+  add(can_aim(options, "load"), "load", "burst", 3);
+  add(can_aim(options, "load"), "load", "trickle", 1);
+  add(can_aim(options, "load"), "load", "silence", 3);
+  return space;
+}
+
+std::vector<Recipe> sample_recipes(const EpisodeOptions& options) {
+  Rng rng = Rng(options.seed).fork("recipes");
+  if (rng.chance(0.5) && options.recipe.empty()) return {};
+  RecipeSpace space = recipe_space(options);
+  const Recipe first = sample_recipe(space, options.recipe, rng);
+  if (first.empty()) return {};
+  // Elections are counted from the start of the run, so such a recipe has the run to itself.
+  const auto victim = first.find("disruption-on");
+  if ((victim != first.end() && victim->second == "each-leader") || rng.chance(0.3)) return {first};
+  space["disruption-on"].erase("each-leader");
+  return {first, sample_recipe(space, {}, rng)};
+}
+
+}  // namespace faultline

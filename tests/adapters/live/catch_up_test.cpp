@@ -1,0 +1,68 @@
+// The check between two episodes, and the judgement that a node is starved.
+#include <gtest/gtest.h>
+
+#include "adapters/live/supervision/catch_up.hpp"
+#include "adapters/live/supervision/overload.hpp"
+
+namespace faultline::live::catching_up {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+using Answers = ReplicaComparison::Answers;
+
+NodeStatus leader(std::int64_t applied, const char* members = "a") {
+  return {.role = "leader", .term = 2, .applied = applied, .members = members};
+}
+NodeStatus follower(std::int64_t applied, const char* members = "a") {
+  return {.role = "follower", .term = 2, .applied = applied, .members = members};
+}
+
+// One round a second, of which the last is repeated up to the limit of 10 s: "SECONDS: FAILURE".
+std::string outcome(const std::vector<Answers>& rounds, const std::map<std::string, std::int64_t>& doubtful = {}) {
+  CatchUp catch_up(seconds(10), doubtful, Instant());
+  std::size_t round = 0;
+  for (;; ++round) {
+    catch_up.add(rounds[std::min(round, rounds.size() - 1)], Instant(seconds(round)));
+    if (catch_up.is_decided() || round == 10) break;
+  }
+  return std::to_string(round) + ": " + catch_up.failure().value_or(SystemEvent{.what = "none"}).what;
+}
+
+TEST(CatchUp, AFollowerMustReachWhereTheLeaderWasAtFirst) {
+  EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", follower(5)}}}), "10: never caught up");
+  EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", follower(5)}}, {{"n1", leader(30)}, {"n2", follower(9)}}}), "1: none");
+}
+
+TEST(CatchUp, ALeaderMayBeBehindAnEarlierOne) {
+  EXPECT_EQ(outcome({{{"n1", leader(8)}, {"n2", follower(9)}, {"n3", follower(8)}}}), "0: none");
+  EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", follower(8)}, {"n3", follower(8)}},
+                     {{"n1", follower(9)}, {"n2", leader(8)}, {"n3", follower(8)}}}),
+            "1: none");
+}
+
+TEST(CatchUp, NoFollowerIsBlamedWithoutALeaderOrAnAnswer) {
+  EXPECT_EQ(outcome({{{"n1", follower(9)}, {"n2", follower(5)}}}), "2: none");
+  EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", Error::environment("timeout")}}}), "2: none");
+}
+
+TEST(CatchUp, OnlyMembersThatKeepDifferingAreAFinding) {
+  const Answers same{{"n1", leader(9)}, {"n2", follower(9)}}, other{{"n1", leader(9)}, {"n2", follower(9, "b")}};
+  EXPECT_EQ(outcome({other, other, same}), "2: none");
+  EXPECT_EQ(outcome({other}), "2: different members");
+}
+
+TEST(CatchUp, ANodeThatMayBeRemovedIsComparedOnlyIfItStillFollows) {
+  EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", follower(5, "b")}}}, {{"n2", 4}}), "2: none");
+  EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", follower(9, "b")}}}, {{"n2", 9}}), "2: none");
+  EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", follower(9, "b")}}}, {{"n2", 4}}), "2: different members");
+}
+
+TEST(CpuWait, AThreadThatIdlesOrSpinsIsNotStarved) {
+  EXPECT_FALSE(was_starved({.running = milliseconds(1), .waiting = milliseconds(100)}, seconds(1)));
+  EXPECT_FALSE(was_starved({.running = milliseconds(200), .waiting = milliseconds(800)}, seconds(1)));
+  EXPECT_TRUE(was_starved({.running = milliseconds(20), .waiting = milliseconds(900)}, seconds(1)));
+}
+
+}  // namespace
+}  // namespace faultline::live::catching_up

@@ -1,0 +1,100 @@
+"""Faults that overlap, the load as a fault, and the checks between episodes, each beside a healthy control."""
+import json
+import re
+
+from as_a_user import ROOT, AsAUser
+
+REQUEST = """["python3", "-c", "import sys, urllib.request as r; r.urlopen(sys.argv[1], b'')", "http://{contact}/%s"]"""
+DESCRIPTION = f"""[node]
+start = ["python3", "{ROOT}/tests/adapters/systems/replicas.py", "{{name}}", "{{client}}", "{{here}}/shared-{{run}}"]
+status = {{ http = "GET /status", role = "/role", applied = "/applied", members = "/members" }}
+recovers-within = "3s"
+[membership]
+add = {REQUEST % 'add'}
+promote = ["true"]
+remove = {REQUEST % 'remove'}
+[actions]
+backup = {{ run = ["sh", "-c", "while [ ! -e go ]; do sleep 0.05; done"], within = "60s" }}
+finish = ["touch", "go"]
+[client.http]
+read = {{ request = "GET /{{key}}", value = "text", absent = 404 }}
+write = {{ request = "PUT /{{key}}", body = "{{value}}" }}
+delete = {{ request = "DELETE /{{key}}" }}
+"""
+RUN = 'faultline run --system s.toml --rate 60/s --concurrency 3 --keys 2 --seed 1 --operation-timeout 20s --json'
+
+
+def fault(kind, *nodes, **parameters):
+    return {'kind': kind, **({'nodes': nodes} if nodes else {}), **({'parameters': parameters} if parameters else {})}
+
+
+class Episodes(AsAUser):
+    def causes(self, defect, *decisions, options='--time-limit 4s'):
+        self.environment['PLANT'] = defect
+        self.write('s.toml', DESCRIPTION)
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': [{'id': n, **one} for n, one in enumerate(decisions, 1)]}))
+        result = json.loads(self.sh(f'{RUN} {options} {"--schedule faults.json" if decisions else ""}', None))
+        self.assertEqual(self.code, 1 if result['findings'] else 0, self.said)
+        return [finding['cause'] for finding in result['findings']]
+
+    def completed(self):
+        return [event['f'] for event in self.history() if event['type'] == 'info' and re.match('(start|stop|await)-', event['f'])]
+
+    def test_a_fault_begins_and_ends_inside_an_action(self):
+        # The first action ends only after the second, which waits for the end of the pause.
+        self.assertEqual(self.causes('', {'at': '200ms', 'for': '10ms', 'fault': fault('action', 'n1', name='backup')},
+                                     {'at': '700ms', 'for': '300ms', 'fault': fault('pause', 'n1')},
+                                     {'on': {'heal': 2}, 'for': '10ms', 'fault': fault('action', 'n2', name='finish')}), [])
+        self.assertEqual(self.completed()[:3], ['start-pause', 'stop-pause', 'start-action'])
+        self.assertNotIn('refused', self.read('runs/latest/history.jsonl'))
+
+    def test_slow_nodes_start_at_once_and_can_be_killed_while_they_start(self):
+        self.assertEqual(self.causes('starts-slowly', {'at': '200ms', 'for': '100ms', 'fault': fault('kill', 'n1', 'n2', 'n3')},
+                                     {'at': '1500ms', 'for': '100ms', 'fault': fault('kill', 'n3')}, options='--time-limit 7s'), [])
+        self.assertEqual(self.completed()[:2], ['start-kill', 'start-kill'])
+        restarts = [float(re.findall(r'started at (\S+)', self.read(f'runs/latest/nodes/{node}/daemon.log'))[1]) for node in ('n1', 'n2')]
+        self.assertLess(abs(restarts[0] - restarts[1]), 2)
+
+    def test_slow_a_follower_that_one_more_write_would_cure_is_found(self):
+        episode = ({'at': '1s', 'for': '1s', 'fault': fault('load', pattern='silence', target='all')},
+                   {'on': {'start': 1, 'after': '500ms'}, 'for': '200ms', 'fault': fault('kill', 'n2')})
+        self.assertEqual(self.causes('behind-until-written', *episode, options='--time-limit 8s'), ['stalled: a follower never caught up'])
+        self.assertEqual(self.causes('', *episode, options='--time-limit 8s'), [])
+        self.assertEqual(self.completed()[-2:], ['await-replicas', 'stop-load'])
+
+    def test_slow_a_follower_that_the_next_episode_would_cure_is_found(self):
+        episodes = [{'on': {'recovery': '10s'}, 'for': '100ms', 'fault': fault('kill', 'n2')}] * 2
+        self.assertEqual(self.causes('behind-until-restarted', *episodes, options='--time-limit 8s'), ['stalled: a follower never caught up'])
+        self.assertEqual(self.completed().count('start-kill'), 1)
+        self.assertEqual(self.causes('', *episodes, options='--time-limit 8s'), [])
+        self.assertEqual(self.completed().count('start-kill'), 2)
+
+    def test_slow_a_refused_member_change_that_stays_on_one_node_is_found(self):
+        change = {'at': '500ms', 'for': '100ms', 'fault': fault('membership', change='grow', once=True, target='primaries')}
+        self.assertEqual(self.causes('keeps-refused-member', change), ['diverged: different members'])
+        self.assertEqual(self.causes('', change), [])
+        self.assertEqual([self.read(f'runs/latest/nodes/{node}/daemon.log').count('POST /add') for node in ('n1', 'n2', 'n3')], [1, 0, 0])
+
+    def test_a_burst_reaches_its_node_and_stays_out_of_the_history(self):
+        burst = {'at': '200ms', 'for': '10ms', 'fault': fault('load', 'n2', pattern='burst', writes=30)}
+        self.assertEqual(self.causes('', burst, {'at': '1s', 'for': '10ms', 'fault': fault('pause', 'n1')}, options='--time-limit 3s --gomaxprocs 3'), [])
+        logs = [self.read(f'runs/latest/nodes/{node}/daemon.log') for node in ('n1', 'n2')]
+        self.assertEqual([len(re.findall(r'PUT /probe1\d\d\d', log)) for log in logs], [0, 30])
+        self.assertNotIn('probe1', self.read('runs/latest/history.jsonl'))
+        self.assertIn('GOMAXPROCS 3', logs[0])
+
+    def test_slow_a_deleted_cold_key_that_stays_is_found(self):
+        options = '--nemesis none --cold-keys delete --rate 300/s --time-limit 10s'
+        self.assertEqual(len(self.causes('keeps-deleted-keys', options=options)), 1)
+        self.assertEqual(self.causes('', options=options), [])
+        self.assertIn('delete', {event['f'] for event in self.history() if event['type'] == 'ok'})
+
+    def test_a_preset_repeats_the_episode_that_is_named(self):
+        preset = '--preset hunt --nemesis pause,load --nodes 3 --landmarks --election-time 200ms --time-limit 3s --episode '
+        self.write('s.toml', DESCRIPTION)
+        self.sh(f'{RUN} {preset} disruption=pause,disruption-on=follower,load=silence,condition=slow-disk', None)
+        self.assertIn(self.code, (0, 2), self.said)
+        self.assertIn('condition=slow-disk is not possible in this run', self.said)
+        self.assertRegex(self.read('runs/latest/given-schedule.json'), 'silence')
+        self.assertIn('disruption=pause', json.loads(self.read('runs/latest/landmarks.json'))['episodes'][0])
+        self.expect(f'{RUN} {preset} lode=silence', 64, "did you mean 'load'")
