@@ -99,8 +99,15 @@ std::vector<Remark> remarks_on(const History& history, std::span<const Mapping> 
   report("indeterminate-operations", "read as info (may have happened)", outcomes.indeterminate);
   report("unanswered-reads", "reads without a result, which are not checked", outcomes.unanswered_reads);
   report("failed-operations", "read as fail (had no effect)", outcomes.failed);
-  if (outcomes.unexplained_reads > 0 && !mappings.front().tells(Role::absent))
+  if (outcomes.unexplained_reads == 0 || mappings.front().tells(Role::absent)) return remarks;
+  if (account.false_reads == 0) {
     remarks.back().text += "; if a read fails because its key is missing, add absent=STATUS to --fields";
+    return remarks;
+  }
+  remarks.push_back({"false-reads", outcomes.unexplained_reads,
+                     fmt::format("reads with the status false and no error are not checked; {} checks them as reads of "
+                                 "a missing key",
+                                 mappings.front().advice("absent=false"))});
   return remarks;
 }
 

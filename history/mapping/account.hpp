@@ -29,6 +29,8 @@ struct Account {
   Counts unused_fields;       // by path
   Counts skipped_operations;  // by name
   Counts absent_words;        // the statuses, errors and results that were read as a missing key
+  // Reads whose status is false, where no entry says whether that is a failure or a missing key.
+  std::uint64_t false_reads = 0;
 };
 
 // The remarks about a history that was read through these mappings, one for each of its files.

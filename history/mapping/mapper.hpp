@@ -73,6 +73,7 @@ class Mapper {
   };
   std::variant<Stated, Complaint> stated_by(Role field, LineKind kind);
   std::variant<Stated, Complaint> stated_by_status(LineKind kind);
+  [[nodiscard]] std::optional<Role> outcome_of_put(const Value& word) const;
   std::optional<Role> flagged_outcome();
   std::variant<Stated, Complaint> read_outcome(Content& content, LineKind kind);
   Stated with_flags(const Stated& stated, bool has_unknown_error);

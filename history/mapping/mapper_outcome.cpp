@@ -36,6 +36,14 @@ bool Mapper::is_flagged(Role role) {
   return false;
 }
 
+// These are the answers of MIT 6.5840's key-value server.
+std::optional<Role> Mapper::outcome_of_put(const Value& word) const {
+  if (f_ != "put" || !is_word(word)) return std::nullopt;
+  if (word.as_text() == "ErrVersion" || word.as_text() == "ErrNoKey") return Role::fail;
+  if (word.as_text() == "ErrMaybe") return Role::info;
+  return std::nullopt;
+}
+
 std::optional<Role> Mapper::flagged_outcome() {
   for (const Role role : {Role::info, Role::mismatch, Role::fail, Role::ok}) {
     if (is_flagged(role)) return role;
@@ -47,7 +55,9 @@ std::variant<Mapper::Stated, Complaint> Mapper::stated_by(Role field, LineKind k
   const Value* word = find(field);
   if (word == nullptr || is_blank(*word)) return Stated{};
   std::optional<Role> role = meaning_of(word);
+  if (!role && is_read(f_) && squeezed(word_of(*word)) == "false") ++account_.false_reads;
   if (!role) role = usual_outcome(*word);
+  if (!role) role = outcome_of_put(*word);
   if (!role && kind == LineKind::record && !missing_key_text(*word).empty()) role = Role::absent;
   if (role && role != Role::invoke) return Stated{role, word};
   if (word_of(*word).find_first_not_of(" _-:") == std::string::npos) return Stated{};
@@ -89,6 +99,7 @@ std::variant<Mapper::Stated, Complaint> Mapper::read_outcome(Content& content, L
     const bool is_guessed = kind == LineKind::record && is_read(f_);
     if (is_guessed && !missing_key_text(*error).empty()) by_error = Role::absent;
     if (!stated.role && says_no_error(*error)) by_error = Role::ok;
+    if (!stated.role && !by_error) by_error = outcome_of_put(*error);
   }
   if (error != nullptr && by_error != Role::ok) content.error = *error;
   if (by_error && by_error != Role::ok) stated = {by_error, error};
@@ -128,7 +139,11 @@ void Mapper::apply_outcome(const Stated& stated, Content& content) {
   if (!stated.role) return;
   switch (*stated.role) {
     case Role::ok: content.outcome = EventType::ok; break;
-    case Role::fail: content.outcome = EventType::fail; break;
+    case Role::fail:
+      content.outcome = EventType::fail;
+      // The model versioned-kv checks why a put was refused.
+      if (stated.word != nullptr && outcome_of_put(*stated.word) == Role::fail) content.error = *stated.word;
+      break;
     case Role::mismatch:
       content.outcome = EventType::fail;
       content.error = "precondition-failed";

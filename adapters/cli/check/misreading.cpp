@@ -34,6 +34,7 @@ class Rereading {
     if (const Remark* unchecked = remark("unchecked-operations"))
       return Error::bad_input(unchecked->text, "otherwise record them as [key value], like the other operations");
     if (auto passed = check_missing_keys(); !passed) return passed;
+    if (auto passed = check_false_reads(); !passed) return passed;
     if (!options_.consistency.empty() && options_.consistency != consistency_levels[0]) return {};
     if (verdict_.model == "counter" && settings_.text("returns") == "ignored") return check_totals();
     return is_register_model(verdict_.model) && remark("mapping") != nullptr ? check_versions() : Result<void>();
@@ -86,6 +87,34 @@ class Rereading {
     return is_valid_otherwise(changed, verdict_.model, options_);
   }
 
+  // Whether there is a violation only if the chosen reads found no key.
+  template <class Predicate>
+  [[nodiscard]] bool is_refuted_if_absent(Predicate is_chosen) const {
+    CheckOptions strict = options_;
+    strict.nil_read = NilRead::value;
+    if (!is_refuted(completed_as(EventType::ok, is_chosen), strict)) return false;
+    return options_.nil_read == NilRead::value || !is_refuted(history_, strict);
+  }
+
+  // In Go's `value, ok := store.Get(key)`, false means that the key is missing. The file shows that its false means a
+  // failure if it records a missing key in another way, or if it marks plain writes in the same way.
+  [[nodiscard]] Result<void> check_false_reads() const {
+    const Remark* reads = remark("false-reads");
+    if (reads == nullptr) return {};
+    const auto failed_silently = [&](OperationIndex o) {
+      return history_.outcome(o) == Outcome::fail && history_.operation_extra(o, "error").is_null();
+    };
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      const bool found_nothing = mapped::is_read(f_of(o)) && history_.outcome(o) == Outcome::ok &&
+                                 history_.value(history_.completed(o)).is_null();
+      if (found_nothing || (failed_silently(o) && mapped::is_listed(" put write append ", f_of(o)))) return {};
+    }
+    if (!is_refuted_if_absent([&](OperationIndex o) { return mapped::is_read(f_of(o)) && failed_silently(o); }))
+      return {};
+    return Error::bad_input(reads->text + ", and then there is a violation",
+                            "pass that option, or the same with fail= instead of absent= if these reads got no answer");
+  }
+
   [[nodiscard]] Result<void> check_missing_keys() const {
     const Remark* errors = remark("missing-key-errors");
     if (errors == nullptr) return {};
@@ -93,10 +122,7 @@ class Rereading {
       return history_.outcome(o) != Outcome::ok && mapped::is_read(f_of(o)) &&
              !mapped::missing_key_text(history_.operation_extra(o, "error")).empty();
     };
-    CheckOptions strict = options_;
-    strict.nil_read = NilRead::value;
-    if (!is_refuted(completed_as(EventType::ok, found_no_key), strict)) return {};
-    if (options_.nil_read != NilRead::value && is_refuted(history_, strict)) return {};
+    if (!is_refuted_if_absent(found_no_key)) return {};
     return Error::bad_input(
         errors->text + ", and then there is a violation",
         "pass that option, or the same with fail= instead of absent= if the error says nothing about the key");
@@ -132,8 +158,9 @@ class Rereading {
     if (!is_refuted_briefly(copy.take(), verdict_.model, options_)) return {};
     return Error::bad_input(
         "the reads are linearizable, but a change was answered with a total that the counter never had then",
-        fmt::format("if the answers are totals, that is a violation; if they are not, pass {}",
-                    fields_with(settings_, join({entries.begin(), entries.end()}, ","))));
+        fmt::format(
+            "if the answers are the new totals, pass --model counter-with-total; if they are no totals, pass {}",
+            fields_with(settings_, join({entries.begin(), entries.end()}, ","))));
   }
 
   // Whether a put names the version that it expects or the one that it creates, no two that succeed name the same.
@@ -159,8 +186,9 @@ class Rereading {
           fmt::format(
               "this {} and the one in line {} both succeeded with version {}, but the model {} does not check versions",
               f_of(o), history_.line(history_.invoked(earlier->second)), version.as_integer(), verdict_.model),
-          fmt::format("if a {} needs the current version, that is a violation; to check the values alone, pass {}",
-                      f_of(o), fields_with(settings_, "version=-")));
+          fmt::format(
+              "if a {} needs the current version, pass --model versioned-kv; to check the values alone, pass {}",
+              f_of(o), fields_with(settings_, "version=-")));
     }
     return {};
   }
