@@ -11,6 +11,8 @@
 #include <optional>
 #include <vector>
 
+#include "cumulative/cumulative.hpp"
+
 namespace faultline {
 
 namespace {
@@ -30,6 +32,11 @@ constexpr std::array<std::string_view, 9> changing{"write", "put",     "append",
                                                    "dec",   "enqueue", "push",   "grant"};
 
 Role role_of(std::string_view f, const ModelRules& rules, const CheckOptions& options) {
+  // These models say themselves what their operations are for, whatever the names suggest.
+  if (const FunctionSpec* declared = is_cumulative(rules.model) ? find_function(rules.functions, f) : nullptr) {
+    if (declared->reads) return Role::asks;
+    return declared->returns ? Role::both : Role::changes;
+  }
   if (among(asking, f)) return Role::asks;
   if (f == "release" && rules.model == "fencing") return Role::changes;  // anybody may, at any time
   if (among(conditional, f)) return Role::both;
