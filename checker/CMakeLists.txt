@@ -1,11 +1,12 @@
 # search/: the generic engine; register/: engines for registers; monitors/: unique values; proof/: certificates and the
 # independent verifier; explain/: small counterexamples and their sentences; online/: judging while the run goes on;
 # txn/: transactions, with a verifier of their own; weak/: levels below linearizability; mvcc/: revisions and watches.
+# cumulative/: models whose state depends on every change; program/: the protocol of model programs.
 # Verifiers share no batch with what they verify.
 find_package(nlohmann_json REQUIRED)
 faultline_room(checker EXPORTED SANITIZED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
                                              monitors/sets proof explain explain/classes online txn txn/verifier weak mvcc mvcc/assignment
-                                             mvcc/verifier
+                                             mvcc/verifier cumulative program
                APART engines.cpp proof/brute_force.cpp proof/judged_model.cpp register/search.cpp
                DEPENDS history
                PRIVATE fmt::fmt Threads::Threads $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

@@ -13,6 +13,7 @@
 #include <optional>
 #include <tuple>
 
+#include "cumulative/cumulative.hpp"
 #include "engines.hpp"
 #include "explain/explain.hpp"
 #include "hinges.hpp"
@@ -21,6 +22,7 @@
 #include "mvcc/verdict.hpp"
 #include "parallel.hpp"
 #include "prepare.hpp"
+#include "proof/sweep.hpp"
 #include "recording_hints.hpp"
 #include "register/register.hpp"
 #include "tested.hpp"
@@ -465,6 +467,23 @@ ColumnEngine column_engine(const AnyModel& model, const History& history, const 
   };
 }
 
+Result<Verdict> check_fitted(const History& history, const AnyModel& model, const CheckOptions& options) {
+  auto engine = make_engine(model, options.engine);
+  if (!engine) return engine.error();
+  const ModelRules rules = rules_of(model);
+  ModelView view = view_of(model, std::string(kind_in(model, history)), options.initial);
+  if (const PlainModel* cumulative = as_cumulative(model)) {
+    constexpr std::uint64_t steps_per_item = 10;
+    view.keeps_changes = true;
+    view.search = [cumulative](const Items& items, std::uint64_t max_steps) {
+      return sweep(*cumulative, items, max_steps + steps_per_item * items.size());
+    };
+  }
+  ColumnEngine columns = column_engine(model, history, options);
+  return Check(history, rules, std::move(view), at_first(model), std::move(engine).value(), std::move(columns), options)
+      .run();
+}
+
 }  // namespace
 
 Result<Verdict> check(const History& history, std::string_view name, const CheckOptions& options) {
@@ -493,13 +512,15 @@ Result<Verdict> check(const History& history, std::string_view name, const Check
 
 Result<Verdict> check(const History& history, const AnyModel& given, const CheckOptions& options) {
   const AnyModel model = fitted(given, history, options);
-  auto engine = make_engine(model, options.engine);
-  if (!engine) return engine.error();
-  const ModelRules rules = rules_of(model);
-  ModelView view = view_of(model, std::string(kind_in(model, history)), options.initial);
-  ColumnEngine columns = column_engine(model, history, options);
-  return Check(history, rules, std::move(view), at_first(model), std::move(engine).value(), std::move(columns), options)
-      .run();
+  const PlainModel* cumulative = as_cumulative(model);
+  if (cumulative != nullptr && options.returns != Returns::ignored)
+    return Error::bad_input(fmt::format("--returns does not apply to the model {}", cumulative->name), "remove it");
+  if (cumulative == nullptr || cumulative->name != versioned_kv_model) return check_fitted(history, model, options);
+  const auto versioned = with_versions_in_values(history, options.nil_read);
+  if (!versioned) return versioned.error();
+  auto verdict = check_fitted(versioned.value().history, model, options);
+  if (verdict) std::ranges::copy(versioned.value().remarks, std::back_inserter(verdict.value().ignored));
+  return verdict;
 }
 
 Result<Verdict> check(const History& history, const CustomModel& model, const CheckOptions& options) {

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 
+#include "cumulative/search.hpp"
 #include "models/concrete.hpp"
 #include "models/kv_register.hpp"
 #include "monitors/monitor.hpp"
@@ -165,6 +166,8 @@ Result<Engine> make_engine(const AnyModel& model, std::string_view name) {
   return Engine([model, initial, name = std::string(name)](const Items& items, const Budget& budget) {
     if (initial && kv_is_register(items))
       return search_register(compile(items, *initial, budget, EmptyText::nil), budget, *register_engine(name));
+    if (const PlainModel* cumulative = as_cumulative(model); cumulative != nullptr && name == "auto")
+      return search_cumulative(items, *cumulative, budget);
     return with_concrete(model, [&](const auto& concrete) { return decide(concrete, name, items, budget); });
   });
 }

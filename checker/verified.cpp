@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "proof/given_model.hpp"
+
 namespace faultline {
 namespace {
 
@@ -26,7 +28,8 @@ std::optional<Certificate> certificate_of_verdict(const History& history, std::s
   return make_certificate(history, model, options, verdict.kind, std::move(proofs));
 }
 
-Result<void> confirm_verdict(const History& history, const CheckOptions& options, VerifiedVerdict& checked) {
+Result<void> confirm_verdict(const History& history, const CheckOptions& options, const PlainModel* given,
+                             VerifiedVerdict& checked) {
   Verdict& verdict = checked.verdict;
   if (verdict.kind == VerdictKind::unknown) return {};
   constexpr std::uint64_t most_steps = 1'000'000;  // to confirm that a core has no legal order
@@ -35,7 +38,9 @@ Result<void> confirm_verdict(const History& history, const CheckOptions& options
   const auto stop = [&] {
     return (options.cancelled && options.cancelled()) || (options.elapsed && options.elapsed() >= options.time_limit);
   };
-  const auto verification = verify(history, verdict, options, {.max_steps = steps, .stop = stop});
+  const VerifyOptions limits{.max_steps = steps, .stop = stop};
+  const auto verification = given != nullptr ? verify_with(*given, history, verdict, options, limits)
+                                             : verify(history, verdict, options, limits);
   if (!verification) return verification.error();
   const std::string& reason = verification.value().reason;
   switch (verification.value().outcome) {
@@ -59,24 +64,37 @@ Result<void> confirm_verdict(const History& history, const CheckOptions& options
   return {};
 }
 
-}  // namespace
-
-Result<VerifiedVerdict> check_and_verify(const History& history, std::string_view model, CheckOptions options,
-                                         bool wants_certificate) {
+// `given` is the model if its name cannot make it, or null.
+Result<VerifiedVerdict> check_then_verify(const History& history, std::string_view model, const PlainModel* given,
+                                          CheckOptions options, bool wants_certificate,
+                                          const std::function<void()>& before_verifying) {
   options.certify = options.explain = true;  // without an order or a core there is nothing to verify
-  auto verdict = check(history, model, options);
+  auto verdict = given != nullptr ? check(history, AnyModel(*given), options) : check(history, model, options);
   if (!verdict) return verdict.error();
   VerifiedVerdict checked{.verdict = std::move(verdict).value()};
   for (const std::string& remark : checked.verdict.ignored) {
     if (remark.find(answers_not_judged) != std::string::npos) checked.warnings.push_back(remark);
   }
-  if (auto confirmed = confirm_verdict(history, options, checked); !confirmed) return confirmed.error();
+  if (before_verifying && checked.verdict.kind != VerdictKind::unknown) before_verifying();
+  if (auto confirmed = confirm_verdict(history, options, given, checked); !confirmed) return confirmed.error();
   if (wants_certificate) {
     checked.certificate = certificate_of_verdict(history, model, options, checked.verdict);
   } else {
     for (KeyVerdict& key : checked.verdict.by_key) key.order = {};
   }
   return checked;
+}
+
+}  // namespace
+
+Result<VerifiedVerdict> check_and_verify(const History& history, std::string_view model, CheckOptions options,
+                                         bool wants_certificate) {
+  return check_then_verify(history, model, nullptr, std::move(options), wants_certificate, {});
+}
+
+Result<VerifiedVerdict> check_and_verify_with(const PlainModel& model, const History& history, CheckOptions options,
+                                              bool wants_certificate, const std::function<void()>& before_verifying) {
+  return check_then_verify(history, model.name, &model, std::move(options), wants_certificate, before_verifying);
 }
 
 }  // namespace faultline

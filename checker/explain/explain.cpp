@@ -95,6 +95,7 @@ class Explainer {
   }
 
   [[nodiscard]] std::string needs(const Call& call) const {
+    if (model_.keeps_changes) return call.output.is_null() ? "" : shown(call.output);
     if (model_.name == "fencing") return "";  // its sentences say what a token needs
     if (call.f == "cas") return (call.failed ? "not " : "") + shown(call.input.as_list()[0]);
     if (call.f == "acquire" || call.f == "try_acquire") return call.failed ? "held" : "free";

@@ -27,6 +27,7 @@ struct ModelView {
   // legal.
   std::function<std::optional<std::string>(const Items&, const Order&, const Call&)> refusal;
   std::function<bool(const Call&)> observer;
+  bool keeps_changes = false;  // Only reads are relaxed; cumulative/cumulative.hpp says why.
 };
 
 namespace detail {

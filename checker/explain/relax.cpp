@@ -76,6 +76,7 @@ class Demand {
  public:
   Demand(const ModelView& model, const Items& kept, const Items& loose)
       : model_(model), kept_(kept), size_(kept.size()) {
+    if (model.name.empty()) return;  // Its operations may have any meaning, whatever they are called.
     if (model.name == "kv") kv_ = kv_kind(kept, loose);
     register_ = is_register(model) || (model.name == "kv" && kv_ == KvKind::plain_register);
     for (const Item& item : kept) look(item.call);

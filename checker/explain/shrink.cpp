@@ -58,7 +58,9 @@ class Shrinker {
     if (spent()) return Answer::unknown;
     looked_at_ += items.size();
     std::uint64_t polls = 0;
-    const std::uint64_t limit = max_polls_per_search + items_.size() / 100;
+    // Leaving out reads must not make a long core much harder to refute, or the verifier could not confirm it.
+    const std::uint64_t limit =
+        model_.keeps_changes ? 20 + items_.size() / 2 : max_polls_per_search + items_.size() / 100;
     const Budget step{.stop = [&] { return ++polls > limit || (budget_.stop && budget_.stop()); },
                       .memory_limit = budget_.memory_limit,
                       .kind_only = true};
@@ -120,11 +122,17 @@ class Shrinker {
     }
   }
 
+  [[nodiscard]] bool may_relax(const Item& item) const {
+    if (!model_.keeps_changes) return true;
+    return model_.observer({.f = item.call.f, .input = item.call.input, .output = {}, .result_known = false});
+  }
+
   // The kept operations that may be relaxed, far from the death first.
   [[nodiscard]] std::vector<std::uint32_t> kept() const {
     std::vector<std::uint32_t> indices;
     for (std::uint32_t i = 0; i < items_.size(); ++i) {
-      if (choice_.kept[i] && items_[i].completed != none && i != choice_.since) indices.push_back(i);
+      if (choice_.kept[i] && items_[i].completed != none && i != choice_.since && may_relax(items_[i]))
+        indices.push_back(i);
     }
     std::sort(indices.begin(), indices.end(),
               [&](auto a, auto b) { return items_[a].completed < items_[b].completed; });
@@ -194,6 +202,11 @@ class Shrinker {
     bool all_tried = true;
     for (std::uint32_t i = 0; i < items_.size(); ++i) {
       if (!choice_.kept[i] || items_[i].completed == none) continue;
+      if (!may_relax(items_[i])) {
+        if (all_tried) first_doubt_ = "every change is kept, because the state of this model depends on all of them";
+        all_tried = false;
+        continue;
+      }
       if (spent()) {  // relaxing is work already, where much is kept
         if (all_tried) first_doubt_ = doubt_;
         return false;

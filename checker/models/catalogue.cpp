@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <array>
 
+#include "cumulative/cumulative.hpp"
 #include "plain.hpp"
 #include "words.hpp"
 
@@ -231,8 +232,9 @@ std::optional<Error> misplaced_option(std::string_view name, const ModelOptions&
 }  // namespace
 
 Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) {
-  if (std::ranges::count(names, name) == 0) {
+  if (std::ranges::count(names, name) == 0 && std::ranges::count(cumulative_models, name) == 0) {
     std::vector<std::string_view> all(names.begin(), names.end());
+    all.insert(all.end(), cumulative_models.begin(), cumulative_models.end());
     all.insert(all.end(), {transactions_model, mvcc_model});
     all.insert(all.end(), convergence_models.begin(), convergence_models.end());
     const std::string_view guess = nearest(name, all);
@@ -257,6 +259,11 @@ Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) 
   if (name == Counter::name) {
     if (initial.is_null()) return AnyModel(Counter{});
     return initial.is_integer() ? AnyModel(Counter{initial.as_integer()}) : wrong("an integer");
+  }
+  if (name == versioned_kv_model) return initial.is_null() ? AnyModel(make_versioned_kv()) : wrong("nil");
+  if (name == counter_with_total_model) {
+    if (!fits(Shape::optional_integer, initial)) return wrong("an integer");
+    return AnyModel(make_counter_with_total(initial.is_null() ? 0 : initial.as_integer()));
   }
   if (name == consensus) return initial.is_null() ? AnyModel(make_consensus()) : wrong("nil");
   if (name == atomic_commit)

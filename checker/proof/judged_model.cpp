@@ -1,9 +1,11 @@
 #include "judged_model.hpp"
 
 #include "counter_ranges.hpp"
+#include "cumulative/cumulative.hpp"
 #include "ledgers.hpp"
 #include "models/kv_register.hpp"
 #include "models/plain.hpp"
+#include "sweep.hpp"
 
 namespace faultline {
 
@@ -34,6 +36,7 @@ JudgedModel judged(const AnyModel& model, const Value& initial, const History& h
   judged.begin = [model] { return with_concrete(model, [](const auto& m) { return begun(m); }); };
   judged.observer = [model](const Call& call) { return observes(model, call); };
   judged.search = [model](const Items& items, std::uint64_t max_steps, const Stop& stop) {
+    if (const PlainModel* cumulative = as_cumulative(model)) return sweep(*cumulative, items, max_steps, stop);
     return with_concrete(model, [&](const auto& m) { return brute_force_with_memo(m, items, max_steps, stop); });
   };
   judged.proves_itself = [model, initial](const Items& items) {
@@ -51,5 +54,7 @@ Result<JudgedModel> judged_model(const Certificate& certificate, const History& 
   if (!named) return named.error();
   return judged(fitted(named.value(), history, {.returns = certificate.returns}), certificate.initial, history);
 }
+
+JudgedModel judged_model(const PlainModel& model, const History& history) { return judged(model, {}, history); }
 
 }  // namespace faultline

@@ -31,5 +31,7 @@ struct JudgedModel {
 
 // The model a certificate is about, as it judges this history (plain.hpp). The error is bad_input: there is none of that name.
 Result<JudgedModel> judged_model(const Certificate& certificate, const History& history);
+// The same for a model that is given.
+JudgedModel judged_model(const PlainModel& model, const History& history);
 
 }  // namespace faultline

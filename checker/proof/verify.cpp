@@ -14,8 +14,10 @@
 #include <unordered_set>
 
 #include "bystanders.hpp"
+#include "cumulative/cumulative.hpp"
 #include "digest.hpp"
 #include "duties.hpp"
+#include "given_model.hpp"
 #include "judged_model.hpp"
 #include "mvcc/old_certificates.hpp"
 #include "mvcc/verifier/verify.hpp"
@@ -308,7 +310,7 @@ class Verifier {
       return std::nullopt;
     }
     if (found.kind == VerdictKind::unknown) ++exhausted_cores_;
-    too_large_ = too_large_ || items.size() > max_brute_force_items;
+    too_large_ = too_large_ || (items.size() > max_brute_force_items && !is_cumulative(certificate_.model));
     if (found.kind == VerdictKind::valid) {
       std::string order;
       for (const std::uint32_t i : found.order)
@@ -332,9 +334,8 @@ class Verifier {
     OperationIndex latest = none;
     std::set<OperationIndex> placed;
     for (const OperationIndex operation : proof.order) {
-      const auto it =
-          std::find_if(items.begin(), items.end(), [&](const Item& item) { return item.operation == operation; });
-      if (it == items.end())
+      const auto it = std::ranges::lower_bound(items, operation, {}, &Item::operation);
+      if (it == items.end() || it->operation != operation)
         return fmt::format("operation {} of the prefix is neither in the core nor in the context", operation);
       if (!placed.insert(operation).second)
         return fmt::format("{} is twice in the prefix", numbered(duties_, operation));
@@ -384,9 +385,23 @@ Objection mistaken_identity(const History& history, const Certificate& certifica
   return std::nullopt;
 }
 
-}  // namespace
+// Verifies the claim's own proofs, or else these orders. `given` is the model if its name cannot make it, or null.
+Result<Verification> verify_orders(const History& history, const Certificate& claim, const VerifyOptions& options,
+                                   const PlainModel* given, const std::vector<KeyVerdict>* orders = nullptr) {
+  const auto model = given != nullptr ? judged_model(*given, history) : judged_model(claim, history);
+  if (!model) return model.error();
+  const auto run_on = [&](const History& events) {
+    Verifier verifier(events, claim, options, model.value());
+    return orders != nullptr ? verifier.run(*orders) : verifier.run();
+  };
+  if (claim.model != versioned_kv_model) return run_on(history);
+  const auto versioned = with_versions_in_values(history, claim.nil_read);
+  if (!versioned) return versioned.error();
+  return run_on(versioned.value().history);
+}
 
-Result<Verification> verify(const History& history, const Certificate& certificate, const VerifyOptions& options) {
+Result<Verification> verify_certificate(const History& history, const Certificate& certificate,
+                                        const VerifyOptions& options, const PlainModel* given) {
   Verification result{.kind = certificate.kind, .reason = {}};
   if (auto objection = mistaken_identity(history, certificate)) {
     result.outcome = Verification::Outcome::rejected;
@@ -407,13 +422,11 @@ Result<Verification> verify(const History& history, const Certificate& certifica
   if (certificate.isolation && certificate.model == transactions_model)
     return txn::verifier::verify(history, *certificate.isolation, certificate.kind, certificate.initial, /*all=*/true,
                                  options);
-  const auto model = judged_model(certificate, history);
-  if (!model) return model.error();
-  return Verifier(history, certificate, options, model.value()).run();
+  return verify_orders(history, certificate, options, given);
 }
 
-Result<Verification> verify(const History& history, const Verdict& verdict, const CheckOptions& reached_with,
-                            const VerifyOptions& options) {
+Result<Verification> verify_verdict(const History& history, const Verdict& verdict, const CheckOptions& reached_with,
+                                    const VerifyOptions& options, const PlainModel* given) {
   if (verdict.mvcc && verdict.kind != VerdictKind::unknown)
     return mvcc::verifier::verify(history, *verdict.mvcc, verdict.kind, options);
   if (verdict.consistency && verdict.kind != VerdictKind::unknown)
@@ -433,10 +446,28 @@ Result<Verification> verify(const History& history, const Verdict& verdict, cons
                                       : "no core was found that could be verified"};
   }
   const Certificate claim = make_claim(history, verdict.model, reached_with, verdict.kind, std::move(proofs));
-  const auto model = judged_model(claim, history);
-  if (!model) return model.error();
-  if (verdict.kind == VerdictKind::invalid) return Verifier(history, claim, options, model.value()).run();
-  return Verifier(history, claim, options, model.value()).run(verdict.by_key);
+  return verify_orders(history, claim, options, given, verdict.kind == VerdictKind::valid ? &verdict.by_key : nullptr);
+}
+
+}  // namespace
+
+Result<Verification> verify(const History& history, const Certificate& certificate, const VerifyOptions& options) {
+  return verify_certificate(history, certificate, options, nullptr);
+}
+
+Result<Verification> verify(const History& history, const Verdict& verdict, const CheckOptions& reached_with,
+                            const VerifyOptions& options) {
+  return verify_verdict(history, verdict, reached_with, options, nullptr);
+}
+
+Result<Verification> verify_with(const PlainModel& model, const History& history, const Certificate& certificate,
+                                 const VerifyOptions& options) {
+  return verify_certificate(history, certificate, options, &model);
+}
+
+Result<Verification> verify_with(const PlainModel& model, const History& history, const Verdict& verdict,
+                                 const CheckOptions& reached_with, const VerifyOptions& options) {
+  return verify_verdict(history, verdict, reached_with, options, &model);
 }
 
 }  // namespace faultline

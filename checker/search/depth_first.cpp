@@ -23,8 +23,9 @@ namespace {
 template <class Mask>
 class DepthFirst final : public Engine {
  public:
-  DepthFirst(const Items& items, const CallTable& calls, Space& space, const Budget& budget)
-      : items_(items),
+  DepthFirst(const Items& items, const CallTable& calls, Space& space, const Budget& budget, bool is_sparing)
+      : is_sparing_(is_sparing),
+        items_(items),
         calls_(calls),
         space_(space),
         window_(items, calls, space, budget),
@@ -72,6 +73,7 @@ class DepthFirst final : public Engine {
     bool open;
     StateId next;
     std::uint32_t removals = 0;  // open ones that come first
+    bool is_untried = false;     // The model has not been asked yet, so `next` is not known.
   };
   struct DeadEnd {
     Place place;
@@ -124,10 +126,16 @@ class DepthFirst final : public Engine {
   void list_moves() {
     relevance_.find(window_, calls_, space_);
     const auto begin = static_cast<std::ptrdiff_t>(moves_.size());
+    // For an observer, the moves are ordered by the states that they lead to.
+    const bool asks_later = is_sparing_ && !window_.observers().test(window_.slot());
     const auto& open_classes = window_.open_classes();
     for (std::uint32_t c = 0; c < open_classes.size(); ++c) {
       if (calls_.is_removal(open_classes[c].call)) removals_ = c;
       if (!relevance_.open(c) || uses_.count(here_.uses, c) == open_classes[c].items.size() || removals_ == c) continue;
+      if (asks_later) {
+        moves_.push_back({.what = c, .open = true, .next = refused, .is_untried = true});
+        continue;
+      }
       const StateId next = step(open_classes[c].call);
       if (next != refused && next != here_.state) moves_.push_back({.what = c, .open = true, .next = next});
     }
@@ -140,6 +148,11 @@ class DepthFirst final : public Engine {
     const auto middle = static_cast<std::ptrdiff_t>(moves_.size());
     window_.mutators().without(here_.placed).for_each([&](std::size_t slot) {
       if (!relevance_.slot(slot) || window_.earlier_twins(slot).without(here_.placed).any()) return;
+      if (asks_later) {
+        moves_.push_back(
+            {.what = static_cast<std::uint32_t>(slot), .open = false, .next = refused, .is_untried = true});
+        return;
+      }
       const CallClass call = window_[slot].call;
       Move move{.what = static_cast<std::uint32_t>(slot), .open = false, .next = step(call)};
       if (move.next == refused) {
@@ -189,8 +202,12 @@ class DepthFirst final : public Engine {
       failing_ = true;
       return;
     }
-    const Move move = moves_.back();
+    Move move = moves_.back();
     moves_.pop_back();
+    if (move.is_untried) {
+      move.next = step(move.open ? window_.open_classes()[move.what].call : window_[move.what].call);
+      if (move.next == refused || (move.open && move.next == here_.state)) return;
+    }
     make(move);
     if (!looks_possible()) {
       failing_ = true;
@@ -248,7 +265,9 @@ class DepthFirst final : public Engine {
     if (space_.held() < forget_at_) return;
     std::vector<bool> live(space_.ids());
     for (const Frame& frame : frames_) live[frame.place.state] = true;
-    for (const Move& move : moves_) live[move.next] = true;
+    for (const Move& move : moves_) {
+      if (!move.is_untried) live[move.next] = true;
+    }
     live[here_.state] = true;
     space_.keep(live);
     transitions_.forget();
@@ -263,6 +282,7 @@ class DepthFirst final : public Engine {
            transitions_.bytes() + space_.bytes();
   }
 
+  const bool is_sparing_;
   const Items& items_;
   const CallTable& calls_;
   Space& space_;
@@ -286,16 +306,26 @@ class DepthFirst final : public Engine {
   std::size_t forget_at_ = 1 << 16;
 };
 
+std::unique_ptr<Engine> depth_first_of_width(const Items& items, const CallTable& calls, Space& space,
+                                             const Budget& budget, std::size_t width, bool is_sparing) {
+#ifdef __OPTIMIZE__  // narrower masks are for speed alone
+  if (width <= 64) return std::make_unique<DepthFirst<FixedMask<1>>>(items, calls, space, budget, is_sparing);
+  if (width <= 128) return std::make_unique<DepthFirst<FixedMask<2>>>(items, calls, space, budget, is_sparing);
+#endif
+  if (width <= 256) return std::make_unique<DepthFirst<FixedMask<4>>>(items, calls, space, budget, is_sparing);
+  return std::make_unique<DepthFirst<WideMask>>(items, calls, space, budget, is_sparing);
+}
+
 }  // namespace
 
 std::unique_ptr<Engine> make_depth_first(const Items& items, const CallTable& calls, Space& space, const Budget& budget,
                                          std::size_t width) {
-#ifdef __OPTIMIZE__  // narrower masks are for speed alone
-  if (width <= 64) return std::make_unique<DepthFirst<FixedMask<1>>>(items, calls, space, budget);
-  if (width <= 128) return std::make_unique<DepthFirst<FixedMask<2>>>(items, calls, space, budget);
-#endif
-  if (width <= 256) return std::make_unique<DepthFirst<FixedMask<4>>>(items, calls, space, budget);
-  return std::make_unique<DepthFirst<WideMask>>(items, calls, space, budget);
+  return depth_first_of_width(items, calls, space, budget, width, /*is_sparing=*/false);
+}
+
+std::unique_ptr<Engine> make_sparing_depth_first(const Items& items, const CallTable& calls, Space& space,
+                                                 const Budget& budget, std::size_t width) {
+  return depth_first_of_width(items, calls, space, budget, width, /*is_sparing=*/true);
 }
 
 }  // namespace faultline::search

@@ -33,5 +33,8 @@ std::unique_ptr<Engine> make_frontier(const Items& items, const CallTable& calls
                                       std::size_t width);
 std::unique_ptr<Engine> make_depth_first(const Items& items, const CallTable& calls, Space& space, const Budget& budget,
                                          std::size_t width);
+// The same search, which steps the model for a move only when it makes it. REQUIRES: no call is a removal.
+std::unique_ptr<Engine> make_sparing_depth_first(const Items& items, const CallTable& calls, Space& space,
+                                                 const Budget& budget, std::size_t width);
 
 }  // namespace faultline::search

@@ -14,6 +14,7 @@ using search::Progress;
 
 constexpr std::uint64_t first_slice = 20'000;
 constexpr std::uint64_t last_slice = 4'000'000;
+constexpr std::uint64_t head_start_per_item = 200;
 
 struct Contestant {
   std::string_view name;
@@ -67,7 +68,8 @@ SearchResult search_generic(const Items& items, const SpaceFactory& make_space, 
   const search::CallTable calls(items, budget, removal);
   const std::size_t width = search::widest_window(items, budget);
   Budget share = budget;
-  if (engine == GenericEngine::both && budget.memory_limit != UINT64_MAX) share.memory_limit /= 2;
+  const bool has_two = engine == GenericEngine::both || engine == GenericEngine::sparing;
+  if (has_two && budget.memory_limit != UINT64_MAX) share.memory_limit /= 2;
   Contest contest;
   // False if the budget ended while it was being made: what there is of it must not be used.
   const auto enter = [&](std::string_view name, auto make) {
@@ -79,7 +81,11 @@ SearchResult search_generic(const Items& items, const SpaceFactory& make_space, 
     return true;
   };
   const auto stopped = [&] { return SearchResult{.engine = "none", .reason = budget.why_stopped()}; };
-  if (engine != GenericEngine::depth_first) {
+  if (engine == GenericEngine::sparing) {
+    if (!enter("depth-first", search::make_sparing_depth_first)) return stopped();
+    Contestant& first = contest.contestants.front();
+    first.progress = first.engine->advance(first_slice + head_start_per_item * items.size());
+  } else if (engine != GenericEngine::depth_first) {
     if (!enter("frontier", search::make_frontier)) return stopped();
     if (engine == GenericEngine::both) {
       Contestant& first = contest.contestants.front();
@@ -91,6 +97,7 @@ SearchResult search_generic(const Items& items, const SpaceFactory& make_space, 
   if (engine == GenericEngine::depth_first || (engine == GenericEngine::both && undecided)) {
     if (!enter("depth-first", search::make_depth_first) && contest.contestants.empty()) return stopped();
   }
+  if (engine == GenericEngine::sparing && undecided) enter("frontier", search::make_frontier);
   const Contestant& winner = contest.run(first_slice);
   SearchResult result{.kind = winner.progress == Progress::valid     ? VerdictKind::valid
                               : winner.progress == Progress::invalid ? VerdictKind::invalid

@@ -18,7 +18,9 @@ namespace faultline {
 // A factory may end early once the budget says stop; its space is then not used.
 using SpaceFactory = std::function<std::unique_ptr<Space>(const Items&, const Budget&)>;
 
-enum class GenericEngine : std::uint8_t { both, frontier, depth_first };
+// `sparing` is for a model whose steps are costly. The depth-first search then has a head start, and asks about a move only
+// when it makes it.
+enum class GenericEngine : std::uint8_t { both, frontier, depth_first, sparing };
 
 // REQUIRES: items by invocation, all positions distinct.
 // `removal`: see search/removals.hpp; empty for other objects.

@@ -1,0 +1,139 @@
+#include "program.hpp"
+
+#include <faultline/rng.hpp>
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "cumulative/cumulative.hpp"
+#include "input_error.hpp"
+#include "program_rules.hpp"
+#include "proof/given_model.hpp"
+
+namespace faultline {
+
+namespace {
+
+Result<void> refuse_undeclared(const History& history, const program::Declaration& declared) {
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const std::string& f = history.functions()[history.operation_function(o)];
+    if (!declared.operations.contains(f)) {
+      std::vector<std::string> names;
+      for (const auto& [name, kind] : declared.operations) names.push_back(escape_controls(name));
+      return input_error(history, history.invoked(o),
+                         fmt::format("the model program does not support {}; it supports {}", escape_controls(f),
+                                     fmt::join(names, ", ")),
+                         "add it to the program's operations, or rename it with --fields f.NAME=WORD");
+    }
+    if (!declared.is_keyed && history.operation_key_id(o) != history.operation_key_id(0)) {
+      return input_error(history, history.invoked(o),
+                         "the model program is of one object, but this operation has another key than the first",
+                         "record the key as part of the value, and pass --fields key=-");
+    }
+  }
+  return {};
+}
+
+VerifiedVerdict stopped_verdict(const History& history, const CheckOptions& options) {
+  Verdict verdict;
+  verdict.model = program_model;
+  verdict.engine = "none";
+  verdict.operations = history.operation_count();
+  verdict.unfinished = options.cancelled && options.cancelled() ? std::string_view("interrupted") : stopped_by_time;
+  verdict.reason = fmt::format("The search stopped: {}, while it waited for the model program.", verdict.unfinished);
+  return {.verdict = std::move(verdict)};
+}
+
+std::optional<ProposedCall> first_change(program::Conversation& conversation, const Proposal& proposal) {
+  constexpr std::size_t most_tried = 10 * proposal_block;
+  const program::State& initial = conversation.declaration().initial;
+  for (std::size_t i = 0; i < std::min(most_tried, proposal.operations.size()); ++i) {
+    const ProposedCall& proposed = proposal.operations[i];
+    const Call call{.f = proposed.f, .input = proposed.value, .output = {}, .result_known = false};
+    const program::State next = conversation.step(initial, call).next;
+    if (next && *next != *initial) return proposed;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool is_overdue(const CheckOptions& options) {
+  constexpr Duration grace = std::chrono::seconds(1);
+  return (options.cancelled && options.cancelled()) ||
+         (options.elapsed && options.elapsed() - grace > options.time_limit);
+}
+
+Result<VerifiedVerdict> check_with_program(const History& history, ModelChannel& channel, CheckOptions options,
+                                           bool wants_certificate) {
+  try {
+    const auto rules = std::make_shared<program::ProgramRules>(channel, options);
+    if (auto declared = refuse_undeclared(history, rules->declaration()); !declared) return declared.error();
+    CheckOptions of_search = options;
+    of_search.threads = 1;
+    if (options.memory_limit != UINT64_MAX)
+      of_search.memory_limit -= program::ProgramRules::share_of(options.memory_limit);
+    // A smaller core is worth less than the time to confirm it.
+    of_search.explain_limit = std::min(options.explain_limit, options.time_limit / 4);
+    return check_and_verify_with(PlainModel(program_model, rules), history, std::move(of_search), wants_certificate,
+                                 [&rules] { rules->start_verifying(); });
+  } catch (const program::Failure& failure) {
+    if (is_overdue(options)) return stopped_verdict(history, options);
+    return failure.error;
+  } catch (const program::Overdue&) {
+    return stopped_verdict(history, options);
+  }
+}
+
+Result<Verification> verify_with_program(const History& history, const Certificate& certificate,
+                                         ModelChannel& channel) {
+  const CheckOptions unlimited;
+  try {
+    const auto rules = std::make_shared<program::ProgramRules>(channel, unlimited);
+    const PlainModel model(program_model, rules);
+    // The first pass only collects the answers that those of the second are compared with.
+    if (auto first = verify_with(model, history, certificate, {}); !first) return first;
+    rules->start_verifying();
+    return verify_with(model, history, certificate, {});
+  } catch (const program::Failure& failure) {
+    return failure.error;
+  }
+}
+
+Result<Proposal> propose_operations(ModelChannel& channel, std::uint64_t seed, std::uint64_t wanted) {
+  constexpr std::uint64_t most_on_keys = 100'000, most_on_one_object = 1'000'000;
+  // Every language can hold such a seed exactly.
+  const auto seed_of = [seed](std::uint64_t first) { return Rng(seed).fork("proposals").fork(first).below(INT32_MAX); };
+  try {
+    program::Conversation conversation(channel);
+    const program::Declaration& declared = conversation.declaration();
+    if (!declared.is_keyed && wanted > most_on_one_object) {
+      return Error::bad_input(fmt::format("a run on one object can have at most {} operations", most_on_one_object),
+                              "lower --rate or --time-limit");
+    }
+    Proposal proposal;
+    proposal.is_keyed = declared.is_keyed;
+    const std::uint64_t count = declared.is_keyed ? std::min(wanted, most_on_keys) : wanted;
+    for (std::uint64_t first = 0; first == 0 || first < count; first += proposal_block)
+      std::ranges::move(conversation.propose(seed_of(first), first), std::back_inserter(proposal.operations));
+
+    // A replay has only the seed to get the same operations from.
+    conversation.restart();
+    const std::vector<ProposedCall> again = conversation.propose(seed_of(0), 0);
+    if (!std::equal(again.begin(), again.end(), proposal.operations.begin()))
+      program::Conversation::contradict(fmt::format(R"("ask":"propose","seed":{},"first":0)", seed_of(0)));
+
+    for (const auto& [name, kind] : declared.operations) {
+      if (kind == program::OperationKind::read) proposal.reads.push_back(name);
+    }
+    const auto read = std::ranges::find_first_of(proposal.operations, proposal.reads, {}, &ProposedCall::f);
+    if (read != proposal.operations.end()) proposal.read = *read;
+    proposal.change = first_change(conversation, proposal);
+    return proposal;
+  } catch (const program::Failure& failure) {
+    return failure.error;
+  }
+}
+
+}  // namespace faultline

@@ -1,0 +1,45 @@
+// Model programs: a model in any language, which answers one line of JSON with another. docs/model-programs.md defines
+// the lines. This side is pure, and adapters/model has the process. One thread; not installed.
+//
+// A program that breaks the protocol or contradicts itself gives an Error, never a verdict. To find contradictions, the
+// verifier remembers none of the search's answers: it asks a new process, and each answer is compared with the earlier.
+#pragma once
+
+#include <string>
+
+#include <faultline/verified.hpp>
+
+#include "proposal.hpp"
+
+namespace faultline {
+
+// The port to the program.
+class ModelChannel {
+ public:
+  ModelChannel() = default;
+  ModelChannel(const ModelChannel&) = delete;
+  ModelChannel& operator=(const ModelChannel&) = delete;
+  virtual ~ModelChannel() = default;
+
+  // Sends a line and returns the next one, both without their line break. The error says what the program did instead,
+  // as in "exited with status 1".
+  virtual Result<std::string> exchange(const std::string& line) = 0;
+  // The next line goes to a new process.
+  virtual void restart() = 0;
+};
+
+// Whether a check with these options should no longer wait for its program. The time limit has a second of grace, in
+// which the search ends by itself and keeps what it has found.
+bool is_overdue(const CheckOptions& options);
+
+// As check_and_verify().
+Result<VerifiedVerdict> check_with_program(const History& history, ModelChannel& channel, CheckOptions options,
+                                           bool wants_certificate);
+// As verify(). REQUIRES: the certificate's model is `program`.
+Result<Verification> verify_with_program(const History& history, const Certificate& certificate, ModelChannel& channel);
+
+// At least `wanted` operations; for a keyed model at most 100,000, which can be used again on new keys. More operations
+// from the same seed begin with the same ones.
+Result<Proposal> propose_operations(ModelChannel& channel, std::uint64_t seed, std::uint64_t wanted);
+
+}  // namespace faultline

@@ -1,0 +1,69 @@
+// ProgramRules: a model program as a PlainModel, with a memory of its answers. Private to program/; one thread.
+//
+// An answer that names the call's only result serves for every recorded result, so all reads of a state cost one
+// request. Answers are forgotten when they take too much memory. A digest of each is kept longer, so that a program is
+// caught if it answers a request differently the second time.
+#pragma once
+
+#include <unordered_map>
+
+#include "conversation.hpp"
+#include "models/plain.hpp"
+
+namespace faultline::program {
+
+// Thrown instead of a request once the check is overdue.
+struct Overdue {};
+
+class ProgramRules final : public PlainModel::Rules {
+ public:
+  // Throws Failure, as does step(). REQUIRES: both arguments outlive the rules.
+  ProgramRules(ModelChannel& channel, const CheckOptions& options);
+
+  // The part of a memory limit that the answers and their digests may take.
+  static std::uint64_t share_of(std::uint64_t memory_limit);
+
+  [[nodiscard]] const Declaration& declaration() const { return conversation_.declaration(); }
+  // From now on a new process is asked, and about each recorded result by itself.
+  void start_verifying();
+
+  [[nodiscard]] std::span<const FunctionSpec> functions() const override { return functions_; }
+  [[nodiscard]] PlainModel::State init() const override { return declaration().initial; }
+  [[nodiscard]] std::optional<PlainModel::State> step(const PlainModel::State& state, const Call& call) const override;
+  [[nodiscard]] bool equal(const PlainModel::State& a, const PlainModel::State& b) const override;
+  [[nodiscard]] std::uint64_t hash(const PlainModel::State& state) const override;
+  [[nodiscard]] std::size_t weight(const PlainModel::State& state) const override;
+  [[nodiscard]] bool observer(const Call& call) const override;
+  [[nodiscard]] bool commute(const Call& a, const Call& b) const override { return observer(a) && observer(b); }
+  [[nodiscard]] std::string describe(const PlainModel::State& state) const override;
+  [[nodiscard]] std::string explain(const PlainModel::State& state, const Call& call) const override;
+
+ private:
+  struct Request {
+    State state;
+    Call call;
+    [[nodiscard]] Request without_result() const;
+    [[nodiscard]] std::uint64_t hash() const;
+    bool operator==(const Request& other) const;
+  };
+  struct RequestHash {
+    std::size_t operator()(const Request& request) const { return request.hash(); }
+  };
+
+  [[nodiscard]] Request request_for(const PlainModel::State& state, const Call& call) const;
+  Transition transition_for(const Request& request) const;
+  State outcome_of(const Request& request) const;
+  void compare_with_earlier(const Request& request, std::uint64_t question, std::uint64_t answer) const;
+
+  const CheckOptions& options_;
+  const std::uint64_t most_bytes_;  // For the answers, and as much again for the digests.
+  std::vector<FunctionSpec> functions_;
+  bool is_verifying_ = false;
+  // A model's step is const. What it returns does not depend on these.
+  mutable Conversation conversation_;
+  mutable std::unordered_map<Request, Transition, RequestHash> answers_;
+  mutable std::uint64_t answer_bytes_ = 0;
+  mutable std::unordered_map<std::uint64_t, std::uint64_t> digests_;
+};
+
+}  // namespace faultline::program

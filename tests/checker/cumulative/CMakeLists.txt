@@ -1,0 +1,1 @@
+faultline_tests(checker_cumulative DEPENDS checker)
