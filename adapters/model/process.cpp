@@ -1,0 +1,199 @@
+#include "process.hpp"
+
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <spawn.h>
+#include <sys/wait.h>
+
+#include <array>
+#include <csignal>
+
+#include "adapters/platform/spelling.hpp"
+#include "adapters/platform/system.hpp"
+#include "command.hpp"
+#include "history/base/phrases.hpp"
+
+extern char** environ;
+
+namespace faultline::model {
+namespace {
+
+// The first answer may have to wait for a compiler, as with `go run`.
+constexpr Duration first_answer_limit = std::chrono::seconds(60);
+constexpr Duration answer_limit = std::chrono::seconds(10);
+constexpr int poll_milliseconds = 50;
+constexpr std::size_t longest_answer = std::size_t{16} << 20U;
+constexpr std::size_t longest_log = 2000;
+
+struct Pipe {
+  Descriptor reading, writing;
+
+  static Pipe open() {
+    std::array<int, 2> ends{-1, -1};
+    if (::pipe(ends.data()) != 0) return {};
+    for (const int end : ends) ::fcntl(end, F_SETFD, FD_CLOEXEC);
+    return {.reading = Descriptor(ends[0]), .writing = Descriptor(ends[1])};
+  }
+};
+
+// Appends what can be read without waiting. False at the end of the stream.
+bool read_into(std::string& text, const Descriptor& from) {
+  std::array<char, std::size_t{64} << 10U> chunk;  // NOLINT(cppcoreguidelines-pro-type-member-init): read() fills it.
+  const ssize_t count = ::read(from.get(), chunk.data(), chunk.size());
+  if (count > 0) text.append(chunk.data(), static_cast<std::size_t>(count));
+  return count > 0 || (count < 0 && (errno == EAGAIN || errno == EINTR));
+}
+
+std::function<bool()> when_interrupted() {
+  return [before = interrupts()] { return interrupts() > before; };
+}
+
+}  // namespace
+
+Result<void> ModelProcess::start() {
+  Pipe input = Pipe::open(), output = Pipe::open(), errors = Pipe::open();
+  if (!input.reading || !output.reading || !errors.reading)
+    return Error::environment("cannot be given pipes: " + errno_text(errno));
+  posix_spawn_file_actions_t streams;
+  ::posix_spawn_file_actions_init(&streams);
+  ::posix_spawn_file_actions_adddup2(&streams, input.reading.get(), STDIN_FILENO);
+  ::posix_spawn_file_actions_adddup2(&streams, output.writing.get(), STDOUT_FILENO);
+  ::posix_spawn_file_actions_adddup2(&streams, errors.writing.get(), STDERR_FILENO);
+  // In a group of its own, Ctrl-C does not reach it, and what it starts can be killed with it.
+  posix_spawnattr_t attributes;
+  ::posix_spawnattr_init(&attributes);
+  sigset_t restored;
+  sigemptyset(&restored);
+  sigaddset(&restored, SIGPIPE);
+  ::posix_spawnattr_setsigdefault(&attributes, &restored);
+  ::posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF);
+
+  std::vector<std::string> words = words_;
+  std::vector<char*> arguments;
+  arguments.reserve(words.size() + 1);
+  for (std::string& word : words) arguments.push_back(word.data());
+  arguments.push_back(nullptr);
+  pid_t child = 0;
+  const int error = ::posix_spawnp(&child, arguments.front(), &streams, &attributes, arguments.data(), environ);
+  ::posix_spawnattr_destroy(&attributes);
+  ::posix_spawn_file_actions_destroy(&streams);
+  if (error != 0) {
+    return Error::environment(
+        fmt::format("cannot be started: {}: {}", escape_controls(words_.front()), errno_text(error)),
+        R"(give the whole command, as in --model-program "python3 model.py")");
+  }
+  pid_ = child;
+  input_ = std::move(input.writing);
+  output_ = std::move(output.reading);
+  errors_ = std::move(errors.reading);
+  for (const Descriptor* own : {&input_, &output_, &errors_}) ::fcntl(own->get(), F_SETFL, O_NONBLOCK);
+  return {};
+}
+
+int ModelProcess::end() {
+  int status = 0;
+  if (pid_ == 0) return status;
+  for (const pid_t whom : {-pid_, pid_}) ::kill(whom, SIGKILL);
+  while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) continue;
+  pid_ = 0;
+  read_log();
+  for (Descriptor* own : {&input_, &output_, &errors_}) own->reset();
+  received_.clear();
+  return status;
+}
+
+void ModelProcess::read_log() {
+  if (errors_ && !read_into(log_, errors_)) errors_.reset();
+  if (log_.size() > longest_log) log_.erase(0, log_.size() - longest_log);
+}
+
+Error ModelProcess::failure(const std::string& what, std::string remedy) {
+  end();
+  std::string message = what;
+  for (const std::string& line : split(log_, '\n')) {
+    if (!line.empty()) message += "\n  | " + harmless_line(line);
+  }
+  return Error::environment(std::move(message), std::move(remedy));
+}
+
+// A program may close its output a moment before it exits, and its status is worth waiting for.
+Error ModelProcess::ended() {
+  const Stopwatch since;
+  siginfo_t exit{};
+  while (exit.si_pid == 0 && since.elapsed() < answer_limit && !gives_up_()) {
+    read_log();
+    if (::waitid(P_PID, static_cast<id_t>(pid_), &exit, WEXITED | WNOHANG | WNOWAIT) != 0) break;
+    if (exit.si_pid == 0) ::poll(nullptr, 0, poll_milliseconds);
+  }
+  const char* const remedy = "it has to answer every request, until its input ends";
+  if (exit.si_pid == 0) return failure("closed its standard output", remedy);
+  const char* const how = exit.si_code == CLD_EXITED ? "exited with status" : "was killed by signal";
+  return failure(fmt::format("{} {}", how, exit.si_status), remedy);
+}
+
+bool ModelProcess::transfer(std::string_view& unsent) {
+  if (!unsent.empty()) {
+    const ssize_t count = ::write(input_.get(), unsent.data(), unsent.size());
+    if (count > 0) unsent.remove_prefix(static_cast<std::size_t>(count));
+    // If it has closed its input, its output tells what has become of it.
+    if (count < 0 && errno == EPIPE) unsent = {};
+  }
+  std::array<pollfd, 3> pipes{{{.fd = output_.get(), .events = POLLIN, .revents = 0},
+                               {.fd = errors_.get(), .events = POLLIN, .revents = 0},
+                               {.fd = unsent.empty() ? -1 : input_.get(), .events = POLLOUT, .revents = 0}}};
+  if (::poll(pipes.data(), pipes.size(), poll_milliseconds) <= 0) return true;
+  if (pipes[1].revents != 0) read_log();
+  return pipes[0].revents == 0 || read_into(received_, output_);
+}
+
+Result<std::string> ModelProcess::exchange(const std::string& line) {
+  const bool is_first = pid_ == 0;
+  if (auto started = is_first ? start() : Result<void>(); !started) return started.error();
+  const Duration limit = is_first ? first_answer_limit : answer_limit;
+  const std::string request = line + "\n";
+  std::string_view unsent = request;
+  const Stopwatch since;
+  for (std::size_t searched = 0;;) {
+    if (const std::size_t line_end = received_.find('\n', searched); line_end != std::string::npos) {
+      std::string answer = received_.substr(0, line_end);
+      received_.erase(0, line_end + 1);
+      return answer;
+    }
+    searched = received_.size();
+    if (searched > longest_answer)
+      return failure("printed more than 16 MiB without a line break", "keep its states smaller");
+    if (gives_up_()) return failure("was interrupted", {});
+    if (since.elapsed() > limit)
+      return failure("did not answer within " + to_text(limit),
+                     "it has to answer each line with one line, and flush it");
+    if (!transfer(unsent)) return ended();
+  }
+}
+
+Result<VerifiedVerdict> check(const std::string& command, const History& history, const CheckOptions& options,
+                              bool wants_certificate) {
+  auto words = words_of(command);
+  if (!words) return words.error();
+  ModelProcess process(std::move(words).value(), [&options] { return is_overdue(options); });
+  return check_with_program(history, process, options, wants_certificate);
+}
+
+Result<Verification> verify(const std::string& command, const History& history, const Certificate& certificate) {
+  auto words = words_of(command);
+  if (!words) return words.error();
+  ModelProcess process(std::move(words).value(), when_interrupted());
+  return verify_with_program(history, certificate, process);
+}
+
+Result<Proposal> propose(const std::string& command, std::uint64_t seed, std::uint64_t wanted) {
+  auto words = words_of(command);
+  if (!words) return words.error();
+  ModelProcess process(std::move(words).value(), when_interrupted());
+  return propose_operations(process, seed, wanted);
+}
+
+}  // namespace faultline::model

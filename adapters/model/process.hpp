@@ -1,0 +1,52 @@
+// Process: a model program that runs as a child, with pipes as its standard streams. One thread.
+//
+// It starts with the first exchange, in a process group of its own, and is killed with that group. It ends by itself
+// if this process dies, because its input is then closed.
+#pragma once
+
+#include <sys/types.h>
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "checker/program/program.hpp"
+#include "history/base/descriptor.hpp"
+
+namespace faultline::model {
+
+class ModelProcess final : public ModelChannel {
+ public:
+  // `gives_up` is polled during each wait. REQUIRES: there is a word, and SIGPIPE is ignored.
+  ModelProcess(std::vector<std::string> words, std::function<bool()> gives_up)
+      : words_(std::move(words)), gives_up_(std::move(gives_up)) {}
+  ~ModelProcess() override { end(); }
+
+  Result<std::string> exchange(const std::string& line) override;
+  void restart() override { end(); }
+
+ private:
+  Result<void> start();
+  // Returns the status, as of wait(2).
+  int end();
+  // Waits briefly for the pipes. False if the program has closed its output.
+  bool transfer(std::string_view& unsent);
+  void read_log();
+  Error ended();
+  Error failure(const std::string& what, std::string remedy);
+
+  const std::vector<std::string> words_;
+  const std::function<bool()> gives_up_;
+  pid_t pid_ = 0;
+  Descriptor input_, output_, errors_;
+  std::string received_;
+  std::string log_;  // The end of its standard error.
+};
+
+// The functions of checker/program/program.hpp for a command. They give up when this process is interrupted.
+Result<VerifiedVerdict> check(const std::string& command, const History& history, const CheckOptions& options,
+                              bool wants_certificate);
+Result<Verification> verify(const std::string& command, const History& history, const Certificate& certificate);
+Result<Proposal> propose(const std::string& command, std::uint64_t seed, std::uint64_t wanted);
+
+}  // namespace faultline::model
