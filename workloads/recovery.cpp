@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <set>
 
+#include "proposed.hpp"
 #include "transactions.hpp"
 
 namespace faultline {
@@ -30,7 +31,10 @@ Invocation one_step(const char* kind, Worker worker, Value value) {
   return {"txn", Value::list({Value::list({kind, first_probe_number + worker, std::move(value)})}), {}};
 }
 
+Invocation on_key(const ProposedCall& call, const std::string& key) { return {call.f, call.value, key}; }
+
 Invocation read_probe(const WorkloadInfo& workload, Worker worker) {
+  if (is_proposed(workload)) return on_key(proposed_read_probe(workload), fmt::format("probe{}", worker));
   if (workload.objects == Objects::transactions) return one_step("r", worker, {});
   if (workload.objects == Objects::accounts) return {"read", {}, {}};
   if (workload.objects == Objects::revisions) return {"range", Value::map({{"key", "probe"}}), {}};
@@ -40,6 +44,7 @@ Invocation read_probe(const WorkloadInfo& workload, Worker worker) {
 // `unique` differs between the probes of a run.
 Invocation write_probe(const WorkloadInfo& workload, Worker worker, std::int64_t unique) {
   const std::string key = fmt::format("probe{}", worker), fresh_key = fmt::format("{}-{}", key, unique);
+  if (is_proposed(workload)) return on_key(proposed_write_probe(workload), fresh_key);
   switch (workload.objects) {
     case Objects::values:
       return first_function(workload) == "get" ? Invocation{"put", fmt::format("{},", unique), key}
@@ -87,7 +92,8 @@ void ServiceProbe::completed(Worker worker, const Event& completion, Instant now
   Attempts& attempts = node.is_writing ? node.writes : node.reads;
   attempts.succeeded = completion.type == EventType::ok;
   if (attempts.succeeded) {
-    if (completion.f == "acquire") node.release = Invocation{"release", completion.value, completion.key};
+    if (completion.f == "acquire" && !is_proposed(workload_))
+      node.release = Invocation{"release", completion.value, completion.key};
     return;
   }
   const Value& error = completion.error();

@@ -13,6 +13,7 @@
 
 #include "locks.hpp"
 #include "mvcc/mvcc.hpp"
+#include "proposed.hpp"
 #include "transactions.hpp"
 
 namespace faultline {
@@ -283,6 +284,7 @@ std::span<const WorkloadInfo> workloads() {
 }
 
 Result<WorkloadInfo> find_workload(std::string_view name) {
+  if (name == program_workload.name) return program_workload;
   const auto row = row_of(name);
   if (!row) return row.error();
   return row.value()->info;
