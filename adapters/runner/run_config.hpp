@@ -11,11 +11,16 @@
 #include <algorithm>
 #include <filesystem>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "adapters/deterministic/guest.hpp"
+
+namespace faultline {
+class ProposedWorkload;  // workloads/proposed.hpp
+}
 
 namespace faultline::runner {
 
@@ -66,6 +71,8 @@ struct CheckConfig {
   unsigned threads = 1;
   bool is_online = false;    // also check during the run, and stop it at the first finding
   bool keeps_going = false;  // online: run to the end
+  // The command of the model `program`, and the one that reports name instead if the program's files are about to move.
+  std::string model_program = {}, shown_model_program = {};
 };
 
 struct RunConfig {
@@ -75,6 +82,8 @@ struct RunConfig {
 
   WorkloadInfo workload;
   std::optional<MvccSettings> mvcc = {};  // for that workload
+  // The operations of the workload `program`. `workload` refers to it.
+  std::shared_ptr<const ProposedWorkload> proposed = {};
   std::uint64_t seed = 0;
   std::size_t concurrency = 10, keys = 10;
   double rate = 500;  // operations per second in all

@@ -7,6 +7,7 @@
 #include "refusals.hpp"
 #include "sampling.hpp"
 #include "targets.hpp"
+#include "workloads/proposed.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -102,16 +103,16 @@ Result<Schedule> drawn_schedule(const RunConfig& config) {
 
 Result<RunPlan> plan_run(const RunConfig& config) {
   if (auto checked = check_mechanisms(config); !checked) return checked.error();
-  auto workload =
-      make_workload(config.workload.name,
-                    {.seed = config.seed,
-                     .keys = config.keys,
-                     .rate = config.rate,
-                     .readers = config.concurrency / 3,
-                     .ttl = config.ttl,
-                     .nodes = config.system.is_running() ? config.system.access.urls.size() : config.system.nodes,
-                     .mvcc = config.mvcc,
-                     .wide_reads = true});
+  const WorkloadOptions options{
+      .seed = config.seed,
+      .keys = config.keys,
+      .rate = config.rate,
+      .readers = config.concurrency / 3,
+      .ttl = config.ttl,
+      .nodes = config.system.is_running() ? config.system.access.urls.size() : config.system.nodes,
+      .mvcc = config.mvcc,
+      .wide_reads = true};
+  auto workload = config.proposed ? config.proposed->workload(options) : make_workload(config.workload.name, options);
   if (!workload) return workload.error();
   if (config.silence > Duration())
     workload.value().clients = in_bursts(Rng(config.seed).fork("bursts"), config.silence, workload.value().clients);

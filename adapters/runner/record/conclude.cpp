@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "adapters/platform/read_file.hpp"
+#include "adapters/platform/spelling.hpp"
 #include "known_bugs.hpp"
 #include "node_logs.hpp"
 #include "online_watch.hpp"
@@ -110,13 +111,15 @@ std::optional<Certificate> check_history(const RunConfig& config, ReportInput& i
     limits.on_progress = [progress](const CheckProgress& now) { progress->checked(now); };
   }
   auto judged = judge(*input.history, std::string(config.workload.model), {.consistency = check.consistency}, limits,
-                      true, console);
+                      true, console, check.model_program);
   if (!judged) {
     if (!broke) input.failure = in_one_sentence(judged.error());
     input.ending = Ending::harness_failure;
     return std::nullopt;
   }
   if (!check.consistency.empty()) input.model_options = "--consistency " + check.consistency;
+  const std::string& program = check.shown_model_program.empty() ? check.model_program : check.shown_model_program;
+  if (!program.empty()) input.model_options = "--model-program " + shell_word(program);
   input.verdict = std::move(judged.value().verdict);
   input.certificate_verified = judged.value().certificate_verified;
   input.time_limit = limits.time;

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 
+#include "adapters/model/process.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
 
@@ -31,7 +32,8 @@ std::vector<KeyProof> first_proof_of_each_key(const Verdict& verdict) {
 }
 
 Result<Judgement> judge_unguarded(const History& history, const std::string& model, CheckOptions options,
-                                  const Limits& limits, bool want_certificate, Progress& console) {
+                                  const Limits& limits, bool want_certificate, Progress& console,
+                                  const std::string& program) {
   console.phase("check", fmt::format("{} operations, model {}", history.operation_count(), model));
   options.threads = limits.threads;
   options.certify = options.explain = true;  // without an order or a core there is nothing to verify
@@ -44,7 +46,8 @@ Result<Judgement> judge_unguarded(const History& history, const std::string& mod
     console.progress(progress_text(progress, limits));
     if (limits.on_progress) limits.on_progress(progress);
   };
-  auto checked = check_and_verify(history, model, options, want_certificate);
+  auto checked = program.empty() ? check_and_verify(history, model, options, want_certificate)
+                                 : model::check(program, history, options, want_certificate);
   if (!checked) return checked;
   for (const std::string& warning : checked.value().warnings) console.note(warning);
   Verdict& verdict = checked.value().verdict;
@@ -60,9 +63,11 @@ Result<Judgement> judge_unguarded(const History& history, const std::string& mod
 }  // namespace
 
 Result<Judgement> judge(const History& history, const std::string& model, CheckOptions options, const Limits& limits,
-                        bool want_certificate, Progress& console) {
+                        bool want_certificate, Progress& console, const std::string& model_program) {
   return within_memory(
-      [&] { return judge_unguarded(history, model, std::move(options), limits, want_certificate, console); },
+      [&] {
+        return judge_unguarded(history, model, std::move(options), limits, want_certificate, console, model_program);
+      },
       [&]() -> Result<Judgement> {
         Verdict verdict;
         verdict.model = model;

@@ -22,7 +22,8 @@ using Judgement = VerifiedVerdict;
 
 // Judges within the limits, showing progress; `certify` also makes and verifies the certificate.
 // Ctrl-C ends the search: the verdict is then unknown for what was not decided.
+// `model_program` is the command of the model `program`.
 Result<Judgement> judge(const History& history, const std::string& model, CheckOptions options, const Limits& limits,
-                        bool certify, Progress& console);
+                        bool certify, Progress& console, const std::string& model_program = {});
 
 }  // namespace faultline::runner
