@@ -15,6 +15,7 @@
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"
 #include "relay.hpp"
+#include "workloads/proposed.hpp"
 
 namespace faultline::systems {
 
@@ -104,6 +105,14 @@ class Clients::Worker {
   }
 
   Question question_of(const Event& invocation) {
+    if (const WorkloadInfo& workload = all_.options_.workload; is_proposed(workload)) {
+      return {.f = invocation.f,
+              .key = all_.key(invocation.key.as_text()),
+              .value = invocation.value,
+              .process = invocation.process,
+              .is_proposed = true,
+              .is_proposed_read = is_proposed_read(workload, invocation.f)};
+    }
     if (invocation.f == "grant") all_.lease_ttl_ = invocation.value;
     return {.f = invocation.f,
             .key = all_.key(invocation.key.is_null() ? "t" : invocation.key.as_text()),
@@ -266,6 +275,10 @@ Question Clients::first_question() const {
   Question question{.f = split(options_.workload.functions, '|').front(),
                     .key = options_.key_prefix + "ready-" + live::fresh_run_id(),
                     .objects = options_.workload.objects};
+  if (is_proposed(options_.workload)) {
+    const ProposedCall probe = proposed_read_probe(options_.workload);
+    return {.f = probe.f, .key = question.key, .value = probe.value, .is_proposed = true};
+  }
   if (question.f == "acquire") question.value = 1000;
   if (question.f == "txn") question.value = Value::list({Value::list({"r", 0, {}})});
   return question;

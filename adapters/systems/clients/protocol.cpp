@@ -154,19 +154,21 @@ std::optional<Value> pointed_at(Value json, std::string_view pointer) {
 }
 
 bool is_read_only(const Question& question) {
+  if (question.is_proposed) return question.is_proposed_read;
   if (question.f != "txn") return question.f == "read" || question.f == "get";
   return std::ranges::all_of(question.value.as_list(),
                              [](const Value& step) { return step.as_list()[0] == Value("r"); });
 }
 
 bool has_result(const Question& question) {
+  if (question.is_proposed) return true;
   const std::string& f = question.f;
   return f == "read" || f == "get" || f == "dequeue" || f == "acquire" || f == "keep" || f == "txn";
 }
 
 std::string line_of(std::int64_t id, const Question& question, std::string_view node) {
-  return fmt::format("{{\"id\":{},\"f\":\"{}\",\"key\":\"{}\",\"value\":{},\"process\":{},\"node\":\"{}\"{}}}\n", id,
-                     question.f, question.key, to_json(question.value), question.process, node,
+  return fmt::format("{{\"id\":{},\"f\":{},\"key\":\"{}\",\"value\":{},\"process\":{},\"node\":\"{}\"{}}}\n", id,
+                     to_json(question.f), question.key, to_json(question.value), question.process, node,
                      object_field(question.objects));
 }
 
@@ -178,9 +180,10 @@ Answer answer_of(const Value& said, const Question& question) {
   }
   if (said.get("node").is_string()) answer.served_by = said.get("node").as_text();
   if (said.get("redirect").is_string()) answer.redirect = said.get("redirect").as_text();
-  if (question.f == "acquire" && !said.get("token").is_null()) answer.value = said.get("token");
+  const bool gives_token = question.f == "acquire" && !question.is_proposed;
+  if (gives_token && !said.get("token").is_null()) answer.value = said.get("token");
   const std::string type = plain_text(said.get("type"));
-  const bool may_be_false = question.is_probe || (has_result(question) && question.f != "acquire");
+  const bool may_be_false = question.is_probe || (has_result(question) && !gives_token);
   if (type == "ok" && (!answer.error.empty() || (answer.value == Value(false) && !may_be_false))) {
     answer.mistake = R"(it says "ok" together with an error or `false`; what was refused is "fail")";
   } else if (type == "ok" || type == "fail") {
@@ -261,7 +264,12 @@ Answer answer_of(const http::Reply& reply, const Question& question, const Mappi
 Event completion_of(Event invocation, const Question& question, Answer answer, Duration asked, Duration answered) {
   Event completion = std::move(invocation);
   completion.type = answer.type;
-  if (!answer.is_ok()) {
+  if (question.is_proposed) {
+    if (answer.is_ok()) completion.value = answer.value;
+    if (!answer.is_ok() && question.is_proposed_read) completion.type = EventType::fail;
+    if (!answer.is_ok())
+      answer.extra.emplace_back("error", answer.error.empty() ? "no reason was given" : answer.error);
+  } else if (!answer.is_ok()) {
     // A read changes nothing. Whoever asks for a release uses the lock no longer, and it may end by itself.
     if (question.f == "read" || question.f == "get") completion.type = EventType::fail;
     if (question.f == "release") completion.type = EventType::info;

@@ -17,6 +17,8 @@ struct Question {
   Process process = 0;
   Value revision;         // of a `cas` over HTTP, as a read has fetched it
   bool is_probe = false;  // it is no operation, and its answer may have any value
+  // A model program has proposed it, so its name means nothing here. It says whether the operation only reads.
+  bool is_proposed = false, is_proposed_read = false;
 };
 
 struct Answer {
