@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "adapters/model/command.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/runner/record/conclude.hpp"
@@ -87,8 +88,11 @@ Result<runner::FinishedRun> write_pages_about(Finding wanted, const fs::path& co
   std::string repeat = command_on("replay", out);
   if (settings.value().given("system")) repeat += " --system " + shell_word(path_from_here(original_description(copy)));
   if (!settings.value().flag("deterministic")) repeat += " --confirm";
+  runner::RunConfig config = recorded_config(settings.value());
+  if (settings.value().given("system"))
+    config.check.shown_model_program = model::located(settings.value().text("model-program"), out / "system");
   const auto write_pages = [&](const std::string& cause) {
-    return runner::conclude_recorded(recorded_config(settings.value()), directory.value(), console, {},
+    return runner::conclude_recorded(config, directory.value(), console, {},
                                      {.focus = cause, .directory = out.string(), .repeat = repeat});
   };
   auto run = write_pages(wanted.cause);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "adapters/model/command.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/runner/run_config.hpp"
@@ -119,6 +120,8 @@ Result<void> Bundler::copy_log(const fs::path& file) {
 Result<void> Bundler::copy_system(const systems::Description& system) {
   std::set<fs::path> files = system.own_files;
   files.insert(system.file);
+  for (const fs::path& file : model::files_named(recorded_.text("model-program"), system.file.parent_path()))
+    files.insert(file);
   std::string sources;
   for (const fs::path& file : files) {
     const fs::path name = file.lexically_relative(system.file.parent_path());
