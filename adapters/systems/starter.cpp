@@ -62,4 +62,10 @@ Texts starter_files(const StarterOptions& options) {
   return files;
 }
 
+ModelStarter model_starter(std::string_view language) {
+  if (language == "go") return {.file = "model.go", .text = starter_text("model.go"), .command = "go run"};
+  FL_ASSERT(language == "python");
+  return {.file = "model.py", .text = starter_text("model.py"), .command = "python3"};
+}
+
 }  // namespace faultline::systems

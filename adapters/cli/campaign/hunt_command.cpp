@@ -8,11 +8,13 @@
 
 #include "adapters/campaign/hunt/hunt_engine.hpp"
 #include "adapters/deterministic/kernel.hpp"
+#include "adapters/model/command.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "adapters/runner/refusals.hpp"
 #include "adapters/runner/sampling.hpp"
 #include "check/judge.hpp"
+#include "check/model_option.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
 #include "preparation.hpp"
@@ -44,6 +46,9 @@ toml::table hunted_target(const Settings& settings) {
       target.insert(name,
                     is_file ? fs::absolute(settings.text(name)).lexically_normal().string() : settings.text(name));
   }
+  if (settings.given("model-program"))
+    target.insert_or_assign("model-program",
+                            model::anchored(settings.text("model-program"), model_directory(settings)));
   if (!settings.given("system")) target.insert("target", settings.text("target"));
   for (const auto& [dotted, text] : settings.nemesis_parameters()) keys.insert("nemesis." + dotted, text);
   parameters.insert(settings.parameters().begin(), settings.parameters().end());
@@ -83,7 +88,7 @@ Result<std::string> campaign_file_of(const Settings& settings) {
 std::vector<std::string> workloads_of(const runner::RunConfig& config) {
   std::vector<std::string> names;
   const auto& description = config.system.description;
-  if (description && !description->knows_its_workloads) return {std::string(config.workload.name)};
+  if (config.proposed || (description && !description->knows_its_workloads)) return {std::string(config.workload.name)};
   const auto models = split(config.system.row->facts.models, '|');
   for (const WorkloadInfo& info : description ? std::span<const WorkloadInfo>(description->workloads) : workloads()) {
     const bool is_offered = description || models.empty() || std::ranges::count(models, info.model) > 0;

@@ -104,7 +104,8 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
   const bool want_certificate = settings.given("certificate") || settings.given("report");
   CheckOptions options = check_options(settings, read.format);
   options.stop_at_first = settings.flag("stop-at-first");
-  auto judged = unfinished.empty() ? judge(*input.history, model, std::move(options), limits, want_certificate, console)
+  auto judged = unfinished.empty() ? judge(*input.history, model, std::move(options), limits, want_certificate, console,
+                                           settings.text("model-program"))
                                    : Judgement{.verdict = unread(loaded.value())};
   // Registers whose values repeat have no versions, and can still be searched for a legal order.
   if (!judged && judged.error().remedy == txn::write_each_value_once && settings.text("model") == "auto") {
@@ -115,6 +116,8 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
       judged = std::move(searched);
     }
   }
+  if (!judged && settings.given("model-program") && judged.error().kind == ErrorKind::environment)
+    return judged.error();
   if (!judged) return in_file(join(paths, " + "), with_naming_advice(judged.error(), read.history, model, settings));
   Judgement& judgement = judged.value();
   if (const auto ambiguous = refuse_ambiguous_pairs(read, judgement.verdict, settings, limits); !ambiguous)

@@ -9,14 +9,17 @@
 #endif
 
 #include <faultline/consistency.hpp>
+#include "adapters/model/command.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "checker/cumulative/cumulative.hpp"
 #include "choose_model.hpp"
 #include "fields_option.hpp"
 #include "history/mapping/mapping.hpp"
 #include "history/rewriting/independent.hpp"
 #include "initial_by_key.hpp"
 #include "judge.hpp"
+#include "model_option.hpp"
 #include "options/units.hpp"
 #include "store_directory.hpp"
 
@@ -26,7 +29,13 @@ namespace {
 
 bool nil_is_unknown(const Settings& settings, Format format) {
   const std::string nil_read = settings.text("nil-read");
-  return nil_read == "unknown" || (nil_read == "auto" && format == Format::jepsen_edn);
+  // Knossos's rule is about its own models.
+  const bool follows_knossos = format == Format::jepsen_edn && !settings.given("model-program");
+  return nil_read == "unknown" || (nil_read == "auto" && follows_knossos);
+}
+
+std::string repeated_model_program(const Settings& settings) {
+  return "--model-program " + shell_word(model::anchored(settings.text("model-program"), {}));
 }
 
 // Below linearizability a write need not precede what follows it in time, so it cannot stand for an initial value.
@@ -60,6 +69,7 @@ Result<void> refuse_unchecked_absence(const Settings& settings, const ReadOption
 Result<Loaded> load(const std::vector<std::string>& paths, const Settings& settings, const Limits& limits,
                     Console& console) {
   const std::string path = join(paths, " + ");
+  if (auto fitting = check_model_options(settings); !fitting) return fitting.error();
   console.phase("read", path);
 #if defined(__linux__)
   // Large pages (main/heap.cpp) hold some megabytes that nobody asked for, which is more than a tenth of a small limit.
@@ -101,6 +111,7 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
   surprising ? console.note(fmt::format("{}: {}", path, read.value().chosen)) : console.log(read.value().chosen);
   for (const Remark& remark : read.value().remarks) console.note(fmt::format("{}: {}", path, remark.text));
   std::string model(canonical_model(settings.text("model")));
+  if (settings.given("model-program")) model = program_model;
   if (const std::string stored = model_of_store(paths.front());
       model == "auto" && !stored.empty() && !settings.given("consistency")) {
     model = stored;
@@ -172,6 +183,7 @@ std::string meaning_of(const Settings& settings) {
        {"consistency", "failed-cas", "nil-read", "initial", "returns", "capacity", "format", "order"}) {
     if (settings.given(name)) flags.push_back(fmt::format("--{} {}", name, shell_word(settings.text(name))));
   }
+  if (settings.given("model-program")) flags.push_back(repeated_model_program(settings));
   if (settings.given("fields")) flags.push_back(repeated_fields(settings));
   for (const char* name : {"independent", "least-first"}) {
     if (settings.flag(name)) flags.push_back(fmt::format("--{}", name));
@@ -191,6 +203,7 @@ std::string meaning_of_native(const Settings& settings, Format format) {
     if (settings.given(name)) flags.push_back(fmt::format("--{} {}", name, shell_word(settings.text(name))));
   }
   if (settings.flag("least-first")) flags.emplace_back("--least-first");
+  if (settings.given("model-program")) flags.push_back(repeated_model_program(settings));
   return join(flags, " ");
 }
 

@@ -8,7 +8,9 @@
 
 #include <algorithm>
 
+#include "adapters/model/process.hpp"
 #include "adapters/platform/read_file.hpp"
+#include "checker/cumulative/cumulative.hpp"
 #include "commands.hpp"
 #include "fields_option.hpp"
 #include "initial_by_key.hpp"
@@ -26,6 +28,22 @@ int exit_code_of(Verification::Outcome outcome) {
     case Verification::Outcome::not_confirmed: return 2;
   }
   FL_ASSERT(false && "unknown outcome");
+}
+
+// A certificate may come from anyone, so it names no command, and only the command line can start a program.
+Result<Verification> verify_as_asked(const History& history, const Certificate& claim, const Settings& settings) {
+  const bool needs_program = claim.model == program_model;
+  if (needs_program && settings.given("model-program"))
+    return model::verify(settings.text("model-program"), history, claim);
+  if (needs_program) {
+    return Error::bad_input("this certificate was made with a model program",
+                            R"(give its command, as in --model-program "python3 model.py")");
+  }
+  if (settings.given("model-program")) {
+    return Error::bad_input(fmt::format("this certificate was made with the model {}", escape_controls(claim.model)),
+                            "remove --model-program");
+  }
+  return verify(history, claim);
 }
 
 }  // namespace
@@ -57,7 +75,7 @@ int verify_command(const Settings& settings, Console& console) {
   if (claim.operations > history.operation_count() && !claim.isolation &&
       is_initial_by_key(claim.initial, history, claim.model))
     history = with_initial_writes(claim.initial, history, claim.model);
-  const auto verification = verify(history, claim);
+  const auto verification = verify_as_asked(history, claim, settings);
   if (!verification) return fail(verification.error(), console);
   const Verification& found = verification.value();
   if (console.json()) {

@@ -9,6 +9,7 @@
 
 #include "adapters/systems/starters/languages.hpp"
 #include "catalogue.hpp"
+#include "checker/cumulative/cumulative.hpp"
 #include "shipped.hpp"
 #include "units.hpp"
 
@@ -39,7 +40,7 @@ Choices choices_of(bool is_live) {
   };
   return {
       is_live ? gathered(target_facts, target) + "|" + std::string(catalogue_names()) : join(simulated_names(), "|"),
-      gathered(workloads(), workload), gathered(packages(), package) + "|none"};
+      gathered(workloads(), workload) + (is_live ? "|program" : ""), gathered(packages(), package) + "|none"};
 }
 
 }  // namespace
@@ -68,8 +69,8 @@ std::string language_choices() {
   return gathered(systems::starter_languages, [](const systems::StarterLanguage& language) { return language.name; });
 }
 std::string model_choices() {
-  return gathered(model_names(), [](std::string_view name) { return name; }) + "|txn|mvcc|" +
-         gathered(convergence_models, std::identity());
+  return gathered(model_names(), [](std::string_view name) { return name; }) + "|" +
+         gathered(cumulative_models, std::identity()) + "|txn|mvcc|" + gathered(convergence_models, std::identity());
 }
 std::string level_choices() {
   std::vector<std::string_view> names(consistency_levels.begin(), consistency_levels.end());

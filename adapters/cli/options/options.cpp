@@ -31,10 +31,15 @@ OptionSpec consistency_option() {
           level_choices()};
 }
 
+OptionSpec model_program_option(std::string help) {
+  return {"model-program", text, "COMMAND", "", std::move(help), ""};
+}
+
 // How a history is read and what it means: of every verb that judges one.
 std::vector<OptionSpec> meaning_options() {
   return {
       {"model", text, "MODEL", "auto", "model to check the history against", model_choices()},
+      model_program_option("check against your own model, a program in any language"),
       consistency_option(),
       {"format", choice, "FORMAT", "auto", "file format of the history", formats},
       {"independent", flag, "", "", "read every client value as [key value]; usually detected without this option", ""},
@@ -145,6 +150,7 @@ std::vector<OptionSpec> init_options() {
   return {
       {"client", choice, "LANGUAGE", "python",
        "language of the client; http maps operations to requests, without a program", language_choices()},
+      {"model", choice, "LANGUAGE", "", "also write a model program in this language", "python|go"},
       {"bare", flag, "", "", "omit the example server", ""},
       {"from", text, "SOURCE", "", "copy this system of the catalogue, or describe the containers of this Compose file",
        ""},
@@ -184,6 +190,7 @@ std::vector<OptionSpec> run_options() {
       {"endpoints", list, "URL,…", "",
        "test a cluster that is already running, without faults; if no URL follows, $ETCDCTL_ENDPOINTS is used", ""},
       {"workload", choice, "WORKLOAD", "register", "workload that the clients run", live.workloads},
+      model_program_option("with --system: your own model, a program that also proposes the operations"),
       consistency_option(),
       {"mvcc", list, "NAME=VALUE,…", "", "mvcc: pin settings that are random per seed; also --set mvcc.NAME=VALUE", ""},
       {"avoid", list, "CLASS,…", "", "mvcc: use settings that avoid these known findings", avoid_choices()},
@@ -365,6 +372,7 @@ std::vector<OptionSpec> verify_options() {
       {"fields", list, "NAME=VALUE,…|FILE", "", "how to read the file's fields and words, as for `faultline check`",
        ""},
       {"order", choice, "ORDER", "auto", "order the events by line or by timestamp", orders},
+      model_program_option("the model program that the certificate was made with"),
   };
 }
 

@@ -7,10 +7,12 @@
 #include "adapters/runner/refusals.hpp"
 #include "adapters/runner/schedule_file.hpp"
 #include "check/judge.hpp"
+#include "check/model_option.hpp"
 #include "guest_options.hpp"
 #include "mvcc_options.hpp"
 #include "options/units.hpp"
 #include "preset_options.hpp"
+#include "program_options.hpp"
 #include "targets/access.hpp"
 #include "targets/targets.hpp"
 
@@ -81,7 +83,8 @@ runner::RunConfig plain_config(const Settings& settings, std::string system_name
                     .memory_limit = limits.memory,
                     .threads = limits.threads,
                     .is_online = settings.flag("online"),
-                    .keeps_going = settings.flag("keep-going")},
+                    .keeps_going = settings.flag("keep-going"),
+                    .model_program = model_command(settings)},
           .workload = find_workload(settings.text("workload")).value(),
           .seed = settings.number("seed"),
           .concurrency = settings.number("concurrency"),
@@ -230,6 +233,7 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
 
 Result<runner::RunConfig> configure_run(Settings settings, const Schedule* schedule, Console& console) {
   if (auto fitting = check_option_pairs(settings, schedule != nullptr); !fitting) return fitting.error();
+  if (auto settled = settle_model_program(settings); !settled) return settled.error();
   const bool has_preset = settings.given("preset"), names_faults = settings.given("nemesis");
   if (auto sampled = has_preset ? sample_settings(settings) : Result<void>(); !sampled) return sampled.error();
   auto made = configure_system(settings, schedule, console);
@@ -251,6 +255,7 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
     if (auto settled = settle_deterministic(settings, config); !settled) return settled.error();
     if (auto settled = settle_fault_keys(settings, {}, true, true); !settled) return settled.error();
   }
+  if (auto added = add_proposed_workload(settings, config); !added) return added.error();
   if (config.faults.schedule) settings.set("schedule", runner::given_schedule_file);
   settings.set("yes", "");  // a user who repeats the run elsewhere is asked again
   config.toml = settings.to_toml();

@@ -12,6 +12,7 @@
 #include "check/checking.hpp"
 #include "check/judge.hpp"
 #include "check/misreading.hpp"
+#include "check/model_option.hpp"
 #include "check/store_directory.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
@@ -43,7 +44,10 @@ Result<Source> source_of(const Settings& settings) {
   if (!run) return run.error();
   source.history = directory.value().file("history.jsonl").string();
   if (source.out.empty()) source.out = directory.value().file("minimal.jsonl").string();
-  if (!settings.given("model"))
+  const bool names_model = settings.given("model") || settings.given("model-program");
+  if (!names_model && run.value().given("model-program"))
+    source.settings.set("model-program", model_command(run.value()));
+  if (!names_model)
     source.settings.set("model", std::string(find_workload(run.value().text("workload")).value().model));
   if (!settings.given("consistency") && run.value().given("consistency"))
     source.settings.set("consistency", run.value().text("consistency"));
@@ -142,7 +146,8 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   const auto& [read, model, unfinished] = loaded.value();
   CheckOptions options = check_options(settings, read.format);
   options.explain_limit = Duration::max();  // the time limit is all for this
-  auto judged = unfinished.empty() ? judge(read.history, model, std::move(options), limits, false, console)
+  auto judged = unfinished.empty() ? judge(read.history, model, std::move(options), limits, false, console,
+                                           settings.text("model-program"))
                                    : Judgement{.verdict = unread(loaded.value())};
   if (!judged) return fail(in_file(source.value().history, judged.error()), console);
   if (const auto ambiguous = refuse_ambiguous_pairs(read, judged.value().verdict, settings, limits); !ambiguous)

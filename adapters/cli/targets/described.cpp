@@ -105,6 +105,7 @@ Result<void> settle_parameters(Settings& settings, const systems::Description& s
 }
 
 Result<void> settle_workload(Settings& settings, const systems::Description& system) {
+  if (settings.given("model-program")) return apply_defaults(settings, system, settings.text("workload"));
   std::vector<std::string> known;
   for (const WorkloadInfo& workload : system.workloads) known.emplace_back(workload.name);
   if (auto applied = apply_defaults(settings, system, ""); !applied) return applied;

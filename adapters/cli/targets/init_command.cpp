@@ -104,7 +104,16 @@ int init_command(const Settings& settings, Console& console) {
       is_copy ? catalogue_files(settings.text("from"))
               : systems::starter_files(starter_options(settings, folder.empty() ? "." : folder, services.value()));
   if (!made) return fail(made.error(), console);
-  const systems::Texts& files = made.value();
+  systems::Texts files = made.value();
+  std::string model_option;
+  if (settings.given("model")) {
+    if (settings.text("client") == "http")
+      return fail(Error::bad_input("--model needs a client program", "choose another --client than http"), console);
+    const systems::ModelStarter starter = systems::model_starter(settings.text("model"));
+    files[starter.file] = starter.text;
+    const std::string path = (folder / starter.file).string();
+    model_option = " --model-program " + shell_word(starter.command + " " + shell_word(path));
+  }
   std::error_code ignored;  // writing tells
   std::vector<std::string> paths;
   for (const auto& file : files) {
@@ -122,9 +131,9 @@ int init_command(const Settings& settings, Console& console) {
   for (const std::string& guess : guesses) console.note(guess);
   console.result(console.json()
                      ? nlohmann::ordered_json{{"schema", 1}, {"files", paths}, {"guesses", guesses}}.dump(2) + "\n"
-                     : fmt::format("Wrote {0}.{3}\n  {1} doctor --system {2}\n  {1} run --system {2}\n",
+                     : fmt::format("Wrote {0}.{3}\n  {1} doctor --system {2}\n  {1} run --system {2}{4}\n",
                                    join(paths, ", "), called_as(), shell_word((folder / "system.toml").string()),
-                                   is_copy ? "" : " The places to change are marked FILL IN."));
+                                   is_copy ? "" : " The places to change are marked FILL IN.", model_option));
   return 0;
 }
 

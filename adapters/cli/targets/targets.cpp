@@ -71,6 +71,7 @@ Result<void> check_word(const Settings& settings, std::string_view option, std::
 }
 
 Result<void> check_workload(const Settings& settings, const live::TargetFacts& facts) {
+  if (settings.given("model-program")) return {};
   const auto models = split(facts.models, '|');
   std::vector<std::string> known;
   for (const WorkloadInfo& info : workloads()) {

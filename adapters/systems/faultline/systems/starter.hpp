@@ -19,4 +19,11 @@ struct StarterOptions {
 // By the names of the files.
 Texts starter_files(const StarterOptions& options);
 
+struct ModelStarter {
+  std::string file, text;
+  std::string command;  // The file's path follows it.
+};
+// A model program for the example server. REQUIRES: the language is python or go.
+ModelStarter model_starter(std::string_view language);
+
 }  // namespace faultline::systems

@@ -1,0 +1,38 @@
+#include "model_option.hpp"
+
+#include <fmt/format.h>
+
+#include "adapters/model/command.hpp"
+#include "checker/cumulative/cumulative.hpp"
+
+namespace faultline::cli {
+
+Result<void> check_model_options(const Settings& settings) {
+  const bool is_named = settings.text("model") == program_model;
+  if (!settings.given("model-program")) {
+    if (!is_named) return {};
+    return Error::bad_input("--model program requires --model-program",
+                            R"(give its command, as in --model-program "python3 model.py")");
+  }
+  for (const std::string_view name : {"model", "consistency", "initial", "returns", "capacity", "least-first"}) {
+    if (settings.given(name) && !(name == "model" && is_named)) {
+      return Error::bad_input(fmt::format("--{} cannot be used with --model-program", name),
+                              "remove it: the program alone defines the model");
+    }
+  }
+  const auto words = model::words_of(settings.text("model-program"));
+  return words ? Result<void>() : words.error();
+}
+
+std::filesystem::path model_directory(const Settings& run) {
+  if (!run.is_described()) return {};
+  std::error_code ignored;
+  const std::filesystem::path description = std::filesystem::absolute(run.description_path(), ignored);
+  return std::filesystem::is_directory(description, ignored) ? description : description.parent_path();
+}
+
+std::string model_command(const Settings& run) {
+  return run.given("model-program") ? model::located(run.text("model-program"), model_directory(run)) : "";
+}
+
+}  // namespace faultline::cli

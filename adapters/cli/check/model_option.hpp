@@ -1,0 +1,19 @@
+// The option --model-program.
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "options/settings.hpp"
+
+namespace faultline::cli {
+
+// Bad input if the options of `check` or `shrink` name a model program and something that only other models take.
+Result<void> check_model_options(const Settings& settings);
+
+// What {here} stands for in the command of a run: the directory of its description. Empty if it has none.
+std::filesystem::path model_directory(const Settings& run);
+// The command that starts the model program of a run; empty if it has none.
+std::string model_command(const Settings& run);
+
+}  // namespace faultline::cli

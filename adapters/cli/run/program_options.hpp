@@ -1,0 +1,15 @@
+// A live run with --model-program, whose workload is `program`.
+#pragma once
+
+#include "adapters/runner/run_config.hpp"
+#include "options/settings.hpp"
+
+namespace faultline::cli {
+
+// Chooses the workload, and rewrites the command as the run records it. Bad input: options that do not go with it.
+Result<void> settle_model_program(Settings& settings);
+
+// Starts the program, if the run has one, and puts its operations and its files into the configuration.
+Result<void> add_proposed_workload(const Settings& settings, runner::RunConfig& config);
+
+}  // namespace faultline::cli
