@@ -79,7 +79,7 @@ std::map<std::string, Weights, std::less<>> pinned_weights(const FaultConfig& fa
 }
 
 bool takes_load_faults(const WorkloadInfo& workload) {
-  return !are_held(workload.objects) && workload.objects != Objects::revisions;
+  return !are_held(workload.objects) && workload.objects != Objects::revisions && !is_proposed(workload);
 }
 
 EpisodeOptions episode_options(const RunConfig& config, const PresetOptions& preset) {
