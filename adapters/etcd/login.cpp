@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include <faultline/live/secrets.hpp>
+
 #include "codec/reply.hpp"
 
 namespace faultline::etcd {
@@ -87,12 +89,13 @@ Result<std::string> parse_token(const Reply& reply) {
   const auto error = object ? parse_error(object->root()) : std::nullopt;
   if (error && error->message == "etcdserver: authentication is not enabled") return std::string();
   if (auto refused = refusal(reply)) return *refused;
-  if (error) return Error::environment(error->to_string());
+  if (error) return Error::environment(live::mask_secrets(error->to_string()));
   const auto token = object && reply.status == 200 ? field(object->root(), "token") : std::nullopt;
   const auto text = token ? as_text(*token) : std::nullopt;
   // It becomes a header.
   if (text && !text->empty() && text->find_first_of("\r\n") == text->npos) return std::string(*text);
-  return Error::environment("no token: " + (text ? "it is empty or contains a line break" : describe(reply)));
+  return Error::environment("no token: " +
+                            (text ? "it is empty or contains a line break" : live::mask_secrets(describe(reply))));
 }
 
 std::shared_ptr<Login> make_login(std::string user, std::string password) {

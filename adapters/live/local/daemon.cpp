@@ -11,6 +11,7 @@
 #include <fstream>
 #include <thread>
 
+#include <faultline/live/secrets.hpp>
 #include <faultline/text.hpp>
 
 #include "history/base/descriptor.hpp"
@@ -410,7 +411,7 @@ std::string tail_of(const std::filesystem::path& file, std::size_t lines) {
   const std::streamoff size = in.tellg();
   in.seekg(std::max<std::streamoff>(0, size - most));
   std::vector<std::string> all;
-  for (std::string line; std::getline(in, line);) all.push_back(escape_controls(line));
+  for (std::string line; std::getline(in, line);) all.push_back(escape_controls(mask_secrets(line)));
   std::string text;
   for (std::size_t i = all.size() > lines ? all.size() - lines : 0; i < all.size(); ++i) text += all[i] + "\n";
   return text;

@@ -19,6 +19,7 @@
 #include <thread>
 
 #include <faultline/live/programs.hpp>
+#include <faultline/live/secrets.hpp>
 #include <faultline/text.hpp>
 
 namespace faultline::live {
@@ -378,7 +379,7 @@ std::string last_lines(std::string_view text) {
   for (int lines = 0; lines < most_lines && !text.empty();) {
     const std::size_t begin = text.rfind('\n') + 1;
     if (begin < text.size()) {
-      quoted.insert(0, "\n  | " + escape_controls(clip(text.substr(begin), widest)));
+      quoted.insert(0, "\n  | " + escape_controls(mask_secrets(clip(text.substr(begin), widest))));
       ++lines;
     }
     text = text.substr(0, begin == 0 ? 0 : begin - 1);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <faultline/live/masking.hpp>
+
 namespace faultline::live {
 
 bool sleep_unless_stopped(const std::stop_token& stop, Duration time) {
@@ -12,7 +14,7 @@ bool sleep_unless_stopped(const std::stop_token& stop, Duration time) {
 }
 
 LogFollower::LogFollower(const NodeDaemon& daemon, LogScanner scanner, const std::filesystem::path& local_file)
-    : daemon_(daemon), is_local_(!local_file.empty()), scanner_(std::move(scanner)) {
+    : daemon_(daemon), local_file_(local_file), is_local_(!local_file.empty()), scanner_(std::move(scanner)) {
   if (is_local_) arrivals_.open(local_file.string() + ".arrivals");  // without it, lines keep their own timestamps
   thread_ = std::jthread([this](const std::stop_token& stop) { follow(stop); });
 }
@@ -25,6 +27,7 @@ void LogFollower::catch_up(bool has_ended) {
     if (chunk.end == offset_) return;
     if (sizes_.empty() || steady_now() - sizes_.back().first > std::chrono::milliseconds(100))
       sizes_.emplace_back(steady_now(), offset_);
+    if (is_local_) mask_log(local_file_, offset_, chunk.end);
     offset_ = chunk.end;
     if (is_local_)
       arrivals_ << offset_ << ' ' << Duration(std::chrono::system_clock::now().time_since_epoch()).count() << std::endl;

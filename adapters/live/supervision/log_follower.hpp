@@ -1,7 +1,8 @@
 // LogFollower: reads the log of one node's daemon while it is written, in a thread of its own.
 //
 // For a log on this machine it also writes `<log>.arrivals`, from which the report takes the time of each line: a line
-// "END NANOSECONDS" says that the bytes before END had arrived by that time since 1970.
+// "END NANOSECONDS" says that the bytes before END had arrived by that time since 1970. It overwrites the declared
+// secrets in what it has read of such a log.
 // Thread rules: any thread; a lock inside.
 #pragma once
 
@@ -37,6 +38,7 @@ class LogFollower {
   void follow(const std::stop_token& stop);
 
   const NodeDaemon& daemon_;
+  const std::filesystem::path local_file_;
   const bool is_local_;
   std::mutex read_mutex_;  // guards the next three; a read may wait for another machine
   std::uint64_t offset_ = 0;

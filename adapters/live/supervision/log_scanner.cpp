@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <faultline/live/secrets.hpp>
 #include <faultline/text.hpp>
 
 namespace faultline::live {
@@ -80,6 +81,8 @@ CrashEvidence LogScanner::exit_evidence(Instant seen_running) const {
 void LogScanner::add_line(std::string line, Instant now) {
   if (on_line_) on_line_(line);
   const bool is_fatal = patterns_.is_fatal(line);
+  // Patterns have seen the line as it is, because a password may be one of their words.
+  line = mask_secrets(std::move(line));
   add_to_windows(line, now, is_fatal);
   line = clip(line, longest_quote);
   const auto extend = [&line](LogExcerpt& excerpt) {

@@ -1,6 +1,6 @@
-// LogScanner: follows the text of one node's log, finds its fatal lines and remembers its last words. Pure; one thread.
+// LogScanner: follows the text of one node's log, finds its fatal lines and remembers its last words. One thread.
 //
-// Memory is bounded whatever the log holds.
+// Memory is bounded whatever the log holds. The lines that it keeps have the declared secrets masked.
 #pragma once
 
 #include <deque>

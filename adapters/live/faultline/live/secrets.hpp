@@ -1,0 +1,43 @@
+// Secrets: passwords and tokens, and their removal from text that a system under test has written.
+//
+// The secrets that the user has declared belong to the process, like the environment that they come from. They are
+// masked where foreign text enters a run's record, so that nothing derived from the record can hold them.
+// Thread rules: the functions may be called from any thread.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+
+namespace faultline::live {
+
+class Secrets {
+ public:
+  // Also adds its escaped, percent-encoded and Base64 forms. A text of fewer than four bytes is ignored, because it
+  // would be found everywhere.
+  void add(std::string_view secret);
+  // Stops masking the forms that occur in this text.
+  void allow_those_in(std::string_view text);
+  // Stops masking the forms that consist of these characters alone.
+  void allow_those_made_of(std::string_view characters);
+
+  [[nodiscard]] bool empty() const { return forms_.empty(); }
+  [[nodiscard]] std::size_t longest() const;
+  // Each secret becomes as many asterisks, so that offsets into the text stay true. So does the beginning of one that
+  // clip() has cut.
+  [[nodiscard]] std::string masked(std::string text) const;
+
+ private:
+  void add_form(std::string form, std::size_t least_bytes);
+
+  std::set<std::string> forms_;
+};
+
+void declare_secret(std::string_view secret);
+// Those declared so far; never null.
+std::shared_ptr<const Secrets> declared_secrets();
+// The text without the declared secrets.
+std::string mask_secrets(std::string text);
+
+}  // namespace faultline::live

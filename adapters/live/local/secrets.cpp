@@ -1,0 +1,135 @@
+#include <faultline/live/secrets.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <mutex>
+#include <vector>
+
+#include <faultline/text.hpp>
+
+#include "history/base/phrases.hpp"
+
+namespace faultline::live {
+namespace {
+
+constexpr std::size_t shortest_secret = 4;
+
+std::string with_percent_escapes(std::string_view secret, std::string_view kept, bool in_upper_case) {
+  std::string encoded;
+  for (const char c : secret) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (std::isalnum(byte) != 0 || kept.find(c) != std::string_view::npos) {
+      encoded += c;
+    } else {
+      encoded += in_upper_case ? fmt::format("%{:02X}", byte) : fmt::format("%{:02x}", byte);
+    }
+  }
+  return encoded;
+}
+
+// The Base64 digits that depend on the secret alone, when it begins `offset` bytes into the encoded text.
+std::string base64_digits_of(std::string_view secret, std::size_t offset) {
+  constexpr std::string_view digits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  constexpr std::size_t digit_bits = 6;
+  std::string encoded;
+  const std::size_t shared_bits = (digit_bits - 8 * offset % digit_bits) % digit_bits;
+  for (std::size_t first = shared_bits; first + digit_bits <= 8 * secret.size(); first += digit_bits) {
+    std::size_t digit = 0;
+    for (std::size_t bit = first; bit < first + digit_bits; ++bit) {
+      const unsigned byte = static_cast<unsigned char>(secret[bit / 8]);
+      digit = 2 * digit + ((byte >> (7 - bit % 8)) & 1U);
+    }
+    encoded += digits[digit];
+  }
+  return encoded;
+}
+
+// The length of the longest beginning of `form` with which the text ends; 0 if that is too short to matter.
+std::size_t cut_form_at_end(std::string_view text, std::string_view form) {
+  for (std::size_t size = form.size(); size >= shortest_secret; --size) {
+    if (text.ends_with(form.substr(0, size))) return size;
+  }
+  return 0;
+}
+
+struct DeclaredSecrets {
+  std::mutex mutex;
+  std::shared_ptr<const Secrets> secrets = std::make_shared<Secrets>();
+};
+
+DeclaredSecrets& secrets_of_this_process() {
+  static DeclaredSecrets declared;
+  return declared;
+}
+
+}  // namespace
+
+void Secrets::add_form(std::string form, std::size_t least_bytes) {
+  // Masking a line break would join two lines of a log.
+  if (form.size() >= least_bytes && form.find('\n') == std::string::npos) forms_.insert(std::move(form));
+}
+
+void Secrets::add(std::string_view secret) {
+  constexpr std::size_t shortest_base64 = 7;
+  if (secret.size() < shortest_secret) return;
+  for (std::string& line : split(secret, '\n')) add_form(std::move(line), shortest_secret);
+  for (const char quote : {'\0', '"', '\''}) add_form(escape_controls(secret, quote), shortest_secret);
+  for (const std::string_view kept : {"", "-._~", "-._~/", "-._*", "-._~!*'()"}) {
+    for (const bool in_upper_case : {true, false})
+      add_form(with_percent_escapes(secret, kept, in_upper_case), shortest_secret);
+  }
+  for (std::size_t offset = 0; offset < 3; ++offset) add_form(base64_digits_of(secret, offset), shortest_base64);
+}
+
+void Secrets::allow_those_in(std::string_view text) {
+  std::erase_if(forms_, [text](const std::string& form) { return text.find(form) != std::string_view::npos; });
+}
+
+void Secrets::allow_those_made_of(std::string_view characters) {
+  std::erase_if(forms_, [&](const std::string& form) { return form.find_first_not_of(characters) == form.npos; });
+}
+
+std::size_t Secrets::longest() const {
+  std::size_t size = 0;
+  for (const std::string& form : forms_) size = std::max(size, form.size());
+  return size;
+}
+
+// One secret may be a part of another, so all are looked for in the original.
+std::string Secrets::masked(std::string text) const {
+  constexpr std::string_view clip_mark = "… (";
+  if (forms_.empty()) return text;
+  std::vector<std::pair<std::size_t, std::size_t>> places;
+  for (const std::string& form : forms_) {
+    for (std::size_t at = text.find(form); at != std::string::npos; at = text.find(form, at + 1))
+      places.emplace_back(at, form.size());
+  }
+  for (std::size_t cut = text.find(clip_mark); cut != std::string::npos; cut = text.find(clip_mark, cut + 1)) {
+    for (const std::string& form : forms_) {
+      if (const std::size_t size = cut_form_at_end(std::string_view(text).substr(0, cut), form); size > 0)
+        places.emplace_back(cut - size, size);
+    }
+  }
+  for (const auto& [at, size] : places) text.replace(at, size, size, '*');
+  return text;
+}
+
+void declare_secret(std::string_view secret) {
+  DeclaredSecrets& declared = secrets_of_this_process();
+  const std::lock_guard lock(declared.mutex);
+  auto more = std::make_shared<Secrets>(*declared.secrets);
+  more->add(secret);
+  declared.secrets = std::move(more);
+}
+
+std::shared_ptr<const Secrets> declared_secrets() {
+  DeclaredSecrets& declared = secrets_of_this_process();
+  const std::lock_guard lock(declared.mutex);
+  return declared.secrets;
+}
+
+std::string mask_secrets(std::string text) { return declared_secrets()->masked(std::move(text)); }
+
+}  // namespace faultline::live
