@@ -20,6 +20,7 @@
 #include <mutex>
 #include <thread>
 
+#include <faultline/live/masking.hpp>
 #include <faultline/nemesis.hpp>
 
 #include "history/base/descriptor.hpp"
@@ -164,6 +165,7 @@ struct LiveWorld::Impl {
   Clock::time_point origin = Clock::now();
   Descriptor home;  // the network namespace the thread came from
   std::deque<Event> completions;
+  ReplyMasker masker;
   std::map<std::size_t, Slot> slots;         // by worker
   std::map<std::uint64_t, Pending> pending;  // by number, which is the order of their deadlines, too
   std::uint64_t last_number = 0;
@@ -267,7 +269,7 @@ void LiveWorld::Impl::answer(std::uint64_t number, Event completion) {
     completion = completion.with("node", nodes[worker % nodes.size()]);
   }
   completion.time = no_time;
-  completions.push_back(std::move(completion));
+  completions.push_back(masker.masked(std::move(completion)));
 }
 
 void LiveWorld::Impl::abandon(std::uint64_t number, const std::string& why) {
@@ -291,6 +293,7 @@ void LiveWorld::Impl::watch() {
 void LiveWorld::Impl::start(const Event& invocation) {
   Slot& slot = slots[static_cast<std::size_t>(invocation.process) % options.concurrency];
   client_of(invocation.process, slot);
+  masker.note(invocation);
   const std::uint64_t number = ++last_number;
   pending.emplace_hint(pending.end(), number, Pending{invocation, Clock::now() + options.operation_limit});
   watch();
