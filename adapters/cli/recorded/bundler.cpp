@@ -8,6 +8,7 @@
 #include "adapters/platform/system.hpp"
 #include "adapters/runner/run_config.hpp"
 #include "adapters/systems/description/globs.hpp"
+#include "secret_search.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -45,7 +46,60 @@ std::set<fs::path> mentioned_neighbours(const std::set<fs::path>& files, const s
   return mentioned;
 }
 
+// The text of a file beside the description, unless it is a program or a key, which stay behind.
+std::optional<std::string> text_to_copy(const systems::Description& system, const fs::path& file) {
+  const fs::path name = file.lexically_relative(system.file.parent_path());
+  std::error_code error;
+  if (name.string().starts_with("..") || fs::file_size(file, error) > largest_own_file) return std::nullopt;
+  auto text = read_file(file);
+  if (!text || text.value().find('\0') != std::string::npos) return std::nullopt;
+  if (file != system.file && text.value().find("PRIVATE KEY-----") != std::string::npos) return std::nullopt;
+  return std::move(text).value();
+}
+
+std::set<fs::path> files_of(const systems::Description& system) {
+  std::set<fs::path> files = system.own_files;
+  files.insert(system.file);
+  return files;
+}
+
+std::vector<fs::path> logs_of(const fs::path& run) {
+  std::vector<fs::path> logs;
+  for (const char* directory : {"nodes", "clients"}) {
+    std::error_code error;
+    for (fs::recursive_directory_iterator at(run / directory, error), end; !error && at != end; at.increment(error))
+      logs.push_back(at->path());
+  }
+  std::ranges::sort(logs);
+  return logs;
+}
+
 }  // namespace
+
+std::string Bundler::masked(const std::string& text) const {
+  std::string shown = everywhere_.masked(text);
+  for (const std::string_view secret : find_secrets_in(text, TextKind::log))
+    shown.replace(static_cast<std::size_t>(secret.data() - text.data()), secret.size(), secret.size(), '*');
+  return shown;
+}
+
+std::string Bundler::masked_json(std::string text) const {
+  const std::string all = masked(text);
+  bool is_in_string = false;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    if (is_in_string && text[at] == '\\') {
+      const std::size_t size =
+          std::min<std::size_t>(at + 1 < text.size() && text[at + 1] == 'u' ? 6 : 2, text.size() - at);
+      if (all[at] == '*') text.replace(at, size, size, '*');
+      at += size - 1;
+    } else if (text[at] == '"') {
+      is_in_string = !is_in_string;
+    } else if (is_in_string) {
+      text[at] = all[at];
+    }
+  }
+  return text;
+}
 
 Result<void> Bundler::copy() {
   // The description may have moved since. The run's own record of it is copied in any case.
@@ -59,28 +113,54 @@ Result<void> Bundler::copy() {
                            runner::given_schedule_file, systems::record_file}) {
     if (auto copied = copy_file(run_ / name, name); !copied) return copied;
   }
-  for (const char* directory : {"nodes", "clients"}) {
-    std::error_code error;
-    for (fs::recursive_directory_iterator at(run_ / directory, error), end; !error && at != end; at.increment(error)) {
-      if (auto copied = copy_log(at->path()); !copied) return copied;
-    }
+  for (const fs::path& log : logs_of(run_)) {
+    if (auto copied = copy_log(log); !copied) return copied;
   }
   if (recorded_.given("schedule")) recorded_.set("schedule", fs::path(recorded_.text("schedule")).filename());
   recorded_.unset("out");
   return write_file(out_ / "run.toml", in_files_.masked(recorded_.to_toml()));
 }
 
+// A log may repeat a secret without the name that gave it away. One that has ever new ones would make masking slow.
+void Bundler::find_logged_secrets() {
+  constexpr std::size_t most_secrets = 50;
+  std::set<std::string> logged;
+  for (const fs::path& log : logs_of(run_)) {
+    std::error_code ignored;
+    if (log.extension() != ".log" || !fs::is_regular_file(fs::symlink_status(log, ignored))) continue;
+    const auto text = read_file(log);
+    if (!text) continue;
+    for (const std::string_view secret : find_secrets_in(text.value(), TextKind::log)) {
+      if (logged.size() < most_secrets) logged.emplace(secret);
+    }
+  }
+  for (const std::string& secret : logged) everywhere_.add(secret);
+}
+
 Result<void> Bundler::find_secrets(const systems::Description* system) {
+  const fs::path directory = system != nullptr ? system->file.parent_path() : run_;
+  const auto search = [&](const std::string& text, TextKind kind) {
+    for (const std::string& secret : secrets_of_file(text, kind, directory)) in_files_.add(secret);
+  };
   for (const char* name : {"run.toml", systems::record_file}) {
-    if (const auto text = read_file(run_ / name)) in_files_.add_named_in(text.value());
+    if (const auto text = read_file(run_ / name)) search(text.value(), TextKind::configuration);
+  }
+  std::vector<std::string> of_variables = secrets_of_environment();
+  if (system != nullptr) {
+    for (const fs::path& file : files_of(*system)) search(text_to_copy(*system, file).value_or(""), kind_of_file(file));
+    for (const systems::Parameter& parameter : system->parameters) {
+      if (const char* value = parameter.variable.empty() ? nullptr : std::getenv(parameter.variable.c_str()))
+        of_variables.emplace_back(value);
+    }
   }
   everywhere_ = in_files_;
-  everywhere_.add_environment();
-  for (const systems::Parameter& parameter :
-       system != nullptr ? system->parameters : std::vector<systems::Parameter>()) {
-    if (const char* value = parameter.variable.empty() ? nullptr : std::getenv(parameter.variable.c_str()))
-      everywhere_.add(value);
+  for (const std::string& secret : of_variables) {
+    everywhere_.add(secret);
+    const bool is_plain_word = secret.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == std::string::npos;
+    const bool is_number = secret.find_first_not_of("0123456789") == std::string::npos;
+    if (!is_plain_word && !is_number) in_files_.add(secret);
   }
+  find_logged_secrets();
   if (!recorded_.given("password-file")) return {};
   const auto password = read_file(recorded_.text("password-file"));
   if (!password)
@@ -101,9 +181,9 @@ Result<void> Bundler::copy_file(const fs::path& from, const fs::path& name) cons
   auto text = read_file(from);
   if (!text) return text.error();
   if (name.extension() == ".arrivals") return write(name, text.value());  // numbers alone
+  if (name == systems::record_file) return write(name, everywhere_.masked(std::move(text).value()));
   const bool is_json = name.extension() == ".json" || name.extension() == ".jsonl";
-  return write(
-      name, is_json ? everywhere_.masked_json(std::move(text).value()) : everywhere_.masked(std::move(text).value()));
+  return write(name, is_json ? masked_json(std::move(text).value()) : masked(text.value()));
 }
 
 Result<void> Bundler::copy_log(const fs::path& file) {
@@ -115,18 +195,14 @@ Result<void> Bundler::copy_log(const fs::path& file) {
   return {};
 }
 
-// Programs and keys stay behind.
 Result<void> Bundler::copy_system(const systems::Description& system) {
-  std::set<fs::path> files = system.own_files;
-  files.insert(system.file);
+  const std::set<fs::path> files = files_of(system);
   std::string sources;
   for (const fs::path& file : files) {
     const fs::path name = file.lexically_relative(system.file.parent_path());
     std::error_code error;
-    const bool may_fit = !name.string().starts_with("..") && fs::file_size(file, error) <= largest_own_file;
-    const auto text = may_fit ? read_file(file) : Error::bad_input("it is too large, or elsewhere");
-    if (!text || text.value().find('\0') != std::string::npos ||
-        text.value().find("PRIVATE KEY-----") != std::string::npos) {
+    const auto text = text_to_copy(system, file);
+    if (!text) {
       left_out_.push_back(name.string());
       continue;
     }

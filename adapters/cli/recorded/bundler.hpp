@@ -2,10 +2,10 @@
 // and the files of a described system.
 #pragma once
 
+#include <faultline/live/secrets.hpp>
 #include <faultline/systems/description.hpp>
 
 #include "options/settings.hpp"
-#include "secrets.hpp"
 
 namespace faultline::cli {
 
@@ -16,8 +16,10 @@ class Bundler {
 
   Result<void> copy();
 
-  [[nodiscard]] std::string masked(std::string text) const { return everywhere_.masked(std::move(text)); }
-  [[nodiscard]] std::string masked_json(std::string text) const { return everywhere_.masked_json(std::move(text)); }
+  // For a log, or text that quotes one.
+  [[nodiscard]] std::string masked(const std::string& text) const;
+  // The same within the strings of JSON, so that it stays valid.
+  [[nodiscard]] std::string masked_json(std::string text) const;
   [[nodiscard]] const std::vector<std::string>& left_out() const { return left_out_; }
   // Files that the system seems to need, and that its description does not list.
   [[nodiscard]] const std::vector<std::string>& unlisted() const { return unlisted_; }
@@ -26,6 +28,7 @@ class Bundler {
 
  private:
   Result<void> find_secrets(const systems::Description* system);
+  void find_logged_secrets();
   Result<void> write(const std::filesystem::path& name, const std::string& text) const;
   Result<void> copy_file(const std::filesystem::path& from, const std::filesystem::path& name) const;
   Result<void> copy_log(const std::filesystem::path& file);
@@ -34,7 +37,7 @@ class Bundler {
   const std::filesystem::path run_, out_;
   Settings recorded_;
   // A variable's value that equals a word of the configuration, as PGPASSWORD=postgres does, gives nothing away there.
-  Secrets in_files_, everywhere_;
+  live::Secrets in_files_, everywhere_;
   std::vector<std::string> left_out_, unlisted_;
   std::optional<Error> damage_;
 };

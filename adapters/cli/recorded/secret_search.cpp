@@ -1,0 +1,262 @@
+#include "secret_search.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cctype>
+#include <initializer_list>
+
+namespace faultline::cli {
+namespace {
+
+using Spellings = std::initializer_list<std::string_view>;
+constexpr std::size_t not_found = std::string_view::npos;
+
+bool is_among(std::string_view word, Spellings words) { return std::ranges::find(words, word) != words.end(); }
+
+bool is_name_character(char c) {
+  return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '-' || c == '.';
+}
+
+// "x-api-key" of X_API.Key, and "db-pass" of dbPass.
+std::string normal_name(std::string_view name) {
+  std::string normal;
+  bool follows_lower_case = false;
+  for (const char c : name) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (follows_lower_case && std::isupper(byte) != 0) normal += '-';
+    follows_lower_case = std::islower(byte) != 0;
+    normal += c == '_' || c == '.' ? '-' : static_cast<char>(std::tolower(byte));
+  }
+  return normal;
+}
+
+// REQUIRES: a normal name.
+bool names_a_secret(const std::string& name) {
+  const std::string_view last = std::string_view(name).substr(name.rfind('-') + 1);
+  const auto has_any = [&name](Spellings parts) {
+    return std::ranges::any_of(parts, [&name](std::string_view part) { return name.find(part) != not_found; });
+  };
+  const bool is_a_setting = is_among(last, {"file", "path", "dir", "ttl", "timeout", "length", "type", "tokens"});
+  if (is_a_setting || has_any({"--no-", "--skip-"})) return false;
+  if (is_among(last, {"pass", "pwd", "pw"}) || (last == "auth" && name.find_first_not_of('-') + 4 < name.size()))
+    return true;
+  return has_any({"password", "passwd", "passphrase", "secret", "token", "credential", "authorization", "cookie",
+                  "requirepass", "masterauth", "apikey", "api-key", "access-key", "private-key", "master-key",
+                  "signing-key", "encryption-key", "auth-key", "license-key"});
+}
+
+// Placeholders, variables, switches and the names of files stand where a secret could.
+bool may_be_secret(std::string_view value, const std::filesystem::path& directory) {
+  constexpr std::size_t longest_path = 255;
+  if (value.empty() || std::string_view("{<[(").find(value.front()) != not_found) return false;
+  const bool is_variable = value.front() == '$' && std::ranges::count(value, '$') == 1;
+  if (is_variable || is_among(normal_name(value), {"true", "false", "null", "none", "required", "optional"}))
+    return false;
+  const bool may_be_path = value.size() <= longest_path && value.find_first_of("./") != not_found;
+  std::error_code ignored;
+  return !may_be_path || !std::filesystem::exists(directory / value, ignored);
+}
+
+std::string_view up_to(std::string_view text, std::string_view ends) {
+  return text.substr(0, text.find_first_of(ends));
+}
+
+std::string_view without_leading(std::string_view text, std::string_view characters) {
+  return text.substr(std::min(text.find_first_not_of(characters), text.size()));
+}
+
+std::string_view bare_word(std::string_view text) { return up_to(text, " \t\"',;&\\<\r\n"); }
+
+std::string_view up_to_quote(std::string_view text, char quote) {
+  std::size_t end = 0;
+  while (end < text.size() && text[end] != quote && text[end] != '\n') end += text[end] == '\\' ? 2 : 1;
+  return text.substr(0, end);
+}
+
+// What follows a name: the punctuation, and the word or string behind it.
+struct Assignment {
+  std::string_view gap, value;
+  bool is_quoted = false;
+  bool ends_its_line = false;
+
+  [[nodiscard]] bool has_operator() const {
+    const bool compares = gap.find("==") != not_found || gap.find("::") != not_found;
+    return gap.find_first_of("=:>") != not_found && gap.find_first_of(",\n") == not_found && !compares;
+  }
+  // As in `"--token", "x"`. In `about = "a token", environment = …` the next word is a key, not an item.
+  [[nodiscard]] bool is_next_item() const { return is_quoted && (gap.starts_with("\",") || gap.starts_with("',")); }
+  [[nodiscard]] bool is_next_word() const {
+    return gap.starts_with(' ') && without_leading(gap, " \t").size() == (is_quoted ? 1 : 0);
+  }
+};
+
+Assignment assignment_in(std::string_view rest) {
+  Assignment found;
+  std::size_t begin = rest.find_first_of("\"'") == 0 ? 1 : 0;
+  const bool is_in_list = rest.substr(begin).starts_with(',');
+  begin = std::min(rest.find_first_not_of(is_in_list ? ", \t\r\n" : "=:> \t", begin), rest.size());
+  found.is_quoted = begin < rest.size() && (rest[begin] == '"' || rest[begin] == '\'');
+  found.gap = rest.substr(0, begin + (found.is_quoted ? 1 : 0));
+  rest.remove_prefix(found.gap.size());
+  found.value = found.is_quoted ? up_to_quote(rest, found.gap.back()) : bare_word(rest);
+  const std::string_view behind = without_leading(rest.substr(found.value.size()), "\"'; \t\r");
+  found.ends_its_line = behind.empty() || behind.starts_with('\n');
+  return found;
+}
+
+class SecretSearch {
+ public:
+  SecretSearch(std::string_view text, TextKind kind, const std::filesystem::path& directory)
+      : text_(text), kind_(kind), directory_(directory) {}
+
+  std::vector<std::string_view> run() && {
+    for (auto begin = text_.begin(); begin != text_.end();) {
+      begin = std::find_if(begin, text_.end(), is_name_character);
+      const auto end = std::find_if_not(begin, text_.end(), is_name_character);
+      if (begin != end) read_behind(std::string_view(begin, end));
+      begin = end;
+    }
+    find_in_urls();
+    find_private_keys();
+    return std::move(found_);
+  }
+
+ private:
+  [[nodiscard]] std::size_t offset_of(std::string_view part) const {
+    return static_cast<std::size_t>(part.data() - text_.data());
+  }
+  [[nodiscard]] std::string_view behind(std::string_view part) const {
+    return text_.substr(offset_of(part) + part.size());
+  }
+  [[nodiscard]] bool begins_a_line(std::string_view word) const {
+    const std::string_view before = text_.substr(0, offset_of(word));
+    const std::size_t last = before.find_last_not_of(" \t");
+    return last == not_found || before[last] == '\n' || before[last] == '"' || before[last] == '\'';
+  }
+
+  void add(std::string_view value) {
+    if (may_be_secret(value, directory_)) found_.push_back(value);
+  }
+
+  void read_behind(std::string_view word) {
+    const std::string name = normal_name(word);
+    if (is_among(word, {"Bearer", "BY"}) || is_among(word, {"-u", "--user"})) return read_credentials(word);
+    if (!names_a_secret(name)) return;
+    const Assignment next = assignment_in(behind(word));
+    if (!is_assigned(word, name, next)) return;
+    const std::string_view scheme = up_to(next.value, " ");
+    if (!is_among(normal_name(scheme), {"bearer", "basic", "token", "api-key"})) return add(next.value);
+    add(bare_word(without_leading(behind(scheme), " ")));
+  }
+
+  [[nodiscard]] bool is_assigned(std::string_view word, const std::string& name, const Assignment& next) const {
+    const bool is_flag = word.starts_with('-');
+    if (next.value.starts_with("--")) return false;
+    if (is_flag && (next.has_operator() || next.is_next_item())) return true;
+    if (kind_ == TextKind::source_code) return next.has_operator() && next.is_quoted;
+    if (kind_ == TextKind::log) {
+      // Prose has colons too, and short tokens are those of locks and parsers.
+      constexpr std::size_t shortest_logged_token = 16;
+      if (name.ends_with("authorization")) return next.has_operator();
+      if (name.find("token") != not_found && next.value.size() < shortest_logged_token) return false;
+      return next.has_operator() && (next.is_quoted || next.gap == "=");
+    }
+    if (next.has_operator() || next.is_next_item()) return true;
+    const bool is_directive = begins_a_line(word) && next.ends_its_line;
+    const bool takes_next_word = is_flag || is_among(word, {"requirepass", "masterauth"});
+    return next.is_next_word() && (takes_next_word || is_directive || next.is_quoted);
+  }
+
+  // `Bearer x`, SQL's `IDENTIFIED BY 'x'`, and `--user name:x`.
+  void read_credentials(std::string_view word) {
+    const Assignment next = assignment_in(behind(word));
+    if (word == "Bearer") {
+      if (next.gap == " " && !is_among(next.value, {"token", "tokens", "authentication"})) add(next.value);
+    } else if (word == "BY") {
+      if (next.is_quoted && text_.substr(0, offset_of(word)).ends_with("IDENTIFIED ")) add(next.value);
+    } else if (const std::size_t colon = next.value.find(':'); colon != not_found) {
+      // Containers take a user and a group in the same form.
+      const std::string_view password = next.value.substr(colon + 1);
+      const bool is_group = password == next.value.substr(0, colon) || is_among(password, {"nogroup"});
+      if (!is_group && password.find_first_not_of("0123456789") != not_found) add(password);
+    }
+  }
+
+  void find_in_urls() {
+    for (std::size_t at = text_.find("://"); at != not_found; at = text_.find("://", at + 1)) {
+      const std::string_view authority = up_to(text_.substr(at + 3), "/ \"'\n");
+      const std::size_t colon = authority.find(':'), host = authority.rfind('@');
+      if (host != not_found && colon < host) add(authority.substr(colon + 1, host - colon - 1));
+    }
+  }
+
+  void find_private_keys() {
+    constexpr std::string_view mark = "PRIVATE KEY-----";
+    constexpr std::size_t shortest_line = 16;
+    for (std::size_t at = text_.find(mark); at != not_found; at = text_.find(mark, at + 1)) {
+      std::string_view body = text_.substr(at + mark.size());
+      const std::size_t end = body.find("-----");
+      if (end == not_found || !body.substr(end).starts_with("-----END")) continue;
+      for (body = body.substr(0, end); !body.empty();) {
+        const std::string_view line = up_to(body, " \r\n\\");
+        if (line.size() >= shortest_line) found_.push_back(line);
+        body.remove_prefix(std::min(body.size(), line.size() + (body.substr(line.size()).starts_with('\\') ? 2 : 1)));
+      }
+    }
+  }
+
+  const std::string_view text_;
+  const TextKind kind_;
+  const std::filesystem::path& directory_;
+  std::vector<std::string_view> found_;
+};
+
+std::string without_backslashes(std::string_view text) {
+  std::string plain;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const bool is_escape = text[at] == '\\' && at + 1 < text.size();
+    if (is_escape) ++at;
+    plain += is_escape && text[at] == 'n' ? '\n' : text[at];
+  }
+  return plain;
+}
+
+}  // namespace
+
+TextKind kind_of_file(const std::filesystem::path& file) {
+  const bool is_source = is_among(file.extension().string(),
+                                  {".c",  ".cc", ".clj", ".cpp", ".cs",  ".erl", ".ex", ".go", ".h",  ".hpp",   ".java",
+                                   ".js", ".kt", ".lua", ".mjs", ".php", ".pl",  ".py", ".rb", ".rs", ".scala", ".ts"});
+  return is_source ? TextKind::source_code : TextKind::configuration;
+}
+
+std::vector<std::string_view> find_secrets_in(std::string_view text, TextKind kind,
+                                              const std::filesystem::path& directory) {
+  return SecretSearch(text, kind, directory).run();
+}
+
+std::vector<std::string> secrets_of_file(std::string_view text, TextKind kind, const std::filesystem::path& directory) {
+  std::vector<std::string> secrets;
+  for (const std::string_view secret : find_secrets_in(text, kind, directory)) {
+    secrets.emplace_back(secret);
+    secrets.push_back(without_backslashes(secret));
+  }
+  const std::string plain = without_backslashes(text);
+  for (const std::string_view secret : find_secrets_in(plain, kind, directory)) secrets.emplace_back(secret);
+  return secrets;
+}
+
+std::vector<std::string> secrets_of_environment() {
+  std::vector<std::string> secrets;
+  for (char** variable = environ; *variable != nullptr; ++variable) {
+    const std::string_view text(*variable), value = text.substr(text.find('=') + 1);
+    const std::string name = normal_name(up_to(text, "="));
+    if (name == "etcdctl-user" && value.find(':') != not_found) secrets.emplace_back(value.substr(value.find(':') + 1));
+    if (name != "pwd" && names_a_secret(name) && may_be_secret(value, {})) secrets.emplace_back(value);
+    for (const std::string_view secret : find_secrets_in(value, TextKind::log)) secrets.emplace_back(secret);
+  }
+  return secrets;
+}
+
+}  // namespace faultline::cli
