@@ -77,6 +77,7 @@ std::string workflow_text(std::string_view text, bool is_property) {
       case '\n': out += "%0A"; break;
       case ':': out += is_property ? "%3A" : ":"; break;
       case ',': out += is_property ? "%2C" : ","; break;
+      case '[': out += out.ends_with("##") ? "\\u005b" : "["; break;  // "##[" begins a command of the older syntax.
       default: out += c;
     }
   }
