@@ -32,6 +32,7 @@ inline constexpr ReferenceRow environment_variables[] = {
     {"Credentials for --endpoints", "ETCDCTL_USER, ETCDCTL_PASSWORD",
      "etcd's user name, or `NAME:PASSWORD`, and password"},
     {"Credentials for --endpoints", "REDISCLI_AUTH", "Redis's password"},
+    {"Credentials for --endpoints", "FAULTLINE_PASSWORD", "The password of `--user` for a described system"},
     {"CI", "FAULTLINE_SHARD",
      "The shard of a campaign or hunt, as in `2/4`. `--shard` overrides it, and it overrides the next rows"},
     {"CI", "FAULTLINE_SHARD_INDEX, FAULTLINE_SHARD_COUNT", "The shard, counted from 0"},
@@ -49,6 +50,8 @@ inline constexpr ReferenceRow environment_variables[] = {
     {"Set by Faultline", "FAULTLINE_PEERS", "For the same commands: all nodes, as in `n1=10.0.0.1:2380,…`"},
     {"Set by Faultline", "FAULTLINE_RUN, FAULTLINE_DAEMON, FAULTLINE_DEPLOYMENT, FAULTLINE_COMMAND_OF",
      "Marks by which Faultline recognises the processes that it started. A daemon should pass them on to its children"},
+    {"Set by Faultline", "FAULTLINE_TLS, FAULTLINE_CACERT, FAULTLINE_CERT, FAULTLINE_KEY, FAULTLINE_USER",
+     "For a client program, with `FAULTLINE_PASSWORD`: the options of `--endpoints` that it `accepts`"},
     {"Set by Faultline", "ANTITHESIS_SDK_LOCAL_OUTPUT",
      "For each start of a daemon: the file to which an Antithesis SDK writes its assertions"},
 };

@@ -1,5 +1,7 @@
 #include "access.hpp"
 
+#include <faultline/live/secrets.hpp>
+#include <faultline/systems/target.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -79,8 +81,11 @@ Result<void> settle_user(Settings& settings, const live::TargetFacts& facts) {
     settings.set("user", name_of(tool_variable(facts, "USER")));
   const auto password = password_of(settings, facts);
   if (!password) return password.error();
+  live::declare_secret(password.value());
   const std::string user = settings.text("user");
-  if (!user.empty() && password.value().empty())
+  // A client program may log in by a certificate, or find the password where its driver looks.
+  const bool needs_password = facts.name != systems::row.facts.name;
+  if (!user.empty() && password.value().empty() && needs_password)
     return Error::bad_input(
         fmt::format("--user {}: its password is missing", escape_controls(user)),
         fmt::format("give NAME:PASSWORD, --password-file, or {} in the environment", facts.password_variable));

@@ -163,11 +163,12 @@ Result<std::optional<Described>> described_by(const Settings& settings) {
 Result<void> settle_described(Settings& settings, const Described& described) {
   const systems::Description& system = described.system;
   if (settings.given("system")) settings.set("system", system.file);
-  for (const std::string_view option : {"target", "binary", "upgrade-to", "user", "password-file"}) {
+  for (const std::string_view option : {"target", "binary", "upgrade-to"}) {
     if (settings.given(option) && (option != "target" || settings.given("system")))
       return Error::bad_input(fmt::format("--{} applies only to built-in targets", option),
                               "with --system, set it in the description");
   }
+  systems::declare_secrets(system);
   const bool are_faults_asked_for = settings.given("nemesis");
   if (settings.given("endpoints")) settings.set("nodes", std::to_string(settings.list("endpoints").size()));
   if (!settings.given("nodes") && !system.sizes.empty() && !described.containers)

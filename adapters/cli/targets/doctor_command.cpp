@@ -6,6 +6,8 @@
 #include <faultline/live/network.hpp>
 #include <faultline/live/programs.hpp>
 #include <faultline/live/remote.hpp>
+#include <faultline/systems/left_data.hpp>
+#include <faultline/systems/target.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -199,11 +201,23 @@ Result<std::string> heal_cluster(const Settings& settings) {
   return text;
 }
 
+// What runs of described systems have recorded, and not removed.
+Result<live::HealedLeftovers> heal_described_clusters(Settings settings) {
+  if (auto settled = settle_access(settings, systems::row.facts); !settled) return settled.error();
+  return systems::heal_left_data(endpoints_options(settings, systems::row.facts));
+}
+
 int heal(const Settings& settings, Console& console) {
-  const auto keys = settings.given("endpoints") ? heal_cluster(settings) : Result<std::string>("");
+  const auto data = heal_described_clusters(settings);
+  if (!data && settings.is_described()) return fail(data.error(), console);
+  const live::HealedLeftovers described = data ? data.value() : live::HealedLeftovers();
+  const bool is_described = settings.is_described() || !described.done.empty() || !described.remaining.empty();
+  const auto keys = settings.given("endpoints") && !is_described ? heal_cluster(settings) : Result<std::string>("");
   if (!keys) return fail(keys.error(), console);
-  const auto healed = live::heal_leftovers(live::remote::heal_node);
+  auto healed = live::heal_leftovers(live::remote::heal_node);
   if (!healed) return fail(healed.error(), console);
+  std::ranges::copy(described.done, std::back_inserter(healed.value().done));
+  std::ranges::copy(described.remaining, std::back_inserter(healed.value().remaining));
   std::string text = keys.value();
   for (const std::string& line : healed.value().done) text += line + "\n";
   for (const std::string& line : healed.value().remaining) text += "remains: " + line + "\n";
@@ -214,7 +228,7 @@ int heal(const Settings& settings, Console& console) {
 }  // namespace
 
 int doctor_command(const Settings& settings, Console& console) {
-  if (settings.is_described()) return doctor_system(settings, console);
+  if (settings.is_described() && !settings.flag("heal")) return doctor_system(settings, console);
   if (settings.given("compose") || settings.given("check-client"))
     return fail(Error::bad_input("--compose and --check-client require a description", "name it with --system"),
                 console);

@@ -47,6 +47,7 @@ Result<void> with_started(const runner::RunConfig& run, const std::filesystem::p
                           const std::function<void(live::Target&)>& work) {
   const auto target = runner::make_target(run, logs);
   if (!target) return target.error();
+  if (run.system.is_running()) console.note("doctor creates " + target.value()->describe().at("creates"));
   Result<void> up;
   std::jthread([&] {
     up = runner::set_up_unless_interrupted(*target.value(), run.system);
@@ -126,8 +127,6 @@ void print_findings(const std::vector<Finding>& findings, Console& console) {
 }  // namespace
 
 int doctor_system(const Settings& settings, Console& console) {
-  if (settings.flag("heal"))
-    return fail(Error::bad_input("--heal cannot be used with --system: a described client cannot list keys"), console);
   const auto run = as_run(settings, "none", console);
   if (!run) return fail(run.error(), console);
   if (auto agreed = agree_to_inventory(run.value(), settings.flag("yes"), console); !agreed)

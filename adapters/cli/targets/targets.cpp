@@ -189,6 +189,10 @@ Result<void> settle_target(Settings& settings, const std::optional<Described>& d
   if (auto settled = settle_inventory(settings); !settled) return settled;
   if (auto fitting = described ? check_size(settings, described->system) : Result<void>(); !fitting) return fitting;
   if (auto settled = settle_access(settings, reached_as(row).facts); !settled) return settled;
+  if (described && !is_ours) {
+    if (auto accepted = systems::check_access(described->system, endpoints_options(settings, row.facts)); !accepted)
+      return accepted;
+  }
   if (auto usable = is_ours ? check_tls_and_user(settings, reached_as(row)) : Result<void>(); !usable) return usable;
   if (!is_ours) {
     if (auto settled = settle_endpoints(settings, row); !settled) return settled;

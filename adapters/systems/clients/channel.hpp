@@ -26,6 +26,7 @@ struct Site {
   std::string host;                      // as its URL names it; empty: by its address
   std::shared_ptr<const http::Tls> tls;  // null: none
   std::string node = {};                 // its name; only FindSite sets it
+  Texts environment = {};                // further variables of a client program
 };
 // The node that an HTTP redirection names ("host:port"), if it is one of the cluster.
 using FindSite = std::function<std::optional<Site>(std::string_view authority)>;

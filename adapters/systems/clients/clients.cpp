@@ -7,7 +7,9 @@
 
 #include <thread>
 
+#include <faultline/formats.hpp>
 #include <faultline/live/daemon.hpp>
+#include <faultline/live/secrets.hpp>
 #include <faultline/systems/needs.hpp>
 #include <faultline/text.hpp>
 
@@ -15,6 +17,7 @@
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"
 #include "relay.hpp"
+#include "removal.hpp"
 
 namespace faultline::systems {
 
@@ -23,6 +26,21 @@ namespace {
 using Steady = std::chrono::steady_clock;
 // Without it a client whose node is down would be started again and again, and take most operations from those that can do some.
 constexpr auto rest_after_trouble = std::chrono::milliseconds(100);
+
+Error refusal_in(const Answer& answer) {
+  return Error::environment(
+      "the client cannot use the cluster: " + escape_controls(answer.error),
+      "correct that and run again; it was not retried, because failed logins can lock an account");
+}
+
+// "a=1, b=off"
+std::string settings_in(const Answer& answer) {
+  if (!answer.is_ok() || !answer.value.is_map()) return "not known";
+  std::vector<std::string> pairs;
+  for (const auto& [name, value] : answer.value.as_map())
+    pairs.push_back(fmt::format("{}={}", name.as_text(), value.is_string() ? value.as_text() : to_json(value)));
+  return escape_controls(clip(live::mask_secrets(join(pairs, ", ")), 1000));
+}
 
 }  // namespace
 
@@ -95,10 +113,12 @@ class Clients::Worker {
   }
 
   asio::awaitable<Answer> ask(NodeName node, Question question) {
+    if (all_.is_refused_) co_return Answer{.type = EventType::fail, .error = "not sent: access was refused"};
     Link& link = links_[node];
     if (!link.channel || !is_at(node, link.address)) connect(node, link);
     Answer answer = co_await link.channel->ask(question, Steady::now() + all_.options_.timeout);
     if (!answer.is_ok() && !all_.mistake_) all_.mistake_ = all_.mistake_in(answer, question, number_);
+    if (all_.is_refusal(answer)) all_.is_refused_ = true;
     if (answer.type == EventType::info && !all_.system_.client.reconnects) link.channel.reset();
     co_return answer;
   }
@@ -207,6 +227,7 @@ Error Clients::failure(const std::string& what, std::size_t worker, std::string 
 
 std::optional<Error> Clients::mistake_in(const Answer& answer, const Question& question, std::size_t worker) const {
   if (!answer.mistake.empty()) return failure("the client does not work: " + answer.mistake, worker, {});
+  if (is_refusal(answer)) return refusal_in(answer);
   if (!answer.is_unsupported()) return std::nullopt;
   if (question.is_probe)
     return Error::environment(
@@ -266,6 +287,7 @@ Question Clients::first_question() const {
   Question question{.f = split(options_.workload.functions, '|').front(),
                     .key = options_.key_prefix + "ready-" + live::fresh_run_id(),
                     .objects = options_.workload.objects};
+  if (options_.on_new_key) unused_keys_.insert(question.key);
   if (question.f == "acquire") question.value = 1000;
   if (question.f == "txn") question.value = Value::list({Value::list({"r", 0, {}})});
   return question;
@@ -276,23 +298,55 @@ Result<NodeName> Clients::wait_until_served() const {
 }
 
 Result<void> Clients::set_up() {
-  if (!system_.client.has_setup) return {};
-  is_set_up_ = true;  // also by an attempt whose answer is lost
-  const auto done = ask_until_served([] { return Question{.f = "setup", .is_probe = true}; }, "`setup`");
-  return done ? Result<void>() : done.error();
+  if (!system_.client.has_setup) return greet_nodes();
+  needs_teardown_ = true;  // also after an attempt whose answer is lost
+  const auto note = [this](const Answer& answer) {
+    may_be_set_up_ = may_be_set_up_ || answer.type != EventType::fail;
+    if (is_refusal(answer)) needs_teardown_ = may_be_set_up_;
+  };
+  const auto done = ask_until_served([] { return Question{.f = "setup", .is_probe = true}; }, "`setup`", note);
+  return done ? greet_nodes() : done.error();
 }
 
-Result<NodeName> Clients::ask_until_served(const std::function<Question()>& next, const std::string& what) const {
+// One node after the other, so that one which refuses the login is not tried by all workers at once.
+Result<void> Clients::greet_nodes() {
+  const bool asks_for_settings = system_.client.has_settings;
+  if (!asks_for_settings && !(options_.stops_at_refusal && options_.nodes.size() > 1)) return {};
+  Desk desk(options_);
+  std::map<std::string, std::vector<NodeName>> nodes_by_settings;
+  for (const NodeName& node : options_.nodes) {
+    const Question question = asks_for_settings ? Question{.f = "settings", .is_probe = true} : first_question();
+    const Answer answer = desk.ask(channel(desk.executor(), options_.site(node, 0), 0), question);
+    if (auto mistake = mistake_in(answer, question, 0)) return *mistake;
+    if (asks_for_settings) nodes_by_settings[settings_in(answer)].push_back(node);
+  }
+  std::vector<std::string> parts;
+  parts.reserve(nodes_by_settings.size());
+  for (const auto& [settings, nodes] : nodes_by_settings)
+    parts.push_back(nodes_by_settings.size() == 1 ? settings : join(nodes, ", ") + ": " + settings);
+  settings_ = join(parts, "; ");
+  return {};
+}
+
+Texts Clients::facts() const { return settings_.empty() ? Texts() : Texts{{"server settings", settings_}}; }
+
+Result<NodeName> Clients::ask_until_served(const std::function<Question()>& next, const std::string& what,
+                                           const std::function<void(const Answer&)>& on_answer) const {
   const Deadline until = Steady::now() + system_.node.ready_limit;
   Question question;
   Desk desk(options_);
   std::map<NodeName, std::shared_ptr<Channel>> channels;
   Answer last;
+  std::size_t forbidden = 0;
   for (std::size_t tried = 0; Steady::now() < until && !options_.is_stopping(); ++tried) {
     const NodeName& node = options_.nodes[tried % options_.nodes.size()];
     if (!channels[node]) channels[node] = channel(desk.executor(), options_.site(node, 0), 0);
     question = next();
     last = desk.ask(channels[node], question);
+    // A single node may answer so because it does not lead.
+    forbidden = last.error.starts_with("HTTP 403") ? forbidden + 1 : 0;
+    if (forbidden == options_.nodes.size()) last.is_fatal = true;
+    if (on_answer) on_answer(last);
     if (auto mistake = mistake_in(last, question, 0)) return *mistake;
     if (last.is_ok()) return node;
     if (last.type == EventType::info) channels.erase(node);
@@ -318,19 +372,15 @@ std::unique_ptr<live::Client> Clients::open(asio::any_io_executor executor, Proc
 
 std::string Clients::key(std::string_view name) {
   if (options_.key_prefix.empty() || system_.client.has_setup) return options_.key_prefix + std::string(name);
-  return *keys_.insert(options_.key_prefix + std::string(name)).first;
+  const auto [key, is_new] = keys_.insert(options_.key_prefix + std::string(name));
+  if (is_new && options_.on_new_key) options_.on_new_key(*key);
+  return *key;
 }
 
 Result<void> Clients::tear_down() {
-  if (!std::exchange(is_set_up_, false)) return {};
-  ClientsOptions patient = options_;
-  patient.is_stopping = [] { return false; };
-  Desk desk(patient);
-  Answer last;
-  for (const NodeName& node : options_.nodes) {
-    last = desk.ask(channel(desk.executor(), options_.site(node, 0), 0), {.f = "teardown", .is_probe = true});
-    if (last.is_ok()) return {};
-  }
+  if (!std::exchange(needs_teardown_, false)) return {};
+  const Answer last = send_teardown(*this);
+  if (last.is_ok() || !may_be_set_up_) return {};
   return Error::environment(
       fmt::format("the data that `setup` created for the run {} may remain in the cluster; `teardown`: {}",
                   options_.site(options_.nodes.front(), 0).values.at("run"), escape_controls(last.error)));
@@ -339,24 +389,15 @@ Result<void> Clients::tear_down() {
 Result<void> Clients::remove_keys() {
   if (system_.client.has_setup) return tear_down();
   const std::set<std::string> keys = std::exchange(keys_, {});
-  if (keys.empty() || mistake_) return {};
-  ClientsOptions patient = options_;
-  patient.is_stopping = [] { return false; };
-  patient.timeout = std::chrono::seconds(1);
-  Desk desk(patient);
-  auto next = keys.begin();
-  Answer last;
-  for (const NodeName& node : options_.nodes) {
-    const auto through = channel(desk.executor(), options_.site(node, 0), 0);
-    for (; next != keys.end(); ++next) {
-      last = desk.ask(through, {.f = "delete", .key = *next, .objects = options_.workload.objects});
-      if (!last.is_ok() && last.error != "precondition-failed") break;
-    }
-    if (next == keys.end()) return {};
-    if (last.is_unsupported()) break;
-  }
-  return Error::environment(fmt::format("keys that begin with {} remain in the cluster; `delete`: {}",
-                                        options_.key_prefix, escape_controls(last.error)));
+  if (keys.empty()) return {};
+  const Answer last = delete_keys(*this, keys);
+  lacks_delete_ = last.is_unsupported();
+  if (!last.is_ok())
+    return Error::environment(fmt::format("keys that begin with {} remain in the cluster; `delete`: {}",
+                                          options_.key_prefix, escape_controls(last.error)));
+  // These were only read, and a client need not be able to delete a key that is missing.
+  delete_keys(*this, std::exchange(unused_keys_, {}));
+  return {};
 }
 
 }  // namespace faultline::systems

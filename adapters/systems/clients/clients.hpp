@@ -28,6 +28,10 @@ struct ClientsOptions {
   std::function<live::Endpoint(const NodeName& node, std::size_t worker)> address;
   // The nodes that claim to lead, the latest claim first; as cheap. Empty: that is not known.
   std::function<std::vector<NodeName>()> leaders;
+  // The cluster is somebody else's, so a refused login ends the run. In a cluster under faults it may be a finding.
+  bool stops_at_refusal = false;
+  // Called before a key is first used that will have to be deleted.
+  std::function<void(const std::string& key)> on_new_key = {};
 };
 
 // A loop for whoever waits for answers. It outlives the channels on it.
@@ -62,8 +66,11 @@ class Clients {
   [[nodiscard]] const ClientsOptions& options() const { return options_; }
 
   Result<void> build();
-  // The request `setup`, if the client knows it, until some node takes it within the limit of readiness.
+  // The request `setup`, if the client knows it, until some node takes it within the limit of readiness. Then asks
+  // each node for its settings.
   Result<void> set_up();
+  // "server settings", once they are known.
+  [[nodiscard]] Texts facts() const;
   // One that succeeds on any system that works, about a new key.
   [[nodiscard]] Question first_question() const;
   // The first node through which an operation succeeds, within the limit of readiness.
@@ -79,12 +86,19 @@ class Clients {
   std::string key(std::string_view name);
   // By `teardown` if the client has `setup`, else by `delete` if it knows that.
   Result<void> remove_keys();
+  // Whether remove_keys() has found that the client does not know `delete`.
+  [[nodiscard]] bool lacks_delete() const { return lacks_delete_; }
+  [[nodiscard]] bool is_refusal(const Answer& answer) const {
+    return options_.stops_at_refusal && answer.is_fatal && !answer.is_ok();
+  }
 
  private:
   class Worker;
   [[nodiscard]] Site completed(Site site, std::size_t worker, Duration limit) const;
   // Asks the nodes in turn until one answers `ok`.
-  Result<NodeName> ask_until_served(const std::function<Question()>& next, const std::string& what) const;
+  Result<NodeName> ask_until_served(const std::function<Question()>& next, const std::string& what,
+                                    const std::function<void(const Answer&)>& on_answer = {}) const;
+  Result<void> greet_nodes();
   Result<void> tear_down();
   // By its name or its address for clients.
   std::optional<NodeName> node_named(const std::string& text);
@@ -101,7 +115,13 @@ class Clients {
   std::map<NodeName, std::pair<live::Endpoint, std::string>> client_addresses_;  // each while its route leads there
   std::optional<Error> mistake_;
   std::set<std::string> keys_;
-  bool has_built_ = false, is_set_up_ = false;
+  // Of first questions to a running cluster, which are asked from one thread. Even a read may write a marker.
+  mutable std::set<std::string> unused_keys_;
+  std::string settings_;
+  bool has_built_ = false, lacks_delete_ = false;
+  bool needs_teardown_ = false;  // `setup` was sent, and no login was refused before it could take effect
+  bool may_be_set_up_ = false;   // one of its answers was not `fail`
+  bool is_refused_ = false;      // during the run; no operation is sent any more
   etcd::Fence fence_;
   Value lease_ttl_;  // as it was last granted
 };

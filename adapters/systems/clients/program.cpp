@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 
 #include <faultline/live/leftovers.hpp>
+#include <faultline/live/masking.hpp>
 #include <faultline/text.hpp>
 
 #include "adapters/live/local/spawn.hpp"
@@ -36,7 +37,11 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
     while (std::chrono::steady_clock::now() < deadline) {
       const auto [error, bytes] = co_await output_.async_read_some(asio::buffer(chunk_), awaited);
       if (error && error != asio::error::operation_aborted) co_return ended();
-      if (auto answer = hear({chunk_.data(), bytes}, question)) co_return std::move(*answer);
+      auto answer = hear({chunk_.data(), bytes}, question);
+      if (!answer) continue;
+      mask_own_log();
+      answer->error = live::mask_error(std::move(answer->error));
+      co_return std::move(*answer);
     }
     unanswered_.insert(id_);
     if (!system_.client.reconnects) end();
@@ -44,6 +49,8 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
   }
 
  private:
+  void mask_own_log() { masked_bytes_ = live::mask_log(log_, masked_bytes_); }
+
   Result<void> start() {
     std::array<int, 2> in{-1, -1}, out{-1, -1};
     const bool piped = ::pipe2(in.data(), O_CLOEXEC) == 0 && ::pipe2(out.data(), O_CLOEXEC) == 0;
@@ -58,6 +65,7 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
                          .output = its_output.get(),
                          .errors = log.get()};
     if (plan.command[0].find('/') != std::string::npos) plan.command[0] = (folder / plan.command[0]).lexically_normal();
+    for (const auto& [name, text] : site_.environment) plan.environment[name] = text;
     plan.environment.emplace(live::run_variable, site_.values.at("run"));
     auto child = live::spawn(plan);
     if (!child) return child.error();
@@ -76,6 +84,7 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
     while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
     }
     pid_ = 0;
+    mask_own_log();
     boost::system::error_code ignored;
     output_.close(ignored);
     input_.reset();
@@ -92,7 +101,7 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
 
   Answer broken(std::string mistake) {
     end();
-    return {.error = "the client does not work", .mistake = std::move(mistake)};
+    return {.error = "the client does not work", .mistake = live::mask_secrets(std::move(mistake))};
   }
 
   // One wait of the timer serves all questions that are answered before it is over.
@@ -136,6 +145,7 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
   const Description& system_;
   const Site site_;
   const std::filesystem::path log_;
+  std::uint64_t masked_bytes_ = 0;  // of the log
   pid_t pid_ = 0;
   Descriptor input_;
   asio::posix::stream_descriptor output_;

@@ -153,6 +153,13 @@ std::optional<Value> pointed_at(Value json, std::string_view pointer) {
   return json;
 }
 
+bool reads_like_a_refused_login(std::string_view error) {
+  const std::string text = lower_case(std::string(error));
+  const auto says = [&text](const char* words) { return text.find(words) != std::string::npos; };
+  return says("authentication failed") || says("access denied for user") || says("wrongpass") ||
+         says("authorization violation");
+}
+
 bool is_read_only(const Question& question) {
   if (question.f != "txn") return question.f == "read" || question.f == "get";
   return std::ranges::all_of(question.value.as_list(),
@@ -179,6 +186,7 @@ Answer answer_of(const Value& said, const Question& question) {
   if (said.get("node").is_string()) answer.served_by = said.get("node").as_text();
   if (said.get("redirect").is_string()) answer.redirect = said.get("redirect").as_text();
   if (question.f == "acquire" && !said.get("token").is_null()) answer.value = said.get("token");
+  answer.is_fatal = said.get("fatal") == Value(true) || reads_like_a_refused_login(answer.error);
   const std::string type = plain_text(said.get("type"));
   const bool may_be_false = question.is_probe || (has_result(question) && question.f != "acquire");
   if (type == "ok" && (!answer.error.empty() || (answer.value == Value(false) && !may_be_false))) {
@@ -231,7 +239,8 @@ Answer answer_of(const http::Reply& reply, const Question& question, const Mappi
     const std::string body = reply.body.substr(0, reply.body.find_last_not_of("\r\n") + 1);
     return Answer{.type = type,
                   .error = fmt::format("HTTP {}{} {}", reply.status, why, clip(body, longest_error)),
-                  .is_own = true};
+                  .is_own = true,
+                  .is_fatal = reply.status == 401};
   };
   if (mapping.refused.contains(reply.status)) return refused;
   if (mapping.absent.contains(reply.status))

@@ -29,6 +29,7 @@ struct Answer {
   Value revision;                   // at Mapping::revision
   std::string served_by, redirect;  // a node's name or address: the one that answered, and a better one to ask next
   bool is_unsent = false;           // a `cas` by revision was not sent, because the read before it found another value
+  bool is_fatal = false;            // asking again would not help, as after a refused login
 
   [[nodiscard]] bool is_ok() const { return type == EventType::ok; }
   [[nodiscard]] bool is_unsupported() const { return error == "unsupported"; }
@@ -50,6 +51,9 @@ struct HttpRequest {
 HttpRequest request_of(const Mapping& mapping, const Question& question, Texts values);
 Answer answer_of(const http::Reply& reply, const Question& question, const Mapping& mapping,
                  const std::set<unsigned>& certainly_not);
+
+// Whether the error has the words with which a well-known server refuses a login.
+bool reads_like_a_refused_login(std::string_view error);
 
 // RFC 6901; "json" is the whole.
 std::optional<Value> pointed_at(Value json, std::string_view pointer);

@@ -1,4 +1,6 @@
 // A client that is a table of HTTP requests.
+#include <faultline/live/masking.hpp>
+
 #include "adapters/http/connection.hpp"
 #include "channel.hpp"
 
@@ -92,7 +94,9 @@ class Requests final : public Channel {
     if (exchange.may_be_cut && reply.body.empty() && reply.status / 100 == 2 && has_result(question) &&
         !mapping.absent.empty() && !mapping.absent.contains(reply.status))
       return {.error = "the server closed the connection before the body of its reply"};
-    return systems::answer_of(reply, question, mapping, client_.certainly_not);
+    Answer answer = systems::answer_of(reply, question, mapping, client_.certainly_not);
+    answer.error = live::mask_error(std::move(answer.error));
+    return answer;
   }
 
   std::shared_ptr<http::Connection> connection_to(const Site& site) {

@@ -3,10 +3,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <fstream>
 #include <sstream>
 
 #include <faultline/formats.hpp>
+#include <faultline/live/secrets.hpp>
 #include <faultline/nemesis.hpp>
 #include <faultline/text.hpp>
 
@@ -311,6 +313,21 @@ class DescriptionReader {
     }
   }
 
+  void read_running_cluster_keys(Section& section) {
+    ClientDescription& client = system_.client;
+    client.creates = section.text("creates", {"run"});
+    client.has_settings = section.flag("settings");
+    for (const std::string& option : section.list("accepts")) {
+      client.accepts_tls = client.accepts_tls || option == "tls";
+      client.accepts_user = client.accepts_user || option == "user";
+      if (option != "tls" && option != "user") section.complain("accepts", R"(accepts lists "tls", "user" or both)");
+    }
+    for (const char* key : {"settings", "accepts"}) {
+      if (!has_program_ && section.find(key) != nullptr)
+        section.complain(key, fmt::format("{} needs a client program: [client] run", key));
+    }
+  }
+
   void read_client(Section section) {
     ClientDescription& client = system_.client;
     const Allowed allowed = with(of_cluster_, {"build", "worker", "workload", "timeout"});
@@ -321,6 +338,7 @@ class DescriptionReader {
     client.reconnects = section.flag("reconnects");
     client.has_setup = section.flag("setup");
     if (client.has_setup && !has_program_) section.complain("setup", "setup needs a client program: [client] run");
+    read_running_cluster_keys(section);
     for (const auto& [key, is_at_leader] :
          {std::pair("reads", &client.reads_at_leader), {"writes", &client.writes_at_leader}}) {
       const std::string where = section.text(key, {}, "any");
@@ -416,6 +434,13 @@ Result<Description> read_description(const fs::path& given, const Texts& chosen)
   return Error::bad_input(
       fmt::format("{}: error: {}", file.string(), error ? error.message() : "it is not readable, or larger than 1 MiB"),
       "name the description of a system; `faultline init NAME` writes one");
+}
+
+void declare_secrets(const Description& system) {
+  for (const Parameter& parameter : system.parameters) {
+    if (const char* secret = parameter.variable.empty() ? nullptr : std::getenv(parameter.variable.c_str()))
+      live::declare_secret(secret);
+  }
 }
 
 std::optional<std::string> lines_for(const Description& system, std::string_view package) {

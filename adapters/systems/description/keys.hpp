@@ -134,6 +134,15 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[client]", "setup",
      "`true` sends the request `setup` before the run, to one node after the other until it is `ok`. Create tables "
      "there, named by `{run}`. Where the data outlives the run, `teardown` follows instead of `delete`"},
+    {"[client]", "creates",
+     "What the client creates, as in `\"the table faultline_{run}\"`. A run with `--endpoints` announces it, and names "
+     "it if it is left behind"},
+    {"[client]", "settings",
+     "`true` sends the request `settings` to each node before the run. Its `value` is a table of the server's "
+     "settings, which the run reports"},
+    {"[client]", "accepts",
+     "The options of `--endpoints` that the program reads from its environment: `\"tls\"`, `\"user\"` or both. The "
+     "others are refused"},
     {"[client]", "writes", "`\"leader\"` sends writes to the leader. Default: `\"any\"`"},
     {"[client]", "reads", "The same for reads, and for transactions that only read"},
     {"[client]", "http", "Instead of `run`: an HTTP request for each operation"},
@@ -179,7 +188,7 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[parameters.NAME]", "sample", "Values of which a hunt takes one for each run. All must be safe"},
     {"[parameters.NAME]", "about", "One line for `faultline targets NAME`"},
     {"[parameters.NAME]", "environment",
-     "Makes the parameter a secret: it is read from this environment variable, and is not recorded"},
+     "Makes the parameter a secret: it is read from this environment variable, and is masked in logs and replies"},
     {"[needs.NAME]", "package", "The package to name if the need is missing"},
     {"[needs.NAME]", "programs",
      "Programs of which any one will do. Default: the need's own name. They are searched in `PATH`, in `directories`, "

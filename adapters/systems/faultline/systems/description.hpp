@@ -107,7 +107,10 @@ struct ClientDescription {
   std::vector<Command> build;
   Texts environment;
   bool reconnects = false;
-  bool has_setup = false;  // it knows `setup` and `teardown`
+  bool has_setup = false;                          // it knows `setup` and `teardown`
+  bool has_settings = false;                       // it knows `settings`
+  bool accepts_tls = false, accepts_user = false;  // it reads the variables that pass on these options of --endpoints
+  std::string creates;  // what it creates in a running cluster, in words; empty: that is not declared
   bool reads_at_leader = false, writes_at_leader = false;
   std::map<std::string, Mapping> http;  // by operation; instead of `run`
   std::set<unsigned> certainly_not;
@@ -177,6 +180,9 @@ Result<Description> read_description(const std::filesystem::path& file, const Te
 // The same from its text.
 Result<Description> parse_description(const std::string& text, const std::filesystem::path& file,
                                       const Texts& chosen = {});
+
+// Declares the values of its secret parameters; see live/secrets.hpp.
+void declare_secrets(const Description& system);
 
 // What the description lacks for the faults of this package, as the lines that would add it; nothing if it lacks nothing.
 std::optional<std::string> lines_for(const Description& system, std::string_view package);

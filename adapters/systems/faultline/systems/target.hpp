@@ -10,7 +10,8 @@
 namespace faultline::systems {
 
 // What the command line knows of every described system.
-inline constexpr live::TargetRow row{.facts = {.name = "described"}, .start = nullptr};
+inline constexpr live::TargetRow row{.facts = {.name = "described", .password_variable = "FAULTLINE_PASSWORD"},
+                                     .start = nullptr};
 
 // REQUIRES: the description has `start`, or options.machines know how nodes start.
 std::unique_ptr<live::Target> make_target(Description system, live::TargetOptions options,
@@ -22,6 +23,8 @@ struct Visit {
   std::size_t concurrency = 1;
   std::function<bool()> is_stopping;
 };
+// Bad input: TLS or a user that the system's client would ignore.
+Result<void> check_access(const Description& system, const live::EndpointsOptions& endpoints);
 // A cluster that is already running. Bad input: URLs or certificates that cannot be used, a client that needs more than their addresses.
 Result<std::unique_ptr<live::Target>> reach_target(Description system, const Visit& visit,
                                                    const WorkloadInfo& workload);
