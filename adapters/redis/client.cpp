@@ -17,9 +17,14 @@ awaitable<Event> perform_one(std::shared_ptr<Connection> connection, std::shared
                              Event invocation) {
   const auto command = command_of(invocation, options->codec);
   if (!command) co_return refused(invocation, command.error(), options->node);
+  if (*options->is_refused) {
+    co_await Connection::rest(connection, unreachable_rest);
+    co_return broken(invocation, false, "not sent: the password was refused", options->node);
+  }
   const auto deadline = std::chrono::steady_clock::now() + options->operation_timeout;
   const Exchange exchange = co_await Connection::exchange(connection, encode_command(command.value().words), deadline);
   if (exchange.end == Exchange::End::replied) co_return completion_of(invocation, exchange.reply, options->node);
+  if (exchange.error.starts_with("WRONGPASS")) *options->is_refused = true;
   const bool sent = exchange.end == Exchange::End::lost;
   if (!sent) co_await Connection::rest(connection, unreachable_rest);
   co_return broken(invocation, sent, exchange.error, options->node);

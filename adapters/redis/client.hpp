@@ -5,6 +5,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
+#include <atomic>
 #include <memory>
 
 #include <faultline/fault.hpp>
@@ -21,6 +22,8 @@ struct ClientOptions {
   std::string greeting;  // see Connection
   CodecOptions codec;
   Duration operation_timeout = std::chrono::seconds(5);
+  // Shared by a run's clients. Once the server has refused the greeting's password, none of them tries it again.
+  std::shared_ptr<std::atomic<bool>> is_refused = std::make_shared<std::atomic<bool>>(false);
 };
 
 std::unique_ptr<live::Client> make_client(boost::asio::any_io_executor executor, ClientOptions options);

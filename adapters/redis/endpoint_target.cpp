@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <faultline/live/running_target.hpp>
+#include <faultline/live/secrets.hpp>
 #include <faultline/text.hpp>
 
 #include "client.hpp"
@@ -61,8 +62,10 @@ class EndpointTarget final : public live::RunningTarget {
                         .endpoint = endpoint_,
                         .greeting = greeting_,
                         .codec = {.sets = options_.objects == Objects::sets, .key_prefix = key_prefix_},
-                        .operation_timeout = options_.operation_timeout});
+                        .operation_timeout = options_.operation_timeout,
+                        .is_refused = is_refused_});
   }
+  std::optional<Error> lost() const override { return *is_refused_ ? std::optional(wrong_password()) : std::nullopt; }
   live::Endpoint client_endpoint(const NodeName&) const override { return endpoint_; }
   std::map<std::string, std::string> describe() const override {
     return {{"redis", version_},
@@ -79,6 +82,11 @@ class EndpointTarget final : public live::RunningTarget {
   }
 
  private:
+  [[nodiscard]] Error wrong_password() const {
+    return Error::environment(given_.to_string() + ": the user name or password is wrong",
+                              "check --user and the source of its password");
+  }
+
   // In steps, so that a big server is never held up.
   Result<std::set<std::string>> keys_under(const std::string& prefix) {
     std::set<std::string> keys;
@@ -131,15 +139,15 @@ class EndpointTarget final : public live::RunningTarget {
     if (text.find("NOAUTH") != std::string::npos)
       return Error::environment(given_.to_string() + ": authentication is enabled",
                                 "give --user NAME:PASSWORD, or the password alone in REDISCLI_AUTH");
-    if (text.find("WRONGPASS") != std::string::npos)
-      return Error::environment(given_.to_string() + ": the user name or password is wrong",
-                                "check --user and the source of its password");
-    return Error::environment(fmt::format("{}: {}", given_.to_string(), escape_controls(clip(text, 300))));
+    if (text.find("WRONGPASS") != std::string::npos) return wrong_password();
+    return Error::environment(
+        fmt::format("{}: {}", given_.to_string(), escape_controls(clip(live::mask_secrets(text), 300))));
   }
 
   live::Endpoint given_, endpoint_;
   std::string greeting_, version_;
   bool is_up_ = false;
+  const std::shared_ptr<std::atomic<bool>> is_refused_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 }  // namespace

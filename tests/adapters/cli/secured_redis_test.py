@@ -3,6 +3,7 @@
 
 usage: secured_redis_test.py FAULTLINE
 """
+import concurrent.futures
 import pathlib
 import shutil
 import subprocess
@@ -52,6 +53,23 @@ def check(binary, folder, port):
     code, said = faultline(binary, folder, ['--endpoints', f'redis://{address}'], {'REDISCLI_AUTH': PASSWORD}, verb='doctor')
     require(code == 0 and address in said, f'doctor: exit code {code}', said)
     check_healing(binary, folder, port)
+    check_changed_password(binary, folder, port)
+
+
+def check_changed_password(binary, folder, port):
+    """A password that stops working ends the run, and is tried once by its client and once for the removal of its keys."""
+    ask(port, 'FLUSHALL')
+    ask(port, 'ACL', 'LOG', 'RESET')
+    words = ['--target', 'redis', '--endpoints', f'127.0.0.1:{port}', '--user', f'{USER}:{PASSWORD}', '--concurrency', '1', '--time-limit', '2m']
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        run = pool.submit(faultline, binary, folder, words)
+        while not ask(port, 'KEYS', '*') and not run.done():
+            time.sleep(0.05)
+        ask(port, 'ACL', 'SETUSER', USER, 'resetpass', '>another')
+        ask(port, 'CLIENT', 'KILL', 'USER', USER)
+        code, said = run.result()
+    require(code == 3 and 'the user name or password is wrong' in said, f'a changed password: exit code {code}', said)
+    require(ask(port, 'ACL', 'LOG').split()[:2] == ['count', '2'], 'the password was tried again', ask(port, 'ACL', 'LOG'))
 
 
 def check_healing(binary, folder, port):
