@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <faultline/formats.hpp>
+#include <faultline/live/secrets.hpp>
 #include <faultline/text.hpp>
 
 #include "adapters/http/connection.hpp"
@@ -51,7 +52,7 @@ Result<std::string> text_in(const Answer& answer, const Probe& probe) {
 Result<void> says_it(const Result<std::string>& said, const Probe& probe, const Texts& values) {
   if (!said) return said.error();
   if (said.value().find(filled(probe.says, values)) != std::string::npos) return {};
-  return Error::environment("it says: " + escape_controls(clip(said.value(), 200)));
+  return Error::environment("it says: " + escape_controls(clip(live::mask_secrets(said.value()), 200)));
 }
 
 }  // namespace

@@ -109,6 +109,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
   Clients& clients() override { return clients_; }
   Texts describe() const override {
     Texts all = facts_of(system_);
+    all.merge(clients_.facts());
     all.emplace("network", cluster_->network_description());
     if (!version_.empty()) all.emplace(system_.name, version_);
     return all;
