@@ -3,6 +3,7 @@
 #include <faultline/formats.hpp>
 #include <faultline/journal.hpp>
 #include <faultline/live/live_world.hpp>
+#include <faultline/live/masking.hpp>
 #include <faultline/raft_invariants.hpp>
 #include <faultline/story.hpp>
 #include <faultline/text.hpp>
@@ -31,6 +32,8 @@ class LiveRun {
   Result<RunResult> go() {
     console_.phase("setup");
     target_.supervise(config_.system.recovery_limit);
+    if (config_.system.is_running() && config_.system.description)
+      console_.note("the run creates " + target_.describe().at("creates"));
     if (auto ready = set_up_unless_interrupted(target_, config_.system); !ready) return ready.error();
     if (auto possible = refuse_unavailable(target_, config_.faults.set_up_for(), console_); !possible) {
       if (!config_.faults.is_sampled) return possible.error();
@@ -49,6 +52,7 @@ class LiveRun {
     }
     for (const auto& [name, text] : target_.describe()) {
       if (name.starts_with("note on ")) console_.note(text);
+      if (name == "server settings") console_.note(name + ": " + text);
     }
     const auto recovery = plan_recovery();
     if (!recovery) return recovery.error();
@@ -115,7 +119,7 @@ class LiveRun {
   std::vector<Event> take_events(Instant now) {
     std::vector<Event> notes;
     for (const SystemEvent& event : target_.take_events(now)) {
-      notes.push_back(to_note(event));
+      notes.push_back(to_note(live::mask_event(event)));
       notes.back().time = now;
       const bool breaks_invariant = event.kind == SystemEvent::Kind::status && !invariants_.add(event).empty();
       has_finding_ = has_finding_ || event.is_finding() || breaks_invariant;

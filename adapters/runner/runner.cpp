@@ -2,6 +2,7 @@
 
 #include <faultline/formats.hpp>
 #include <faultline/live/leftovers.hpp>
+#include <faultline/live/masking.hpp>
 #include <faultline/systems/record.hpp>
 
 #include <fmt/format.h>
@@ -82,6 +83,7 @@ Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, c
   progress.phase("tear down");
   if (auto down = target.tear_down(); !down) console.error(down.error().to_string());
   set_leftovers_notice("");
+  live::mask_logs(directory.path());
 
   auto history = std::make_unique<const History>(ran ? std::move(ran.value().history) : History());
   input.run = run_info(directory.path(), config, *history, versions);

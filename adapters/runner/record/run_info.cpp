@@ -1,6 +1,7 @@
 #include "run_info.hpp"
 
 #include <faultline/effects.hpp>
+#include <faultline/systems/left_data.hpp>
 #include <faultline/workload.hpp>
 
 #include <fstream>
@@ -43,6 +44,9 @@ RunInfo run_info(const std::filesystem::path& directory, const RunConfig& config
                .repeat = command_on("run", directory / "run.toml")};
   info.began = read_run_clock(directory).value_or(RunClock()).began;
   if (!config.system.is_described) info.reads = config.system.reads;
+  info.versions.erase("left behind");
+  if (std::string left; std::getline(std::ifstream(directory / systems::left_data_file), left))
+    info.versions["left behind"] = left;
   info.logs = node_logs(directory, history);
   if (config.workload.objects == Objects::revisions && !config.system.is_running()) {
     for (const live::LogCounter& counter : config.system.row->counters)
