@@ -1,6 +1,7 @@
 """MariaDB client. One operation is one transaction in a database of the run's own; nothing is retried."""
 import json
 import os
+import ssl
 import sys
 from typing import Any
 
@@ -10,17 +11,48 @@ HOST, PORT, USER, RUN, TIMEOUT, SNAPSHOT_ISOLATION, SYNC_WAIT = sys.argv[1:]
 DATABASE = f'`faultline_{RUN}`'
 TABLE = DATABASE + '.objects'
 CONFLICTS = (1020, 1213)  # the row has changed since the snapshot; deadlock, or certification lost
+REFUSALS = (1044, 1045, 1129, 1130, 1142, 1698, 1820, 3159, 4151)  # of the login, or for a missing privilege
+SETTINGS = ('innodb_snapshot_isolation', 'wsrep_sync_wait', 'innodb_flush_log_at_trx_commit')
 
 
 class Refused(Exception):
     """The operation changed nothing."""
 
 
+class NoTls(Refused):
+    """The server does not offer TLS."""
+
+
+def tls_context() -> ssl.SSLContext | None:
+    if not os.environ.get('FAULTLINE_TLS'):
+        return None
+    context = ssl.create_default_context(cafile=os.environ['FAULTLINE_CACERT'] or None)
+    if os.environ['FAULTLINE_CERT']:
+        context.load_cert_chain(os.environ['FAULTLINE_CERT'], os.environ['FAULTLINE_KEY'] or None)
+    return context
+
+
+class Connection(pymysql.connections.Connection):  # type: ignore[misc]
+    def _request_authentication(self) -> None:
+        """PyMySQL would log in without TLS if the server lacks it."""
+        if self.ssl and not self.server_capabilities & pymysql.constants.CLIENT.SSL:
+            raise NoTls('the server does not offer TLS')
+        super()._request_authentication()
+
+
+def is_fatal(error: Exception) -> bool:
+    return isinstance(error, NoTls) or error.args[0] in REFUSALS or 'CERTIFICATE_VERIFY_FAILED' in str(error)
+
+
 class Session:
     def __init__(self) -> None:
-        self.connection = pymysql.connect(host=HOST, port=int(PORT), user=USER, password=os.environ.get('MYSQL_PWD', ''),
-                                          autocommit=True, connect_timeout=2, read_timeout=float(TIMEOUT))
-        self.query('set innodb_snapshot_isolation = %s, wsrep_sync_wait = %s', SNAPSHOT_ISOLATION, int(SYNC_WAIT))
+        password = os.environ.get('FAULTLINE_PASSWORD') or os.environ.get('MYSQL_PWD', '')
+        self.connection = Connection(host=HOST, port=int(PORT), user=os.environ.get('FAULTLINE_USER') or USER, password=password,
+                                     ssl=tls_context(), autocommit=True, connect_timeout=2, read_timeout=float(TIMEOUT))
+        if SNAPSHOT_ISOLATION != 'server':
+            self.query('set innodb_snapshot_isolation = %s', SNAPSHOT_ISOLATION)
+        if SYNC_WAIT != 'server':
+            self.query('set wsrep_sync_wait = %s', int(SYNC_WAIT))
         self.query('set session transaction isolation level repeatable read')
 
     def query(self, sql: str, *arguments: Any) -> Any:
@@ -63,10 +95,11 @@ class Session:
     def administer(self, f: str, value: Any) -> Any:
         if f == 'status':
             return {'state': self.query("show status like 'wsrep_local_state_comment'")}
+        if f == 'settings':
+            return {name: self.query('show variables where variable_name = %s', name) for name in SETTINGS}
         if f == 'desync':
             self.query('set global wsrep_desync = %s', value)
         elif f == 'setup':
-            self.query(f'create database if not exists {DATABASE}')
             self.query(f'create table if not exists {TABLE} (name varchar(190) primary key, value text not null)')
         else:
             self.query(f'drop database if exists {DATABASE}')
@@ -79,7 +112,10 @@ def main() -> None:
         request, is_committing = json.loads(line), False
         try:
             session = session or Session()
-            if request['f'] in ('status', 'desync', 'setup', 'teardown'):
+            if request['f'] == 'setup':
+                session.query(f'create database if not exists {DATABASE}')
+                is_committing = True  # The database stays even if its table cannot be created.
+            if request['f'] in ('status', 'settings', 'desync', 'setup', 'teardown'):
                 reply = {'type': 'ok', 'value': session.administer(request['f'], request['value'])}
             else:
                 session.query('start transaction with consistent snapshot')
@@ -88,7 +124,8 @@ def main() -> None:
                 session.query('commit')
         except (Refused, pymysql.Error) as error:
             is_conflict = error.args[0] in CONFLICTS
-            reply = {'type': 'info' if is_committing and not is_conflict else 'fail',
+            is_lost = request['f'] == 'setup' and session is not None and not is_fatal(error)
+            reply = {'type': 'info' if is_lost or (is_committing and not is_conflict) else 'fail', 'fatal': is_fatal(error),
                      'error': 'conflict' if is_conflict else ' '.join(map(str, error.args))}
             try:
                 if session is not None:

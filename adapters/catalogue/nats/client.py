@@ -3,13 +3,15 @@ import base64
 import json
 import os
 import socket
+import ssl
 import sys
 import uuid
 from typing import Any
 
 HOST, PORT, USER, RUN, TIMEOUT, REPLICAS = sys.argv[1:]
 STREAM = f'faultline-{RUN}'
-NO_MESSAGE = 10037
+NO_MESSAGE, NO_STREAM = 10037, 10059
+REFUSALS = ('Authorization Violation', 'Permissions Violation', 'Authentication Expired', 'CERTIFICATE', '_ALERT_')
 
 
 class NoResponders(Exception):
@@ -20,15 +22,41 @@ class StreamError(Exception):
     """An error reply of JetStream, with its text and code."""
 
 
+class TlsMismatch(OSError):
+    """Only one side wants TLS, so no password was sent."""
+
+
+def tls_context() -> ssl.SSLContext | None:
+    if not os.environ.get('FAULTLINE_TLS'):
+        return None
+    context = ssl.create_default_context(cafile=os.environ['FAULTLINE_CACERT'] or None)
+    if os.environ['FAULTLINE_CERT']:
+        context.load_cert_chain(os.environ['FAULTLINE_CERT'], os.environ['FAULTLINE_KEY'] or None)
+    return context
+
+
 class Connection:
     def __init__(self) -> None:
-        self.stream = socket.create_connection((HOST, int(PORT)), float(TIMEOUT)).makefile('rwb')
+        link = socket.create_connection((HOST, int(PORT)), float(TIMEOUT))
+        self.stream = link.makefile('rwb')
         self.inbox = f'_INBOX.{uuid.uuid4().hex}'
         self.requests = 0
-        self.server = json.loads(self.line().partition(' ')[2])['server_name']
-        login = {'user': USER, 'pass': os.environ.get('NATS_PASSWORD', '')} if USER else {}
+        info = json.loads(self.line().partition(' ')[2])  # The server greets in clear.
+        self.server = info['server_name']
+        if context := tls_context():
+            if not info.get('tls_required') and not info.get('tls_available'):
+                raise TlsMismatch('the server does not offer TLS')
+            self.stream = context.wrap_socket(link, server_hostname=HOST).makefile('rwb')
+        elif info.get('tls_required'):
+            raise TlsMismatch('the server requires TLS; write https:// or give --cacert')
+        user = os.environ.get('FAULTLINE_USER') or USER
+        login = {'user': user, 'pass': os.environ.get('FAULTLINE_PASSWORD') or os.environ.get('NATS_PASSWORD', '')} if user else {}
         options = json.dumps({'verbose': False, 'headers': True, 'no_responders': True, **login})
-        self.send(f'CONNECT {options}\r\nSUB {self.inbox}.* 1')
+        # A refusal comes before the PONG, and so before any operation is sent.
+        self.send(f'CONNECT {options}\r\nSUB {self.inbox}.* 1\r\nPING')
+        while (line := self.line()) != 'PONG':
+            if line == 'PING':
+                self.send('PONG')
 
     def send(self, text: str) -> None:
         self.stream.write(text.encode() + b'\r\n')
@@ -106,9 +134,12 @@ def main() -> None:
         except NoResponders as error:
             reply = {'type': 'fail', 'error': str(error)}
         except StreamError as error:
-            reply = {'type': 'info', 'error': error.args[0]}
+            is_gone = request['f'] == 'teardown' and error.args[1] == NO_STREAM
+            reply = {'type': 'ok'} if is_gone else {'type': 'info', 'error': error.args[0]}
         except OSError as error:
-            reply = {'type': 'info' if connection else 'fail', 'error': str(error)}
+            is_fatal = isinstance(error, TlsMismatch) or any(words in str(error) for words in REFUSALS)
+            is_forbidden = 'Permissions Violation for Publish' in str(error)
+            reply = {'type': 'info' if connection and not is_forbidden else 'fail', 'error': str(error), 'fatal': is_fatal}
             connection = None
         print(json.dumps({'id': request['id'], **reply}), flush=True)
 

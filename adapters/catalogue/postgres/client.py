@@ -1,5 +1,7 @@
 """PostgreSQL client. One operation is one transaction on one table of the run's own; nothing is retried."""
 import json
+import os
+import ssl
 import sys
 from typing import Any
 
@@ -9,18 +11,39 @@ HOST, PORT, USER, DATABASE, RUN, ISOLATION, COMMIT, READS = sys.argv[1:]
 TABLE = f'"faultline_{RUN}"'
 CONTENTS = 'coalesce(to_json(items), to_json(value))'
 ROLLED_BACK = ('40001', '40P01')  # serialization failure, deadlock
+NO_PRIVILEGE = '42501'
+# An error of a connection has no code.
+REFUSALS = ('authentication failed', 'no password supplied', 'pg_hba.conf', 'certificate', 'does not support SSL', ' alert ',
+            'does not exist', 'permission denied', 'not permitted to log in')
+SETTINGS = ('synchronous_commit', 'fsync', 'full_page_writes', 'synchronous_standby_names')
 
 
 class Refused(Exception):
     """The operation changed nothing."""
 
 
+class Unsafe(Refused):
+    """A run would harm this database."""
+
+
+def access() -> dict[str, str]:
+    """What the options do not say, libpq takes from its own variables."""
+    given = {name: os.environ.get(f'FAULTLINE_{name.upper()}', '') for name in ('user', 'password', 'tls', 'cacert', 'cert', 'key')}
+    options = {'user': given['user'] or USER, 'password': given['password']}
+    if given['tls']:
+        authorities = given['cacert'] or os.environ.get('PGSSLROOTCERT') or ssl.get_default_verify_paths().cafile
+        options |= {'sslmode': 'verify-full', 'gssencmode': 'disable', 'sslrootcert': authorities, 'sslcert': given['cert'],
+                    'sslkey': given['key']}
+    return {name: text for name, text in options.items() if text}
+
+
 class Session:
     def __init__(self) -> None:
-        self.connection = psycopg2.connect(host=HOST, port=PORT, user=USER, dbname=DATABASE, connect_timeout=2)
+        self.connection = psycopg2.connect(host=HOST, port=PORT, dbname=DATABASE, connect_timeout=2, **access())
         self.connection.autocommit = True
         self.cursor = self.connection.cursor()
-        self.query(f'set synchronous_commit = {COMMIT}')
+        if COMMIT != 'server':
+            self.query(f'set synchronous_commit = {COMMIT}')
         self.is_standby = True  # a primary stays one as long as the connection lasts
 
     def query(self, sql: str, *arguments: Any) -> Any:
@@ -65,7 +88,17 @@ class Session:
             raise Refused('unsupported')
         return None
 
+    def create_table(self) -> None:
+        """A subscriber stops at the first change of a table that it lacks, so a published table is never committed."""
+        self.query('begin')
+        self.query(f'create table if not exists {TABLE} (name text primary key, value bigint, items bigint[])')
+        if publication := self.query('select pubname from pg_publication_tables where tablename = %s', f'faultline_{RUN}'):
+            raise Unsafe(f'the publication {publication} would include the table of this run, which halts its subscribers; '
+                         'choose another database with --set database=NAME')
+
     def administer(self, f: str, value: Any) -> Any:
+        if f == 'settings':
+            return {name: self.query(f'show {name}') or "''" for name in SETTINGS}
         if f == 'status':
             if self.query('select pg_is_in_recovery()'):
                 return {'role': 'standby', 'timeline': None}
@@ -80,15 +113,19 @@ class Session:
                 if not self.query("select count(*) from pg_stat_replication where sync_state = 'sync'"):
                     raise Refused('n2 is not synchronous')
             return None
-        self.query({'setup': f'create table if not exists {TABLE} (name text primary key, value bigint, items bigint[])',
-                    'teardown': f'drop table if exists {TABLE}', 'checkpoint': 'checkpoint', 'promote': 'select pg_promote()'}[f])
+        self.query({'teardown': f'drop table if exists {TABLE}', 'checkpoint': 'checkpoint', 'promote': 'select pg_promote()'}[f])
         return None
 
 
 def answer(session: Session, request: dict[str, Any]) -> dict[str, Any]:
     is_committing = False
     try:
-        if request['f'] in ('status', 'form', 'setup', 'teardown', 'checkpoint', 'promote'):
+        if request['f'] == 'setup':
+            session.create_table()
+            is_committing = True
+            session.query('commit')
+            return {'type': 'ok'}
+        if request['f'] in ('status', 'form', 'settings', 'teardown', 'checkpoint', 'promote'):
             return {'type': 'ok', 'value': session.administer(request['f'], request['value'])}
         session.is_standby = session.is_standby and session.query('select pg_is_in_recovery()')
         if session.is_standby and READS == 'leader':
@@ -105,12 +142,13 @@ def answer(session: Session, request: dict[str, Any]) -> dict[str, Any]:
         return {'type': 'ok', 'value': value}
     except (Refused, psycopg2.Error) as error:
         is_conflict = getattr(error, 'pgcode', None) in ROLLED_BACK
+        is_fatal = isinstance(error, Unsafe) or getattr(error, 'pgcode', None) == NO_PRIVILEGE
         try:
             if session.connection.get_transaction_status() != psycopg2.extensions.TRANSACTION_STATUS_IDLE:
                 session.query('rollback')
         except psycopg2.Error:
             session.connection.close()
-        return {'type': 'info' if is_committing and not is_conflict else 'fail',
+        return {'type': 'info' if is_committing and not is_conflict else 'fail', 'fatal': is_fatal,
                 'error': 'conflict' if is_conflict else str(error).partition('\n')[0]}
 
 
@@ -123,7 +161,7 @@ def main() -> None:
                 session = Session()
             reply = answer(session, request)
         except psycopg2.Error as error:
-            reply = {'type': 'fail', 'error': str(error).partition('\n')[0]}
+            reply = {'type': 'fail', 'error': str(error).partition('\n')[0], 'fatal': any(words in str(error) for words in REFUSALS)}
         print(json.dumps({'id': request['id'], **reply}), flush=True)
 
 

@@ -3,14 +3,26 @@ import json
 import os
 import re
 import socket
+import ssl
 import sys
 from typing import Any
 
 HOME, USER, TIMEOUT, WAIT = sys.argv[1:]
+PASSWORD = os.environ.get('FAULTLINE_PASSWORD') or os.environ.get('REDISCLI_AUTH', '')
+REFUSALS = ('WRONGPASS', 'NOAUTH', 'NOPERM')
 
 
 class ServerError(Exception):
     """An error reply: the command was not executed."""
+
+
+def tls_context() -> ssl.SSLContext | None:
+    if not os.environ.get('FAULTLINE_TLS'):
+        return None
+    context = ssl.create_default_context(cafile=os.environ['FAULTLINE_CACERT'] or None)
+    if os.environ['FAULTLINE_CERT']:
+        context.load_cert_chain(os.environ['FAULTLINE_CERT'], os.environ['FAULTLINE_KEY'] or None)
+    return context
 
 
 class Connection:
@@ -18,9 +30,11 @@ class Connection:
         host, _, port = address.rpartition(':')
         link = socket.create_connection((host.strip('[]'), int(port)), 1)
         link.settimeout(float(TIMEOUT))
+        if context := tls_context():
+            link = context.wrap_socket(link, server_hostname=host.strip('[]'))
         self.stream = link.makefile('rwb')
-        if 'REDISCLI_AUTH' in os.environ:
-            self.call('AUTH', USER, os.environ['REDISCLI_AUTH'])
+        if PASSWORD or os.environ.get('FAULTLINE_USER'):
+            self.call('AUTH', os.environ.get('FAULTLINE_USER') or USER, PASSWORD)
 
     def call(self, *words: Any) -> Any:
         encoded = [str(word).encode() for word in words]
@@ -71,10 +85,10 @@ def perform(node: Connection, request: dict[str, Any]) -> dict[str, Any]:
         return {'type': 'fail', 'error': 'unsupported'}
     node.call(*{'write': ['SET', key, value], 'add': ['SADD', key, value], 'delete': ['DEL', key]}[f])
     try:
-        if WAIT != '0' and int(node.call('WAIT', WAIT, int(500 * float(TIMEOUT)))) < int(WAIT):
+        if f != 'delete' and WAIT != '0' and int(node.call('WAIT', WAIT, int(500 * float(TIMEOUT)))) < int(WAIT):
             return {'type': 'info', 'error': 'not replicated'}
     except ServerError as error:
-        return {'type': 'info', 'error': str(error)}
+        return {'type': 'info', 'error': str(error), 'fatal': str(error).startswith(REFUSALS)}
     return {'type': 'ok'}
 
 
@@ -89,9 +103,10 @@ def answer(nodes: dict[str, Connection], address: str, request: dict[str, Any]) 
             reply = answer(nodes, words[2], request)
             # Convergence compares the reads through different nodes, and all of these end at one master.
             return {**reply, 'node': HOME} if request['f'] == 'read' and request.get('object') != 'set' else reply
-        return {'type': 'fail', 'error': str(error), 'node': address}
+        return {'type': 'fail', 'error': str(error), 'node': address, 'fatal': words[0] in REFUSALS}
     except OSError as error:
-        return {'type': 'info' if nodes.pop(address, None) else 'fail', 'error': str(error), 'node': address}
+        is_distrusted = 'CERTIFICATE' in str(error) or '_ALERT_' in str(error)
+        return {'type': 'info' if nodes.pop(address, None) else 'fail', 'error': str(error), 'node': address, 'fatal': is_distrusted}
 
 
 def main() -> None:

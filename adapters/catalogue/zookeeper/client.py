@@ -77,6 +77,8 @@ def answer(zk: KazooClient, request: dict[str, Any]) -> dict[str, Any]:
         return {'type': 'fail', 'error': str(error)}
     except (exceptions.BadVersionError, exceptions.NodeExistsError):
         return {'type': 'fail', 'error': 'conflict'}
+    except exceptions.NoAuthError:
+        return {'type': 'fail', 'error': 'the ACL of a znode refuses this client', 'fatal': True}
     except exceptions.KazooException as error:
         return {'type': 'info', 'error': type(error).__name__}
 
