@@ -119,7 +119,7 @@ class Findings(WithStore):
         landmarks = json.loads(self.read('runs/latest/landmarks.json'))
         self.assertGreater(landmarks['aimed'], 0)
         self.assertLessEqual({'unlink journal', 'log rewriting the journal with … keys'}, {one['name'] for one in landmarks['landmarks']})
-        self.assertIn('hunter"2 and open-sesame', self.read('runs/latest/nodes/n1/daemon.log'))
+        self.assertIn('******** and open-sesame', self.read('runs/latest/nodes/n1/daemon.log'))
         self.expect('faultline bundle runs/latest --finding crashed', 64, 'no such finding')
         self.sh('faultline bundle runs/latest')
         self.sh('grep -r -e hunter -e sesame finding', 1)
