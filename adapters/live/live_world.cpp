@@ -17,6 +17,7 @@
 #include <deque>
 #include <map>
 
+#include <faultline/live/masking.hpp>
 #include <faultline/load.hpp>
 #include <faultline/nemesis.hpp>
 
@@ -77,6 +78,7 @@ struct LiveWorld::Impl {
   Clock::time_point origin = Clock::now();
   Descriptor home;  // the network namespace the thread came from
   std::deque<Event> completions;
+  ReplyMasker masker;
   std::map<std::size_t, Slot> slots;         // by worker
   std::map<std::uint64_t, Pending> pending;  // by number, which is the order of their deadlines, too
   std::uint64_t last_number = 0;
@@ -179,7 +181,7 @@ void LiveWorld::Impl::answer(std::uint64_t number, Event completion) {
     completion = completion.with("node", nodes[worker % nodes.size()]);
   }
   completion.time = no_time;
-  completions.push_back(std::move(completion));
+  completions.push_back(masker.masked(std::move(completion)));
 }
 
 void LiveWorld::Impl::abandon(std::uint64_t number, const std::string& why) {
@@ -203,6 +205,7 @@ void LiveWorld::Impl::watch() {
 void LiveWorld::Impl::start(const Event& invocation) {
   Slot& slot = slots[static_cast<std::size_t>(invocation.process) % options.concurrency];
   client_of(invocation.process, slot);
+  masker.note(invocation);
   const std::uint64_t number = ++last_number;
   pending.emplace_hint(pending.end(), number, Pending{invocation, Clock::now() + options.operation_limit});
   watch();

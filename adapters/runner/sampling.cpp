@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include "workloads/proposed.hpp"
+
 namespace faultline::runner {
 namespace {
 
