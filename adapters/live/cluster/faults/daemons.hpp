@@ -17,6 +17,9 @@ class Handler<action::Kill> final : public FaultHandler {
 
   Result<void> check() const override {
     if (loss_ == DiskLoss::keep) return {};
+    for (const std::size_t at : cluster_.is_set_up() ? aimed_at() : Indices()) {
+      if (auto seen = node(at).disk ? node(at).disk->can_lose(0) : Result<void>(); !seen) return seen;
+    }
     if (!cluster_.options.disks.images || hold_ > Duration()) return disks_are_supervised(cluster_, fault_);
     // The kernel decides what is durable, and forgets the rest: there is nothing to draw.
     if (loss_ == DiskLoss::lose_unsynced) return machines_can(Ability::disk_images);
@@ -68,6 +71,7 @@ class Handler<action::Kill> final : public FaultHandler {
     Failures failures;
     const auto holds = hold_syncs(failures);
     for (const std::size_t at : aimed_at()) {
+      if (failures.any()) break;  // A fault that is recorded as failed must kill nobody.
       if (node(at).state() != State::down) {
         if (!failures.check(node(at).daemon->kill())) break;
         killed[name(at)] = node(at).pid();
