@@ -57,6 +57,23 @@ bool EventBoard::holds(std::uint64_t decision) const {
   return state.may_hold && state.when && !state.is_performed && clock_() < *state.when + hold_limit;
 }
 
+Event EventBoard::as_it_begins(Event invocation) const {
+  const Value &id = invocation.extra.get("decision"), &on = invocation.extra.get("on");
+  const bool is_held = !on.get("call").is_null() || !on.get("frame").is_null();
+  if (!id.is_integer() || !is_held) return invocation;
+  const std::lock_guard lock(mutex_);
+  const auto found = states_.find(static_cast<std::uint64_t>(id.as_integer()));
+  if (found == states_.end() || !found->second.may_hold || !found->second.when || !clock_) return invocation;
+  const Duration waited = clock_() - *found->second.when;
+  if (waited < hold_limit) return invocation;
+  std::vector<Value::Entry> extra{{"missed_by", waited.count()}};
+  for (const Value::Entry& entry : invocation.extra.as_map()) {
+    if (entry.first != Value("on")) extra.push_back(entry);
+  }
+  invocation.extra = Value::map(std::move(extra));
+  return invocation;
+}
+
 std::vector<std::uint64_t> EventBoard::missed() const {
   const std::lock_guard lock(mutex_);
   std::vector<std::uint64_t> decisions;

@@ -115,7 +115,7 @@ void NemesisDesk::work(Target& target) {
       continue;
     }
     GuardedPort port(target.faults(), *this);
-    finish(process.perform(invocation, port));
+    finish(process.perform(events ? events->as_it_begins(std::move(invocation)) : invocation, port));
   }
   const std::lock_guard lock(mutex);
   ended = true;

@@ -45,6 +45,9 @@ class EventBoard {
   [[nodiscard]] bool may_hold(std::uint64_t decision) const;
   // Whether what met the event still waits.
   [[nodiscard]] bool holds(std::uint64_t decision) const;
+  // The invocation of a fault that begins now. If the call or frame that was held for it has gone on meanwhile, the fault
+  // is not at that event: the extra `on` gives way to `missed_by`, the nanoseconds since the event.
+  [[nodiscard]] Event as_it_begins(Event invocation) const;
   // Decisions whose event did not come.
   [[nodiscard]] std::vector<std::uint64_t> missed() const;
 
