@@ -65,6 +65,8 @@ Result<Json> DiskService::perform(const std::string& what, const Json& request, 
   if (!supervisor_ || daemon == nullptr) return Error::environment("the disk of the daemon is not supervised");
   if (what == "add") return add(request, *daemon);
   if (what == "met") return met(request);
+  if (what == "effect")
+    return Json{{"count", supervisor_->effect(request.at("rule").get<DiskSupervisor::RuleId>()).count}};
   if (what == "remove") {
     const auto rule = request.at("rule").get<DiskSupervisor::RuleId>();
     rules_.erase(rule);

@@ -15,6 +15,8 @@
 #include <faultline/live/disk.hpp>
 #include <faultline/live/machines.hpp>
 
+#include "adapters/live/failed_calls.hpp"
+
 namespace faultline::live {
 
 class LocalDisk final : public DiskControl {
@@ -23,8 +25,9 @@ class LocalDisk final : public DiskControl {
   // What the last process had not written durably stays, as it is only the process that ended.
   Result<DiskSupervisor::ChildStep> prepare() override;
   void forked() override { supervisor_->forked(); }
-  Result<DiskSupervisor::RuleId> add(DiskRule rule) override { return supervisor_->add(std::move(rule)); }
-  Result<DiskRuleEffect> remove(DiskSupervisor::RuleId id) override { return supervisor_->remove(id); }
+  Result<DiskSupervisor::RuleId> add(DiskRule rule) override;
+  Result<DiskRuleEffect> remove(DiskSupervisor::RuleId id) override;
+  [[nodiscard]] std::uint64_t failed_calls() override;
   [[nodiscard]] Result<void> can_lose(pid_t running) const override { return supervisor_->can_lose(running); }
   Result<LossReport> lose(DiskLoss loss, Rng& rng) override { return supervisor_->lose(loss, rng); }
   Result<void> probe() override { return supervisor_->probe(); }
@@ -33,6 +36,7 @@ class LocalDisk final : public DiskControl {
 
  private:
   std::unique_ptr<DiskSupervisor> supervisor_;
+  FailedCalls failed_;
 };
 
 class LocalFiles final : public DiskFiles {

@@ -30,14 +30,25 @@ Result<DiskSupervisor::RuleId> RemoteDisk::add(DiskRule rule) {
   if (!reply) return reply.error();
   if (auto* watch = std::get_if<WatchRule>(&rule))
     calls_.await(reply.value().value("watch", std::uint64_t(0)), {std::move(watch->seen), std::move(watch->holds)});
-  return reply.value().value("rule", DiskSupervisor::RuleId(0));
+  const auto id = reply.value().value("rule", DiskSupervisor::RuleId(0));
+  if (FailedCalls::can_fail(rule)) failed_.added(id);
+  return id;
 }
 
 Result<DiskRuleEffect> RemoteDisk::remove(DiskSupervisor::RuleId id) {
   const auto reply = ask(node_, "remove", {{"rule", id}});
   if (!reply) return reply.error();
-  return DiskRuleEffect{.count = reply.value().value("count", std::uint64_t(0)),
-                        .pages = reply.value().value("pages", std::uint64_t(0))};
+  const DiskRuleEffect effect{.count = reply.value().value("count", std::uint64_t(0)),
+                              .pages = reply.value().value("pages", std::uint64_t(0))};
+  failed_.removed(id, effect);
+  return effect;
+}
+
+std::uint64_t RemoteDisk::failed_calls() {
+  return failed_.total([this](DiskSupervisor::RuleId id) {
+    const auto reply = ask(node_, "effect", {{"rule", id}});
+    return reply ? reply.value().value("count", std::uint64_t(0)) : 0;
+  });
 }
 
 // The keeper knows which process its daemon is.

@@ -14,6 +14,7 @@
 #include <faultline/live/machines.hpp>
 #include <faultline/live/remote.hpp>
 
+#include "adapters/live/failed_calls.hpp"
 #include "event_poll.hpp"
 #include "node_link.hpp"
 
@@ -133,10 +134,12 @@ class RemoteDisk final : public DiskControl {
   Result<LossReport> lose(DiskLoss loss, Rng& rng) override;
   Result<void> probe() override;
   void forget() override;
+  [[nodiscard]] std::uint64_t failed_calls() override;
 
  private:
   RemoteNode& node_;
   EventPoll calls_;
+  FailedCalls failed_;
 };
 
 class RemoteFiles final : public DiskFiles {

@@ -47,8 +47,8 @@ void Supervisor::record_assertion(std::size_t node, std::string_view line) {
   auto event = assertion_in(line, cluster_.places[node].name);
   if (!event) return;
   event->time = steady_now();
+  if (!event->is_observation()) event->excuse = noted_excuse_of(node);
   const std::lock_guard lock(mutex_);
-  if (!event->is_observation()) event->excuse = excuses_[node];
   if (seen_assertions_.size() < (event->is_observation() ? most_of_coverage : most) &&
       seen_assertions_.emplace(event->kind, event->what, event->excuse).second)
     events_.push_back(std::move(*event));

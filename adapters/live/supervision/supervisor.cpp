@@ -27,7 +27,7 @@ std::optional<std::uint64_t> count_oom_kills() {
 void Supervisor::follow_logs() {
   status_ = std::make_unique<StatusWatch>(cluster_.options.status, cluster_.places,
                                           [this](SystemEvent sample) { record(std::move(sample)); });
-  excuses_.resize(cluster_.nodes.size());
+  harm_.resize(cluster_.nodes.size());
   for (std::size_t node = 0; node < cluster_.nodes.size(); ++node) {
     const std::filesystem::path file = are_local() ? cluster_.places[node].log_file : "";
     LogScanner scanner(cluster_.options.log_patterns, [this, node](std::string_view line) {
@@ -131,8 +131,6 @@ void Supervisor::tell_status_watch(std::size_t node) {
   const std::string excuse = excuse_of(node);
   if (!excuse.empty() || cluster_.is_under("slow_disk", node))
     status_->excuse(node, excuse.empty() ? "its disk was made slow" : excuse);
-  const std::lock_guard lock(mutex_);
-  excuses_[node] = excuse;
 }
 
 void Supervisor::started(std::size_t node) {
@@ -159,11 +157,6 @@ void Supervisor::dismiss(std::size_t node) {
   nodes_[node].is_dismissed = true;
 }
 
-std::string Supervisor::excuse_of(std::size_t node) const {
-  const ClusterNode& at = cluster_.nodes[node];
-  return at.has_rotten ? "its files were corrupted" : at.has_suffered ? "its disk was made to fail" : "";
-}
-
 void Supervisor::record_fatal_lines(std::size_t node, Instant until) {
   const auto take = [until](LogScanner& scanner) { return scanner.take_fatal(until); };
   for (LogExcerpt& fatal : nodes_[node].log->with_scanner(take)) {
@@ -172,9 +165,9 @@ void Supervisor::record_fatal_lines(std::size_t node, Instant until) {
     SystemEvent event{.kind = SystemEvent::Kind::logged,
                       .nodes = {cluster_.places[node].name},
                       .time = fatal.arrived,
-                      .line = std::move(fatal.line),
-                      .log = std::move(fatal.lines),
-                      .excuse = excuse_of(node)};
+                      .line = fatal.line,
+                      .log = fatal.lines,
+                      .excuse = excuse_for(node, "", fatal)};
     record(with_diagnosis(std::move(event), std::move(fatal.evidence)));
   }
 }
@@ -185,11 +178,12 @@ void Supervisor::record_exit(std::size_t node) {
   watched.failed_starts += watched.is_ready ? 0 : 1;
   const auto [words, is_fatal] = watched.log->with_scanner(
       [](LogScanner& scanner) { return std::pair(scanner.last_words(), scanner.last_fatal().has_value()); });
-  std::string excuse = excuse_of(node);
+  const std::string end = cluster_.nodes[node].daemon->end();
+  std::string excuse = excuse_for(node, end, words);
   // Whether a new member can reach its peers depends on the faults, and many systems exit if it cannot.
-  if (excuse.empty() && !is_fatal && !watched.has_joined && cluster_.places[node].joins)
-    excuse = "it had not joined yet";
-  auto cause = excuse.empty() ? harness_cause(node, words) : std::nullopt;
+  const bool is_joining = !watched.has_joined && cluster_.places[node].joins;
+  if (excuse.empty() && !is_fatal && is_joining && !is_memory_error(end, words)) excuse = "it had not joined yet";
+  auto cause = excuse.empty() && excuse_of(node).empty() ? harness_cause(node, words) : std::nullopt;
   if (!cause && !is_fatal && excuse.empty() && is_short_of_memory())
     cause =
         Error::environment("node " + cluster_.places[node].name + " ended while the kernel killed processes for memory",
@@ -200,8 +194,8 @@ void Supervisor::record_exit(std::size_t node) {
   SystemEvent exit{.kind = SystemEvent::Kind::exited,
                    .nodes = {cluster_.places[node].name},
                    .time = steady_now(),
-                   .what = cluster_.nodes[node].daemon->end(),
-                   .line = is_fatal ? words.line : "",
+                   .what = end,
+                   .line = is_fatal || !excuse.empty() ? words.line : "",
                    .log = words.lines,
                    .excuse = std::move(excuse),
                    .while_starting = !watched.is_ready};

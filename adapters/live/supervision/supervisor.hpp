@@ -18,6 +18,9 @@
 
 namespace faultline::live {
 
+// Whether a daemon's end or its last words show a segmentation fault, or a sanitizer's report.
+bool is_memory_error(const std::string& end, const LogExcerpt& words);
+
 class Supervisor {
  public:
   Supervisor(Cluster& cluster, Duration recovery_limit) : cluster_(cluster), recovery_limit_(recovery_limit) {}
@@ -87,6 +90,12 @@ class Supervisor {
     unsigned exits_since_healing = 0;
   };
 
+  // What disk faults have done to a node since it was last healed.
+  struct DiskHarm {
+    bool was_damaged = false;
+    std::uint64_t earlier_failed_calls = 0;  // those from before it was healed
+  };
+
   void watch(const std::stop_token& stop);
   void look_after(std::size_t node);
   void record_fatal_lines(std::size_t node, Instant until);
@@ -98,7 +107,13 @@ class Supervisor {
   [[nodiscard]] bool are_local() const { return cluster_.machines->can(Ability::open_logs, {}).ok(); }
   void record(SystemEvent event);
   void blame_harness(Error error);
+  // Not empty: a call of the node has really failed, or a file of it was damaged.
   [[nodiscard]] std::string excuse_of(std::size_t node) const;
+  // The same by what was last noted of the cluster, for the threads of the logs.
+  [[nodiscard]] std::string noted_excuse_of(std::size_t node) const;
+  void note_disk_faults(std::size_t node) const;
+  // The excuse for an exit or a fatal line. `end` is how the daemon ended, or empty.
+  [[nodiscard]] std::string excuse_for(std::size_t node, const std::string& end, const LogExcerpt& words) const;
   [[nodiscard]] std::optional<Error> harness_cause(std::size_t node, const LogExcerpt& words);
   bool is_short_of_memory();
   [[nodiscard]] bool is_dumping(std::size_t node) const;
@@ -130,7 +145,7 @@ class Supervisor {
   std::vector<SystemEvent> events_;
   std::optional<Error> harness_error_;
   std::set<std::tuple<SystemEvent::Kind, std::string, std::string>> seen_assertions_;  // with their name and excuse
-  std::vector<std::string> excuses_;  // by node, for the threads of the logs
+  mutable std::vector<DiskHarm> harm_;                                                 // by node
   std::jthread thread_;
 };
 

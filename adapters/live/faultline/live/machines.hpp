@@ -113,6 +113,8 @@ struct DiskControl {
   virtual Result<LossReport> lose(DiskLoss loss, Rng& rng) = 0;
   virtual Result<void> probe() = 0;
   virtual void forget() = 0;
+  // How many of the daemon's calls its rules have made fail so far. Any thread may ask.
+  [[nodiscard]] virtual std::uint64_t failed_calls() = 0;
   // Empty for a remote daemon.
   virtual FileCalls take_calls() { return {}; }
 };
