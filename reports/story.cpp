@@ -14,6 +14,7 @@
 #include "isolation.hpp"
 #include "run/experience.hpp"
 #include "run/faults.hpp"
+#include "run/goal_list.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -29,28 +30,8 @@ bool is_wrong(const ReportInput& input) { return is_invalid(input) || (input.ver
 // Of a simulated system that is judged by its invariants alone.
 bool has_no_clients(const ReportInput& input) { return input.verdict && input.verdict->model == "none"; }
 
-bool is_empty(const ReportInput& input) {
-  if (has_no_clients(input)) return false;
-  if (input.verdict && !input.verdict->unfinished.empty()) return false;
-  return input.history->operation_count() == 0;
-}
-
-// Why the run could not find out whether the system recovered, or what it kept; else empty.
-std::string inconclusive_sentence(const ReportInput& input) {
-  for (const SystemEvent& event : system_events(*input.history)) {
-    if (event.kind == SystemEvent::Kind::inconclusive)
-      return event.what.empty() ? "The run is inconclusive." : spoken(event.what);
-  }
-  return {};
-}
-
 std::string capitalised(std::string text) {
   if (!text.empty() && text[0] >= 'a' && text[0] <= 'z') text[0] = static_cast<char>(text[0] - 'a' + 'A');
-  return text;
-}
-
-std::string without_full_stop(std::string text) {
-  while (!text.empty() && (text.back() == '.' || text.back() == ' ')) text.pop_back();
   return text;
 }
 
@@ -69,16 +50,6 @@ std::string stop_text(const ReportInput& input) {
   return "The search stopped (" + spoken(reason) + ")";
 }
 
-// "pause, clock"
-std::string fault_names(const ReportInput& input, bool (*is_meant)(const FaultEffect&)) {
-  std::string names;
-  if (!input.run) return names;
-  for (const FaultEffect& fault : input.run->faults) {
-    if (is_meant(fault)) names += (names.empty() ? "" : ", ") + outside(fault.kind, 40);
-  }
-  return names;
-}
-
 std::string valid_sentence(const ReportInput& input) {
   if (has_no_clients(input)) return "No invariant was violated.";
   const Coverage c = coverage(*input.history);
@@ -86,11 +57,6 @@ std::string valid_sentence(const ReportInput& input) {
   if (input.verdict->keys > 1) text += " on " + counted(input.verdict->keys, "key");
   if (c.open > 0) text += "; " + counted(c.open, "has", "have") + " an unknown outcome";
   if (c.under_fault > 0) text += "; " + percent(c.under_fault, c.operations) + " ran under a fault";
-  const std::string in_vain =
-      fault_names(input, [](const FaultEffect& fault) { return fault.came && !fault.bit && !fault.returned_error; });
-  if (!in_vain.empty()) text += "; " + in_vain + " had no effect";
-  const auto only_failed = [](const FaultEffect& fault) { return !fault.bit && fault.returned_error; };
-  if (!fault_names(input, only_failed).empty()) text += "; every action returned an error";
   const std::vector<Outage> silent = input.run || c.under_fault > 0 ? outages(*input.history) : std::vector<Outage>();
   return text + "." + (silent.empty() ? "" : " " + silent.front().sentence());
 }
@@ -115,31 +81,10 @@ std::string invalid_sentence(const ReportInput& input) {
                                                          : found.front().sentence;
 }
 
-// " Never came: pause and clock." Of the faults that were asked for.
-std::string missing_faults(const ReportInput& input) {
-  const std::string names = fault_names(input, [](const FaultEffect& fault) { return !fault.came; });
-  return names.empty() ? "" : " Requested, but never injected: " + names + ".";
-}
-
-std::string worthless_sentence(const ReportInput& input) {
-  if (is_empty(input)) return "Nothing to check: the history holds no client operations.";
-  if (untested(*input.verdict)) return spoken(input.verdict->reason);
-  if (std::string why = inconclusive_sentence(input); !why.empty() && key_counts(input).unknown == 0) return why;
-  if (!input.hardly_answered.empty() && key_counts(input).unknown == 0)
-    return "Hardly anything was tested: " + without_full_stop(spoken(input.hardly_answered)) + ".";
-  if (!input.vacuous.empty() && key_counts(input).unknown == 0) {
-    return fmt::format("No requested fault had an effect ({}); {} prove nothing about it.",
-                       without_full_stop(spoken(input.vacuous)),
-                       counted(input.history->operation_count(), "valid operation"));
-  }
-  return {};
-}
-
 std::string judged_sentence(const ReportInput& input) {
   if (is_wrong(input)) return invalid_sentence(input);
-  std::string text = worthless_sentence(input);
-  if (text.empty()) text = input.verdict->kind == VerdictKind::valid ? valid_sentence(input) : unknown_sentence(input);
-  return text + missing_faults(input);
+  if (std::string unmet = unmet_sentence(input); !unmet.empty()) return unmet;
+  return input.verdict->kind == VerdictKind::valid ? valid_sentence(input) : unknown_sentence(input);
 }
 
 std::string interrupted_sentence(const ReportInput& input) {
@@ -161,7 +106,9 @@ std::string interrupted_sentence(const ReportInput& input) {
 // "Linearizable", "Not snapshot isolation"
 std::string promise(const ReportInput& input, bool is_kept) {
   if (has_no_clients(input)) return "The invariants hold";
-  if (input.verdict->mvcc) return is_kept ? "Revisions and watches are consistent" : "Guarantee violated";
+  if (input.verdict->mvcc && !is_kept) return "Guarantee violated";
+  if (input.verdict->mvcc)
+    return watch_events(*input.verdict) > 0 ? "Revisions and watches are consistent" : "Revisions are consistent";
   if (input.verdict->model == "consensus") return is_kept ? "All agree" : "No agreement";
   if (input.verdict->model == "atomic-commit") return is_kept ? "All or nothing" : "Not atomic";
   if (input.verdict->model.starts_with("bank-total")) return is_kept ? "The accounts add up" : "The accounts are wrong";
@@ -178,13 +125,23 @@ bool unchecked(const ReportInput& input) { return input.ending == Ending::not_ch
 
 }  // namespace
 
+bool is_empty(const ReportInput& input) {
+  if (has_no_clients(input)) return false;
+  if (input.verdict && !input.verdict->unfinished.empty()) return false;
+  return input.history->operation_count() == 0;
+}
+
+std::string without_full_stop(std::string text) {
+  while (!text.empty() && (text.back() == '.' || text.back() == ' ')) text.pop_back();
+  return text;
+}
+
 VerdictKind effective_verdict(const ReportInput& input) {
   if (input.ending == Ending::not_checked_yet || !input.verdict) return VerdictKind::unknown;
   if (is_wrong(input)) return VerdictKind::invalid;
   // Of an interrupted run the rest is missing: what was recorded may be in order, the run is not.
-  const bool proves_nothing = input.ending != Ending::judged || is_empty(input) || !input.vacuous.empty() ||
-                              !input.hardly_answered.empty() || !inconclusive_sentence(input).empty();
-  return proves_nothing ? VerdictKind::unknown : input.verdict->kind;
+  const bool is_proved = input.ending == Ending::judged && unmet_requirements(input).empty();
+  return is_proved ? VerdictKind::valid : VerdictKind::unknown;
 }
 
 Tone tone(const ReportInput& input) {
@@ -241,29 +198,6 @@ std::string history_words(const ReportInput& input) {
   std::string words = promise(input, input.verdict->kind == VerdictKind::valid);
   words[0] = static_cast<char>(words[0] - 'A' + 'a');
   return words;
-}
-
-std::vector<std::string> excused_failures(const History& history) {
-  constexpr std::size_t most = 20;
-  std::map<std::pair<std::string, std::string>, std::pair<std::size_t, bool>> by_node;  // exits; whether it stayed down
-  std::vector<std::string> sentences;
-  for (const SystemEvent& event : system_events(history)) {
-    if (event.kind == SystemEvent::Kind::lost_writes && !event.excuse.empty() && sentences.empty())
-      sentences.push_back(outside(event.what) + "; " + outside(event.excuse));
-    if (event.excuse.empty() || event.nodes.empty()) continue;
-    auto& [exits, stayed_down] = by_node[{event.nodes.front(), event.excuse}];
-    exits += event.kind == SystemEvent::Kind::exited ? 1 : 0;
-    stayed_down = stayed_down || event.kind == SystemEvent::Kind::restart_failed;
-  }
-  for (const auto& [who, what] : by_node) {
-    if (sentences.size() == most) break;
-    const std::string did = what.first > 0
-                                ? "exited " + counted(what.first, "time") + (what.second ? " and did not restart" : "")
-                            : what.second ? "did not restart"
-                                          : "reported an error";
-    sentences.push_back(fmt::format("{} {}; {}", outside(who.first, 80), did, outside(who.second)));
-  }
-  return sentences;
 }
 
 std::string caveat(const ReportInput& input) {

@@ -30,7 +30,7 @@ std::string headline_of(const ReportInput& input, const Finding& finding);
 std::string evidence_title(const Finding& finding);
 // What the check of the history alone says: "linearizable", "undecided".
 std::string history_words(const ReportInput& input);
-// A sentence for each excuse: which nodes ended or did not restart, and why that is no finding.
+// A sentence for each excused failure: which node ended or did not restart, why that is no finding, and its fatal line.
 std::vector<std::string> excused_failures(const History& history);
 // Why a violation may be no bug; else empty.
 std::string caveat(const ReportInput& input);
@@ -40,7 +40,11 @@ std::string counters_text(const ReportInput& input);
 // "not linearizable; sequentially consistent"; empty if nobody has asked.
 std::string still_holding(const ReportInput& input);
 
-// The verdict that counts once the ending and the faults' effects are taken into account.
+// Whether the history holds no operation although the system has clients.
+bool is_empty(const ReportInput& input);
+std::string without_full_stop(std::string text);
+
+// The verdict that counts: valid only if the run was judged to its end, and each required goal is met.
 VerdictKind effective_verdict(const ReportInput& input);
 
 // "linearizability", "consistency", "isolation", "invariant", "convergence" or "nodes": what the verdict is about.

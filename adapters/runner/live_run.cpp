@@ -15,6 +15,7 @@
 #include "marks.hpp"
 #include "online_watch.hpp"
 #include "record/node_logs.hpp"
+#include "record/probe_goals.hpp"
 #include "refusals.hpp"
 #include "targets.hpp"
 
@@ -28,11 +29,11 @@ class LiveRun {
       : config_(config), plan_(plan), target_(target), directory_(directory), console_(console), progress_(progress) {}
 
   // The history as far as it goes; the failure says what cut it short.
-  Result<RunResult> go() {
+  Result<RunResult> go(const OnUnseenWrites& on_unseen_writes) {
     console_.phase("setup");
     target_.supervise(config_.system.recovery_limit);
     if (auto ready = set_up_unless_interrupted(target_, config_.system); !ready) return ready.error();
-    if (auto possible = refuse_unavailable(target_, config_.faults.set_up_for(), console_); !possible) {
+    if (auto possible = refuse_unavailable(target_, config_.faults, console_); !possible) {
       if (!config_.faults.is_sampled) return possible.error();
       console_.note(possible.error().message);
     }
@@ -52,6 +53,12 @@ class LiveRun {
     }
     const auto recovery = plan_recovery();
     if (!recovery) return recovery.error();
+    probes_.before_faults = recovery.value().before;
+    // The probe has made the nodes write, so by now the supervisor knows how they do it.
+    if (const auto seen = sees_all_writes(target_, config_.faults); !seen && on_unseen_writes) {
+      is_given_up_ = on_unseen_writes(seen.error().message);
+      if (is_given_up_) return seen.error();
+    }
     auto world = open_world(plan_.events, config_.system.is_described);
     if (!world) return world.error();
     if (auto noted = write_run_clock(directory_.path(), run_clock(world.value()->now())); !noted) return noted.error();
@@ -70,8 +77,6 @@ class LiveRun {
     RunResult result = run(plan(recovery.value()), live, options(live, journal.value()));
     if (auto noted = note_last_events(result, live, journal.value()); !noted && !result.failure)
       result.failure = noted.error();
-    for (const std::uint64_t missed : plan_.events ? plan_.events->missed() : std::vector<std::uint64_t>())
-      console_.note(fmt::format("scheduled fault {} was not injected: its trigger did not occur", missed));
     if (auto flushed = journal.value().flush(live.now()); !flushed && !result.failure) result.failure = flushed.error();
     if (!lost_) lost_ = target_.lost();
     if (lost_) result.failure = lost_;
@@ -84,6 +89,8 @@ class LiveRun {
 
   // Of a run that was watched.
   [[nodiscard]] const std::optional<OnlineInfo>& online() const { return online_; }
+  [[nodiscard]] const ProbeRecord& probes() const { return probes_; }
+  [[nodiscard]] bool is_given_up() const { return is_given_up_; }
 
  private:
   Result<std::unique_ptr<live::LiveWorld>> open_world(std::shared_ptr<live::EventBoard> events, bool prepares_clients) {
@@ -129,6 +136,9 @@ class LiveRun {
     return config_.system.access.urls.size() > 1 && target_.describe().contains(live::replica_summary_key);
   }
 
+  // Empty for a target that does not compare its members.
+  [[nodiscard]] std::string replica_summary() const { return target_.describe()[live::replica_summary_key]; }
+
   // A cluster that has not recovered has its finding, and would only be waited for once more.
   Result<void> check_final_state(const History& history) {
     const auto is_unrecovered = [](const SystemEvent& event) {
@@ -136,8 +146,13 @@ class LiveRun {
       return event.excuse.empty() &&
              (event.kind == stalled || event.kind == restart_failed || event.kind == inconclusive);
     };
+    const std::string summary_before = replica_summary();
+    probes_.can_compare_members = !summary_before.empty() && target_.nodes().size() > 1;
     if (std::ranges::any_of(system_events(history), is_unrecovered)) return {};
-    return target_.check_final_state([this] { return interrupts() > 0 || target_.lost(); });
+    auto checked = target_.check_final_state([this] { return interrupts() > 0 || target_.lost(); });
+    probes_.has_checked_final_state = checked.ok();
+    probes_.has_compared_members = replica_summary() != summary_before;
+    return checked;
   }
 
   // A daemon may have ended since the loop last asked.
@@ -191,6 +206,7 @@ class LiveRun {
     options.on_phase = [this](Phase phase) {
       // Nobody performs decisions any more: nothing need wait for them.
       if (phase != Phase::main && plan_.events) plan_.events->close();
+      if (phase == Phase::recovery) probes_.has_probed_recovery = true;
       console_.phase(to_string(phase));
       progress_.phase(to_string(phase));
     };
@@ -281,15 +297,18 @@ class LiveRun {
   bool has_finding_ = false;   // of the nodes
   std::optional<Error> lost_;  // a machine
   std::optional<OnlineInfo> online_;
+  ProbeRecord probes_;
+  bool is_given_up_ = false;
 };
 
 }  // namespace
 
 LiveRecord run_live(const RunConfig& config, const RunPlan& plan, live::Target& target, const RunDirectory& directory,
-                    Progress& console, ProgressFile& progress) {
+                    Progress& console, ProgressFile& progress, const OnUnseenWrites& on_unseen_writes) {
   LiveRun live(config, plan, target, directory, console, progress);
-  auto result = live.go();
-  return {.result = std::move(result), .online = live.online()};
+  LiveRecord record{.result = live.go(on_unseen_writes), .online = live.online(), .is_given_up = live.is_given_up()};
+  if (record.result) record.goals = probe_goals(config, record.result.value().history, live.probes());
+  return record;
 }
 
 }  // namespace faultline::runner

@@ -8,6 +8,7 @@
 #include <algorithm>
 
 #include "history/base/phrases.hpp"
+#include "sampling.hpp"
 #include "targets.hpp"
 
 namespace faultline::runner {
@@ -22,12 +23,16 @@ struct Answer {
   [[nodiscard]] bool is_no() const { return refused == asked; }
 };
 
-Answer ask(live::Target& target, const Package& package) {
+Answer ask(live::Target& target, const Package& package, const FaultConfig& faults) {
   Answer answer;
   if (package.name == actions_package) return answer;  // they are the description's own
   Rng rng(0);
+  // A variant that the run never samples, such as a torn write on a disk image, does not count against its group.
+  const auto weights = pinned_weights(faults);
+  Drawing drawing;
+  if (const auto own = weights.find(package.name); own != weights.end()) drawing.taste = &own->second;
   for (int drawn = 0; drawn < Answer::asked; ++drawn) {
-    const auto supported = target.faults().supports(package.draw({}, rng));
+    const auto supported = target.faults().supports(package.draw(drawing, rng));
     if (supported) continue;
     ++answer.refused;
     answer.reason = supported.error();
@@ -45,7 +50,8 @@ Error one_node(std::string_view what) {
                           "raise --nodes, or remove the fault");
 }
 
-Result<void> refuse_package(const SystemConfig& system, live::Target& target, const std::string& name) {
+Result<void> refuse_package(const RunConfig& config, live::Target& target, const std::string& name) {
+  const SystemConfig& system = config.system;
   const auto package = find_package(name);
   if (!package) return {};
   const std::string what = "--nemesis " + name;
@@ -53,7 +59,7 @@ Result<void> refuse_package(const SystemConfig& system, live::Target& target, co
     return Error::bad_input(what + ": only a description has [actions]",
                             "etcd and raft support compact, defragment and transfer");
   if (system.nodes == 1 && is_between_nodes({.kind = std::string(package.value()->kind)})) return one_node(what);
-  const Answer answer = ask(target, *package.value());
+  const Answer answer = ask(target, *package.value(), config.faults);
   // What the machine lacks is said when it was tried.
   if (!answer.is_no() || answer.reason->kind != ErrorKind::bad_input) return {};
   return Error::bad_input(fmt::format("{}: {}", what, answer.reason->message), answer.reason->remedy);
@@ -105,7 +111,7 @@ Result<void> refuse_impossible(const RunConfig& config) {
   if (config.system.remote) return {};  // other machines say it themselves
   if (schedule && config.faults.prepared.empty()) return refuse_decisions(config.system, *target.value(), *schedule);
   for (const std::string& name : config.faults.set_up_for()) {
-    if (auto possible = refuse_package(config.system, *target.value(), name); !possible) return possible;
+    if (auto possible = refuse_package(config, *target.value(), name); !possible) return possible;
   }
   return {};
 }
@@ -114,14 +120,14 @@ bool takes_every_fault_of(RunConfig config, const std::string& group) {
   config.faults.packages = {group};
   std::error_code ignored;
   const auto target = make_target(config, std::filesystem::temp_directory_path(ignored));
-  return target && refuse_package(config.system, *target.value(), group) &&
-         ask(*target.value(), *find_package(group).value()).refused == 0;
+  return target && refuse_package(config, *target.value(), group) &&
+         ask(*target.value(), *find_package(group).value(), config.faults).refused == 0;
 }
 
 // Of a package of which the target takes a part, the rest fails in the run, and is shown so.
-Result<void> refuse_unavailable(live::Target& target, const std::vector<std::string>& nemesis, Progress& console) {
+Result<void> refuse_unavailable(live::Target& target, const FaultConfig& faults, Progress& console) {
   const auto unavailable = target.unavailable_faults();
-  for (const std::string& name : nemesis) {
+  for (const std::string& name : faults.set_up_for()) {
     const auto package = find_package(name);
     const std::string kind(package ? package.value()->kind : std::string_view(name));
     if (const auto found = unavailable.find(kind); found != unavailable.end()) {
@@ -129,13 +135,19 @@ Result<void> refuse_unavailable(live::Target& target, const std::vector<std::str
                                 "choose others with --nemesis; `faultline doctor` lists those that work");
     }
     if (!package) continue;
-    const Answer answer = ask(target, *package.value());
+    const Answer answer = ask(target, *package.value(), faults);
     if (!answer.reason) continue;
     const std::string text = fmt::format("--nemesis {}: {}", name, answer.reason->message);
     if (answer.is_no()) return Error::environment(text, answer.reason->remedy);
     console.note(fmt::format("{} ({} of {} such faults)", text, answer.refused, Answer::asked));
   }
   return {};
+}
+
+Result<void> sees_all_writes(live::Target& target, const FaultConfig& faults) {
+  if (faults.uses_disk_images || !(faults.has("power") || faults.has("slow-sync") || faults.has("crash"))) return {};
+  const Value loss = Value::map({{"disk", "lose_unsynced"}});
+  return target.faults().supports({.kind = "kill", .nodes = target.nodes(), .parameters = loss});
 }
 
 }  // namespace faultline::runner

@@ -16,7 +16,10 @@ namespace faultline::runner {
 Result<void> refuse_impossible(const RunConfig& config);
 
 // REQUIRES: the target is set up.
-Result<void> refuse_unavailable(live::Target& target, const std::vector<std::string>& nemesis, Progress& console);
+Result<void> refuse_unavailable(live::Target& target, const FaultConfig& faults, Progress& console);
+// An error if the run has power losses, and the disk supervisor has missed writes that they would have to undo.
+// REQUIRES: the target is set up.
+Result<void> sees_all_writes(live::Target& target, const FaultConfig& faults);
 // As far as that is known before the nodes are started. REQUIRES: the group exists, and `config` has no schedule.
 bool takes_every_fault_of(RunConfig config, const std::string& group);
 

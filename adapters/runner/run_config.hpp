@@ -41,6 +41,9 @@ struct SystemConfig {
   [[nodiscard]] bool is_running() const { return !access.urls.empty(); }
 };
 
+// The faults without which a run is unknown: none, each group that was requested, or also each fault of its schedule.
+enum class RequiredFaults : std::uint8_t { none, groups, each };
+
 struct FaultConfig {
   std::vector<std::string> packages;       // empty: no faults
   std::vector<std::string> prepared = {};  // with a schedule: those that the cluster is set up for, if they are others
@@ -52,6 +55,9 @@ struct FaultConfig {
   std::vector<std::string> actions = {};  // of the description, that the package `actions` may perform; empty: all
   std::filesystem::path marks;            // the file in which the user notes faults of their own; empty: none
   bool is_sampled = false;  // the schedule is a preset's: a fault that cannot be injected is only recorded
+  RequiredFaults required = RequiredFaults::none;
+  // Not empty: why the disk supervisor does not see all writes of this system, as an earlier start of it has shown.
+  std::string unseen_writes = {};
 
   [[nodiscard]] const std::vector<std::string>& set_up_for() const { return prepared.empty() ? packages : prepared; }
   [[nodiscard]] bool has(std::string_view package) const {

@@ -7,8 +7,10 @@
 #include <fmt/format.h>
 
 #include "adapters/deterministic/kernel.hpp"
+#include "adapters/live/leftovers/mounts.hpp"
 #include "history/base/phrases.hpp"
 #include "live_run.hpp"
+#include "record/fault_goals.hpp"
 #include "record/landmarks.hpp"
 #include "record/run_info.hpp"
 #include "results/run_files.hpp"
@@ -64,8 +66,14 @@ Result<RunDirectory> create_run_directory(const RunConfig& config, Progress& con
   return created;
 }
 
+// The directory of the run's name goes too, unless it holds other runs.
+void discard(const RunDirectory& directory) {
+  std::error_code ignored;
+  if (live::remove_tree(directory.path())) std::filesystem::remove(directory.path().parent_path(), ignored);
+}
+
 Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, const RunDirectory& directory,
-                                 Progress& console) {
+                                 Progress& console, const OnUnseenWrites& on_unseen_writes) {
   ReportInput input{.source = directory.file("history.jsonl").string(), .utc = utc_text()};
   const auto made = make_target(config, directory.path());
   if (!made) return made.error();
@@ -74,7 +82,8 @@ Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, c
       "faultline: exiting at once; daemons and namespaces of this run may remain: `faultline doctor --heal` removes "
       "them\n");
   ProgressFile progress(directory.path(), config);
-  auto [ran, online] = run_live(config, plan, target, directory, console, progress);
+  auto [ran, online, goals, is_given_up] =
+      run_live(config, plan, target, directory, console, progress, on_unseen_writes);
   const auto versions = target.describe();
   const live::FileCalls file_calls = target.take_file_calls();
   const bool sees_leaders = target.events() != nullptr && target.events()->can_watch({RoleTrigger{"leader", {}}});
@@ -82,10 +91,16 @@ Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, c
   progress.phase("tear down");
   if (auto down = target.tear_down(); !down) console.error(down.error().to_string());
   set_leftovers_notice("");
+  if (is_given_up) {
+    discard(directory);
+    return ran.error();
+  }
 
   auto history = std::make_unique<const History>(ran ? std::move(ran.value().history) : History());
   input.run = run_info(directory.path(), config, *history, versions);
   input.online = std::move(online);
+  input.goals = std::move(goals);
+  std::ranges::move(dropped_disk_faults(config.faults), std::back_inserter(input.goals));
   if (config.writes_landmarks) {
     const Value landmarks =
         landmarks_of(config, *history, *input.run, {.file_calls = file_calls, .sees_leaders = sees_leaders});
@@ -125,12 +140,13 @@ Result<RunPlan> prepare_run(const RunConfig& config, Progress& console) {
   return plan;
 }
 
-Result<FinishedRun> execute_run(const RunConfig& config, const RunPlan& plan, Progress& console) {
+Result<FinishedRun> execute_run(const RunConfig& config, const RunPlan& plan, Progress& console,
+                                const OnUnseenWrites& on_unseen_writes) {
   heal_dead_runs(console);
   const auto directory = create_run_directory(config, console);
   if (!directory) return directory.error();
   return config.is_deterministic ? execute_in_guest(config, directory.value(), console)
-                                 : execute_here(config, plan, directory.value(), console);
+                                 : execute_here(config, plan, directory.value(), console, on_unseen_writes);
 }
 
 }  // namespace faultline::runner

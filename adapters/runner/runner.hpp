@@ -5,6 +5,7 @@
 // Main thread only.
 #pragma once
 
+#include "live_run.hpp"
 #include "record/conclude.hpp"
 #include "run_plan.hpp"
 
@@ -13,6 +14,8 @@ namespace faultline::runner {
 // Checks the configuration and builds what the run needs on this machine. It starts no node, and touches no other host.
 Result<RunPlan> prepare_run(const RunConfig& config, Progress& console);
 // An error if the run could not begin. What breaks it later is the harness error of its outcome.
-Result<FinishedRun> execute_run(const RunConfig& config, const RunPlan& plan, Progress& console);
+// A run that `on_unseen_writes` gives up is an error too, and leaves no directory.
+Result<FinishedRun> execute_run(const RunConfig& config, const RunPlan& plan, Progress& console,
+                                const OnUnseenWrites& on_unseen_writes = {});
 
 }  // namespace faultline::runner

@@ -376,6 +376,8 @@ std::string render_campaign_html(const CampaignReport& report) {
       .line_break()
       .open("main", {{"data-folder", outside(report.folder, 1000)}});
   html.open("p", {{"class", "sentence"}}).text(campaign_sentence(report)).close("p").line_break();
+  for (const std::string& gap : campaign_gaps(report))
+    html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
   if (report.hunt) write_findings_overview(html, report);
   write_facts(html, report);
   write_campaign_findings(html, report, false);

@@ -96,8 +96,9 @@ std::string findings_text(const CampaignReport& report) {
 }  // namespace
 
 std::string render_campaign_markdown(const CampaignReport& report) {
-  std::string text = "## " + as_prose(campaign_headline(report)) + "\n\n" + as_prose(campaign_sentence(report)) + "\n" +
-                     findings_text(report);
+  std::string text = "## " + as_prose(campaign_headline(report)) + "\n\n" + as_prose(campaign_sentence(report)) + "\n";
+  for (const std::string& gap : campaign_gaps(report)) text += "\nNot tested: " + as_prose(gap) + "\n";
+  text += findings_text(report);
   std::vector<std::string> parts;
   if (!report.canaries.empty()) {
     std::string canaries = "\n### Expected findings\n\n| name | expected | found |\n|---|---|---|\n";
@@ -150,6 +151,11 @@ std::string render_campaign_junit(const CampaignReport& report) {
     ++failures;
     cases += test_case(f.target + " × " + f.workload, cause_text(f.cause, f.anomaly), failure_element(f));
   }
+  for (const std::string& gap : required_gaps(report)) {
+    ++tests;
+    ++skipped;
+    cases += test_case("not tested", gap, "      <skipped/>\n");
+  }
   for (const CampaignCanary& c : report.canaries) {
     const bool missed = c.found == 0 && report.shard.empty();
     errors += missed ? 1 : 0;
@@ -195,6 +201,7 @@ std::string render_campaign_annotations(const CampaignReport& report) {
 
 std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
   std::string text = campaign_headline(report) + "\n" + spoken(campaign_sentence(report)) + "\n";
+  for (const std::string& gap : campaign_gaps(report)) text += "not tested: " + gap + "\n";
   const std::size_t most_blocks = report.hunt ? 20 : 5;
   std::size_t blocks = 0;
   for (const CampaignFinding& f : report.findings) {

@@ -94,6 +94,47 @@ std::string_view cell_tone(const CampaignCell& cell) {
   return cell.known > 0 ? "known" : cell.canary ? "planted" : "good";
 }
 
+namespace {
+
+std::vector<std::string> gaps_with_need(const CampaignReport& report, TestGoal::Need need) {
+  std::vector<std::string> lines;
+  for (const auto& [cell, goals] : report.tested) {
+    for (const TestGoal& goal : goals) {
+      if (!goal.is_met() && goal.need == need)
+        lines.push_back(gap_text(goal) + (cell.empty() ? "" : " in " + outside(cell)));
+    }
+  }
+  return lines;
+}
+
+// The fault groups that a hunt did not inject, and about which no run has anything to say.
+std::vector<std::string> groups_never_tried(const CampaignReport& report) {
+  std::vector<std::string> groups = report.hunt ? report.hunt->groups_never_injected : std::vector<std::string>();
+  for (const CampaignGoals& sum : report.tested)
+    std::erase_if(groups,
+                  [&](const std::string& group) { return std::ranges::count(sum.goals, group, &TestGoal::name) > 0; });
+  return groups;
+}
+
+}  // namespace
+
+std::vector<std::string> required_gaps(const CampaignReport& report) {
+  return gaps_with_need(report, TestGoal::Need::required);
+}
+
+std::vector<std::string> campaign_gaps(const CampaignReport& report) {
+  constexpr std::size_t most_gaps = 15;
+  std::vector<std::string> lines = required_gaps(report);
+  std::ranges::move(gaps_with_need(report, TestGoal::Need::noted), std::back_inserter(lines));
+  if (const std::size_t all = lines.size(); all > most_gaps) {
+    lines.resize(most_gaps - 1);
+    lines.push_back(fmt::format("and {} more, in campaign.json", all - lines.size()));
+  }
+  if (const auto groups = groups_never_tried(report); !groups.empty())
+    lines.push_back(with_commas(groups) + " (not sampled, or not offered by this system or machine)");
+  return lines;
+}
+
 std::string_view verdict_tone(const CampaignReport& report) {
   const std::string verdict = campaign_verdict(report);
   return verdict == "violated" ? "bad" : verdict == "broken" ? "broken" : verdict == "clean" ? "good" : "unknown";
@@ -136,11 +177,11 @@ int campaign_exit_code(const CampaignReport& report) {
   const auto took_effect = [](const auto& fault) { return fault.second.bit > 0; };
   const bool has_hunted = counts.valid + counts.known > counts.unknown + counts.idle &&
                           std::ranges::any_of(report.coverage.faults, took_effect);
-  return exit_code(
-      OutcomeFlags{.is_interrupted = report.interrupted,
-                   .has_finding = counts.violated > 0,
-                   .has_harness_error = counts.broken > 0 || counts.canaries_missed > 0,
-                   .is_undecided = report.hunt ? !has_hunted : counts.unknown > 0 || counts.not_run > 0 || is_empty});
+  const bool lacks_runs = report.hunt ? !has_hunted : counts.unknown > 0 || counts.not_run > 0 || is_empty;
+  return exit_code(OutcomeFlags{.is_interrupted = report.interrupted,
+                                .has_finding = counts.violated > 0,
+                                .has_harness_error = counts.broken > 0 || counts.canaries_missed > 0,
+                                .is_undecided = lacks_runs || !required_gaps(report).empty()});
 }
 
 std::string campaign_verdict(const CampaignReport& report) {
@@ -174,6 +215,8 @@ std::string campaign_headline(const CampaignReport& report) {
   }
   if (verdict == "clean")
     return report.findings.empty() ? "✓ Clean" : fmt::format("✓ No new failures; {} known", report.findings.size());
+  const bool are_runs_decided = report.hunt || (counts.not_run == 0 && counts.unknown == 0);
+  if (are_runs_decided && !required_gaps(report).empty()) return "? Not everything that was requested was tested";
   if (report.hunt) return "? Too few runs with faults were decided";
   if (counts.not_run == 0 && counts.unknown == 0) return "? Nothing was run";
   std::string text = "? ";

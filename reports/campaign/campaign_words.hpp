@@ -18,6 +18,10 @@ std::string time_text(double seconds);
 std::string cell_text(const CampaignCell& cell);
 // good, bad, unknown, broken, known, planted: the tone of a cell.
 std::string_view cell_tone(const CampaignCell& cell);
+// A line for each goal that makes the campaign undecided.
+std::vector<std::string> required_gaps(const CampaignReport& report);
+// The lines under the verdict: those, and then the other goals that no run has met.
+std::vector<std::string> campaign_gaps(const CampaignReport& report);
 std::string_view verdict_tone(const CampaignReport& report);  // good, bad, unknown, broken
 
 // "new", "still failing since 2026-11-01"

@@ -6,7 +6,8 @@
 //
 // The verdict of a campaign, the worst that holds: a violation that is not a known one (exit code 1); a canary that was not found, or a run
 // that the harness could not finish (3); a run that is undecided or was not done (2); else clean (0). A hunt's faults are so dense
-// that some runs are undecided: it is clean if most runs were decided and a fault took effect.
+// that some runs are undecided: it is clean if most runs were decided and a fault took effect. A required goal that no run
+// has met makes either of them undecided.
 #pragma once
 
 #include <cstddef>
@@ -15,6 +16,8 @@
 #include <optional>
 #include <string>
 #include <vector>
+
+#include <faultline/goals.hpp>
 
 namespace faultline {
 
@@ -128,6 +131,12 @@ struct HuntSummary {
 // The stage of a hunt's run, such as "sampled", in words that need no manual.
 std::string stage_text(const std::string& stage);
 
+// The sum of the goals of a cell's live runs, or of all runs of a hunt.
+struct CampaignGoals {
+  std::string cell;  // "etcd × register × kill"; empty for a hunt
+  std::vector<TestGoal> goals;
+};
+
 struct CampaignReport {
   std::string name, utc, shard;  // shard: "2/4"; empty: the whole campaign
   bool interrupted = false;
@@ -147,6 +156,7 @@ struct CampaignReport {
   std::map<std::string, std::string> versions = {};  // of the systems tested, by target
   std::string folder = {};                           // the whole path of the page's folder, as commands name it
   std::optional<HuntSummary> hunt = {};
+  std::vector<CampaignGoals> tested = {};
 };
 
 struct CampaignCounts {

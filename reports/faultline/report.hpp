@@ -16,6 +16,7 @@
 #include <vector>
 
 #include <faultline/finding.hpp>
+#include <faultline/goals.hpp>
 #include <faultline/history.hpp>
 #include <faultline/verdict.hpp>
 
@@ -182,6 +183,9 @@ struct ReportInput {
   std::string expected = {};  // not empty: why theory predicts this violation
   // The cause of the finding that every format leads with. Empty, or not among the findings: the most telling one.
   std::string focus = {};
+  // The operations, faults and probes that a live run set out to test. The reports add the goals of the run as a whole.
+  // If it is empty, they derive the rest from the history and from `run`.
+  std::vector<TestGoal> goals = {};
 };
 
 // Gives the verdict's anomalies their causes, and calls lost what is proved to be lost. Call it once for a verdict. The
@@ -208,7 +212,8 @@ void write_html(const ReportInput& input, const ReportSink& sink);
 std::string render_markdown(const ReportInput& input);
 std::string render_badge(const ReportInput& input);  // SVG
 std::string render_junit(const ReportInput& input);
-// Workflow commands of GitHub Actions: at most 10 `::error` lines, worst first, the tenth "and N more". Empty if the verdict is valid.
+// Workflow commands of GitHub Actions: at most 10 `::error` lines, worst first, the tenth "and N more". A valid verdict
+// has none, and one `::warning` if something was not tested.
 std::string render_annotations(const ReportInput& input);
 // The page of `faultline serve`: the same bytes whatever runs there are, which its script asks for. `policy` goes into the header of the
 // answer that carries it.

@@ -15,6 +15,7 @@
 #include "isolation.hpp"
 #include "page_data/page_data.hpp"
 #include "palette.hpp"
+#include "run/goal_list.hpp"
 #include "shell.hpp"
 #include "story.hpp"
 #include "style_sheet.hpp"
@@ -46,6 +47,7 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   html.open("main", {{"data-folder", outside(run_folder(input), 1000)}});
   write_sentence(html, input);
   if (!caveat(input).empty()) html.element("p", {{"class", "caveat"}}, caveat(input));
+  for (const std::string& gap : gap_lines(input)) html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
   write_facts(html, input);
   if (invalid) {
     write_evidence(html, *input.history, *leading_anomaly(input), "main", true);

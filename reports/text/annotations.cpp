@@ -1,12 +1,14 @@
 // Workflow commands of GitHub Actions. The runner reads every line of output that begins with "::", so no value may
 // begin a line: line breaks are spelled out before, and the percent escapes of the command syntax come last.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <string>
 #include <vector>
 
 #include "escapes.hpp"
+#include "run/goal_list.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -22,10 +24,16 @@ std::string line(std::string_view title, std::string_view message) {
   return fmt::format("::error title={}::{}\n", workflow_text(title, true), workflow_text(message, false));
 }
 
+std::string gap_warning(const ReportInput& input) {
+  const std::vector<std::string> gaps = gap_lines(input);
+  if (gaps.empty()) return {};
+  return "::warning title=Not tested::" + workflow_text(fmt::to_string(fmt::join(gaps, "; ")), false) + "\n";
+}
+
 }  // namespace
 
 std::string render_annotations(const ReportInput& input) {
-  if (tone(input) == Tone::good) return {};
+  if (tone(input) == Tone::good) return gap_warning(input);
   std::vector<Finding> found =
       effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
   if (found.empty()) return line(headline(input), contradiction(input));

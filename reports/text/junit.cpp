@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "escapes.hpp"
+#include "run/goal_list.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -112,6 +113,7 @@ std::string render_junit(const ReportInput& input) {
     add_property("target", xml(outside(input.run->target)));
   }
   add_property("operations", outcomes_text(*input.history));
+  for (const std::string& gap : gap_lines(input)) add_property("not tested", xml(gap));
   text += "    </properties>\n";
   text += fmt::format("    <testcase classname=\"{}\" name=\"{}\" time=\"{:.3f}\">\n", xml(class_name(input)),
                       property(input), time);

@@ -9,6 +9,7 @@
 
 #include "escapes.hpp"
 #include "facts.hpp"
+#include "run/goal_list.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -130,7 +131,9 @@ std::string revision_table(const RevisionView& view) {
 std::string render_markdown(const ReportInput& input) {
   const std::vector<Finding> found = findings(input);
   std::string text = "## " + prose(headline(input)) + "\n\n" + prose(contradiction(input)) + "\n\n" +
-                     (caveat(input).empty() ? "" : prose(caveat(input)) + "\n\n") + facts_table(input);
+                     (caveat(input).empty() ? "" : prose(caveat(input)) + "\n\n");
+  for (const std::string& gap : gap_lines(input)) text += "Not tested: " + prose(gap) + "\n\n";
+  text += facts_table(input);
   std::string commands_text;
   for (const Command& command : commands(input))
     commands_text += command.line + (command.note.empty() ? "" : "  # " + command.note) + "\n";

@@ -9,6 +9,7 @@
 
 #include "isolation.hpp"
 #include "run/experience.hpp"
+#include "run/goal_list.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -88,6 +89,7 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
       effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
   std::string text = paint.bold(headline(input)) + (found.empty() ? about(input) : about(found.front(), input)) + "\n";
   text += contradiction(input) + "\n";
+  for (const std::string& gap : gap_lines(input)) text += paint.dim("not tested:") + " " + gap + "\n";
   if (!found.empty()) text += cause_lines(found.front(), paint);
   for (std::size_t i = 1; i < std::min(found.size(), max_blocks); ++i) {
     text += paint.bold(headline_of(input, found[i])) + about(found[i], input) + "\n" + found[i].sentence + "\n" +

@@ -15,6 +15,7 @@
 // What the clients were answered, whatever the verdict makes of it:
 //   succeeded, failed, open    operations; open: info, or never completed
 //   untested        no answer could have been a violation, or hardly any operation succeeded: the verdict is unknown
+//   tested          {area, name, attempts, count, need, [reason]} for each thing that it set out to test; see goals.hpp
 //   exercised       of the model mvcc: counts by name, such as "snapshots sent", zeros included
 //   unwritten       files that were asked for and could not be written, with the reason
 //
@@ -40,6 +41,7 @@
 
 #include "isolation.hpp"
 #include "json_writer.hpp"
+#include "run/goal_list.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -389,6 +391,7 @@ std::string render_verdict_json(const ReportInput& input) {
   write_totals(json, input);
   if (const Isolation* isolation = isolation_of(input)) write_isolation(json, *isolation);
   write_consistency(json, input);
+  write_goals(json, input);
   write_findings(json, input);
   write_assertions(json, *input.history);
   if (!counters(input).empty()) {

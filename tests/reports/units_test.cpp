@@ -451,16 +451,16 @@ TEST(Story, AValidResultNamesTheFaultsThatHadNoEffect) {
   samples::Sample sample = samples::named("valid");
   sample.input.run->faults = {{.kind = "kill", .count = 1, .effect = "1 daemon killed"},
                               {.kind = "pause", .count = 1, .effect = "no effect", .bit = false}};
-  EXPECT_TRUE(contradiction(sample.input).ends_with("; pause had no effect.")) << contradiction(sample.input);
+  EXPECT_NE(render_terminal(sample.input, {}).find("\nnot tested: pause (it had no effect)\n"), std::string::npos);
   sample.input.run->faults.back().bit = true;
-  EXPECT_EQ(contradiction(sample.input).find("no effect"), std::string::npos);
+  EXPECT_EQ(render_terminal(sample.input, {}).find("no effect"), std::string::npos);
 }
 
 TEST(Story, FaultsThatNeverCameAreNamed) {
   samples::Sample sample = samples::named("valid");
   sample.input.run->faults.push_back({.kind = "clock", .effect = "never came", .bit = false, .came = false});
   EXPECT_EQ(exit_code(sample.input), 0);
-  EXPECT_TRUE(contradiction(sample.input).ends_with(" Requested, but never injected: clock."));
+  EXPECT_NE(render_terminal(sample.input, {}).find("\nnot tested: clock (it was never injected)\n"), std::string::npos);
 }
 
 TEST(Story, AFileThatWasNotWrittenCostsOnlyAValidVerdictItsExitCode) {

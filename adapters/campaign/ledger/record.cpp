@@ -9,6 +9,7 @@
 
 #include <algorithm>
 
+#include "goals/goal_json.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {
@@ -185,7 +186,13 @@ void read_live(Record& record, const Json& object, std::string_view printed, boo
   }
   record.under_fault = number_in(coverage, "under_fault");
   record.leader_changes = number_in(object, "leader_changes");
-  record.vacuous = flag_in(object, "vacuous") && !flag_in(object, "untested") && number_in(object, "keys_unknown") == 0;
+  record.goals = read_goals(printed);
+  const auto lacks_more_than_faults = [](const TestGoal& goal) {
+    return goal.makes_unknown() && goal.area != TestGoal::Area::fault;
+  };
+  const bool lacks_a_fault = flag_in(object, "vacuous") || std::ranges::any_of(record.goals, &TestGoal::makes_unknown);
+  record.vacuous = lacks_a_fault && std::ranges::none_of(record.goals, lacks_more_than_faults) &&
+                   !flag_in(object, "untested") && number_in(object, "keys_unknown") == 0;
   record.measured.seconds_check = real_in(object, "seconds_check");
   record.measured.peak_rss_bytes = number_in(object, "peak_rss_bytes");
   for (const Json& fault : list_in(object, "faults"))
@@ -270,6 +277,7 @@ std::string to_line(const Record& record, bool with_measured) {
   object["faults"] = Json::array();
   for (const FaultSeen& fault : record.faults)
     object["faults"].push_back({{"kind", fault.kind}, {"count", fault.count}, {"bit", fault.bit}});
+  for (const TestGoal& goal : record.goals) object["tested"].push_back(goal_json(goal));
   if (!record.probes.empty()) object["probes"] = record.probes;
   if (!record.hash.empty()) object["hash"] = record.hash;
   if (!record.shape.empty()) object["shape"] = record.shape;
@@ -298,6 +306,7 @@ Result<Record> record_from(std::string_view line) {
     record.planned = {number_in(planned, "seed"), text_in(planned, "stage"), options_in(planned, "options"),
                       options_in(planned, "sampled")};
   record.vacuous = flag_in(object, "vacuous");
+  if (object.contains("tested")) record.goals = read_goals(line);
   record.operations = number_in(object, "operations");
   record.ok = number_in(object, "ok");
   record.info = number_in(object, "info");

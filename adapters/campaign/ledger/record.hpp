@@ -9,6 +9,7 @@
 #pragma once
 
 #include <faultline/finding.hpp>
+#include <faultline/goals.hpp>
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
 
@@ -58,7 +59,7 @@ struct Record {
   // detectors of a simulated run have the first one as their cause.
   std::vector<Finding> findings;
   std::string sentence;  // the reason, if not valid
-  bool vacuous = false;  // valid, but no fault had an effect; the outcome is unknown
+  bool vacuous = false;  // the outcome is unknown only because of faults that had no effect
   std::uint64_t operations = 0, ok = 0, info = 0, under_fault = 0, leader_changes = 0;
   std::vector<FaultSeen> faults;
   std::map<std::string, std::uint64_t> probes;  // those that were hit
@@ -69,6 +70,7 @@ struct Record {
   std::string version;                  // of a live system, as it says itself
   std::optional<Planned> planned = {};  // of a hunt
   bool printed_nothing = false;         // of a broken run; not stored
+  std::vector<TestGoal> goals = {};     // of a live run
 
   // The classes of its findings, each once.
   [[nodiscard]] std::vector<std::string> classes() const;

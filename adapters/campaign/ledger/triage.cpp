@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "goals/goal_json.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {
@@ -21,6 +22,7 @@ constexpr std::size_t most_notes = 200, most_slow = 10;
 Triage::Triage(const Matrix& matrix, const Shard& shard, std::string today, std::string folder)
     : matrix_(matrix),
       tally_(matrix, std::move(today), std::move(folder)),
+      goals_(matrix),
       done_(matrix.cells.size(), 0),
       shard_whole_(shard.whole()) {
   for (const Cell& cell : matrix.cells) {
@@ -81,6 +83,7 @@ void Triage::add(const Record& record) {
   add_coverage(record, matrix_.simulated(run));
   add_slow(record);
   tally_.add(record);
+  goals_.add(record);
   if (!record.version.empty()) report_.versions[cell.target] = record.version;
   if (record.measured.attempts > 1) add_note(report_.retried, record, record.measured.earlier);
   switch (record.outcome) {
@@ -124,6 +127,7 @@ CampaignReport Triage::report() const {
           {cell.target + " × " + cell.workload + " × " + cell.nemesis, "no fault had an effect in any of its runs", 0});
   }
   report.findings = tally_.findings();
+  report.tested = goals_.sums(shard_whole_);
   for (const KnownFinding& known : matrix_.known) {
     if (!tally_.was_matched(known))
       report.known_unseen.push_back({known.scope.target, known.scope.workload, known.names(), known.until, known.why});
@@ -193,6 +197,12 @@ std::string result_json(const Matrix& matrix, const CampaignReport& report, cons
   object["coverage"] = {
       {"operations", c.operations},         {"ok", c.ok},           {"info", c.info},   {"under_fault", c.under_fault},
       {"leader_changes", c.leader_changes}, {"vacuous", c.vacuous}, {"faults", faults}, {"probes", c.probes}};
+  for (const auto& [cell, goals] : report.tested) {
+    for (const TestGoal& goal : goals) {
+      object["tested"].push_back(goal_json(goal));
+      if (!cell.empty()) object["tested"].back()["cell"] = cell;
+    }
+  }
   std::string text = object.dump(1, ' ', false, Json::error_handler_t::replace);
   // The lines are JSON already: they are put in their place as they are.
   text.resize(text.rfind('\n'));

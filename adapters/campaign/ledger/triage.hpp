@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "goals/goal_sums.hpp"
 #include "matrix.hpp"
 #include "record.hpp"
 #include "shard.hpp"
@@ -37,6 +38,7 @@ class Triage {
 
   const Matrix& matrix_;
   FindingTally tally_;
+  GoalSums goals_;
   CampaignReport report_;
   std::vector<std::size_t> done_;  // per cell
   bool shard_whole_;

@@ -200,6 +200,10 @@ std::vector<OptionSpec> run_options() {
       {"actions", list, "NAME,…", "", "perform only these [actions] of the description; adds `actions` to --nemesis",
        ""},
       {"schedule", text, "FILE", "", "inject the faults of this schedule instead of random ones", ""},
+      {"require-faults", choice, "WHICH", "",
+       "the result is unknown if one of these did not happen (default: each fault of --schedule, the groups of "
+       "--nemesis, otherwise none)",
+       "none|groups|each"},
       {"prepare-for", list, "FAULTS", "",
        "with --schedule: set the cluster up for these fault groups, as in the run that the schedule came from",
        live.packages},

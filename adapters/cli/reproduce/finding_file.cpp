@@ -62,7 +62,7 @@ toml::table run_table(const Reproducer& reproducer, const fs::path& directory, c
     settings.set(name, moves_along ? fs::relative(whole, directory, ignored) : whole);
   }
   toml::table table = toml::parse(settings.to_toml());
-  for (const char* name : {"out", "threads", "memory-limit", "landmarks"}) table.erase(name);
+  for (const char* name : {"out", "threads", "memory-limit", "landmarks", "require-faults"}) table.erase(name);
   for (const OptionSpec& option : find_verb("run")->options) {
     if (option.kind == OptionKind::flag && !settings.flag(option.name)) table.erase(option.name);
   }

@@ -103,6 +103,8 @@ Settings Reproducer::settings() const {
   }
   own.unset("actions");
   own.unset("schedule");
+  // The rate of a finding includes the runs in which a trigger does not come.
+  own.set("require-faults", "none");
   return own;
 }
 

@@ -55,6 +55,8 @@ runner::FaultConfig faults_in(const Settings& settings) {
     }
   }
   faults.uses_disk_images = settings.nemesis_parameter("power", "mechanism") == "image";
+  if (settings.text("require-faults") == "groups") faults.required = runner::RequiredFaults::groups;
+  if (settings.text("require-faults") == "each") faults.required = runner::RequiredFaults::each;
   const auto packets = settings.nemesis_parameter("packet", "mechanism");
   if (packets == "netem") faults.packets = live::PacketMechanism::netem;
   if (packets == "nfqueue") faults.packets = live::PacketMechanism::nfqueue;
@@ -178,6 +180,17 @@ Result<void> check_option_pairs(const Settings& settings, bool has_schedule) {
   return {};
 }
 
+// Only faults that the user has chosen are required. run.toml stores the answer, since it names all faults of its run.
+void settle_required_faults(Settings& settings, bool has_schedule) {
+  if (settings.given("require-faults")) return;
+  // The run.toml of an earlier version does not say whether its schedule came from a preset.
+  const bool is_recorded = std::filesystem::path(settings.text("schedule")).filename() == runner::given_schedule_file;
+  const char* required = "none";
+  if (settings.given("nemesis") && !settings.given("preset") && !has_schedule) required = "groups";
+  if (has_schedule && !is_recorded) required = "each";
+  settings.set("require-faults", required);
+}
+
 // All but the faults of a preset.
 Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* schedule, Console& console) {
   const bool has_default_faults = !settings.given("nemesis") && schedule == nullptr;
@@ -231,6 +244,7 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
 Result<runner::RunConfig> configure_run(Settings settings, const Schedule* schedule, Console& console) {
   if (auto fitting = check_option_pairs(settings, schedule != nullptr); !fitting) return fitting.error();
   const bool has_preset = settings.given("preset"), names_faults = settings.given("nemesis");
+  settle_required_faults(settings, schedule != nullptr);
   if (auto sampled = has_preset ? sample_settings(settings) : Result<void>(); !sampled) return sampled.error();
   auto made = configure_system(settings, schedule, console);
   if (!made) return made;
@@ -245,6 +259,11 @@ Result<runner::RunConfig> configure_run(Settings settings, const Schedule* sched
       return possible.error();
     if (auto sampled = sample_faults(settings, config, groups); !sampled) return sampled.error();
     if (auto settled = settle_fault_keys(settings, {}, true, true); !settled) return settled.error();
+    // In run.toml the key would ask for power losses that the schedule does not have.
+    if (!config.faults.has("power")) {
+      settings.unset_nemesis_parameter("power.mechanism");
+      config.faults.uses_disk_images = false;
+    }
   }
   if (schedule != nullptr) config.faults.schedule = *schedule;
   if (config.is_deterministic) {

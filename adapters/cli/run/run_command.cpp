@@ -6,6 +6,7 @@
 #include "check/judge.hpp"
 #include "commands.hpp"
 #include "configure.hpp"
+#include "disk_mechanism.hpp"
 #include "options/units.hpp"
 #include "targets/inventory.hpp"
 #include "targets/targets.hpp"
@@ -22,17 +23,50 @@ int print_run(const runner::FinishedRun& run, bool opens_page, Console& console,
   return exit_code(run.outcome);
 }
 
+struct PreparedRun {
+  runner::RunConfig config;
+  runner::RunPlan plan;
+};
+
+Result<PreparedRun> prepare(const Settings& settings, const Schedule* schedule, Console& console) {
+  auto config = configure_run(settings, schedule, console);
+  if (!config) return config.error();
+  auto plan = runner::prepare_run(config.value(), console);
+  if (!plan) return plan.error();
+  return PreparedRun{std::move(config).value(), std::move(plan).value()};
+}
+
+// How a system writes shows only once it runs. If its power losses cannot work as configured, the run starts anew.
+Result<runner::FinishedRun> execute(const PreparedRun& first, const Settings& settings, const Schedule* schedule,
+                                    Console& console) {
+  std::optional<PreparedRun> second;
+  auto run = runner::execute_run(first.config, first.plan, console, [&](const std::string& reason) {
+    for (const Settings& choice : settings_for_unseen_writes(settings, first.config)) {
+      auto prepared = prepare(choice, schedule, console);
+      if (!prepared) continue;
+      second = std::move(prepared).value();
+      second->config.faults.unseen_writes = reason;
+      const bool has_images = second->config.faults.uses_disk_images;
+      console.note(fmt::format("{}; starting again {}", harmless_line(reason),
+                               has_images ? "on disk images" : "without the faults that need it"));
+      return true;
+    }
+    return false;
+  });
+  if (!second) return run;
+  return runner::execute_run(second->config, second->plan, console);
+}
+
 int run_and_print(Settings settings, const Schedule* schedule, Console& console, const Afterword& afterword) {
   settings.set("seed", std::to_string(settings.given("seed") ? settings.number("seed") : random_seed()));
-  const auto config = configure_run(settings, schedule, console);
-  if (!config) return fail(config.error(), console);
-  const auto plan = runner::prepare_run(config.value(), console);
-  if (!plan) return fail(plan.error(), console);
-  if (auto agreed = agree_to_inventory(config.value(), settings.flag("yes"), console); !agreed)
+  const auto prepared = prepare(settings, schedule, console);
+  if (!prepared) return fail(prepared.error(), console);
+  const runner::RunConfig& config = prepared.value().config;
+  if (auto agreed = agree_to_inventory(config, settings.flag("yes"), console); !agreed)
     return fail(agreed.error(), console);
-  const auto run = runner::execute_run(config.value(), plan.value(), console);
+  const auto run = execute(prepared.value(), settings, schedule, console);
   const int code = run ? print_run(run.value(), settings.flag("open"), console, afterword) : fail(run.error(), console);
-  return config.value().is_deterministic && interrupts() > 0 ? interrupted_exit : code;
+  return config.is_deterministic && interrupts() > 0 ? interrupted_exit : code;
 }
 
 }  // namespace

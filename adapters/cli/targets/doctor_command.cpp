@@ -85,7 +85,7 @@ Ability disks_ability() {
 Ability images_ability() {
   const auto works = live::disk_images_work();
   return {"images", works ? "ok" : "degraded",
-          "--set nemesis.power.mechanism=image: power losses on a disk image for each node",
+          "--nemesis power for systems that write through mappings, O_DIRECT or AIO",
           works ? "-" : works.error().to_string()};
 }
 

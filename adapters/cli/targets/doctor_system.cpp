@@ -1,4 +1,5 @@
 // faultline doctor --system: starts a described system as a run would, and says what works.
+#include <faultline/live/local_cluster.hpp>
 #include <faultline/nemesis.hpp>
 #include <faultline/systems/target.hpp>
 
@@ -62,13 +63,35 @@ void try_power(const Settings& doctor, const std::filesystem::path& logs, Examin
   const auto run = as_run(doctor, "power", console);
   if (!run || run.value().system.containers || !runner::refuse_impossible(run.value())) return;
   std::optional<Finding> failed;
-  const auto up =
-      with_started(run.value(), logs, console, [&](live::Target& target) { failed = systems::try_power_loss(target); });
+  bool has_unseen_writes = false;
+  const auto try_it = [&](live::Target& target) {
+    failed = systems::try_power_loss(target);
+    has_unseen_writes = !runner::sees_all_writes(target, run.value().faults);
+  };
+  const auto up = with_started(run.value(), logs, console, try_it);
   if (!up)
     failed = {Finding::State::degraded, "power", "with supervised disks: " + up.error().message, up.error().remedy};
   if (!failed) return;
-  exam.failed_trials["power"] = *failed;
   exam.failed_trials["slow-sync"] = {Finding::State::degraded, "slow-sync", "it needs supervised power losses", {}};
+  exam.failed_trials["power"] = *failed;
+  if (!has_unseen_writes || run.value().system.remote) return;
+  // A run then changes to disk images by itself.
+  if (const auto images = live::disk_images_work(); !images) {
+    exam.failed_trials["power"].remedy =
+        "a run uses disk images instead where they work; here: " + images.error().message;
+    return;
+  }
+  runner::RunConfig on_images = run.value();
+  on_images.faults.uses_disk_images = true;
+  const std::string unseen = failed->what;
+  if (!with_started(on_images, logs / "images", console, try_it)) return;
+  if (failed) return void(exam.failed_trials["power"] = *failed);
+  exam.failed_trials.erase("power");
+  exam.findings.push_back(
+      {Finding::State::degraded,
+       "power",
+       "runs use disk images, which tear and reorder no writes, because with supervised disks " + unseen,
+       {}});
 }
 
 // What a run with each package would be told: before it starts, by the machines, and by the trials.

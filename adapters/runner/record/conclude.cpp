@@ -1,14 +1,13 @@
 #include "conclude.hpp"
 
 #include <faultline/analyses.hpp>
-#include <faultline/effects.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/short_run.hpp>
-#include <faultline/tested.hpp>
 
 #include <fmt/format.h>
 
 #include "adapters/platform/read_file.hpp"
+#include "evidence.hpp"
 #include "known_bugs.hpp"
 #include "node_logs.hpp"
 #include "online_watch.hpp"
@@ -28,6 +27,7 @@ struct Remembered {
   std::string failure;
   bool cut_short = false;
   std::optional<OnlineInfo> online;
+  std::vector<TestGoal> goals = {};
 };
 
 std::string text_in(const Value& object, std::string_view field) {
@@ -76,6 +76,7 @@ Remembered remembered(const RunDirectory& directory) {
   // Files that were missing are written anew, so that error is not remembered.
   if (text_in(verdict, "ending") == "harness-failure") found.failure = outcome.harness_error;
   found.online = online_in(verdict);
+  found.goals = read_goals(text.value());
   if (const Value& versions = verdict.get("versions"); versions.is_map()) {
     for (const auto& [name, version] : versions.as_map()) {
       if (name.is_string() && version.is_string())
@@ -128,9 +129,6 @@ std::optional<Certificate> check_history(const RunConfig& config, ReportInput& i
 
 // Written again after the check; only what is missing then counts.
 void write_unchecked(const RunDirectory& directory, ReportInput& input, Progress& console) {
-  input.vacuous = vacuous(*input.history, input.run->nemesis);
-  if (const std::string few = hardly_answered(*input.history); !few.empty())
-    input.hardly_answered = fmt::format("{} ({})", few, causes_of_failure(*input.history));
   input.ending = Ending::not_checked_yet;
   describe_tool(input);
   if (auto written = write_run_files(directory.path(), input, std::nullopt); !written)
@@ -158,10 +156,12 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
   const auto schedule = to_json(to_value(schedule_to_repeat(*history, config.seed))) + "\n";
   keep_or_tell(write_file(directory.file("schedule.json"), schedule), input, console);
   input.observed = observed_findings(*history, analyses_of(config.workload, config.check.consistency));
+  if (!broke) add_fault_evidence(config, input);
   if (!broke) write_unchecked(directory, input, console);
   if (is_abandoned) input.ending = Ending::interrupted;
   const auto certificate =
       is_abandoned ? std::nullopt : check_history(config, input, was_interrupted, console, progress);
+  if (input.verdict) add_operation_evidence(config, input);
   name_known_bugs(config.system, input);
   if (config.is_deterministic) input.story = story_of_failure(input);
   describe_tool(input);
@@ -192,6 +192,7 @@ Result<FinishedRun> conclude_recorded(const RunConfig& config, const RunDirector
     input.source = presentation.directory + "/history.jsonl";
   }
   input.online = past.online;
+  input.goals = past.goals;
   if (past.cut_short) input.ending = Ending::interrupted;
   if (!past.failure.empty()) {
     input.ending = Ending::harness_failure;

@@ -98,7 +98,8 @@ Value landmarks_of(const RunConfig& config, const History& history, const RunInf
   const Schedule injected = schedule_from_history(history, config.seed);
   std::int64_t aimed = 0;
   for (const Decision& decision : injected.decisions) {
-    aimed += decision.id >= first_aimed_decision ? 1 : 0;
+    const bool met_its_trigger = std::holds_alternative<EventTrigger>(decision.when);
+    aimed += decision.id >= first_aimed_decision && met_its_trigger ? 1 : 0;
     if (const Value& name = decision.fault.parameters.get("name"); name.is_string())
       all[fmt::format("action {}", name.as_text())] = {Value::map({{"action", name}}), 1};
   }

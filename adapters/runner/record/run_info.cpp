@@ -11,20 +11,31 @@
 namespace faultline::runner {
 namespace {
 
-// In whole logs: those on the page are cut.
-std::uint64_t count_lines(const std::filesystem::path& directory, const live::LogCounter& counter) {
+std::span<const live::LogCounter> log_counters_of(const RunConfig& config) {
+  if (config.workload.objects != Objects::revisions || config.system.is_running()) return {};
+  return config.system.row->counters;
+}
+
+// Counts in whole logs, since those on the page are cut. A count without one of the logs would be too low, so there is none.
+std::optional<std::uint64_t> count_lines(const std::filesystem::path& directory, const live::LogCounter& counter,
+                                         std::size_t nodes) {
   std::uint64_t count = 0;
+  std::size_t logs = 0;
   std::error_code ignored;
   for (const auto& node : std::filesystem::directory_iterator(directory / "nodes", ignored)) {
-    std::ifstream log(node.path() / counter.file);
+    const std::filesystem::path file = node.path() / counter.file;
+    if (!std::filesystem::exists(file, ignored)) continue;  // A spare node may never have run.
+    std::ifstream log(file);
     for (std::string line; std::getline(log, line);) {
       for (std::size_t at = 0, end = 0; at < counter.texts.size(); at = end + 1) {
         end = std::min(counter.texts.find('|', at), counter.texts.size());
         count += line.find(counter.texts.substr(at, end - at)) != std::string::npos ? 1 : 0;
       }
     }
+    if (!log.eof()) return std::nullopt;
+    ++logs;
   }
-  return count;
+  return logs < nodes ? std::nullopt : std::optional(count);
 }
 
 }  // namespace
@@ -44,9 +55,9 @@ RunInfo run_info(const std::filesystem::path& directory, const RunConfig& config
   info.began = read_run_clock(directory).value_or(RunClock()).began;
   if (!config.system.is_described) info.reads = config.system.reads;
   info.logs = node_logs(directory, history);
-  if (config.workload.objects == Objects::revisions && !config.system.is_running()) {
-    for (const live::LogCounter& counter : config.system.row->counters)
-      info.counters.push_back({std::string(counter.what), count_lines(directory, counter)});
+  for (const live::LogCounter& counter : log_counters_of(config)) {
+    if (const auto count = count_lines(directory, counter, info.nodes))
+      info.counters.push_back({std::string(counter.what), *count});
   }
   for (const KindEffect& effect : fault_effects(history)) {
     info.faults.push_back({.kind = effect.kind,
@@ -63,6 +74,16 @@ RunInfo run_info(const std::filesystem::path& directory, const RunConfig& config
                            .came = false});
   }
   return info;
+}
+
+std::vector<TestGoal> log_goals(const RunConfig& config, const RunInfo& run) {
+  std::vector<TestGoal> goals;
+  for (const live::LogCounter& counter : log_counters_of(config)) {
+    const bool is_counted = std::ranges::count(run.counters, counter.what, &Exercised::what) > 0;
+    goals.push_back({TestGoal::Area::probe, "count of " + std::string(counter.what), 1, is_counted ? 1U : 0U,
+                     is_counted ? "" : "the log of a node could not be read"});
+  }
+  return goals;
 }
 
 }  // namespace faultline::runner

@@ -201,7 +201,11 @@ class Doctor(WithStandby):
         self.assertIn('took effect twice', self.states('--nodes 1 --check-client --set plant=retries', 3)['txn retries']['enables'])
 
     @on_x86
-    def test_doctor_says_that_mapped_files_need_images(self):
+    def test_doctor_offers_power_losses_for_mapped_files_only_where_images_work(self):
+        abilities = json.loads(self.sh('faultline doctor --json', None))['abilities']
+        has_images = any(one['name'] == 'images' and one['state'] == 'ok' for one in abilities)
         found = self.states('--nodes 1 --set plant=mapped', 0)
-        self.assertNotIn('power', found['faults']['enables'])
-        self.assertIn('mechanism=image', found['power']['remedy'])
+        self.assertEqual('power' in found['faults']['enables'], has_images)
+        self.assertIn('is mapped shared and writable', found['power']['enables'])
+        self.assertIn('disk images', found['power']['enables' if has_images else 'remedy'])
+        self.assertNotIn('mechanism=image', self.said)

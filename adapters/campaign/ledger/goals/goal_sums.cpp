@@ -1,0 +1,57 @@
+#include "goal_sums.hpp"
+
+#include <algorithm>
+
+#include "ledger/run_options.hpp"
+
+namespace faultline::campaign {
+
+namespace {
+
+std::vector<std::string> groups_required_by(const Options& given) {
+  const bool is_waived = given.contains("require-faults") && given.at("require-faults") == "none";
+  return given.contains("nemesis") && !is_waived ? split(given.at("nemesis"), ',') : std::vector<std::string>();
+}
+
+}  // namespace
+
+void GoalSums::add(const Record& record) {
+  const RunSpec& run = matrix_.runs[record.index];
+  if (run.canary != none || record.goals.empty()) return;
+  Sum& sum = by_cell_[matrix_.hunt ? 0 : run.cell];
+  sum.named_groups = groups_required_by(matrix_.hunt ? matrix_.targets[matrix_.hunt->target].options : run.options);
+  for (TestGoal goal : record.goals) {
+    // The count of undecided and idle runs already says this.
+    if (goal.name == "enough answers" || goal.name == "any fault") continue;
+    // A run that has its finding may have stopped before the rest was tried.
+    if (record.outcome == Outcome::invalid && !goal.is_met() && goal.area != TestGoal::Area::fault) continue;
+    if (matrix_.hunt) {
+      // One workload's reads are no evidence for another's.
+      const bool is_of_workload = goal.area == TestGoal::Area::operation || goal.name == "model";
+      if (is_of_workload) goal.name += " in " + matrix_.cells[run.cell].workload;
+      // The hunt chose the faults of its runs, and their workloads unless the user did.
+      const bool is_users = is_of_workload && !matrix_.hunt->workloads.empty();
+      if (!is_users) goal.need = std::min(goal.need, TestGoal::Need::noted);
+    }
+    add_goal(sum.goals, goal);
+  }
+}
+
+std::vector<CampaignGoals> GoalSums::sums(bool is_whole) const {
+  std::vector<CampaignGoals> all;
+  for (const auto& [index, own] : by_cell_) {
+    CampaignGoals& sum = all.emplace_back(CampaignGoals{.cell = {}, .goals = own.goals});
+    if (!matrix_.hunt) {
+      const Cell& cell = matrix_.cells[index];
+      sum.cell = matrix_.targets[cell.target].name + " × " + cell.workload + " × " + cell.nemesis;
+    }
+    for (TestGoal& goal : sum.goals) {
+      const bool is_named = goal.area == TestGoal::Area::fault && std::ranges::count(own.named_groups, goal.name) > 0;
+      if (is_named && goal.attempts >= TestGoal::faults_beyond_chance) goal.need = TestGoal::Need::required;
+      if (!is_whole) goal.need = std::min(goal.need, TestGoal::Need::noted);
+    }
+  }
+  return all;
+}
+
+}  // namespace faultline::campaign

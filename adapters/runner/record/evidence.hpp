@@ -1,0 +1,17 @@
+// Completes the list of what a live run set out to test (goals.hpp) from its history, and decides what is required. Pure.
+//
+// The goals that the input already has stay, unless they are derived again.
+#pragma once
+
+#include <faultline/report.hpp>
+
+#include "run_config.hpp"
+
+namespace faultline::runner {
+
+// The faults, and the counters from the logs. REQUIRES: the input has its history and its `run`.
+void add_fault_evidence(const RunConfig& config, ReportInput& input);
+// REQUIRES: the input has its verdict.
+void add_operation_evidence(const RunConfig& config, ReportInput& input);
+
+}  // namespace faultline::runner

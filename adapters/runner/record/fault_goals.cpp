@@ -1,0 +1,166 @@
+#include "fault_goals.hpp"
+
+#include <faultline/effects.hpp>
+#include <faultline/nemesis.hpp>
+#include <faultline/tested.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "fault_attempts.hpp"
+#include "history/base/phrases.hpp"
+
+namespace faultline::runner {
+namespace {
+
+using Attempts = std::vector<const FaultAttempt*>;
+
+// Some groups, such as `directed`, ask for faults that a history does not tell from those of another group.
+bool belongs_to(const FaultAttempt& attempt, const std::string& group, const FaultConfig& faults) {
+  if (attempt.group == group) return true;
+  // A description may give its action the name of a built-in one.
+  if (attempt.fault.kind == "action") return group == actions_package && !faults.has(attempt.group);
+  const auto package = find_package(group);
+  return package && attempt.fault.kind != "kill" && package.value()->kind == attempt.fault.kind;
+}
+
+bool was_injected(const FaultAttempt* attempt) { return attempt->error.empty(); }
+
+// REQUIRES: there are attempts, and none took effect.
+std::string why_in_vain(const Attempts& attempts) {
+  const auto injected = std::ranges::find_if(attempts, was_injected);
+  if (injected == attempts.end()) return "it could not be injected: " + attempts.front()->error;
+  return (*injected)->refusal.empty() ? "it had no effect" : "it returned an error: " + (*injected)->refusal;
+}
+
+TestGoal goal_of_attempts(std::string name, const Attempts& attempts) {
+  const auto effective = static_cast<std::uint64_t>(std::ranges::count(attempts, true, &FaultAttempt::took_effect));
+  TestGoal goal{
+      .area = TestGoal::Area::fault, .name = std::move(name), .attempts = attempts.size(), .count = effective};
+  if (!attempts.empty() && effective == 0) goal.reason = why_in_vain(attempts);
+  return goal;
+}
+
+// The kinds of a group such as `disk`, and the actions of a description, can fail one by one.
+std::vector<TestGoal> goals_within_group(const std::string& group, const Attempts& attempts) {
+  std::map<std::string, Attempts> parts;
+  const auto is_of_group = [&](const Kind& kind) { return kind.package == group; };
+  const bool has_several_kinds = std::ranges::count_if(kinds(), is_of_group) > 1;
+  for (const FaultAttempt* attempt : attempts) {
+    const Value& action = attempt->fault.parameters.get("name");
+    if (group == actions_package && action.is_string())
+      parts[fmt::format("action {}", action.as_text())].push_back(attempt);
+    if (has_several_kinds && attempt->fault.kind != group) parts[attempt->fault.kind].push_back(attempt);
+  }
+  std::vector<TestGoal> goals;
+  goals.reserve(parts.size());
+  for (const auto& [name, own] : parts) goals.push_back(goal_of_attempts(name, own));
+  return goals;
+}
+
+std::vector<TestGoal> goals_of_group(const std::string& group, const FaultConfig& faults, const FaultAttempts& made) {
+  Attempts attempts;
+  for (const FaultAttempt& attempt : made.all) {
+    if (belongs_to(attempt, group, faults)) attempts.push_back(&attempt);
+  }
+  TestGoal goal = goal_of_attempts(group, attempts);
+  bool is_beyond_chance =
+      std::ranges::none_of(attempts, was_injected) || goal.attempts >= TestGoal::faults_beyond_chance;
+  if (attempts.empty()) {
+    is_beyond_chance = !made.blockage.empty();
+    goal.reason = "it was never injected: " + (is_beyond_chance ? made.blockage : "the run ended first");
+  }
+  if (faults.required != RequiredFaults::none && (is_beyond_chance || goal.is_met()))
+    goal.need = TestGoal::Need::required;
+  std::vector<TestGoal> goals = goals_within_group(group, attempts);
+  goals.insert(goals.begin(), std::move(goal));
+  return goals;
+}
+
+// Why a scheduled fault did not happen as it was written; empty if it did.
+std::string why_missing(const Decision& decision, const FaultAttempts& made) {
+  const auto attempt = std::ranges::find(made.all, decision.id, &FaultAttempt::decision);
+  if (attempt == made.all.end()) {
+    if (!made.blockage.empty()) return "was never injected: " + made.blockage;
+    const bool has_trigger = std::holds_alternative<EventTrigger>(decision.when);
+    return has_trigger ? "was never injected: its trigger did not occur" : "was never injected: the run ended first";
+  }
+  if (!attempt->error.empty()) return "could not be injected: " + attempt->error;
+  if (attempt->missed_by > Duration()) return fmt::format("came {} after its trigger", to_text(attempt->missed_by));
+  return decision.fault.kind == "crash_point" && !attempt->took_effect ? "did not meet its call" : "";
+}
+
+TestGoal goal_of_schedule(const FaultConfig& faults, const FaultAttempts& made) {
+  constexpr std::size_t most_named = 3;
+  const std::vector<Decision>& decisions = faults.schedule->decisions;
+  std::vector<std::string> missing;
+  for (const Decision& decision : decisions) {
+    if (const std::string why = why_missing(decision, made); !why.empty())
+      missing.push_back(fmt::format("fault {}, {}, {}", decision.id, decision.fault.kind, why));
+  }
+  TestGoal goal{TestGoal::Area::fault, "the whole schedule", decisions.size(), decisions.size() - missing.size()};
+  if (const std::size_t all = missing.size(); all > most_named) {
+    missing.resize(most_named);
+    missing.push_back(fmt::format("and {} more", all - most_named));
+  }
+  goal.reason = join(missing, "; ");
+  // A generated schedule has triggers that may never come, and reaches beyond the end of its run.
+  if (faults.is_sampled || !faults.prepared.empty()) goal.need = TestGoal::Need::listed;
+  if (faults.required == RequiredFaults::each) goal.need = TestGoal::Need::required;
+  return goal;
+}
+
+// A fault that blocks can stop the clients too, and then there are few operations, of which most succeeded.
+std::string why_few_answers(const History& history, const FaultAttempts& made, Duration time_limit) {
+  constexpr std::size_t enough = 100;
+  if (const std::string few = hardly_answered(history); !few.empty())
+    return fmt::format("{} ({})", few, causes_of_failure(history));
+  if (made.blockage.empty()) return {};
+  std::size_t succeeded = 0;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const bool is_poll = history.functions()[history.operation_function(o)] == "watch";
+    if (!is_poll && history.outcome(o) == Outcome::ok && history.time(history.completed(o)) <= Instant(time_limit))
+      ++succeeded;
+  }
+  if (succeeded >= enough) return {};
+  return fmt::format("{}, and only {} operations succeeded within the time limit", made.blockage, succeeded);
+}
+
+}  // namespace
+
+FaultEvidence fault_evidence(const RunConfig& config, const History& history) {
+  const FaultConfig& faults = config.faults;
+  const FaultAttempts made = fault_attempts(history, config.time_limit);
+  FaultEvidence evidence{.goals = {},
+                         .vacuous = vacuous(history, faults.packages),
+                         .hardly_answered = why_few_answers(history, made, config.time_limit)};
+  const auto has_failed = [](const FaultAttempt& attempt) { return !attempt.error.empty(); };
+  if (evidence.vacuous.empty() && std::ranges::all_of(made.all, has_failed)) evidence.vacuous = made.blockage;
+  for (const std::string& group : faults.packages)
+    std::ranges::move(goals_of_group(group, faults, made), std::back_inserter(evidence.goals));
+  if (faults.schedule && !faults.schedule->decisions.empty()) evidence.goals.push_back(goal_of_schedule(faults, made));
+  return evidence;
+}
+
+std::vector<TestGoal> dropped_disk_faults(const FaultConfig& faults) {
+  std::vector<TestGoal> goals;
+  const auto drop = [&](const std::string& name, const std::string& reason) {
+    goals.push_back({.area = TestGoal::Area::fault, .name = name, .reason = reason});
+  };
+  const auto drop_if_sampled = [&](const std::string& group, const std::string& reason) {
+    if (faults.is_sampled && !faults.has(group)) drop(group, reason);
+  };
+  if (faults.uses_disk_images) {
+    drop("torn and reordered writes", "the power losses were on disk images, which only lose what was not synced");
+    const std::string reason = "it needs supervised disks, and the power losses were on disk images";
+    for (const char* group : {"disk", "crash", "slow-sync"}) drop_if_sampled(group, reason);
+  } else if (!faults.unseen_writes.empty()) {
+    for (const char* group : {"power", "slow-sync"}) drop_if_sampled(group, faults.unseen_writes);
+    if (faults.has("crash")) drop("power losses at crash points", faults.unseen_writes);
+  }
+  return goals;
+}
+
+}  // namespace faultline::runner

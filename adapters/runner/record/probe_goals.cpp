@@ -1,0 +1,67 @@
+#include "probe_goals.hpp"
+
+#include <faultline/analyses.hpp>
+#include <faultline/system_event.hpp>
+
+#include <algorithm>
+
+namespace faultline::runner {
+namespace {
+
+TestGoal goal_with_count(TestGoal::Area area, const char* name, std::uint64_t count, const std::string& why_none) {
+  return {area, name, std::max<std::uint64_t>(count, 1), count, count == 0 ? why_none : ""};
+}
+
+std::string why_recovery_is_unknown(const ProbeRecord& record) {
+  if (!record.has_probed_recovery) return "too few nodes came back";
+  const bool was_served = record.before_faults.writes != Availability::Level::nowhere;
+  return was_served ? "" : "its write did not succeed even before the faults";
+}
+
+bool has_status_probe(const SystemConfig& system) {
+  if (system.is_running()) return false;
+  return system.description ? system.description->node.status.has_value() : !system.row->facts.is_one_server;
+}
+
+}  // namespace
+
+std::vector<TestGoal> probe_goals(const RunConfig& config, const History& history, const ProbeRecord& record) {
+  using enum TestGoal::Area;
+  const SystemConfig& system = config.system;
+  const std::vector<SystemEvent> samples = system_events(history, SystemEvent::Kind::status);
+  const std::string unrecovered = why_recovery_is_unknown(record);
+  std::vector<TestGoal> goals{goal_with_count(probe, "recovery", unrecovered.empty() ? 1 : 0, unrecovered)};
+  if (has_status_probe(system))
+    goals.push_back(goal_with_count(probe, "status", samples.size(), "no node answered the probe"));
+  if (record.can_compare_members) {
+    goals.push_back(goal_with_count(probe, "member comparison", record.has_compared_members ? 1 : 0,
+                                    "too few members were sound and answered at the end"));
+  }
+  if (system.description && !system.description->checks.empty() && !system.is_running()) {
+    const std::size_t checks = record.has_checked_final_state ? system.description->checks.size() : 0;
+    goals.push_back(goal_with_count(probe, "check commands", checks, "the cluster had not recovered"));
+  }
+  for (const Analysis one : analyses_of(config.workload, config.check.consistency)) {
+    switch (one) {
+      case Analysis::model: break;  // The verdict has its evidence.
+      case Analysis::durability:
+        goals.push_back(goal_with_count(analysis, "durability", record.has_probed_recovery ? 1 : 0, unrecovered));
+        break;
+      case Analysis::nodes:
+        goals.push_back(goal_with_count(analysis, "exits and logs", system.is_running() ? 0 : system.nodes,
+                                        "faultline did not start these nodes"));
+        goals.back().need = TestGoal::Need::listed;
+        break;
+      case Analysis::raft: {
+        const auto has_term = [](const SystemEvent& sample) { return sample.status.term.has_value(); };
+        const auto with_term = static_cast<std::uint64_t>(std::ranges::count_if(samples, has_term));
+        goals.push_back(goal_with_count(analysis, "Raft invariants", with_term, "no status sample has a term"));
+        goals.back().need = TestGoal::Need::listed;
+        break;
+      }
+    }
+  }
+  return goals;
+}
+
+}  // namespace faultline::runner

@@ -1,0 +1,23 @@
+// The probes and analyses of a live run, with the evidence that each one worked. Pure.
+//
+// A probe that succeeds leaves no note in the history, so only the run itself can make this list. verdict.json keeps it.
+#pragma once
+
+#include <faultline/goals.hpp>
+#include <faultline/recovery.hpp>
+
+#include "run_config.hpp"
+
+namespace faultline::runner {
+
+// What the run saw of its probes.
+struct ProbeRecord {
+  Availability before_faults = {};
+  bool has_probed_recovery = false;
+  bool has_checked_final_state = false;
+  bool can_compare_members = false, has_compared_members = false;
+};
+
+std::vector<TestGoal> probe_goals(const RunConfig& config, const History& history, const ProbeRecord& record);
+
+}  // namespace faultline::runner

@@ -1,0 +1,57 @@
+// TestGoal: one thing that a run set out to test, with its evidence. Pure.
+//
+// A result is valid because each required goal has evidence, not because nothing complained. The verdict, the headline
+// and every report format derive from this one list, and campaigns add up the lists of their runs.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <faultline/history.hpp>
+#include <faultline/verdict.hpp>
+
+namespace faultline {
+
+struct TestGoal {
+  enum class Area : std::uint8_t { analysis, operation, fault, probe };
+  // What it means if the goal is not met.
+  enum class Need : std::uint8_t {
+    listed,   // nothing; it appears only in the whole list
+    noted,    // a line under the verdict names it
+    required  // a result without findings is unknown
+  };
+
+  // One or two faults may miss by chance, such as a crash point at a call that the daemon does not make meanwhile.
+  static constexpr std::uint64_t faults_beyond_chance = 3;
+
+  Area area = Area::analysis;
+  std::string name;            // "model", "cas", "power", "status probe"
+  std::uint64_t attempts = 0;  // how often it was tried
+  std::uint64_t count = 0;     // how often it worked
+  std::string reason = {};     // why it is not met; empty if it is
+  Need need = Need::noted;
+  std::string sentence = {};  // the report's words if this goal decides the verdict; empty: its name and reason
+
+  [[nodiscard]] bool is_met() const { return reason.empty(); }
+  [[nodiscard]] bool makes_unknown() const { return !is_met() && need == Need::required; }
+  [[nodiscard]] bool is_shown() const { return !is_met() && need != Need::listed; }
+};
+
+std::string_view to_string(TestGoal::Area area);
+std::string_view to_string(TestGoal::Need need);
+// "power (3 attempts could not be injected: …)", escaped for one line.
+std::string gap_text(const TestGoal& goal);
+
+// One goal for each kind of operation in the history. An operation works if it succeeds; a watch, if it delivers an
+// event. A kind that never worked is noted if it was tried often enough to rule out chance.
+std::vector<TestGoal> operation_goals(const History& history, const Verdict& verdict);
+
+// Adds a run's goal to a sum, in which a goal is met if it was met in any run.
+void add_goal(std::vector<TestGoal>& sum, const TestGoal& goal);
+
+// The list `tested` of a JSON object, such as verdict.json. It is empty for what earlier versions wrote.
+std::vector<TestGoal> read_goals(std::string_view json);
+
+}  // namespace faultline

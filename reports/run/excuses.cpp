@@ -1,0 +1,60 @@
+// The failures of nodes that are no findings, in words. Each is shown with its fatal line, because an excuse can hide a bug.
+#include <fmt/format.h>
+
+#include <map>
+#include <tuple>
+
+#include "story.hpp"
+#include "words.hpp"
+
+namespace faultline::reports {
+namespace {
+
+struct ExcusedFailure {
+  std::size_t exits = 0;
+  bool stayed_down = false;
+  std::string line;
+
+  [[nodiscard]] std::string what_it_did() const {
+    if (exits == 0) return stayed_down ? "did not restart" : "reported an error";
+    return "exited " + counted(exits, "time") + (stayed_down ? " and did not restart" : "");
+  }
+};
+
+std::string fatal_line_of(const SystemEvent& event) {
+  if (!event.line.empty()) return event.line;
+  return event.kind == SystemEvent::Kind::asserted || event.log.empty() ? event.what : event.log.back();
+}
+
+}  // namespace
+
+std::vector<std::string> excused_failures(const History& history) {
+  constexpr std::size_t most = 20;
+  // The key is the node, the excuse and the template of the line.
+  std::map<std::tuple<std::string, std::string, std::string>, ExcusedFailure> failures;
+  std::vector<std::string> sentences;
+  for (const SystemEvent& event : system_events(history)) {
+    if (event.kind == SystemEvent::Kind::lost_writes && !event.excuse.empty() && sentences.empty())
+      sentences.push_back(outside(event.what) + "; " + outside(event.excuse));
+    if (event.excuse.empty() || event.nodes.empty()) continue;
+    const std::string line = fatal_line_of(event);
+    ExcusedFailure& failure = failures[{event.nodes.front(), event.excuse, log_template(line)}];
+    failure.exits += event.kind == SystemEvent::Kind::exited ? 1 : 0;
+    failure.stayed_down = failure.stayed_down || event.kind == SystemEvent::Kind::restart_failed;
+    if (failure.line.empty()) failure.line = line;
+  }
+  std::size_t left_out = 0;
+  for (const auto& [key, failure] : failures) {
+    if (sentences.size() == most) {
+      ++left_out;
+      continue;
+    }
+    const std::string line = failure.line.empty() ? "" : ": " + outside(failure.line, 250);
+    sentences.push_back(fmt::format("{} {}; {}{}", outside(std::get<0>(key), 80), failure.what_it_did(),
+                                    outside(std::get<1>(key)), line));
+  }
+  if (left_out > 0) sentences.push_back(fmt::format("and {} more, in history.jsonl", left_out));
+  return sentences;
+}
+
+}  // namespace faultline::reports

@@ -1,0 +1,2 @@
+faultline_tests(runner DEPENDS runner)
+faultline_user_tests(runner evidence)
