@@ -53,7 +53,7 @@ struct DiskSupervisor::Impl {
   [[nodiscard]] Result<void> sees_all() const {
     if (state.blind.empty()) return {};
     return Error::environment("a power loss cannot be simulated: " + state.blind.begin()->second,
-                              "as root, add --set nemesis.power.mechanism=image; or use kill");
+                              "run as root, and without disk, crash and slow-sync, so that disk images are used");
   }
   [[nodiscard]] Result<void> has_ended() const {
     if (!session || session->wait_until_ended(end_limit)) return {};
@@ -154,7 +154,7 @@ Result<void> DiskSupervisor::can_lose(pid_t running) const {
   const auto mapped = running == 0 ? std::nullopt : writable_mapping(running, impl_->state);
   if (!mapped) return {};
   return Error::environment("a power loss cannot be simulated: " + *mapped + " is mapped shared and writable",
-                            "as root, add --set nemesis.power.mechanism=image; or use kill");
+                            "run as root, and without disk, crash and slow-sync, so that disk images are used");
 }
 
 Result<LossReport> DiskSupervisor::lose(DiskLoss loss, Rng& rng) {
