@@ -253,7 +253,9 @@ std::string vacuous(const History& history, std::span<const std::string> request
   if (requested.empty()) return {};
   const std::vector<KindEffect> effects = fault_effects(history);
   if (effects.empty()) return "the run ended before the first fault";
-  if (std::none_of(effects.begin(), effects.end(), [](const KindEffect& e) { return e.bit; })) {
+  // A change of the load always works, so it is no evidence for the faults beside it.
+  const auto is_evidence = [&](const KindEffect& e) { return e.bit && (e.kind != "load" || requested.size() == 1); };
+  if (std::ranges::none_of(effects, is_evidence)) {
     std::string reason;
     for (const KindEffect& e : effects) reason += fmt::format("{}{}: {}", reason.empty() ? "" : "; ", e.kind, e.text);
     return reason;

@@ -119,7 +119,7 @@ Event NemesisThreads::Shared::perform(Turn& turn) {
   if (!*entered) return refused(turn.invocation, entered->error().to_string());
   GuardedPort port(target.faults(), *this);
   turn_of_this_thread = &turn;
-  Event completion = process.perform(turn.invocation, port);
+  Event completion = process.perform(events ? events->as_it_begins(turn.invocation) : turn.invocation, port);
   turn_of_this_thread = nullptr;
   const Value& decision = turn.invocation.extra.get("decision");
   if (!decision.is_integer()) return completion;

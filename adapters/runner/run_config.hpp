@@ -48,6 +48,9 @@ struct SystemConfig {
   [[nodiscard]] bool is_running() const { return !access.urls.empty(); }
 };
 
+// The faults without which a run is unknown: none, each group that was requested, or also each fault of its schedule.
+enum class RequiredFaults : std::uint8_t { none, groups, each };
+
 struct FaultConfig {
   std::vector<std::string> packages;       // empty: no faults
   std::vector<std::string> prepared = {};  // with a schedule: those that the cluster is set up for, if they are others
@@ -62,6 +65,9 @@ struct FaultConfig {
   // Of a preset, for landmarks.json: the recipes of its composed episodes, and the words that it could have sampled.
   std::vector<Recipe> recipes = {};
   RecipeSpace recipe_space = {};
+  RequiredFaults required = RequiredFaults::none;
+  // Not empty: why the disk supervisor does not see all writes of this system, as an earlier start of it has shown.
+  std::string unseen_writes = {};
 
   [[nodiscard]] const std::vector<std::string>& set_up_for() const { return prepared.empty() ? packages : prepared; }
   [[nodiscard]] bool has(std::string_view package) const {

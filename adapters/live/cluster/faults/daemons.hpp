@@ -15,6 +15,9 @@ class Handler<action::Kill> final : public FaultHandler {
 
   Result<void> check() const override {
     if (loss_ == DiskLoss::keep) return {};
+    for (const std::size_t at : cluster_.is_set_up() ? aimed_at() : Indices()) {
+      if (auto seen = node(at).disk ? node(at).disk->can_lose(0) : Result<void>(); !seen) return seen;
+    }
     if (!cluster_.options.disks.images || hold_ > Duration()) return disks_are_supervised(cluster_, fault_);
     // The kernel decides what is durable, and forgets the rest: there is nothing to draw.
     if (loss_ == DiskLoss::lose_unsynced) return machines_can(Ability::disk_images);
@@ -68,12 +71,13 @@ class Handler<action::Kill> final : public FaultHandler {
     Fields killed;
     Failures failures;
     const auto holds = hold_syncs(failures);
-    const Indices up = victims_that_are_up();
+    // A fault that is recorded as failed must kill nobody.
+    if (!failures.any()) taken_ = aimed_at();  // one that was down is without power, too
+    const Indices up = failures.any() ? Indices() : victims_that_are_up();
     const auto outcomes = cluster_.kill_at_once(up);
     for (const std::size_t at : up) {
       if (failures.check(outcomes[at])) killed[name(at)] = node(at).pid();
     }
-    taken_ = aimed_at();  // one that was down is without power, too
     Fields value{{"killed", to_value(killed)}};
     for (const auto& [at, rule] : holds) {
       const auto held = node(at).disk->remove(rule);
