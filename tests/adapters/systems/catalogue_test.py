@@ -6,6 +6,8 @@ import re
 from as_a_user import HAS_NAMESPACES, ROOT, AsAUser, needs_root
 
 NAMES = sorted(path.parent.name for path in ROOT.glob('adapters/catalogue/*/system.toml'))
+MANUAL = (ROOT / 'docs/catalogue.md').read_text()
+TRIES = 8  # The rarest row of the manual's table is found by every second run.
 
 
 class Catalogue(AsAUser):
@@ -43,21 +45,27 @@ class Catalogue(AsAUser):
             result = json.loads(self.said[self.said.index('{\n'):])
             self.assertEqual((result['done'] > 0, result['broken']), (True, 0), self.said[-6000:])
 
-    def survives(self, name, options='', runs_manual=True):
-        """The run is valid. The machine is busy, so recovery gets more time."""
+    def skip_unless_installed(self, name):
         entry = json.loads(self.sh(f'faultline targets {name} --json'))['targets'][0]
         if not entry['installed']:
             self.skipTest(f'{name} is not installed: {entry["remedy"]}')
+
+    def survives(self, name, options='', runs_manual=True):
+        """The run is valid. The machine is busy, so recovery gets more time."""
+        self.skip_unless_installed(name)
         self.sh(f'faultline run --target {name} --time-limit 20s --recovers-within 3m {options}')
         self.assertIn(f'target = "{name}"', self.read('runs/latest/run.toml'))
         if runs_manual and HAS_NAMESPACES:
             self.run_commands_of_the_manual(name)
 
     def run_commands_of_the_manual(self, name):
-        """Each ends with a verdict. Most show a race, so tests/campaigns/findings.toml checks the findings, over several seeds."""
-        for command in re.findall(rf'`(faultline run --target {name}\s[^`]*)`', (ROOT / 'docs/catalogue.md').read_text()):
-            self.sh(' '.join(command.split()), None)
-            self.assertIn(self.code, (0, 1, 2), f'{command}\n{self.said[-6000:]}')
+        """Each command of the table exits with 1. A race can be missed, and a busy machine can leave a run undecided."""
+        for command in re.findall(rf'\| `(faultline run --target {name} [^`]*)` \|', MANUAL):
+            for _ in range(TRIES):
+                self.sh(command, None)
+                if self.code not in (0, 2):
+                    break
+            self.assertEqual(self.code, 1, f'{command}\n{self.said[-6000:]}')
 
     def test_real_consul(self):
         self.survives('consul', '--workload cas-register')
@@ -70,6 +78,14 @@ class Catalogue(AsAUser):
 
     def test_real_nats(self):
         self.survives('nats', '--nemesis none')  # 2.9.10 has lost a message under the default faults
+
+    @needs_root
+    def test_real_nats_is_valid_or_loses_a_message_as_observed(self):
+        """Only one run in four loses it, on a busy machine, so the manual gives this command two results."""
+        self.skip_unless_installed('nats')
+        [command] = re.findall(r'(?<!\| )`(faultline run --target [^`]*)`', MANUAL)
+        self.sh(' '.join(command.split()) + ' --recovers-within 3m', None)
+        self.assertEqual(self.code, 1 if 'lost-write' in self.said else 0, self.said[-6000:])
 
     def test_real_ovsdb(self):
         self.survives('ovsdb', '--workload cas-register')
