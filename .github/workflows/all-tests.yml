@@ -9,7 +9,7 @@ permissions:
 jobs:
   all:
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: 360
     container:
       image: debian:12
       # --init reaps the daemons that the tests kill; /dev shows new loop devices.
@@ -20,9 +20,15 @@ jobs:
       - uses: actions/checkout@v6
         with:
           fetch-depth: 0
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: .ci/catalogue
       - run: ./tests/run --all
         env:
           CI: "true"
+          FAULTLINE_EXHAUSTIVE: "1"
       - uses: actions/upload-artifact@v6
         if: always()
         with:

@@ -16,6 +16,7 @@ RUN_BY = {
     'tests/readme/reference_test.py': ['tests/bench/bugs'],
     'tests/release/deterministic_test.py': ['adapters/cli/package/guest dist', 'faultline replay --binary', 'faultline replay --system'],
     'tests/triage/week_test.py': ['git bisect run'],
+    'tests/tiers/extended_test.py': ['.ci/catalogue', 'tests/extended kernel debian-12'],
     'tests/tiers/suite_test.py': ['.ci/run', "tests/run -R '^history'", 'tests/run --changed', 'tests/run --all', 'tests/bench/build ci all',
                                   'tests/bench/page'],
 }

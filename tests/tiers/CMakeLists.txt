@@ -1,1 +1,1 @@
-faultline_user_tests(tiers suite PROGRAM /bin/false)
+faultline_user_tests(tiers extended suite PROGRAM /bin/false)

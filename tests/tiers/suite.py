@@ -193,7 +193,8 @@ def main() -> int:
         return FAILED if code else 0
     if code != 0:
         print(f'tests/run: the whole output is in build/{preset}/Testing/Temporary/LastTest.log')
-    return 0 if report(results, table['accepted-skip'], strict) and code == 0 else FAILED
+    accepted = [skip for skip in table['accepted-skip'] if 'unless' not in skip or skip['unless'] not in os.environ]
+    return 0 if report(results, accepted, strict) and code == 0 else FAILED
 
 
 if __name__ == '__main__':

@@ -19,7 +19,7 @@ TABLE = '''
 common = ["support"]
 slow.remote = { tests = ["remote.*"], paths = ["live/remote"], packages = ["ssh"] }
 slow.pages = { tests = ["pages.one"], paths = ["web"] }
-accepted-skip = [{ tests = "quick.t*", reason = "no corpus" }]
+accepted-skip = [{ tests = "quick.t*", reason = "no corpus", unless = "FAULTLINE_EXHAUSTIVE" }]
 '''
 QUICK = ['quick.one', 'quick.two']
 
@@ -142,5 +142,7 @@ class Suite(AsAUser):
         for name, reason, code in (('quick.two', 'no corpus', 0), ('quick.two', 'no etcd', 1), ('quick.one', 'no corpus', 1)):
             self.write('body', f'[ $NAME != {name} ] || {{ echo "skipped: {reason}"; exit 77; }}')
             self.expect('.ci/run', code, f'{"UNEXPECTED SKIP" if code else "skipped"} {name}: {reason}')
+        self.write('body', '[ $NAME != quick.two ] || { echo "skipped: no corpus"; exit 77; }')
+        self.expect('FAULTLINE_EXHAUSTIVE=1 .ci/run', 1, 'UNEXPECTED SKIP quick.two: no corpus')
         self.edit('CMakeLists.txt', 'pages.one', 'pages.renamed')
         self.expect('rm -r web; .ci/run', 1, 'do not exist: pages.one, web')

@@ -1,0 +1,39 @@
+# Every week: the tests that are in no tier, one job for each part of tests/extended.
+name: extended tests
+on:
+  schedule:
+    - cron: "17 2 * * 6"
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  part:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [debian-12, debian-13, stand-ins, kernel, deterministic, benchmarks]
+    container:
+      image: debian:12
+      # --init reaps the daemons that the tests kill; /dev shows new loop devices.
+      options: --privileged --init --volume /dev:/dev
+    steps:
+      - name: Install git, so that the checkout has the history that the tests clone
+        run: |
+          apt-get update && apt-get install -y --no-install-recommends git ca-certificates
+          git config --system --add safe.directory '*'
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+      - if: matrix.part == 'stand-ins'
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
+      - run: tests/extended ${{ matrix.part }}
+      - if: matrix.part == 'benchmarks'
+        uses: actions/upload-artifact@v6
+        with:
+          name: benchmarks
+          path: docs/benchmarks.md
