@@ -1,4 +1,5 @@
 """The reference pages are what the program prints, and its tables list what it accepts, reads and reports."""
+import json
 import os
 import re
 import subprocess
@@ -65,6 +66,32 @@ class Reference(AsAUser):
             self.sh(f'faultline run --set nemesis.{group}.zzzzzzzz=1', 64)
             keys = set(re.search('has: (.*)', self.said)[1].split(', ')) - {'interval'}
             self.assertEqual({name.rpartition('.')[2] for name in listed if name.split('.')[1] == group}, keys, group)
+
+    def test_every_field_trigger_and_parameter_of_a_schedule_is_listed(self):
+        listed, unknown = tables('schedules'), {'zzzzzzzzzzzz': 1}
+
+        def known(schedule):
+            self.write('s.json', json.dumps(schedule))
+            self.sh('faultline run --schedule s.json', 64)
+            return set(re.search(r'known: ([\w, ]*)', self.said)[1].split(', '))
+
+        def known_in(**fields):
+            return known({'version': 1, 'seed': 1, 'decisions': [{'id': 1, 'fault': {'kind': 'pause'}, **fields}]})
+
+        def names(prefix):
+            return {title.removeprefix(prefix) for title in listed if title.startswith(prefix)}
+
+        self.assertEqual(known(unknown), listed['Top level'])
+        self.assertEqual(known_in(**unknown), listed['A scheduled fault'])
+        self.assertEqual(known_in(fault=unknown), listed['A fault'])
+        self.assertEqual(known_in(on=unknown), names('Trigger '))
+        for name in names('Trigger '):
+            value = '1s' if name == 'recovery' else 2
+            self.assertEqual(known_in(on={name: value, **unknown}), listed[f'Trigger {name}'] | listed['Every trigger'], name)
+        self.assertEqual(known_in(at='1s', fault={'kind': 'zzzzzzzzzzzz'}), names('Kind '))
+        for kind in names('Kind '):
+            common = [listed[f'Every kind but {others}'] for others in names('Every kind but ') if kind not in others.split()]
+            self.assertEqual(known_in(at='1s', fault={'kind': kind, 'parameters': unknown}), listed[f'Kind {kind}'].union(*common), kind)
 
     def test_every_environment_variable_is_listed(self):
         listed, text = set().union(*tables('environment').values()), source('adapters')

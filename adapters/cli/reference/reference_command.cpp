@@ -12,35 +12,12 @@
 #include "commands.hpp"
 #include "environment.hpp"
 #include "finding_classes.hpp"
+#include "markdown.hpp"
 #include "options/units.hpp"
+#include "schedules_page.hpp"
 
 namespace faultline::cli {
 namespace {
-
-std::string as_code(const std::vector<std::string>& words) { return "`" + join(words, "`, `") + "`"; }
-
-std::string table_row(const std::vector<std::string>& cells) {
-  std::string row = "|";
-  for (const std::string& cell : cells) row += " " + join(split(cell, '|'), "\\|") + " |";
-  return row + "\n";
-}
-
-std::string table_head(const std::vector<std::string>& columns) {
-  return "\n" + table_row(columns) + table_row(std::vector<std::string>(columns.size(), "---"));
-}
-
-std::string grouped_tables(std::span<const ReferenceRow> rows, const std::string& column) {
-  std::string page;
-  std::string_view group;
-  for (const ReferenceRow& row : rows) {
-    if (std::exchange(group, row.group) != row.group)
-      page += fmt::format("\n## {}\n{}", row.group, table_head({column, "meaning"}));
-    std::vector<std::string> names = split(row.name, ' ');
-    for (std::string& name : names) std::erase(name, ',');
-    page += table_row({as_code(names), std::string(row.meaning)});
-  }
-  return page;
-}
 
 std::string option_table(std::span<const OptionSpec> options) {
   std::string table = options.empty() ? "" : table_head({"option", "meaning", "default"}), meaning;
@@ -173,6 +150,7 @@ constexpr Topic topics[] = {
      [] {
        return "[Campaigns and CI](../campaigns.md) has examples.\n" + grouped_tables(campaign::campaign_keys, "key");
      }},
+    {"schedules", "Faults and triggers of a schedule", schedules_page},
     {"findings", "Finding classes",
      [] {
        return "Reports, `[[known]]`, `expect` and `--finding` use these names. Any finding makes a run invalid.\n" +
