@@ -2,8 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
-#include <faultline/live/secrets.hpp>
-
+#include "adapters/live/secrets/secrets.hpp"
 #include "codec/reply.hpp"
 
 namespace faultline::etcd {

@@ -17,12 +17,12 @@
 #include <deque>
 #include <map>
 
-#include <faultline/live/masking.hpp>
 #include <faultline/load.hpp>
 #include <faultline/nemesis.hpp>
 
 #include "history/base/descriptor.hpp"
 #include "nemesis_threads.hpp"
+#include "secrets/masking.hpp"
 
 namespace faultline::live {
 

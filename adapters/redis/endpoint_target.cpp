@@ -8,9 +8,9 @@
 #include <utility>
 
 #include <faultline/live/running_target.hpp>
-#include <faultline/live/secrets.hpp>
 #include <faultline/text.hpp>
 
+#include "adapters/live/secrets/secrets.hpp"
 #include "client.hpp"
 #include "connection.hpp"
 #include "row.hpp"

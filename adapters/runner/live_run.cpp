@@ -3,7 +3,6 @@
 #include <faultline/formats.hpp>
 #include <faultline/journal.hpp>
 #include <faultline/live/live_world.hpp>
-#include <faultline/live/masking.hpp>
 #include <faultline/raft_invariants.hpp>
 #include <faultline/story.hpp>
 #include <faultline/text.hpp>
@@ -12,6 +11,7 @@
 
 #include <algorithm>
 
+#include "adapters/live/secrets/masking.hpp"
 #include "history/base/phrases.hpp"
 #include "marks.hpp"
 #include "online_watch.hpp"

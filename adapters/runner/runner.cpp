@@ -2,13 +2,13 @@
 
 #include <faultline/formats.hpp>
 #include <faultline/live/leftovers.hpp>
-#include <faultline/live/masking.hpp>
 #include <faultline/systems/record.hpp>
 
 #include <fmt/format.h>
 
 #include "adapters/deterministic/kernel.hpp"
 #include "adapters/live/leftovers/mounts.hpp"
+#include "adapters/live/secrets/masking.hpp"
 #include "history/base/phrases.hpp"
 #include "live_run.hpp"
 #include "record/fault_goals.hpp"

@@ -2,9 +2,9 @@
 // and the files of a described system.
 #pragma once
 
-#include <faultline/live/secrets.hpp>
 #include <faultline/systems/description.hpp>
 
+#include "adapters/live/secrets/secrets.hpp"
 #include "options/settings.hpp"
 
 namespace faultline::cli {

@@ -1,6 +1,5 @@
 #include "access.hpp"
 
-#include <faultline/live/secrets.hpp>
 #include <faultline/systems/target.hpp>
 #include <faultline/text.hpp>
 
@@ -11,6 +10,7 @@
 #include <cstdlib>
 #include <filesystem>
 
+#include "adapters/live/secrets/secrets.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "options/password.hpp"
 

@@ -11,7 +11,6 @@
 #include <fstream>
 #include <thread>
 
-#include <faultline/live/secrets.hpp>
 #include <faultline/text.hpp>
 
 #include "history/base/descriptor.hpp"
@@ -19,6 +18,7 @@
 #include "pidfd.hpp"
 #include "ports.hpp"
 #include "procfs.hpp"
+#include "secrets/secrets.hpp"
 #include "spawn.hpp"
 
 namespace faultline::live {

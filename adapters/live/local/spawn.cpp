@@ -19,8 +19,9 @@
 #include <thread>
 
 #include <faultline/live/programs.hpp>
-#include <faultline/live/secrets.hpp>
 #include <faultline/text.hpp>
+
+#include "secrets/secrets.hpp"
 
 namespace faultline::live {
 namespace {

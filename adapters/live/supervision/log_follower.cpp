@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <faultline/live/masking.hpp>
+#include "secrets/masking.hpp"
 
 namespace faultline::live {
 

@@ -2,8 +2,9 @@
 
 #include <algorithm>
 
-#include <faultline/live/secrets.hpp>
 #include <faultline/text.hpp>
+
+#include "secrets/secrets.hpp"
 
 namespace faultline::live {
 namespace {

@@ -1,7 +1,7 @@
 #include "status_watch.hpp"
 
 #include "log_follower.hpp"
-#include "replicas.hpp"
+#include "replicas/replicas.hpp"
 
 namespace faultline::live {
 

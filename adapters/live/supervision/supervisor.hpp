@@ -14,7 +14,7 @@
 #include "diagnosis/core_dumps.hpp"
 #include "log_follower.hpp"
 #include "log_watch.hpp"
-#include "replicas.hpp"
+#include "replicas/replicas.hpp"
 #include "status_watch.hpp"
 
 namespace faultline::live {

@@ -9,11 +9,11 @@
 
 #include <faultline/formats.hpp>
 #include <faultline/live/daemon.hpp>
-#include <faultline/live/secrets.hpp>
 #include <faultline/systems/needs.hpp>
 #include <faultline/text.hpp>
 
 #include "adapters/live/local/spawn.hpp"
+#include "adapters/live/secrets/secrets.hpp"
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"
 #include "relay.hpp"

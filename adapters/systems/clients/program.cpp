@@ -7,10 +7,10 @@
 #include <sys/wait.h>
 
 #include <faultline/live/leftovers.hpp>
-#include <faultline/live/masking.hpp>
 #include <faultline/text.hpp>
 
 #include "adapters/live/local/spawn.hpp"
+#include "adapters/live/secrets/masking.hpp"
 #include "channel.hpp"
 #include "description/pattern.hpp"
 #include "history/bytes/input.hpp"

@@ -1,7 +1,7 @@
 // A client that is a table of HTTP requests.
-#include <faultline/live/masking.hpp>
 
 #include "adapters/http/connection.hpp"
+#include "adapters/live/secrets/masking.hpp"
 #include "channel.hpp"
 
 namespace faultline::systems {

@@ -8,10 +8,10 @@
 #include <sstream>
 
 #include <faultline/formats.hpp>
-#include <faultline/live/secrets.hpp>
 #include <faultline/nemesis.hpp>
 #include <faultline/text.hpp>
 
+#include "adapters/live/secrets/secrets.hpp"
 #include "adapters/platform/toml_text.hpp"
 #include "globs.hpp"
 #include "history/base/phrases.hpp"

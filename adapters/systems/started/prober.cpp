@@ -7,10 +7,10 @@
 #include <fmt/format.h>
 
 #include <faultline/formats.hpp>
-#include <faultline/live/secrets.hpp>
 #include <faultline/text.hpp>
 
 #include "adapters/http/connection.hpp"
+#include "adapters/live/secrets/secrets.hpp"
 #include "description/pattern.hpp"
 
 namespace faultline::systems {

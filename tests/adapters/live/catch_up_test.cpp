@@ -1,7 +1,7 @@
 // The check between two episodes, and the judgement that a node is starved.
 #include <gtest/gtest.h>
 
-#include "adapters/live/supervision/catch_up.hpp"
+#include "adapters/live/replicas/catch_up.hpp"
 #include "adapters/live/supervision/overload.hpp"
 
 namespace faultline::live::catching_up {

@@ -1,8 +1,8 @@
 // The status probe, the comparison of replicas, and the assertions of the Antithesis SDKs.
 #include <gtest/gtest.h>
 
+#include "adapters/live/replicas/replicas.hpp"
 #include "adapters/live/supervision/assertions.hpp"
-#include "adapters/live/supervision/replicas.hpp"
 #include "adapters/live/supervision/status_watch.hpp"
 
 namespace faultline::live {

@@ -182,7 +182,7 @@ Result<Description> read_description(const std::filesystem::path& file, const Te
 Result<Description> parse_description(const std::string& text, const std::filesystem::path& file,
                                       const Texts& chosen = {});
 
-// Declares the values of its secret parameters; see live/secrets.hpp.
+// Declares the values of its secret parameters; see live/secrets/secrets.hpp.
 void declare_secrets(const Description& system);
 
 // What the description lacks for the faults of this package, as the lines that would add it; nothing if it lacks nothing.

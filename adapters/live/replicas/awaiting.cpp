@@ -2,8 +2,8 @@
 #include <faultline/recovery.hpp>
 
 #include "catch_up.hpp"
-#include "overload.hpp"
-#include "supervisor.hpp"
+#include "supervision/overload.hpp"
+#include "supervision/supervisor.hpp"
 
 namespace faultline::live {
 namespace {

@@ -1,4 +1,4 @@
-#include <faultline/live/secrets.hpp>
+#include "secrets.hpp"
 
 #include <fmt/format.h>
 

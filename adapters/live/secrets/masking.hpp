@@ -7,8 +7,8 @@
 #include <filesystem>
 
 #include <faultline/event.hpp>
-#include <faultline/live/secrets.hpp>
 #include <faultline/system_event.hpp>
+#include "secrets.hpp"
 
 namespace faultline::live {
 

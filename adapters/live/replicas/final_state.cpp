@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "overload.hpp"
 #include "replicas.hpp"
-#include "supervisor.hpp"
+#include "supervision/overload.hpp"
+#include "supervision/supervisor.hpp"
 
 namespace faultline::live {
 

@@ -1,4 +1,4 @@
-#include <faultline/live/masking.hpp>
+#include "masking.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
