@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(faultline VERSION 0.1.0 LANGUAGES CXX
+project(faultline VERSION 0.2.0 LANGUAGES CXX
         DESCRIPTION "Fault tests for distributed systems, with verdicts that can be checked")
 
 option(FAULTLINE_TESTS "Build the tests" OFF)
