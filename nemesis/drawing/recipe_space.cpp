@@ -27,8 +27,8 @@ std::map<std::string, std::uint64_t> commands_of(const EpisodeOptions& options) 
     if (can_aim(options, actions_package) && !action.is_delicate) add(action.name);
   }
   if (can_aim(options, "membership") && options.nodes.size() >= 3) {
-    commands["remove-member"] = 1;
-    if (options.adds_without_vote) commands["add-member"] = 3;
+    commands["remove-member"] = 2;
+    if (options.adds_without_vote) commands["add-member"] = 2;
   }
   return commands;
 }

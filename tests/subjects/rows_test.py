@@ -107,13 +107,13 @@ class Hashicorp(Rows):
             for _ in range(10):
                 late = s.add(CALM, '700ms', 'packet', target='primaries', direction='in', delay=s.between(40, 80))
                 s.add(during(late, s.between(150, 300), 'same'), '10ms', 'action', name='transfer')
-        self.reach(self.SUBJECT, compose, '--rate 500/s --keys 2 --concurrency 30 --time-limit 10s', 'stale|inversion', '--set read-path=log')
+        self.reach(self.SUBJECT, compose, '--rate 500/s --keys 2 --concurrency 30 --time-limit 10s', 'deposed-leader', '--set read-path=log')
 
     def test_hashicorp_a_member_change_on_a_failing_disk_stays_on_the_leader(self):
         def compose(s):
             quiet = s.add(CALM, '600ms', 'load', pattern='silence', target='primaries')
             full = s.add(during(quiet, '100ms', 'same'), '400ms', 'io_error', call='write', errno='ENOSPC')
-            s.add(during(full, '0ms', 'same'), '400ms', 'membership', change='grow', once=True)
+            s.add(during(full, '0ms', 'same'), '400ms', 'membership', change='shrink', once=True)
         self.reach(self.SUBJECT, compose, '--rate 20/s --time-limit 4s', 'different members')
 
     def test_hashicorp_a_nonvoter_confirms_a_leader_with_a_slow_clock(self):
@@ -122,7 +122,7 @@ class Hashicorp(Rows):
                 side, rest = [leader, 'n4'], [node for node in ('n1', 'n2', 'n3') if node != leader]
                 slow = s.add(CALM, '1500ms', 'clock', {'nodes': [leader]}, clock='mono', change='rate', rate=0.1)
                 s.add(during(slow), '1300ms', 'partition', {'grudge': {node: rest for node in side} | {node: side for node in rest}})
-        self.reach(self.SUBJECT, compose, '--nodes 4 --set nonvoters=n4 --rate 100/s --keys 2 --concurrency 40 --time-limit 12s', 'stale|inversion',
+        self.reach(self.SUBJECT, compose, '--nodes 4 --set nonvoters=n4 --rate 100/s --keys 2 --concurrency 40 --time-limit 12s', 'deposed-leader',
                    '--set read-path=log')
 
 

@@ -89,7 +89,7 @@ Refusal Cluster::request_once(std::size_t contact, std::size_t node, bool adds) 
   const auto done =
       ask_unlocked([&, known = places] { return step(known[contact], known[node], options.attempt_limit); });
   if (done) return {};
-  if (!adds && supervisor) at.unconfirmed_removal_at = supervisor->position_of(node);
+  if (!adds && supervisor) at.unconfirmed_removal_at = supervisor->progress_of(node);
   return done.error().message;
 }
 

@@ -16,7 +16,7 @@ Value node_list_as(const char* name, const std::vector<std::string>& nodes) {
 
 }  // namespace
 
-std::optional<std::int64_t> Supervisor::position_of(std::size_t node) const { return status_->position(node); }
+std::optional<std::int64_t> Supervisor::progress_of(std::size_t node) const { return status_->progress(node); }
 
 ReplicaComparison::Answers Supervisor::ask_replicas(const Indices& which, bool wants_digest) {
   ReplicaComparison::Answers answers;

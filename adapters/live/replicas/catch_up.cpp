@@ -35,7 +35,10 @@ void CatchUp::add(ReplicaComparison::Answers answers, Instant now) {
   differing_.clear();
   has_open_node_ = false;
   if (!leader_.empty()) {
-    if (leader_seen_ == no_time) leader_seen_ = now;
+    if (leader_seen_ == no_time) {
+      leader_seen_ = now;
+      first_progress_ = progress_of(answers_.at(leader_).value());
+    }
     if (const auto position = position_of(answers_.at(leader_).value()))
       goal_ = std::min(*position, goal_.value_or(*position));
     for (const auto& [node, answer] : answers_) {
@@ -51,7 +54,9 @@ void CatchUp::compare(const std::string& node, const NodeStatus& status) {
   const NodeStatus& leader = answers_.at(leader_).value();
   const auto position = position_of(status);
   const bool is_behind = position && goal_ && *position < *goal_;
-  if (const auto doubt = doubtful_.find(node); doubt != doubtful_.end() && (is_behind || position <= doubt->second)) {
+  const auto doubt = doubtful_.find(node);
+  const auto progress = progress_of(status);
+  if (doubt != doubtful_.end() && (is_behind || progress <= doubt->second || progress < first_progress_)) {
     has_open_node_ = true;
     return;
   }

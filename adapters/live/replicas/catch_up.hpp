@@ -13,7 +13,7 @@ namespace faultline::live {
 
 class CatchUp {
  public:
-  // `doubtful`: nodes that may have been removed, each with the position that it had then. Such a node is compared only
+  // `doubtful`: nodes that may have been removed, each with its progress_of() then. Such a node is compared only
   // if it has got further since, and is never blamed for staying behind.
   CatchUp(Duration recovery_limit, std::map<std::string, std::int64_t> doubtful, Instant now);
 
@@ -36,6 +36,7 @@ class CatchUp {
   const Instant began_;
   Instant now_, leader_seen_ = no_time, differs_since_ = no_time;
   std::optional<std::int64_t> goal_;
+  std::optional<std::int64_t> first_progress_;  // of the leader; a node that has reached it knows of its own removal
   // The rest is of the last round.
   ReplicaComparison::Answers answers_;
   std::string leader_;

@@ -14,6 +14,10 @@
 namespace faultline::live {
 
 std::optional<std::int64_t> position_of(const NodeStatus& status);
+// The commit index if the status has one, else the position. It rises even if an entry changes no data.
+inline std::optional<std::int64_t> progress_of(const NodeStatus& status) {
+  return status.commit ? status.commit : position_of(status);
+}
 
 class ReplicaComparison {
  public:

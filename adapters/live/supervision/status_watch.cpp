@@ -139,9 +139,9 @@ std::map<NodeName, bool> StatusWatch::roles() const {
   return leads;
 }
 
-std::optional<std::int64_t> StatusWatch::position(std::size_t node) const {
+std::optional<std::int64_t> StatusWatch::progress(std::size_t node) const {
   const std::lock_guard lock(mutex_);
-  return nodes_[node].last ? position_of(nodes_[node].last->status) : std::nullopt;
+  return nodes_[node].last ? progress_of(nodes_[node].last->status) : std::nullopt;
 }
 
 bool StatusWatch::has_seen_leader() const {

@@ -33,8 +33,8 @@ class StatusWatch {
   [[nodiscard]] std::vector<NodeName> leaders() const;
   // Whether each running node leads, as far as its last sample names a role.
   [[nodiscard]] std::map<NodeName, bool> roles() const;
-  // The applied or else the commit index of its last sample.
-  [[nodiscard]] std::optional<std::int64_t> position(std::size_t node) const;
+  // The commit or else the applied index of its last sample.
+  [[nodiscard]] std::optional<std::int64_t> progress(std::size_t node) const;
   // Whether `ask` has ever named a leader.
   [[nodiscard]] bool has_seen_leader() const;
   // Whether any node has given a status yet.

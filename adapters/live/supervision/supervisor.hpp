@@ -61,7 +61,7 @@ class Supervisor {
   // See LocalCluster::await_replicas(). A follower that stays behind, or differs from the leader, is recorded.
   Value await_replicas();
   // By its last status sample.
-  [[nodiscard]] std::optional<std::int64_t> position_of(std::size_t node) const;
+  [[nodiscard]] std::optional<std::int64_t> progress_of(std::size_t node) const;
 
   // See Target::check_final_state().
   Result<void> check_final_state(const std::function<bool()>& is_stopping);

@@ -29,6 +29,15 @@ std::string outcome(const std::vector<Answers>& rounds, const std::map<std::stri
   return std::to_string(round) + ": " + catch_up.failure().value_or(SystemEvent{.what = "none"}).what;
 }
 
+TEST(CatchUp, ADoubtfulNodeIsComparedOnceItCommitsAsFarAsTheLeader) {
+  const auto committed = [](NodeStatus status, std::int64_t commit) { return status.commit = commit, status; };
+  const auto with_commit = [&](std::int64_t commit) {
+    return outcome({{{"n1", committed(leader(5), 9)}, {"n2", committed(follower(5, "b"), commit)}}}, {{"n2", 7}});
+  };
+  EXPECT_EQ(with_commit(9), "2: different members");
+  EXPECT_EQ(with_commit(8), "2: none");
+}
+
 TEST(CatchUp, AFollowerMustReachWhereTheLeaderWasAtFirst) {
   EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", follower(5)}}}), "10: never caught up");
   EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", follower(5)}}, {{"n1", leader(30)}, {"n2", follower(9)}}}), "1: none");

@@ -101,11 +101,11 @@ class Goals(WithStore):
         at_call = {'on': {'call': 'fsync', 'node': 'n1', 'nth': 10}, 'for': '100ms', 'fault': KILL}
         self.sh(f'{RUN} {self.decisions(at_call)}')
         self.assertIn('on', json.loads(self.read('runs/latest/schedule.json'))['decisions'][0])
-        # The action keeps the nemesis busy for longer than a call is held.
+        # So many actions keep all threads of the nemesis busy for longer than a call is held.
         self.write('s.toml', DESCRIPTION + '[actions]\nwait = { run = ["sleep", "6"], within = "20s" }\n')
         wait = {'at': '0s', 'for': '1ms', 'fault': {'kind': 'action', 'nodes': ['n1'], 'parameters': {'name': 'wait'}}}
-        self.expect(f'{ANY_RUN} --workload register --time-limit 14s {self.decisions(wait, at_call)}', 2, r'fault 2, kill, came [\d.]+ s after its trigger')
-        self.assertNotIn('on', json.loads(self.read('runs/latest/schedule.json'))['decisions'][1])
+        self.expect(f'{ANY_RUN} --workload register --time-limit 14s {self.decisions(*[wait] * 64, at_call)}', 2, r'fault 65, kill, came [\d.]+ s after its trigger')
+        self.assertNotIn('on', json.loads(self.read('runs/latest/schedule.json'))['decisions'][-1])
 
 
 @on_x86
