@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-#include "goal_json.hpp"
+#include "goals/goal_json.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {

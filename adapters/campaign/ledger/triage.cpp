@@ -8,7 +8,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "goal_json.hpp"
+#include "goals/goal_json.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {
