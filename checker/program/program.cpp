@@ -42,7 +42,9 @@ VerifiedVerdict stopped_verdict(const History& history, const CheckOptions& opti
   verdict.operations = history.operation_count();
   verdict.unfinished = options.cancelled && options.cancelled() ? std::string_view("interrupted") : stopped_by_time;
   verdict.reason = fmt::format("The search stopped: {}, while it waited for the model program.", verdict.unfinished);
-  return {.verdict = std::move(verdict)};
+  const std::string warning = "the check stopped while it waited for the model program";
+  verdict.ignored.push_back(warning);
+  return {.verdict = std::move(verdict), .warnings = {warning}};
 }
 
 std::optional<ProposedCall> first_change(program::Conversation& conversation, const Proposal& proposal) {

@@ -31,7 +31,10 @@ class Sweep final : private ModelSpace<PlainModel> {
         if (!only_observes) changes_.push_back(invoked);
         if (only_observes && !is_open(invoked)) observers_.push_back(invoked);
       }
-      current = survivors_of(std::move(current), completing);
+      std::vector<Configuration> survivors = survivors_of(current, completing, Pruning::by_all_in_flight);
+      // An order that is doomed only by a later completion still counts as a prefix.
+      if (survivors.empty() && has_passed_) survivors = survivors_of(current, completing, Pruning::by_completing);
+      current = std::move(survivors);
       if (is_spent_) return {.kind = VerdictKind::unknown, .order = {}, .steps = steps_};
       if (current.empty()) return {.kind = VerdictKind::invalid, .order = order_of(furthest()), .steps = steps_};
       retire(current, completing);
@@ -41,6 +44,8 @@ class Sweep final : private ModelSpace<PlainModel> {
 
  private:
   using Positions = std::vector<std::uint32_t>;  // They are kept in ascending order.
+
+  enum class Pruning : std::uint8_t { by_completing, by_all_in_flight };
 
   struct Configuration {
     StateId state = refused;
@@ -107,7 +112,15 @@ class Sweep final : private ModelSpace<PlainModel> {
     reached_.push_back(std::move(configuration));
   }
 
-  void extend(const Configuration& from, std::uint32_t completing) {
+  // Whether the move to `next` takes the last chance of an operation in flight that has to be placed.
+  [[nodiscard]] bool passes_one_in_flight(const Configuration& from, StateId next) const {
+    const auto is_passed = [&](std::uint32_t i) {
+      return !is_open(i) && !has(from, i) && has_passed(next, i) && !has_passed(from.state, i);
+    };
+    return std::ranges::any_of(changes_, is_passed) || std::ranges::any_of(observers_, is_passed);
+  }
+
+  void extend(const Configuration& from, std::uint32_t completing, Pruning pruning) {
     spend_on_list(changes_.size());
     std::set<std::uint32_t> tried;
     for (const std::uint32_t i : changes_) {
@@ -115,6 +128,7 @@ class Sweep final : private ModelSpace<PlainModel> {
       const StateId next = after(from.state, i);
       if (next == refused || (is_open(i) && next == from.state)) continue;
       if (i != completing && has_passed(next, completing)) continue;
+      if (is_open(i) && pruning == Pruning::by_all_in_flight && passes_one_in_flight(from, next)) continue;
       Configuration longer = from;
       longer.state = next;
       place(longer, i);
@@ -122,7 +136,8 @@ class Sweep final : private ModelSpace<PlainModel> {
     }
   }
 
-  std::vector<Configuration> survivors_of(std::vector<Configuration> current, std::uint32_t completing) {
+  std::vector<Configuration> survivors_of(std::vector<Configuration> current, std::uint32_t completing,
+                                          Pruning pruning) {
     reached_.clear();
     uses_by_rest_.clear();
     std::ranges::stable_sort(current, {}, [](const Configuration& one) { return one.used.size(); });
@@ -132,7 +147,7 @@ class Sweep final : private ModelSpace<PlainModel> {
       if (has(reached_[next], completing)) {
         survivors.push_back(reached_[next]);
       } else {
-        extend(reached_[next], completing);
+        extend(reached_[next], completing, pruning);
       }
     }
     return survivors;

@@ -1,7 +1,9 @@
 """Model programs as a user runs them: the starters, the manual's job queue, and programs that do not work."""
 import json
+import os
 import random
 import re
+import shutil
 
 from as_a_user import ROOT, AsAUser
 
@@ -73,6 +75,7 @@ class ModelProgram(AsAUser):
         self.starter_works('python', 20)
 
     def test_go_starter_agrees_with_the_built_in_register_and_finds_a_cache(self):
+        self.environment['PATH'] += ':' + os.path.dirname(shutil.which('go') or '/usr/bin/go')
         self.starter_works('go', 10)
 
     def test_the_job_queue_passes_its_control_and_finds_forgotten_claims(self):
@@ -136,7 +139,7 @@ class ModelProgram(AsAUser):
     def test_slow_a_model_that_hangs_gives_an_error(self):
         self.register()
         self.edit('kv/model.py', "        return {'result'", "        input()\n        return {'result'")
-        self.expect(f'faultline check h.jsonl {REGISTER}', 3, 'did not answer within 10s')
+        self.expect(f'faultline check h.jsonl {REGISTER}', 3, 'did not answer within 10 s')
 
     def test_verify_starts_only_the_model_that_its_command_line_names(self):
         self.register()

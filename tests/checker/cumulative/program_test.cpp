@@ -90,7 +90,8 @@ TEST(ModelProgram, ARegisterAgreesWithTheBuiltInOneOnRandomHistories) {
     const History history = random_register_history(seed);
     FunctionChannel channel(register_declaration, register_step);
     const VerifiedVerdict checked = check_with_program(history, channel, {}, true).value();
-    ASSERT_EQ(checked.verdict.kind, check(history, "cas-register", {.explain = false}).value().kind);
+    // The built-in model takes a successful cas for evidence by itself, where a program's write needs a read.
+    ASSERT_EQ(searched(checked.verdict), searched(check(history, "cas-register", {.explain = false}).value()));
     if (checked.verdict.kind == VerdictKind::unknown) continue;
     invalid += checked.verdict.kind == VerdictKind::invalid ? 1 : 0;
     ASSERT_TRUE(checked.certificate_verified);
@@ -100,10 +101,12 @@ TEST(ModelProgram, ARegisterAgreesWithTheBuiltInOneOnRandomHistories) {
   EXPECT_LT(invalid, seeds * 3 / 4);
 }
 
+// Every other operation is a get. A long run of appends that nobody reads has exponentially many orders, for any search
+// that knows nothing of the model.
 TEST(ModelProgram, AThousandAppendsCostAFewRequestsEach) {
-  const auto choose = [next = 0](const Value&, Rng& rng) mutable -> Simulated {
-    if (rng.chance(0.5)) return {.f = "get", .argument = {}};
-    return {.f = "append", .argument = std::to_string(++next) + ","};
+  const auto choose = [next = 0](const Value&, Rng&) mutable -> Simulated {
+    if (++next % 2 == 0) return {.f = "get", .argument = {}};
+    return {.f = "append", .argument = std::to_string(next) + ","};
   };
   const auto perform = [](Value& state, const Simulated& operation) -> Value {
     if (operation.f == "get") return state;
@@ -120,7 +123,7 @@ TEST(ModelProgram, AThousandAppendsCostAFewRequestsEach) {
   });
   EXPECT_EQ(check_with_program(recorded(operations, {}), channel, {}, false).value().verdict.kind, VerdictKind::valid);
   RecordProperty("requests", static_cast<int>(channel.requests));
-  EXPECT_LT(channel.requests, 10 * operations.size());
+  EXPECT_LT(channel.requests, 5 * operations.size());
 }
 
 TEST(ModelProgram, AModelMayJudgeTheRecordedResult) {
