@@ -20,7 +20,8 @@ RUN_BY = {
                                   'tests/bench/page'],
 }
 # These are tests themselves. docs/testing.md says why all but the first are in no tier.
-TESTS = ['tests/lint', 'tests/install/bare-root', 'tests/install/stand-ins', 'tests/kernel/run', 'SEEDS=15 tests/bench/deterministic']
+TESTS = ['tests/lint', 'tests/install/bare-root', 'tests/install/stand-ins', 'tests/kernel/run', 'SEEDS=15 tests/bench/deterministic',
+         'tests/bench/registers']
 # Commands of other programs that a page refers to.
 NOT_OURS = ['apt-get install etcd-server', 'docker compose config', 'kill -9', 'ssh -G', 'sudo sysctl kernel.core_pattern=core',
             'systemctl start']

@@ -80,7 +80,8 @@ TEST_F(SettingsTest, AnUnknownChoiceGetsItsNearestMatch) {
   EXPECT_EQ(
       problems("workload = \"regster\"\n"),
       "test.toml:1:12: error: workload = regster: 'regster' is not one of register, cas-register, kv-append, set, "
-      "queue, lock, fenced-lock, lease, append, wr, long-fork, write-skew, bank, mvcc; did you mean 'register'?");
+      "queue, lock, fenced-lock, lease, append, wr, long-fork, write-skew, bank, mvcc, program; did you mean "
+      "'register'?");
 }
 
 TEST_F(SettingsTest, ANumberOutOfRangeIsRefused) {
