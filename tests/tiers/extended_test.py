@@ -7,9 +7,11 @@ import tomllib
 
 from as_a_user import ROOT, AsAUser
 
-SCRIPTS = ['tests/install/bare-root', 'tests/install/stand-ins', 'tests/kernel/run', 'tests/bench/deterministic', 'tests/bench/page']
+SCRIPTS = ['tests/install/bare-root', 'tests/install/stand-ins', 'tests/kernel/run', 'tests/bench/deterministic', 'tests/bench/page',
+           'tests/bench/registers']
 PARTS = ['debian-12', 'debian-13', 'stand-ins', 'kernel', 'deterministic', 'benchmarks']
-TESTS = ['bare-root bookworm', 'bare-root trixie', 'stand-ins build/bench/bin/faultline', 'run build/dev', 'SEEDS=15 deterministic', 'page']
+TESTS = ['bare-root bookworm', 'bare-root trixie', 'stand-ins build/bench/bin/faultline', 'run build/dev', 'SEEDS=15 deterministic', 'page',
+         'registers']
 
 
 def packages_by_group():
@@ -54,7 +56,7 @@ class Extended(AsAUser):
 
     def test_a_part_ends_when_its_build_or_its_packages_fail(self):
         self.stub('bin/cmake', 1)
-        self.assertEqual(self.reached('tests/extended kernel benchmarks', 1), ['page'])
+        self.assertEqual(self.reached('tests/extended kernel benchmarks', 1), ['page', 'registers'])
         self.stub('.ci/install', 3)
         self.assertEqual(self.reached('tests/extended', 1), [])
 
