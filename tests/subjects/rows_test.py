@@ -112,8 +112,8 @@ class Hashicorp(Rows):
     def test_hashicorp_a_member_change_on_a_failing_disk_stays_on_the_leader(self):
         def compose(s):
             quiet = s.add(CALM, '600ms', 'load', pattern='silence', target='primaries')
-            full = s.add(during(quiet, '100ms', 'same'), '400ms', 'io_error', call='write', errno='ENOSPC')
-            s.add(during(full, '0ms', 'same'), '400ms', 'membership', change='shrink', once=True)
+            full = s.add(during(quiet, '100ms', 'same'), '150ms', 'io_error', call='write', errno='ENOSPC')
+            s.add(during(full, '0ms', 'same'), '150ms', 'membership', change='shrink', once=True)
         self.reach(self.SUBJECT, compose, '--rate 20/s --time-limit 4s', 'different members')
 
     def test_hashicorp_a_nonvoter_confirms_a_leader_with_a_slow_clock(self):
