@@ -1,4 +1,5 @@
 #include <faultline/assert.hpp>
+#include <faultline/certificate.hpp>
 #include <faultline/checker.hpp>
 #include <faultline/consistency.hpp>
 #include <faultline/text.hpp>
@@ -473,10 +474,11 @@ Result<Verdict> check_fitted(const History& history, const AnyModel& model, cons
   const ModelRules rules = rules_of(model);
   ModelView view = view_of(model, std::string(kind_in(model, history)), options.initial);
   if (const PlainModel* cumulative = as_cumulative(model)) {
-    constexpr std::uint64_t steps_per_item = 10;
     view.keeps_changes = true;
     view.search = [cumulative](const Items& items, std::uint64_t max_steps) {
-      return sweep(*cumulative, items, max_steps + steps_per_item * items.size());
+      // The core is long, so a built-in model gets as many steps as the verifier has. Those of a program cost more.
+      const std::uint64_t steps = cumulative->name == program_model ? max_steps : VerifyOptions().max_steps;
+      return sweep(*cumulative, items, steps);
     };
   }
   ColumnEngine columns = column_engine(model, history, options);
