@@ -34,9 +34,9 @@ std::string first_line_of(const Value& message) {
 }
 
 // These do their work while they start, and wait for the system meanwhile.
-bool works_while_starting(const Fault& fault) {
+bool works_while_starting(std::string_view kind) {
   constexpr std::array<std::string_view, 4> kinds{"restart", "upgrade", "membership", "action"};
-  return std::ranges::count(kinds, fault.kind) > 0;
+  return std::ranges::count(kinds, kind) > 0;
 }
 
 class AttemptReader {
@@ -62,11 +62,14 @@ class AttemptReader {
 
  private:
   bool blocks(const Event& note) {
-    const auto found = asked_.find(note.extra.get("decision"));
+    const Value& decision = note.extra.get("decision");
+    const std::string kind = note.f.substr(note.f.find('-') + 1);
+    // In a schedule, other faults begin while such a fault waits.
+    if (!decision.is_null() && works_while_starting(kind)) return false;
+    const auto found = asked_.find(decision);
     const Instant asked = found == asked_.end() ? no_time : found->second;
     if (asked == no_time || note.time == no_time || note.time - asked < too_long_) return false;
-    attempts_.blockage =
-        fmt::format("the {} fault blocked for {}", note.f.substr(note.f.find('-') + 1), to_text(note.time - asked));
+    attempts_.blockage = fmt::format("the {} fault blocked for {}", kind, to_text(note.time - asked));
     return true;
   }
 
@@ -82,7 +85,7 @@ class AttemptReader {
                          .refusal = first_line_of(done.get("refused"))};
     if (const Value& missed = note.extra.get("missed_by"); missed.is_integer())
       attempt.missed_by = Duration(missed.as_integer());
-    if (blocks(note) && attempt.error.empty() && !works_while_starting(attempt.fault))
+    if (blocks(note) && attempt.error.empty() && !works_while_starting(attempt.fault.kind))
       attempt.error = attempts_.blockage;
     attempt.took_effect = attempt.error.empty() && shows_effect(attempt.fault, done);
     active_.push_back(attempts_.all.size());
