@@ -3,24 +3,25 @@
 #include <faultline/episodes.hpp>
 #include <faultline/formats.hpp>
 #include <faultline/live/local_cluster.hpp>
+#include <faultline/nemesis.hpp>
+
+#include <algorithm>
 
 #include "history/base/phrases.hpp"
 
 namespace faultline::cli {
 namespace {
 
-// Keeps a preset from sampling these groups. Returns false if it would have none left.
-bool leave_out_groups(Settings& settings, const std::vector<std::string>& groups) {
-  if (!settings.given("nemesis")) {
-    std::vector<std::string> without = settings.list("without");
-    without.insert(without.end(), groups.begin(), groups.end());
-    settings.set("without", join(without, ","));
-    return true;
+// The groups of a preset's schedule that work on images. Sampling anew from all groups would mostly lose the power losses.
+std::vector<std::string> groups_for_images(const runner::RunConfig& config) {
+  std::vector<std::string> groups;
+  for (std::string group : config.faults.packages) {
+    // An action of a description may have the name of a built-in one.
+    if (config.system.description && is_built_in_action(group)) group = actions_package;
+    const bool needs_supervisor = group == "disk" || group == "crash" || group == "slow-sync";
+    if (!needs_supervisor && std::ranges::count(groups, group) == 0) groups.push_back(std::move(group));
   }
-  std::vector<std::string> named = settings.list("nemesis");
-  for (const std::string& group : groups) std::erase(named, group);
-  settings.set("nemesis", join(named, ","));
-  return !named.empty();
+  return groups;
 }
 
 bool preset_prefers_images(const Settings& given, const runner::RunConfig& config) {
@@ -38,9 +39,8 @@ std::optional<Settings> with_images(Settings settings, const runner::RunConfig& 
   const bool is_open = !settings.nemesis_parameter("power", "mechanism") && !config.system.remote;
   if (!is_open || !config.faults.has("power")) return std::nullopt;
   if (settings.given("preset")) {
-    const bool fits =
-        preset_prefers_images(settings, config) && leave_out_groups(settings, {"disk", "crash", "slow-sync"});
-    if (!fits) return std::nullopt;
+    if (!preset_prefers_images(settings, config)) return std::nullopt;
+    settings.set("nemesis", join(groups_for_images(config), ","));
   }
   if (!live::disk_images_work()) return std::nullopt;
   settings.set_nemesis_parameter("power.mechanism", "image");
@@ -51,8 +51,12 @@ std::optional<Settings> with_images(Settings settings, const runner::RunConfig& 
 std::optional<Settings> without_power_losses(Settings settings, const runner::RunConfig& config) {
   const bool has_preset = settings.given("preset");
   if (config.faults.schedule && !has_preset) return std::nullopt;
-  const bool drops_power =
-      has_preset && !settings.given("nemesis") && leave_out_groups(settings, {"power", "slow-sync"});
+  const bool drops_power = has_preset && !settings.given("nemesis");
+  if (drops_power) {
+    std::vector<std::string> without = settings.list("without");
+    without.insert(without.end(), {"power", "slow-sync"});
+    settings.set("without", join(without, ","));
+  }
   const bool may_crash = drops_power || config.faults.has("crash");
   const bool keeps_disks = may_crash && !settings.nemesis_parameter("crash", "disk");
   if (keeps_disks) settings.set_nemesis_parameter("crash.disk", "keep");

@@ -93,7 +93,7 @@ class Goals(WithStore):
     def test_a_log_that_cannot_be_read_counts_no_snapshots(self):
         self.valid('--workload mvcc --nemesis none --nodes 1', 2)
         self.assertEqual(self.verdict()['exercised']['snapshots sent'], 0)
-        self.expect('rm runs/latest/nodes/n1/daemon.log; faultline report runs/latest', 0, 'not tested: count of snapshots sent .*could not be read')
+        self.expect('rm runs/latest/nodes/n1/*; faultline report runs/latest', 0, 'not tested: count of snapshots sent .*could not be read')
         self.assertNotIn('snapshots sent', self.verdict()['exercised'])
 
     @on_x86

@@ -67,9 +67,9 @@ class Triggers(WithStore):
     def test_a_decision_waits_for_the_nth_matching_log_line(self):
         kill = {'for': '100ms', 'fault': {'kind': 'kill', 'nodes': ['n1']}}
         schedule = self.decisions({'on': {'log': r'rewriting .* \d+ keys', 'nth': 2}, **kill}, {'on': {'log': 'never printed'}, **kill})
-        self.valid(f'--system . --set rewrite-every=20 {schedule}', 3)
+        self.valid(f'--system . --set rewrite-every=20 {schedule} --require-faults groups', 3)
         self.assertEqual([note['decision'] for note in self.notes('start-kill')], [1])
-        self.assertIn('scheduled fault 2 was not injected', self.said)
+        self.assertIn('fault 2, kill, was never injected: its trigger did not occur', self.said)
         self.assertGreaterEqual(self.read('runs/latest/nodes/n1/daemon.log').split('starting')[1].count('rewriting'), 2)
         self.expect('faultline run --system . ' + self.decisions({'on': {'log': '('}, **kill}), 64, 'not a regular expression')
 
