@@ -73,7 +73,12 @@ Value Supervisor::await_replicas() {
   if (!patience) return unchecked("there is no leader");
   auto failure = catch_up.failure();
   if (!failure) return node_list_as("caught_up", catch_up.caught_up());
-  if (patience->is_starved()) return unchecked("the nodes were starved of CPU time");
+  if (patience->is_starved()) {
+    record({.kind = SystemEvent::Kind::inconclusive,
+            .time = steady_now(),
+            .what = "The replicas did not converge, but this machine was starved of CPU time."});
+    return unchecked("the nodes were starved of CPU time");
+  }
   Value outcome = node_list_as(is_lag(*failure) ? "behind" : "differing", failure->nodes);
   has_diverged_ = true;
   // The roles and the logs have to be read now, since the rest of the run may cure it.

@@ -38,6 +38,15 @@ TEST(CatchUp, ADoubtfulNodeIsComparedOnceItCommitsAsFarAsTheLeader) {
   EXPECT_EQ(with_commit(8), "2: none");
 }
 
+TEST(Patience, AShortStarvationIsForgottenOnAQuietMachine) {
+  Patience patience(Instant(), seconds(30));
+  patience.slept({}, seconds(4));
+  EXPECT_FALSE(patience.is_over(Instant(seconds(31))));
+  for (int second = 0; second < 10; ++second) patience.slept(seconds(1), seconds(1));
+  EXPECT_FALSE(patience.is_starved());
+  EXPECT_TRUE(patience.is_over(Instant(seconds(31))));
+}
+
 TEST(CatchUp, AFollowerMustReachWhereTheLeaderWasAtFirst) {
   EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", follower(5)}}}), "10: never caught up");
   EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", follower(5)}}, {{"n1", leader(30)}, {"n2", follower(9)}}}), "1: none");
