@@ -17,7 +17,7 @@ inline constexpr ReferenceRow campaign_keys[] = {
     {"Top level", "matrix", "Lists whose combinations are the runs. There may be several, as `[[matrix]]`"},
     {"Top level", "canary", "A matrix with a planted bug that has to be found"},
     {"Top level", "finding", "A matrix with a known behaviour that has to be found, and a control"},
-    {"Top level", "known", "Failures that are accepted until a date"},
+    {"Top level", "known", "Findings that are accepted until a date"},
     {"Top level", "hunt", "Instead of matrices: a hunt, which plans its own runs for `budget.total`"},
     {"[budget]", "run",
      "The time limit of one run, checking included. A longer run is a harness error. Default: `\"5m\"`"},

@@ -77,7 +77,10 @@ class Goals(WithStore):
 
     def test_a_preset_passes_although_its_aim_never_comes_and_so_does_its_run_file(self):
         self.sh(f'''{RUN} --preset hunt --nemesis kill --recovery-time 200ms --rate 60/s --aim '{{"on":{{"log":"never logged"}}}}' ''')
-        self.assertIn('its trigger did not occur', self.goal('the whole schedule')['reason'])
+        given, injected = (json.loads(self.read(f'runs/latest/{name}.json'))['decisions'] for name in ('given-schedule', 'schedule'))
+        self.assertIn('never logged', str(given))
+        self.assertNotIn('never logged', str(injected))
+        self.assertIn('reason', self.goal('the whole schedule'))
         self.sh('faultline run runs/latest/run.toml')
 
     def test_an_operation_that_never_succeeds_makes_a_run_unknown(self):
