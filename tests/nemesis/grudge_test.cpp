@@ -260,6 +260,7 @@ TEST(Resolve, EveryTargetHitsWhomItSays) {
                                                                  {"majority", {3}},
                                                                  {"primaries", {1}},
                                                                  {"follower", {1}},
+                                                                 {"followers", {4}},
                                                                  {"random", {1, 2, 3, 4, 5}},
                                                                  {"all", {5}}}));
 }
@@ -330,7 +331,7 @@ TEST(Resolve, WhatIsUnknownIsRefusedByName) {
   EXPECT_EQ(refused(fault("partition", {{"shap", "bridge"}})),
             "unknown field of parameters of partition: 'shap'\n  did you mean 'shape'?");
   EXPECT_EQ(refused(fault("kill", {{"target", "everyone"}})),
-            "unknown target 'everyone'\n  known: one, minority, majority, primaries, random, all, follower");
+            "unknown target 'everyone'\n  known: one, minority, majority, primaries, random, all, follower, followers");
   EXPECT_EQ(refused(fault("kill", {{"target", Value::list({"n7"})}})), "unknown node 'n7'\n  known: n1, n2, n3");
   EXPECT_FALSE(refused(fault("kill", {{"target", Value::list({})}})).empty());
   EXPECT_FALSE(refused(fault("kill", {})).empty());

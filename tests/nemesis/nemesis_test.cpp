@@ -121,7 +121,7 @@ TEST(Nemesis, EveryShapeAndTargetIsAskedFor) {
   for (const std::string_view shape : shape_names())
     EXPECT_EQ(asked.contains(Value(shape)), shape != "follower") << shape;
   for (const std::string_view target : target_names())
-    EXPECT_EQ(asked.contains(Value(target)), target != "follower") << target;
+    EXPECT_EQ(asked.contains(Value(target)), !target.starts_with("follower")) << target;
 }
 
 TEST(Nemesis, PackagesHaveTheirOwnIntervals) {
@@ -164,7 +164,7 @@ TEST(Nemesis, UnknownAndRepeatedNamesAndBadOptionsAreRefused) {
       "unknown nemesis package 'gremlins'\n  known: partition, kill, rolling, upgrade, pause, membership, "
       "directed, clog, "
       "packet, frames, power, crash, clock, disk, wipe, pressure, plays, slow-sync, compact, defragment, transfer, "
-      "actions, learner, force-new-cluster");
+      "actions, learner, force-new-cluster, load");
   EXPECT_EQ(refused({"kill", "kill"}), "the fault group 'kill' is named twice");
   EXPECT_EQ(refused({"kill"}, {.intervals = {{"pause", 1s}}}),
             "an interval is given for 'pause', which is not a fault group of this run");

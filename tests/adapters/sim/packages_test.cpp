@@ -84,7 +84,7 @@ TEST(Packages, EachCanBePerformedBitesAndHealsInAllItsKinds) {
   }
   for (const Kind& kind : kinds()) {
     // The toy writes too little to fill a disk; Faults.AFullDiskRefusesWritesUntilHealed shows it.
-    if (kind.name == "enospc" || kind.name == "upgrade" || kind.name == "action") continue;
+    if (kind.name == "enospc" || kind.name == "upgrade" || kind.name == "action" || kind.name == "load") continue;
     std::int64_t shown = 0;
     for (const Evidence& evidence : kind.evidence)
       shown += total[std::string(kind.name) + " " + std::string(evidence.counter)];
