@@ -1,4 +1,5 @@
-# For each tag vX.Y.Z: the static archives with their checksums, as a release. Started by hand, it only builds and tests them.
+# For each tag vX.Y.Z: the static archives, the Debian package and the container image, as a release.
+# Started by hand, it only builds and tests them.
 name: release
 on:
   push:
@@ -24,27 +25,26 @@ jobs:
   archive:
     needs: default-tier
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 120
     strategy:
       matrix:
-        arch: [amd64, arm64]
+        parts: [amd64, arm64, package image]
     container:
       image: debian:12
       options: --privileged --init # for the namespaces of the test
     env:
-      ARCH: ${{ matrix.arch }}
+      PARTS: ${{ matrix.parts }}
+      STORAGE_DRIVER: vfs # Podman's overlay does not work inside a container
     steps:
       - uses: actions/checkout@v6
-      - run: .ci/install run
-      - if: matrix.arch == 'arm64'
-        run: apt-get install -y --no-install-recommends g++-aarch64-linux-gnu
-      - run: adapters/cli/package/static "$ARCH"
-      - run: adapters/cli/package/archive "$ARCH" dist
-      - if: matrix.arch == 'amd64'
+      - run: adapters/cli/package/release dist $PARTS
+      - if: matrix.parts != 'arm64'
+        run: tests/install/released dist
+      - if: matrix.parts == 'amd64'
         run: tests/install/static-archive dist/faultline-linux-amd64.tar.gz
       - uses: actions/upload-artifact@v6
         with:
-          name: archive-${{ matrix.arch }}
+          name: archive-${{ matrix.parts }}
           path: dist
   publish:
     needs: archive

@@ -173,10 +173,10 @@ def release(bench):
     """The workflow's packing and publishing, around a stand-in for the static build, which takes too long."""
     runner, workflow = runners.GitHub(bench), yaml_documents(bench.source / '.github/workflows/release.yml')[0]
     archive, publish = workflow['jobs']['archive'], workflow['jobs']['publish']
-    [pack] = [step for step in archive['steps'] if 'package/archive' in step.get('run', '')]
-    steps = [{'run': f'{bench.source}/{pack["run"]} {bench.folder}/static'}, archive['steps'][-1]]
-    for arch in archive['strategy']['matrix']['arch']:
-        assert runner.play(workflow, {**archive, 'steps': steps}, {'matrix.arch': arch})[0] == 0
+    [pack] = [step for step in archive['steps'] if 'package/release' in step.get('run', '')]
+    steps = [{'run': f'STATIC_BIN={bench.folder}/static {bench.source}/{pack["run"]}'}, archive['steps'][-1]]
+    for arch in archive['strategy']['matrix']['parts'][:2]:
+        assert runner.play(workflow, {**archive, 'steps': steps}, {'matrix.parts': arch})[0] == 0
     assert bench.shell('''printf '#!/bin/sh\\nmkdir "%s"; for f; do [ ! -f "$f" ] || cp "$f" "%s"; done\\n' "$PWD"/published{,} >stubs/gh
         chmod +x stubs/gh''', bench.folder) == 0
     assert runner.play(workflow, publish, {'github.token': '', 'github.repository': ''})[0] == 0

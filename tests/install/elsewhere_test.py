@@ -1,4 +1,6 @@
 """The ways in that can be tried without building everything again; `bare-root` tries the others."""
+import glob
+
 from as_a_user import ROOT, AsAUser
 
 
@@ -19,6 +21,15 @@ class Elsewhere(AsAUser):
         self.expect(launch, 3, '^faultline: Linux Mint 21 is too old .* Boost 1.81 .* static archive')
         self.write('system/usr/local/include/boost/version.hpp', '#define BOOST_VERSION 108300\n')
         self.expect(launch, 9, 'installing')
+
+    def test_a_deterministic_run_installs_the_tools_for_its_kernel(self):
+        self.sh(f'mkdir tree; cp {ROOT}/faultline tree/')
+        self.write('tree/.ci/install', '#!/bin/sh\necho installing "$@"; exit 9\n')
+        self.expect('chmod +x tree/.ci/install; tree/faultline run', 9, '^installing run$')
+        self.expect('FAULTLINE_KERNEL=mine tree/faultline run --deterministic', 9, '^installing run$')
+        if glob.glob('/usr/lib/faultline/kernel-*'):
+            self.skipTest('the package faultline-guest is installed')
+        self.expect('tree/faultline run --deterministic', 9, '^installing guest$')
 
     def test_the_portable_program_simulates_without_anything_live(self):
         self.sh(f'faultline-portable sim --seeds 1..2; faultline-portable replay {ROOT}/tests/scenarios/m01.json')

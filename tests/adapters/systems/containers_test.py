@@ -2,7 +2,7 @@
 import json
 import subprocess
 
-from as_a_user import ROOT, AsAUser, needs_root
+from as_a_user import FAULTLINE, ROOT, AsAUser, needs_root
 
 COMPOSE = '''
 x-node: &node
@@ -167,3 +167,22 @@ class Containers(AsAUser):
         self.eventually(lambda: self.sh('podman ps --format "{{.Image}}"').count('localhost/faultline') == 6, lambda: self.read('one.log'))
         self.assertEqual([run.wait() for run in runs], [0, 0], self.read('one.log') + self.read('two.log'))
         self.assertEqual(self.things(), before)
+
+    def test_the_launcher_runs_in_a_container_where_there_is_no_apt(self):
+        """The image is made of this machine's programs, and the build is the one under test, so nothing is downloaded or compiled."""
+        self.sh(f'''mkdir -p tree/.ci tree/build/container/bin 'my work' bin tree/{{history,checker,workloads,nemesis,reports,adapters,.cmake}}
+            cp {ROOT}/faultline tree; cp {ROOT}/.ci/{{in-container,packages}} tree/.ci; touch tree/CMake{{Lists.txt,Presets.json}}
+            printf '#!/bin/sh\\n' | install /dev/stdin tree/.ci/install
+            cp {FAULTLINE} {FAULTLINE.parent}/raftd tree/build/container/bin; touch -d tomorrow tree/build/container/.built-{{faultline,raftd}}
+            p="/bin/sh $(type -P bash env rm find grep readlink dirname dpkg-query ip nft)"
+            mkdir -p empty/{{tmp,run,var/lib/apt/lists}}; ln -s /run empty/var/run
+            {{ tar -ch $p $(ldd $p tree/build/container/bin/* | grep -o " /lib[^ ]*\\|/lib64[^ ]*" | sort -u) -f base.tar; tar -rf base.tar -C empty .; }}
+            podman import base.tar localhost/base
+            ln -s $(type -P bash env readlink dirname cat cksum cut mkdir podman runc conmon catatonit nft ip iptables) bin/''')
+        launch = 'cd my*; PATH=$PWD/../bin FAULTLINE_BASE_IMAGE=localhost/base ../tree/faultline run --rate 100/s --time-limit 8s '
+        result = json.loads(self.sh(launch + '--json --nemesis partition'))
+        self.assertIn('building the image', self.said)
+        self.assertIn('namespace', result['versions']['network'])
+        self.expect(launch + '--reads local', 1, r'report: runs/\S+ repro: \.\./tree/faultline ')
+        self.assertNotIn('building the image', self.said)
+        self.assertIn('stale-read', self.read('my work/runs/latest/report.html'))
