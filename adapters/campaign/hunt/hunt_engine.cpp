@@ -52,12 +52,12 @@ Duration HuntEngine::usual_run() const {
   return runs_ended_ == 0 ? Duration() : from_seconds(run_seconds_ / static_cast<double>(runs_ended_));
 }
 
-// A starved cluster shows little, so a part of the cores stays free for its peaks.
+// A starved cluster shows little, so the runs ask for less than the cores. Rounding down would leave a third of one core idle.
 std::size_t HuntEngine::capacity() const {
   const std::size_t cores = core_count();
   std::size_t jobs = matrix_.budget.parallel;
   if (jobs == 0 && run_cpu_seconds_ > 0) {
-    const double fitting = std::round(0.8 * static_cast<double>(cores) * run_seconds_ / run_cpu_seconds_);
+    const double fitting = std::ceil(0.85 * static_cast<double>(cores) * run_seconds_ / run_cpu_seconds_);
     jobs = static_cast<std::size_t>(std::clamp(fitting, 1.0, static_cast<double>(most_jobs_per_core * cores)));
   }
   return std::min(jobs == 0 ? cores : jobs, most_at_once_);
