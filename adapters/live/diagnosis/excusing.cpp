@@ -33,6 +33,11 @@ void Supervisor::note_disk_faults(std::size_t node) const {
   if (at.has_rotten) harm_[node].was_damaged = true;
 }
 
+bool Supervisor::has_outlived_failed_call(std::size_t node) const {
+  DiskControl* const disk = cluster_.nodes[node].disk.get();
+  return disk != nullptr && disk->failed_calls() > nodes_[node].failed_calls_at_start;
+}
+
 std::string Supervisor::noted_excuse_of(std::size_t node) const {
   // The disk is asked each time, because a daemon fails right after its call does.
   DiskControl* const disk = cluster_.nodes[node].disk.get();

@@ -96,11 +96,13 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
   const Instant waited_since = is_lag(stall) ? stall.time : healed_at_;
   const Instant since = std::max(waited_since, steady_now() - 2 * recovery_limit_) + recovery_limit_ / 5;
   std::vector<StallLog> logs;
+  bool follows_failed_call = false;
   for (const std::size_t node : cluster_.members()) {
     if (cluster_.nodes[node].state() != State::running) continue;
     const NodeName& name = cluster_.places[node].name;
     if (asks_for_leader) evidence.leads[name] = std::ranges::count(leaders, name) > 0;
     const bool is_stuck = stall.whole_cluster || std::ranges::count(stall.nodes, name) > 0;
+    follows_failed_call = follows_failed_call || (is_stuck && has_outlived_failed_call(node));
     // Its peers would say only that they cannot reach it.
     if (!is_stuck && stall.kind == SystemEvent::Kind::restart_failed) continue;
     const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
@@ -116,6 +118,9 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
         fmt::format("Meanwhile {} logged {} times: {}", repeated->node, repeated->count, clip(repeated->line, 300));
   }
   stall.cause = stall_cause(stall, evidence);
+  // Such a node often logs nothing, and would share its cause with every other silent stall.
+  if (follows_failed_call)
+    stall.cause.insert(std::min(stall.cause.find(';'), stall.cause.size()), " after a failed disk call");
   return stall;
 }
 
@@ -153,6 +158,8 @@ std::vector<std::string> Supervisor::stacks_of(std::size_t node) {
 }
 
 void Supervisor::examine_stuck_nodes(std::vector<SystemEvent> failures) {
+  // The history may have the same lag already, but without the cause that was read while it lasted.
+  if (lag_) std::erase_if(failures, is_lag);
   if (lag_) failures.push_back(*std::exchange(lag_, std::nullopt));
   const auto runs = [this](std::size_t node) { return cluster_.nodes[node].state() == State::running; };
   std::erase_if(failures, [](const SystemEvent& event) {

@@ -125,6 +125,7 @@ void Supervisor::before_start(std::size_t node) {
   nodes_[node].log->with_scanner([](LogScanner& scanner) { scanner.restart(); });
   for (std::size_t other = 0; other < nodes_.size(); ++other) tell_status_watch(other);
   status_->restart(node, cluster_.nodes[node].is_new);
+  if (const auto& disk = cluster_.nodes[node].disk) nodes_[node].failed_calls_at_start = disk->failed_calls();
   tell_status_watch(node);
 }
 

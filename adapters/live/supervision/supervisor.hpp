@@ -60,6 +60,8 @@ class Supervisor {
 
   // See LocalCluster::await_replicas(). A follower that stays behind, or differs from the leader, is recorded.
   Value await_replicas();
+  // How the node's daemon last ended without being asked to. Empty if it never has.
+  [[nodiscard]] const std::string& last_end(std::size_t node) const { return nodes_[node].last_exit.what; }
   // By its last status sample.
   [[nodiscard]] std::optional<std::int64_t> progress_of(std::size_t node) const;
 
@@ -94,6 +96,7 @@ class Supervisor {
     Instant seen_running = {};
     SystemEvent last_exit = {};
     unsigned exits_since_healing = 0;
+    std::uint64_t failed_calls_at_start = 0;  // of its disk
   };
 
   // What disk faults have done to a node since it was last healed.
@@ -119,6 +122,8 @@ class Supervisor {
   [[nodiscard]] std::string excuse_of(std::size_t node) const;
   // The same by what was last noted of the cluster, for the threads of the logs.
   [[nodiscard]] std::string noted_excuse_of(std::size_t node) const;
+  // Whether a call has failed for the daemon that runs now.
+  [[nodiscard]] bool has_outlived_failed_call(std::size_t node) const;
   void note_disk_faults(std::size_t node) const;
   // The excuse for an exit or a fatal line. `end` is how the daemon ended, or empty.
   [[nodiscard]] std::string excuse_for(std::size_t node, const std::string& end, const LogExcerpt& words) const;
