@@ -121,8 +121,33 @@ std::string cause_beyond_class(const Finding& finding) {
   return cause == finding.detector ? std::string() : outside(cause, 500);
 }
 
+namespace {
+
+// Most compare-and-sets of the workload expect another value than the key has, so a store refuses many.
+std::string unrefused_cas_hint(const History& history) {
+  constexpr std::size_t beyond_chance = 10;
+  std::size_t succeeded = 0;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    if (history.functions()[history.operation_function(o)] != "cas") continue;
+    const Value& error = history.operation_extra(o, "error");
+    const bool is_unsent = error.is_string() && error.as_text().starts_with("not sent: a read");
+    if (error == Value("precondition-failed") || error == Value("conflict") || is_unsent) return {};
+    succeeded += history.outcome(o) == Outcome::ok ? 1 : 0;
+  }
+  if (succeeded < beyond_chance) return {};
+  return fmt::format(
+      "{} cas succeeded and none was ever refused, so the client may take a refusal for success; for HTTP, check "
+      "`refused` and `done`",
+      succeeded);
+}
+
+}  // namespace
+
 std::string probe_hint(const ReportInput& input) {
   const Anomaly* anomaly = leading_anomaly(input);
+  if (anomaly != nullptr && input.run && input.run->versions.contains("system")) {
+    if (std::string hint = unrefused_cas_hint(*input.history); !hint.empty()) return hint;
+  }
   if (anomaly == nullptr || !can_analyse_reads(*input.verdict) || !is_about_missed_write(*anomaly)) return {};
   const History& history = *input.history;
   // A single server has no roles, and an exact run has its failure trace.

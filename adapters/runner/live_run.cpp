@@ -12,6 +12,7 @@
 #include <algorithm>
 
 #include "adapters/live/secrets/masking.hpp"
+#include "failover/failover.hpp"
 #include "history/base/phrases.hpp"
 #include "marks.hpp"
 #include "online_watch.hpp"
@@ -160,6 +161,15 @@ class LiveRun {
     return checked;
   }
 
+  std::optional<SystemEvent> missing_failover(const History& history) {
+    const auto& limit = config_.system.failover_limit;
+    const bool has_faults = !config_.faults.packages.empty() && target_.nodes().size() >= 3;
+    if (!has_faults || are_held(config_.workload.objects) || config_.proposed) return std::nullopt;
+    const FailoverRecord record = check_failover(history, target_.nodes(), limit.value_or(notable_outage));
+    probes_.failover = failover_goal(record, limit.has_value());
+    return limit ? record.outage : std::nullopt;
+  }
+
   // A daemon may have ended since the loop last asked.
   Result<void> note_last_events(RunResult& result, const World& world, Journal& journal) {
     Result<void> checked;
@@ -178,6 +188,12 @@ class LiveRun {
         notes.back().time = now;
       }
     }
+    if (const auto outage = missing_failover(result.history)) {
+      notes.push_back(to_note(*outage));
+      notes.back().time = now;
+    }
+    if (const auto facts = target_.describe(); config_.system.description && facts.contains("leader"))
+      console_.note("the leader was " + facts.at("leader"));
     for (const Event& note : notes) {
       if (auto appended = result.history.append(note); !appended) return appended.error();
       if (auto written = journal.append(note, note.time); !written) return written;

@@ -44,6 +44,7 @@ struct SystemConfig {
   std::string reads, fsync = "always";
   double max_clock_drift = 0.01;
   Duration recovery_limit = std::chrono::seconds(30);
+  std::optional<Duration> failover_limit = {};  // without one, a missing failover is no finding
 
   [[nodiscard]] bool is_running() const { return !access.urls.empty(); }
 };

@@ -121,6 +121,11 @@ Result<std::unique_ptr<live::Target>> reach_running(const RunConfig& config, con
 
 }  // namespace
 
+bool wants_user_namespace(live::NetworkKind network, const systems::Description* description) {
+  if (network != live::NetworkKind::automatic) return network == live::NetworkKind::namespaces;
+  return description == nullptr || systems::may_leave_loopback(*description);
+}
+
 Result<void> check_mechanisms(const RunConfig& config) {
   const auto power = check_power_mechanism(config.system, config.faults);
   return power ? check_packet_mechanism(config.system, config.faults) : power;
@@ -131,6 +136,9 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
   const SystemConfig& system = config.system;
   if (system.is_running()) return reach_running(config, directory);
   const auto [machines, names] = machines_of(config, directory);
+  // If this fails, the network falls back to the fault proxy, and says why.
+  if (!machines && wants_user_namespace(system.network, system.description ? &*system.description : nullptr))
+    (void)live::enter_user_namespace().ok();
   const bool changes_members =
       system.description ? system.description->membership.has_value() : system.row->facts.changes_members;
   const bool can_grow = changes_members && (!machines || names.size() > system.nodes);

@@ -9,6 +9,10 @@
 
 namespace faultline::runner {
 
+// Whether an ordinary user's nodes on this machine get network namespaces, where the kernel allows a user namespace.
+// `description` is null for a built-in target.
+bool wants_user_namespace(live::NetworkKind network, const systems::Description* description);
+
 // Bad input: a mechanism of faults that does not go with the rest of the configuration.
 Result<void> check_mechanisms(const RunConfig& config);
 // Starts nothing. Logs go below `directory`.

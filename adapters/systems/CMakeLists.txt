@@ -1,10 +1,11 @@
-faultline_room(systems_clients LIGHT SANITIZED SOURCES_FROM clients DEPENDS systems_description etcd PRIVATE fmt::fmt simdjson::simdjson)
+faultline_room(systems_clients LIGHT SANITIZED SOURCES_FROM clients clients/tables DEPENDS systems_description etcd PRIVATE fmt::fmt simdjson::simdjson)
 faultline_room(systems_description WAITS SANITIZED SOURCES_FROM description DEPENDS live PRIVATE fmt::fmt tomlplusplus::tomlplusplus)
 faultline_room(systems WAITS SOURCES_FROM . started DEPENDS systems_clients PRIVATE fmt::fmt)
 
 # The program looks for the catalogue beside its own directory, in a build as in an installation.
 file(MAKE_DIRECTORY ${CMAKE_BINARY_DIR}/share/faultline)
 file(CREATE_LINK ${PROJECT_SOURCE_DIR}/adapters/catalogue ${CMAKE_BINARY_DIR}/share/faultline/catalogue SYMBOLIC)
+file(CREATE_LINK ${PROJECT_SOURCE_DIR}/adapters/examples ${CMAKE_BINARY_DIR}/share/faultline/examples SYMBOLIC)
 
 # The starters are part of the program, so that a copy of it alone can write them.
 file(GLOB starters CONFIGURE_DEPENDS starters/*.*)

@@ -1,25 +1,27 @@
 // Whether the nodes of a description can be broken, and come back.
-#include <boost/asio/ip/tcp.hpp>
-
 #include <fmt/ranges.h>
 
 #include <thread>
 
 #include <faultline/systems/target.hpp>
+#include <faultline/text.hpp>
 
 #include "examine_reconnection.hpp"
 #include "history/base/phrases.hpp"
+#include "started/start_failure.hpp"
 
 namespace faultline::systems {
 namespace {
 
 using enum Finding::State;
 
-Finding leader_of(FaultPort& cluster, const Description& system) {
+Finding leader_of(FaultPort& cluster, const Description& system, const std::optional<NodeName>& only_writer) {
   const auto& status = system.node.status;
   if (!system.node.leader && status && !status->probe) return {ok, "leader", "a run reads it from the logs", {}};
   if (!system.node.leader && (!status || status->role.empty()))
-    return {degraded, "leader", "faults cannot aim at a leader",
+    return {degraded, "leader",
+            only_writer ? "only " + *only_writer + " serves writes, so runs infer the leader from that"
+                        : "faults cannot aim at a leader",
             R"(add [node] status = { http = "GET /status", role = "/role", term = "/term" })"};
   const auto leaders = cluster.primaries();
   if (leaders.size() == 1) return {ok, "leader", leaders.front() + " leads", {}};
@@ -29,7 +31,8 @@ Finding leader_of(FaultPort& cluster, const Description& system) {
 }
 
 // The client is asked while the node is down too: some give up for good when a connection is refused.
-std::vector<Finding> restart_of(FaultPort& cluster, const Clients& clients, const NodeName& node) {
+std::vector<Finding> restart_of(FaultPort& cluster, HasClients& described, const NodeName& node) {
+  const Clients& clients = described.clients();
   Desk desk(clients.options());
   const auto client = clients.channel(desk.executor(), clients.options().site(node, 0), 0);
   bool has_client = desk.ask(client, clients.first_question()).is_ok();
@@ -39,6 +42,9 @@ std::vector<Finding> restart_of(FaultPort& cluster, const Clients& clients, cons
     has_client =
         desk.ask(client, clients.first_question()).type != EventType::info || clients.system().client.reconnects;
   if (done) done = cluster.heal_all();
+  if (!done && described.has_crashed(node))
+    return {
+        {wrong, "restart", done.error().message, "it crashes on the data that a kill leaves; the fatal line is above"}};
   if (!done)
     return {{wrong, "restart", done.error().message,
              "`start` has to work on the data that a kill leaves; [node] first and before can prepare it"}};
@@ -60,89 +66,137 @@ void keep_busy(const Clients& clients, const NodeName& node, Duration time) {
   }
 }
 
-// Empty for a workload that has no simple write.
-std::optional<Question> write_of_new_key(Clients& clients, const NodeName& node) {
-  const WorkloadInfo& workload = clients.options().workload;
-  for (const std::string& f : split(workload.functions, '|')) {
-    Value value = f == "put" ? Value("1,") : Value(1);
-    if (f == "txn") {
-      value = Value::list({Value::list({workload.name == "append" ? "append" : "w", 0, 1})});
-    } else if (f != "write" && f != "put" && f != "add" && f != "enqueue") {
-      continue;
+// Sends a write to each of the nodes at once. The result is empty for a workload that has no simple write.
+std::map<NodeName, Answer> write_through_all(const Clients& clients, const std::vector<NodeName>& nodes) {
+  Desk desk(clients.options());
+  std::map<NodeName, Desk::Pending> writes;
+  for (const NodeName& node : nodes) {
+    if (auto write = clients.first_write())
+      writes[node] = desk.begin(clients.channel(desk.executor(), clients.options().site(node, 0), 0), *write);
+  }
+  std::map<NodeName, Answer> answers;
+  for (const auto& [node, write] : writes) answers[node] = desk.finish(write);
+  return answers;
+}
+
+std::optional<NodeName> only_server_of(const std::map<NodeName, Answer>& writes) {
+  std::vector<NodeName> servers;
+  for (const auto& [node, answer] : writes) {
+    if (answer.is_ok() && !answer.was_redirected) servers.push_back(node);
+  }
+  return servers.size() == 1 && writes.size() > 1 ? std::optional(servers.front()) : std::nullopt;
+}
+
+// A Raft library knows only the address at which peers reach the leader, and a server may pass that on to clients.
+std::optional<Finding> redirection_to_peer_port(const Clients& clients, const std::map<NodeName, Answer>& writes) {
+  for (const auto& [node, answer] : writes) {
+    if (answer.location.empty()) continue;
+    std::string target = escape_controls(answer.location) + ", which is no node's client address";
+    for (const NodeName& other : clients.options().nodes) {
+      const Texts values = clients.options().site(other, 0).values;
+      if (answer.location == values.at("peer") || answer.location == values.at("advertise"))
+        target = other + "'s peer port";
     }
-    if (workload.objects == Objects::locks) break;
-    return Question{.f = f, .key = clients.key("doctor-cut-" + node), .value = value, .objects = workload.objects};
+    return Finding{degraded, "redirects", node + " redirects to " + target,
+                   "tell the nodes each other's client addresses, as by {nodes} or [node] lists"};
   }
   return std::nullopt;
 }
 
-// Any of them may be the one that replicates.
-void write_through_all(Clients& clients, const std::vector<NodeName>& nodes) {
-  Desk desk(clients.options());
-  std::vector<Desk::Pending> writes;
-  for (const NodeName& node : nodes) {
-    if (auto write = write_of_new_key(clients, node))
-      writes.push_back(desk.begin(clients.channel(desk.executor(), clients.options().site(node, 0), 0), *write));
-  }
-  for (const Desk::Pending& write : writes) desk.finish(write);
-}
-
-bool refuses_connections(const std::string& host, const std::string& port) {
-  boost::system::error_code error;
-  const auto address = asio::ip::make_address(host, error);
-  if (error) return false;
-  asio::io_context loop(1);
-  asio::ip::tcp::socket socket(loop);
-  socket.async_connect({address, static_cast<std::uint16_t>(std::stoul(port))},
-                       [&](boost::system::error_code outcome) { error = outcome; });
-  loop.run_for(std::chrono::seconds(2));
-  return error == asio::error::connection_refused;
-}
-
-// Nodes that cannot reach each other cause anomalies that look like bugs. Some systems listen only on their leader.
-std::optional<Finding> closed_peer_ports(const Clients& clients, const std::vector<NodeName>& nodes) {
-  const NodeDescription& described = clients.system().node;
-  if (nodes.size() < 2 || described.versions.empty() || !described.takes_proxy || described.has_one_port)
-    return std::nullopt;
-  for (const NodeName& node : nodes) {
-    const Texts values = clients.options().site(node, 0).values;
-    if (!refuses_connections(values.at("host"), values.at("peer.port"))) return std::nullopt;
-  }
-  return Finding{degraded, "peers", "no node listens on its TCP port {peer}, where the description sends its peers",
-                 "if peers connect to the client port, set [node] one-port = true; if they use UDP, set proxy = false"};
-}
-
-Finding cut_of(FaultPort& cluster, Clients& clients, const NodeName& node) {
+Fault isolation_of(const NodeName& node, const std::vector<NodeName>& nodes) {
   Fault cut{.kind = "partition"};
-  for (const NodeName& other : cluster.nodes()) {
+  for (const NodeName& other : nodes) {
     if (other == node) continue;
     cut.grudge[node].insert(other);
     cut.grudge[other].insert(node);
   }
+  return cut;
+}
+
+Finding cut_of(FaultPort& cluster, const Clients& clients, const NodeName& node) {
+  const Fault cut = isolation_of(node, cluster.nodes());
   auto done = cluster.apply(cut);
   if (!done) return {degraded, "cut", done.error().message, done.error().remedy};
-  // Nodes without heartbeats speak only when they are asked something.
+  // Nodes without heartbeats speak only when they are asked something, and any of them may be the one that replicates.
   write_through_all(clients, cluster.nodes());
   keep_busy(clients, node, std::chrono::seconds(2));
-  done = cluster.heal_all();
+  const auto healed = cluster.heal(cut);
+  done = healed ? cluster.heal_all() : healed;
   if (!done) return {wrong, "cut", done.error().message, done.error().remedy};
+  if (const Value& bypass = healed.value().get("bypassed"); bypass.is_string())
+    return {degraded, "cut", std::string(bypass.as_text()), "set [node] proxy = false"};
   if (done.value().get("dropped_packets") > Value(0) || done.value().get("held_bytes") > Value(0))
     return {ok, "cut", node + " was cut off, and came back", {}};
   return {degraded, "cut", "no traffic tried to cross the partition around " + node,
           "nodes have to reach each other at the addresses in {peers} or {others}"};
 }
 
+// Cuts the node off until the others serve a write.
+Finding failover_from(FaultPort& cluster, const Clients& clients, const NodeName& node) {
+  const auto& promised = clients.system().node.failover_limit;
+  const Duration limit = promised.value_or(std::chrono::seconds(5));
+  std::vector<NodeName> others = cluster.nodes();
+  std::erase(others, node);
+  if (const auto cut = cluster.apply(isolation_of(node, cluster.nodes())); !cut)
+    return {degraded, "failover", cut.error().message, cut.error().remedy};
+  const auto begun = Steady::now();
+  bool is_served = false, is_last_round = false;
+  while (!is_served && !is_last_round && !clients.options().is_stopping()) {
+    std::this_thread::sleep_for(rest_after_trouble);
+    is_last_round = Steady::now() - begun > limit;
+    const auto is_of_majority = [&](const auto& write) {
+      return write.second.is_ok() && write.second.served_by != node;
+    };
+    is_served = std::ranges::any_of(write_through_all(clients, others), is_of_majority);
+  }
+  if (const auto healed = cluster.heal_all(); !healed)
+    return {wrong, "failover", healed.error().message, healed.error().remedy};
+  if (is_served) return {ok, "failover", "the others served a write while " + node + " was cut off", {}};
+  const std::string what =
+      fmt::format("{} served no write within {} while {} was cut off", join(others, ", "), to_text(limit), node);
+  if (promised)
+    return {wrong, "failover", what,
+            "a run reports this as a finding; if it is only slow, raise [node] fails-over-within"};
+  return {degraded, "failover", what, "if the system should fail over, set [node] fails-over-within"};
+}
+
+// If the leader is not known, a system that promises to fail over loses each node in turn.
+std::optional<Finding> failover_of(FaultPort& cluster, const Clients& clients) {
+  const auto writes = write_through_all(clients, cluster.nodes());
+  if (writes.size() < 3) return std::nullopt;
+  std::vector<NodeName> suspects = cluster.primaries();
+  if (const auto server = only_server_of(writes); suspects.empty() && server) suspects = {*server};
+  if (suspects.empty() && clients.system().node.failover_limit) suspects = cluster.nodes();
+  std::optional<Finding> last;
+  for (const NodeName& node : suspects) {
+    last = failover_from(cluster, clients, node);
+    if (last->state != ok) break;
+  }
+  return last;
+}
+
 }  // namespace
 
 std::vector<Finding> examine_nodes(live::Target& target, bool can_cut) {
-  Clients& clients = dynamic_cast<HasClients&>(target).clients();
+  auto& described = dynamic_cast<HasClients&>(target);
+  const Clients& clients = described.clients();
   const std::vector<NodeName> nodes = target.nodes();
-  std::vector<Finding> findings{leader_of(target.faults(), clients.system())};
-  std::ranges::move(restart_of(target.faults(), clients, nodes.front()), std::back_inserter(findings));
-  if (auto closed = findings[1].state == ok ? closed_peer_ports(clients, nodes) : std::nullopt)
-    findings.push_back(std::move(*closed));
-  if (nodes.size() > 1 && can_cut && findings[1].state == ok)
-    findings.push_back(cut_of(target.faults(), clients, nodes.back()));
+  const auto writes = write_through_all(clients, nodes);
+  std::vector<Finding> findings{leader_of(target.faults(), clients.system(), only_server_of(writes))};
+  const auto add = [&findings](std::optional<Finding> finding) {
+    if (finding) findings.push_back(std::move(*finding));
+  };
+  std::ranges::move(restart_of(target.faults(), described, nodes.front()), std::back_inserter(findings));
+  const bool has_restarted = findings[1].state == ok;
+  add(redirection_to_peer_port(clients, writes));
+  if (clients.has_needed_write())
+    add(Finding{degraded, "first read", "reads failed until a write was tried too",
+                "a new leader may have to commit an entry of its own term before it serves reads"});
+  if (!has_restarted) return findings;
+  if (const auto closed = closed_peer_ports(clients)) add(Finding{degraded, "peers", closed->message, closed->remedy});
+  if (nodes.size() == 1 || !can_cut) return findings;
+  add(cut_of(target.faults(), clients, nodes.back()));
+  if (findings.back().state == ok) add(failover_of(target.faults(), clients));
   return findings;
 }
 

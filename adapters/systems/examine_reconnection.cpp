@@ -10,7 +10,6 @@ namespace faultline::systems {
 
 Finding reconnection_of(const Clients& clients, Desk& desk, const std::shared_ptr<Channel>& client,
                         const NodeName& node, const std::string& event) {
-  using Steady = std::chrono::steady_clock;
   constexpr Duration time_to_reconnect = std::chrono::seconds(10);  // a driver may back off
   const ClientsOptions& options = clients.options();
   Deadline until = Steady::now() + time_to_reconnect;

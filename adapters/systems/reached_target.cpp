@@ -137,8 +137,8 @@ Result<ClientsOptions> clients_for(const Description& system, const Visit& visit
   for (const std::string& url : visit.endpoints.urls) {
     auto site = site_at(url, system, visit.endpoints);
     if (!site) return site.error();
-    const std::string index = std::to_string(names.size() + 1);
-    names.push_back("n" + index);
+    const std::string index = std::to_string(names.size() + system.node.first_index);
+    names.push_back(fmt::format("n{}", names.size() + 1));
     addresses.push_back(site.value().values.at("client"));
     site.value().values.insert(
         {{"name", names.back()}, {"index", index}, {"run", run_id}, {"here", system.file.parent_path()}});
@@ -186,7 +186,7 @@ RunData data_of(const Description& system, const Visit& visit, const ClientsOpti
 }  // namespace
 
 Result<void> check_access(const Description& system, const live::EndpointsOptions& endpoints) {
-  const bool is_program = system.client.http.empty();
+  const bool is_program = system.client.requests().empty();
   const bool asks_for_tls =
       endpoints.certificates.are_named() ||
       std::ranges::any_of(endpoints.urls, [](const auto& url) { return url.starts_with("https://"); });

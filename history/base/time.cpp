@@ -1,5 +1,6 @@
 #include <faultline/time.hpp>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
@@ -39,18 +40,24 @@ Result<Duration> parse_duration(std::string_view text) {
     return Error::bad_input("'" + std::string(text) + "' is not a duration",
                             "write a number and a unit (ns, us, ms, s, m, h): \"30s\", \"250ms\", \"5m\"");
   };
-  double amount = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), amount);
-  if (error != std::errc{} || !std::isfinite(amount) || amount < 0) return bad();
-  std::string_view suffix = text.substr(static_cast<std::size_t>(end - text.data()));
-  while (!suffix.empty() && suffix.front() == ' ') suffix.remove_prefix(1);
-  for (const Unit& unit : units) {
-    if (unit.name != suffix) continue;
-    const double total = amount * unit.nanoseconds;
-    if (total >= static_cast<double>(std::numeric_limits<Duration::rep>::max())) return bad();
-    return Duration(std::llround(total));
-  }
-  return bad();
+  double total = 0, larger_unit = std::numeric_limits<double>::infinity();
+  std::string_view rest = text;
+  // As in "9m30s", each further part has a smaller unit.
+  do {
+    double amount = 0;
+    const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), amount);
+    if (error != std::errc{} || !std::isfinite(amount) || amount < 0) return bad();
+    rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
+    while (rest.starts_with(' ')) rest.remove_prefix(1);
+    const std::string_view name = rest.substr(0, rest.find_first_of("0123456789"));
+    const auto* const unit = std::ranges::find(units, name, &Unit::name);
+    if (unit == units.end() || unit->nanoseconds >= larger_unit) return bad();
+    rest.remove_prefix(name.size());
+    larger_unit = unit->nanoseconds;
+    total += amount * unit->nanoseconds;
+  } while (!rest.empty());
+  if (total >= static_cast<double>(std::numeric_limits<Duration::rep>::max())) return bad();
+  return Duration(std::llround(total));
 }
 
 }  // namespace faultline

@@ -144,6 +144,13 @@ std::optional<CrashReport> read_rust_panic(LogLines lines) {
     message = rest.substr(0, rest.rfind("', ")).substr(rest.rfind("', ") == 0 ? 0 : 1);
     while (!has(location, "', ") && report.length < std::min(lines.size(), longest_message))
       location = lines[report.length++];
+  } else if (const std::string_view same_line = after(after(rest, ".rs:"), ": "); !same_line.empty()) {
+    // A logging hook may put the message behind the location.
+    message = same_line;
+    location = before(rest, ": ");
+  } else if (const std::string_view escaped = after(rest, ":\\n"); !escaped.empty()) {
+    message = before(escaped, "\"");
+    location = before(rest, ":\\n");
   } else if (lines.size() > 1) {
     message = lines[report.length++];
   }
@@ -170,8 +177,10 @@ std::optional<CrashReport> read_rust_panic(LogLines lines) {
 std::optional<CrashReport> read_go_panic(LogLines lines) {
   constexpr std::size_t longest_gap = 8;
   const bool is_signal = lines[0].starts_with("SIG") && lines.size() > 1 && lines[1].starts_with("PC=");
-  if (!is_signal && !starts_with_any(lines[0], {"panic: ", "fatal error: "})) return std::nullopt;
+  const std::string_view in_handler = after(after(lines[0], ": panic serving "), ": ");
+  if (!is_signal && in_handler.empty() && !starts_with_any(lines[0], {"panic: ", "fatal error: "})) return std::nullopt;
   CrashReport report{.message = std::string(before(lines[0], " [recovered"))};
+  if (!in_handler.empty()) report = {.message = "panic: " + std::string(in_handler), .is_survivable = true};
   std::optional<std::size_t> goroutine;
   for (std::size_t at = 1; at < std::min(lines.size(), report.length + longest_gap); ++at) {
     if (starts_with_any(lines[at], {"panic: ", "fatal error: "})) break;

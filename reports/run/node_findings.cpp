@@ -75,6 +75,8 @@ std::string quote_of(const SystemEvent& event) {
 }
 
 Finding stall_finding(const SystemEvent& event) {
+  if (event.what == "failover")
+    return {.detector = "no-failover", .sentence = reports::outside(event.line, 600), .signature = "writes"};
   const std::string what = reports::outside(event.what);
   const std::string who =
       event.whole_cluster ? "no node served " + what : node_list(event.nodes) + " did not serve " + what;
@@ -189,7 +191,7 @@ std::vector<std::string> first_lines(const std::vector<std::string>& lines, std:
 bool is_crash(const SystemEvent& event) {
   if (event.kind != EventKind::logged) return event.kind == EventKind::exited;
   return event.line.find("panicked at") != std::string::npos ||
-         event.line.find("Exception in thread") != std::string::npos;
+         event.line.find("xception in thread") != std::string::npos;
 }
 
 // Groups events by their cause, and files what followed from a crash under it.

@@ -119,9 +119,14 @@ TEST(Time, ReadsEveryUnit) {
   }
 }
 
+TEST(Time, AddsUpPartsInFallingUnits) {
+  EXPECT_EQ(parse_duration("9m30s").value(), std::chrono::seconds(570));
+  EXPECT_EQ(parse_duration("1h0m1.5s").value(), std::chrono::milliseconds(3'601'500));
+}
+
 TEST(Time, RefusesWhatIsNoDurationAndNamesTheUnits) {
-  for (const std::string_view text :
-       {"30", "", "s", "-1s", "1x", "1e300h", "nan s", "inf s", "1s2", "0x10s", "300000000h"}) {
+  for (const std::string_view text : {"30", "", "s", "-1s", "1x", "1e300h", "nan s", "inf s", "1s2", "1s1s", "30s9m",
+                                      "9m-30s", "0x10s", "300000000h"}) {
     const auto read = parse_duration(text);
     ASSERT_FALSE(read.ok()) << text;
     EXPECT_EQ(read.error().exit_code(), 64);

@@ -22,6 +22,16 @@ const CrashSample crash_samples[] = {
     {"thread 'main' panicked at /home/a/log.rs:9:1:\ngap at -1", 0, "panic: gap at # in log.rs"},
     {"thread 'a' panicked at 'assertion failed: `(left == right)`\n  left: `1`,\n right: `2`', src/log.rs:3:5", 0,
      "panic: assertion failed: `(left == right)` in log.rs"},
+    {"2026-01-02T03:04:05Z ERROR panic: panicked at src/log.rs:9:1:\ngap at 4", 0, "panic: gap at # in log.rs"},
+    {"ERROR kv: thread 'w' panicked at src/log.rs:9:1: gap at 4\nINFO elected", 0, "panic: gap at # in log.rs"},
+    {R"({"level":"ERROR","message":"panicked at src/log.rs:9:1:\ngap at 4"})", 0, "panic: gap at # in log.rs"},
+    {"2026/01/02 03:04:05 http: panic serving 10.0.0.1:4711: gap at 4\ngoroutine 7 "
+     "[running]:\nnet/http.(*conn).serve.func1()\n"
+     "    /server.go:1\npanic({0x1, 0x2})\n    /panic.go:1\nmain.(*store).get(0x1)\n    /main.go:2 +0x1",
+     0, "panic: gap at # in main.(*store).get"},
+    {"[2026-01-02 03:04:05] ERROR Uncaught exception in thread 'raft-3':\njava.lang.IllegalStateException: gap at 4\n"
+     "    at org.kv.Log.append(Log.java:9)",
+     0, "IllegalStateException: gap at # in Log.append"},
     {"kv-1  | thread 'main' panicked at src/log.rs:9:1:\nkv-1  | gap at 4", 0, "panic: gap at # in log.rs"},
     {"panic: tocommit(9) is out of range\ngoroutine 7 [running]:\ngo.uber.org/zap.(*Logger).Panic(0xc0)\n    /z.go:1\n"
      "example.org/raft.(*log).commitTo.func2({0x1, 0x2})\n    /log.go:2 +0x1",

@@ -40,7 +40,9 @@ class Reference(AsAUser):
         cases = [('', listed.pop('Top level')), ('[node.ready]\nclient = "s"', probe | {'within'}),
                  ('[node.status]\nclient = "s"', probe | status), ('[defaults]', defaults - {'consistency'}),
                  ('[workloads.register]', defaults - {'workload'}),
-                 ('[client.http.read]', listed.pop('[client.http.OPERATION]'))]
+                 ('[client.http.read]', listed.pop('[client.http.OPERATION]')),
+                 ('[client.lines.read]', listed.pop('[client.lines.OPERATION]'))]
+        of_lines = listed.pop('[client.lines], beside a line or a table for each operation')
         of_http = listed.pop('[client.http], beside a table for each operation')
         cases += [(table.replace('NAME', 'x'), keys) for table, keys in listed.items()]
 
@@ -52,6 +54,7 @@ class Reference(AsAUser):
         for table, keys in cases:
             self.assertEqual(accepted(table), keys, table)
         self.assertLess(of_http, accepted('[client.http]'))
+        self.assertLess(of_lines, accepted('[client.lines]'))
 
     def test_every_listed_key_of_a_campaign_is_accepted(self):
         for table, keys in tables('campaigns').items():

@@ -63,6 +63,17 @@ HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTa
         recovery_stage,
         fixed_run(matrix, *measured, {{"nemesis", "kill"}, {"nemesis.kill.interval", "5s"}, {"time-limit", "11s"}}));
   }
+  // Episodes are too short to show that a majority never takes over. This cut lasts until the run ends.
+  const Duration long_cut = offer_.failover_limit.value_or(Duration()) + seconds(8);
+  if (offer_.failover_limit && measured != offer_.workloads.end() && allows("partition") &&
+      matrix.budget.total >= 3 * long_cut) {
+    first_runs_.emplace_back("long cut", fixed_run(matrix, *measured,
+                                                   {{"nemesis", "partition"},
+                                                    {"nemesis.partition.shape", "primaries"},
+                                                    {"nemesis.partition.interval", in_milliseconds(2 * long_cut)},
+                                                    {"operation-timeout", "2s"},
+                                                    {"time-limit", in_milliseconds(long_cut)}}));
+  }
   for (const Options& action : offer_.actions) {
     const std::string& group = action.at("nemesis");
     Options faults = action;

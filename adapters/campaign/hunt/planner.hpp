@@ -18,6 +18,8 @@ struct HuntOffer {
   std::vector<Options> actions = {};   // for each action, the options of a run that performs it
   std::size_t most_at_once = none;     // runs, as its hosts or containers allow
   std::vector<std::pair<std::string, Options>> regressions = {};  // the name and options of each run of a saved finding
+  // The time that a majority has to serve again when its leader is cut off. Nothing: there can be no such cut.
+  std::optional<Duration> failover_limit = {};
 };
 
 struct PlannedRun {

@@ -11,6 +11,7 @@
 #include "adapters/model/command.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
+#include "adapters/runner/failover/failover.hpp"
 #include "adapters/runner/refusals.hpp"
 #include "adapters/runner/sampling.hpp"
 #include "check/judge.hpp"
@@ -124,6 +125,10 @@ Result<campaign::HuntOffer> offer_of(const campaign::Matrix& matrix, Console& co
   const runner::SystemConfig& system = config.value().system;
   campaign::HuntOffer offer{matrix.hunt->workloads.empty() ? workloads_of(config.value()) : matrix.hunt->workloads,
                             actions_of(config.value())};
+  const auto& described = system.description;
+  const bool can_cut = !described || (can_cut_links(settings.value(), *described) &&
+                                      std::ranges::count(described->untolerated, "partition") == 0);
+  if (system.nodes >= 3 && can_cut) offer.failover_limit = system.failover_limit.value_or(runner::notable_outage);
   // A level of consistency belongs to one model.
   if (matrix.hunt->workloads.empty() && target.options.contains("consistency"))
     offer.workloads = {std::string(config.value().workload.name)};

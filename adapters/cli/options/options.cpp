@@ -149,11 +149,12 @@ OptionSpec nodes_of_option() {
 std::vector<OptionSpec> init_options() {
   return {
       {"client", choice, "LANGUAGE", "python",
-       "language of the client; http maps operations to requests, without a program", language_choices()},
+       "language of the client; http and lines map operations to requests, without a program", language_choices()},
+      {"proto", text, "FILE", "", "with --client grpc: the .proto file of the service", ""},
       {"model", choice, "LANGUAGE", "", "also write a model program in this language", "python|go"},
       {"bare", flag, "", "", "omit the example server", ""},
-      {"from", text, "SOURCE", "", "copy this system of the catalogue, or describe the containers of this Compose file",
-       ""},
+      {"from", text, "SOURCE", "",
+       "copy this example or system of the catalogue, or describe the containers of this Compose file", ""},
       nodes_of_option(),
   };
 }
@@ -250,6 +251,8 @@ std::vector<OptionSpec> run_options() {
       {"gomaxprocs", number, "N", "", "set GOMAXPROCS for the nodes, unless their description sets it", ""},
       {"recovers-within", duration, "DURATION", "",
        "time allowed for the cluster to serve again after healing (default: 30s)", ""},
+      {"fails-over-within", duration, "DURATION", "",
+       "time allowed for a connected majority to serve writes again (raftd and etcd: 10s)", ""},
       {"skip-hashkv", flag, "", "", "etcd: compare the members without HashKV, which reads the whole database", ""},
       {"protocol", choice, "PROTOCOL", "", "etcd: use gRPC or the JSON gateway (default: whichever the port serves)",
        "auto|grpc|json"},

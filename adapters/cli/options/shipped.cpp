@@ -5,6 +5,17 @@
 #include "units.hpp"
 
 namespace faultline::cli {
+namespace {
+
+std::filesystem::path shipped_directory(std::string_view kind, std::string_view name) {
+  std::error_code error;
+  const auto prefix = std::filesystem::read_symlink("/proc/self/exe", error).parent_path().parent_path();
+  const auto directory = prefix / "share/faultline" / kind / name;
+  const auto real = std::filesystem::canonical(directory, error);
+  return error ? directory : real;
+}
+
+}  // namespace
 
 std::string_view catalogue_names() {
   return
@@ -14,12 +25,7 @@ std::string_view catalogue_names() {
 
 bool is_in_catalogue(std::string_view name) { return std::ranges::count(split(catalogue_names(), '|'), name) > 0; }
 
-std::filesystem::path catalogue_directory(std::string_view name) {
-  std::error_code error;
-  const auto prefix = std::filesystem::read_symlink("/proc/self/exe", error).parent_path().parent_path();
-  const auto directory = prefix / "share/faultline/catalogue" / name;
-  const auto real = std::filesystem::canonical(directory, error);
-  return error ? directory : real;
-}
+std::filesystem::path catalogue_directory(std::string_view name) { return shipped_directory("catalogue", name); }
+std::filesystem::path example_directory(std::string_view name) { return shipped_directory("examples", name); }
 
 }  // namespace faultline::cli

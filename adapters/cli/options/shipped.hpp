@@ -11,5 +11,7 @@ std::string_view catalogue_names();
 bool is_in_catalogue(std::string_view name);
 // The system's directory in share/faultline/catalogue beside the program's own. It may be missing.
 std::filesystem::path catalogue_directory(std::string_view name);
+// The sources of a small server on a Raft library, with its description. They are installed beside the catalogue.
+std::filesystem::path example_directory(std::string_view name);
 
 }  // namespace faultline::cli

@@ -52,6 +52,8 @@ inline constexpr ReferenceRow environment_variables[] = {
      "Marks by which Faultline recognises the processes that it started. A daemon should pass them on to its children"},
     {"Set by Faultline", "FAULTLINE_TLS, FAULTLINE_CACERT, FAULTLINE_CERT, FAULTLINE_KEY, FAULTLINE_USER",
      "For a client program, with `FAULTLINE_PASSWORD`: the options of `--endpoints` that it `accepts`"},
+    {"Set by Faultline", "JAVA_TOOL_OPTIONS",
+     "For local daemons, like `TMPDIR`: their own temporary directory. Your value is kept behind that option"},
     {"Set by Faultline", "GOMAXPROCS",
      "For the daemons, by `--gomaxprocs`. A preset samples it unless you have set it"},
     {"Set by Faultline", "ANTITHESIS_SDK_LOCAL_OUTPUT",

@@ -19,6 +19,9 @@ inline constexpr ReferenceRow finding_classes[] = {
     {"Nodes of a live run", "stalled",
      "With all faults healed, the cluster does not serve as it did before them. Signature: reads or writes, and some "
      "nodes or all"},
+    {"Nodes of a live run", "no-failover",
+     "A connected majority that no fault touched was asked for writes, and served none for longer than "
+     "`fails-over-within`"},
     {"Nodes of a live run", "lost-write",
      "An acknowledged append or addition is in no final read. Signature: `appends` or `additions`"},
     {"Nodes of a live run", "invariant",

@@ -246,7 +246,12 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
     system.description = std::move(complete).value();
     system.containers = described->containers;
     system.recovery_limit = described->system.node.recovery_limit;
+    system.failover_limit = described->system.node.failover_limit;
+  } else if (system.server_flags.empty() && !settings.given("inventory")) {
+    // Several election timeouts of raftd and etcd, as long as those are the ones that Faultline gives them.
+    system.failover_limit = std::chrono::seconds(10);
   }
+  if (settings.given("fails-over-within")) system.failover_limit = settings.optional_duration("fails-over-within");
   system.recovery_limit = settings.optional_duration("recovers-within").value_or(system.recovery_limit);
   if (settings.given("inventory")) {
     auto remote = remote_in(settings, system, console);

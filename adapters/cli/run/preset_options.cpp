@@ -62,12 +62,12 @@ void sample_load(Settings& settings, const Settings& usual, bool starts_programs
   if (!are_held(workload.objects)) sample_if_open(settings, "silence", {"0s", "0s", "0s", "500ms"});
 }
 
-// Only an HTTP table says whether the system can delete. The checks for weaker levels do not take deletes.
+// Only a table of requests says whether the system can delete. The checks for weaker levels do not take deletes.
 void sample_cold_keys(Settings& settings, const Settings& usual, const std::optional<Described>& described) {
   if (find_workload(usual.text("workload")).value().objects != Objects::values) return;
   const std::string level = usual.text("consistency");
   const bool deletes =
-      described && described->system.client.http.contains("delete") && (level.empty() || level == "linearizable");
+      described && described->system.client.requests().contains("delete") && (level.empty() || level == "linearizable");
   sample_if_open(settings, "cold-keys", {"none", deletes ? "delete" : "read", deletes ? "delete" : "read"});
 }
 

@@ -1,6 +1,10 @@
 // faultline run: makes the configuration, hands it to the runner, and prints the result.
 #include <fmt/format.h>
 
+#include <unistd.h>
+
+#include <cstdio>
+
 #include "adapters/runner/runner.hpp"
 #include "adapters/runner/schedule_file.hpp"
 #include "check/judge.hpp"
@@ -14,11 +18,32 @@
 namespace faultline::cli {
 namespace {
 
-int print_run(const runner::FinishedRun& run, bool opens_page, Console& console, const Afterword& afterword) {
+// An ordinary user's run may move into namespaces in which no browser works, so this shell starts before it does.
+class PageOpener {
+ public:
+  explicit PageOpener(bool is_wanted) : is_wanted_(is_wanted) {
+    // NOLINTNEXTLINE(cert-env33-c): The command is a constant.
+    if (is_wanted && ::geteuid() != 0) shell_.reset(::popen(R"(read -r page && { xdg-open "$page" & })", "we"));
+  }
+
+  void open(const std::filesystem::path& page, Console& console) const {
+    if (shell_) {
+      std::fputs((std::filesystem::absolute(page).string() + "\n").c_str(), shell_.get());
+    } else if (is_wanted_) {
+      open_in_browser(page, console);
+    }
+  }
+
+ private:
+  const bool is_wanted_;
+  std::unique_ptr<std::FILE, int (*)(std::FILE*)> shell_{nullptr, ::pclose};
+};
+
+int print_run(const runner::FinishedRun& run, const PageOpener& opener, Console& console, const Afterword& afterword) {
   if (const auto footer = afterword ? afterword(run.report) : std::optional<std::string>("")) {
     if (!console.json() && !run.report.story.empty()) console.result(join(run.report.story, "\n") + "\n");
     footer->empty() ? print_result(run.report, console) : print_result(run.report, *footer, console);
-    if (opens_page) open_in_browser(std::filesystem::path(run.outcome.directory) / "report.html", console);
+    opener.open(std::filesystem::path(run.outcome.directory) / "report.html", console);
   }
   return exit_code(run.outcome);
 }
@@ -64,8 +89,9 @@ int run_and_print(Settings settings, const Schedule* schedule, Console& console,
   const runner::RunConfig& config = prepared.value().config;
   if (auto agreed = agree_to_inventory(config, settings.flag("yes"), console); !agreed)
     return fail(agreed.error(), console);
+  const PageOpener opener(settings.flag("open"));
   const auto run = execute(prepared.value(), settings, schedule, console);
-  const int code = run ? print_run(run.value(), settings.flag("open"), console, afterword) : fail(run.error(), console);
+  const int code = run ? print_run(run.value(), opener, console, afterword) : fail(run.error(), console);
   return config.is_deterministic && interrupts() > 0 ? interrupted_exit : code;
 }
 

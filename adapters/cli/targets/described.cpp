@@ -5,6 +5,8 @@
 
 #include <fmt/ranges.h>
 
+#include <unistd.h>
+
 #include <algorithm>
 
 #include "options/units.hpp"
@@ -208,8 +210,9 @@ bool is_on_links(const std::string& name) {
 bool can_cut_links(const Settings& settings, const systems::Description& system) {
   if (system.node.takes_proxy || system.node.versions.empty() || settings.given("inventory")) return true;
   static const bool has_namespaces = live::namespaces_work().ok();
-  return settings.text("network") == "namespaces" ||
-         (settings.text("network") == "auto" && (has_namespaces || settings.flag("deterministic")));
+  if (settings.text("network") != "auto") return settings.text("network") == "namespaces";
+  if (has_namespaces || settings.flag("deterministic")) return true;
+  return ::geteuid() != 0 && systems::may_leave_loopback(system) && live::user_namespace_works();
 }
 
 std::string name_of_target(const Settings& settings) {

@@ -45,6 +45,7 @@ std::vector<Ability> target_abilities() {
 }
 
 Ability namespaces_ability() {
+  (void)live::enter_user_namespace().ok();  // as a run does
   const auto works = live::namespaces_work();
   return {"namespaces", works ? "ok" : "degraded",
           "partitions that drop packets, per direction (otherwise the fault proxy holds the traffic)",

@@ -20,35 +20,62 @@ namespace fs = std::filesystem;
 
 using live::containers::NodeServices;
 
-// A Compose file of that name comes first.
-bool copies_from_catalogue(const Settings& settings) {
-  std::error_code ignored;
-  return is_in_catalogue(settings.text("from")) && !fs::is_regular_file(settings.text("from"), ignored);
+struct Example {
+  std::string_view name, build;
+};
+constexpr Example examples[] = {{"hashicorp-raft", "go build -o server ."},
+                                {"openraft", "cargo build --release && cp target/release/kv server"}};
+
+const Example* example_named(const std::string& name) {
+  const auto* const found = std::ranges::find(examples, name, &Example::name);
+  return found == std::end(examples) ? nullptr : found;
 }
 
-Result<systems::Texts> catalogue_files(const std::string& name) {
+// A Compose file of that name comes first.
+bool copies_shipped_system(const Settings& settings) {
+  const std::string name = settings.text("from");
+  std::error_code ignored;
+  return (is_in_catalogue(name) || example_named(name) != nullptr) && !fs::is_regular_file(name, ignored);
+}
+
+Result<systems::Texts> shipped_files(const std::string& name) {
+  const fs::path directory = is_in_catalogue(name) ? catalogue_directory(name) : example_directory(name);
   systems::Texts files;
   std::error_code error;
-  for (const auto& entry : fs::directory_iterator(catalogue_directory(name), error)) {
-    if (!entry.is_regular_file()) continue;
+  for (const auto& entry : fs::recursive_directory_iterator(directory, error)) {
+    if (!entry.is_regular_file() || entry.path().extension() == ".pyc") continue;
     auto text = read_file(entry.path());
     if (!text) return text.error();
-    files[entry.path().filename()] = std::move(text).value();
+    files[entry.path().lexically_relative(directory)] = std::move(text).value();
   }
   if (!error) return files;
-  return Error::environment(catalogue_directory(name).string() + ": " + error.message(), "install the catalogue again");
+  return Error::environment(directory.string() + ": " + error.message(), "install the catalogue again");
 }
 
 Result<NodeServices> services_from(const Settings& settings) {
-  if (!settings.given("from") || copies_from_catalogue(settings)) return NodeServices();
+  if (!settings.given("from") || copies_shipped_system(settings)) return NodeServices();
   return live::containers::node_services(settings.text("from"), settings.list("nodes-of"));
 }
 
-systems::StarterOptions starter_options(const Settings& settings, const fs::path& folder,
-                                        const NodeServices& services) {
+Result<systems::GrpcStarter> grpc_starter_from(const Settings& settings, const fs::path& folder) {
+  if ((settings.text("client") == "grpc") != settings.given("proto"))
+    return Error::bad_input("--client grpc and --proto need each other", "for example: --client grpc --proto kv.proto");
+  if (!settings.given("proto")) return systems::GrpcStarter();
+  const auto text = read_file(settings.text("proto"));
+  if (!text) return Error::bad_input(text.error().message, "name the .proto file of the service");
+  auto starter = systems::grpc_starter(text.value());
+  if (!starter)
+    return Error::bad_input(settings.text("proto") + ": " + starter.error().message, starter.error().remedy);
+  starter.value().proto = fs::proximate(settings.text("proto"), fs::absolute(folder));
+  return starter;
+}
+
+systems::StarterOptions starter_options(const Settings& settings, const fs::path& folder, const NodeServices& services,
+                                        const systems::GrpcStarter& grpc) {
   systems::StarterOptions options{.name = (fs::absolute(folder) / "").lexically_normal().parent_path().filename(),
                                   .client = settings.text("client"),
-                                  .is_bare = settings.flag("bare")};
+                                  .is_bare = settings.flag("bare") || settings.given("proto"),
+                                  .grpc = grpc};
   if (!settings.given("from")) return options;
   options.compose = fs::proximate(settings.text("from"), fs::absolute(folder));
   options.port = services.nodes.front().client_port;
@@ -75,6 +102,9 @@ std::vector<std::string> guesses_about(const NodeServices& services, bool are_na
     guesses.push_back(
         fmt::format("Guessed the nodes by their image: {}; not {}. Change [node] services, or use --nodes-of.",
                     join(names, ", "), join(services.others, ", ")));
+  if (!are_named && !services.jobs.empty())
+    guesses.push_back(
+        fmt::format("Guessed that these run only once, and are no nodes: {}.", join(services.jobs, ", ")));
   const bool is_one_port = std::ranges::all_of(
       services.nodes, [&](const auto& node) { return node.client_port == services.nodes.front().client_port; });
   if (services.nodes.front().client_port == 0)
@@ -90,7 +120,7 @@ std::vector<std::string> guesses_about(const NodeServices& services, bool are_na
 }  // namespace
 
 int init_command(const Settings& settings, Console& console) {
-  const bool is_copy = copies_from_catalogue(settings);
+  const bool is_copy = copies_shipped_system(settings);
   const fs::path folder = !settings.arguments().empty() ? settings.arguments()[0]
                           : is_copy                     ? settings.text("from")
                                                         : "";
@@ -100,15 +130,18 @@ int init_command(const Settings& settings, Console& console) {
         console);
   const auto services = services_from(settings);
   if (!services) return fail(services.error(), console);
-  const auto made =
-      is_copy ? catalogue_files(settings.text("from"))
-              : systems::starter_files(starter_options(settings, folder.empty() ? "." : folder, services.value()));
+  const fs::path place = folder.empty() ? "." : folder;
+  const auto grpc = grpc_starter_from(settings, place);
+  if (!grpc) return fail(grpc.error(), console);
+  const auto made = is_copy ? shipped_files(settings.text("from"))
+                            : systems::starter_files(starter_options(settings, place, services.value(), grpc.value()));
   if (!made) return fail(made.error(), console);
   systems::Texts files = made.value();
   std::string model_option;
   if (settings.given("model")) {
-    if (settings.text("client") == "http")
-      return fail(Error::bad_input("--model needs a client program", "choose another --client than http"), console);
+    if (settings.text("client") == "http" || settings.text("client") == "lines")
+      return fail(Error::bad_input("--model needs a client program", "choose another --client than http or lines"),
+                  console);
     const systems::ModelStarter starter = systems::model_starter(settings.text("model"));
     files[starter.file] = starter.text;
     const std::string path = (folder / starter.file).string();
@@ -123,17 +156,21 @@ int init_command(const Settings& settings, Console& console) {
           Error::bad_input(paths.back() + " exists; nothing was written", "choose another name, or move it away"),
           console);
   }
-  fs::create_directories(folder, ignored);
   for (const auto& [name, text] : files) {
+    fs::create_directories((folder / name).parent_path(), ignored);
     if (auto written = write_file(folder / name, text); !written) return fail(written.error(), console);
   }
-  const auto guesses = guesses_about(services.value(), settings.given("nodes-of"));
+  auto guesses = guesses_about(services.value(), settings.given("nodes-of"));
+  if (!grpc.value().guess.empty()) guesses.push_back(grpc.value().guess);
+  const Example* example = is_copy ? example_named(settings.text("from")) : nullptr;
+  const std::string build =
+      example == nullptr ? "" : fmt::format("\n  (cd {} && {})", shell_word(place.string()), example->build);
   for (const std::string& guess : guesses) console.note(guess);
   console.result(console.json()
                      ? nlohmann::ordered_json{{"schema", 1}, {"files", paths}, {"guesses", guesses}}.dump(2) + "\n"
                      : fmt::format("Wrote {0}.{3}\n  {1} doctor --system {2}\n  {1} run --system {2}{4}\n",
                                    join(paths, ", "), called_as(), shell_word((folder / "system.toml").string()),
-                                   is_copy ? "" : " The places to change are marked FILL IN.", model_option));
+                                   is_copy ? build : " The places to change are marked FILL IN.", model_option));
   return 0;
 }
 

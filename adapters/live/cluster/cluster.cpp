@@ -149,6 +149,7 @@ Result<void> Cluster::launch_daemon(std::size_t node) {
   spec.environment = std::move(again.environment);
   spec.environment.insert(options.environment.begin(), options.environment.end());
   spec.user = std::move(again.user);
+  machines->direct_temporary_files(spec);
   if (supervisor) supervisor->direct_assertions(node, spec);
   if (supervisor) supervisor->ask_for_backtraces(spec);
   if (at.disk) {
@@ -314,10 +315,26 @@ void Cluster::note_exits() {
   }
 }
 
+std::vector<std::string> Cluster::fatal_excerpt(std::size_t node) const {
+  constexpr std::size_t searched_lines = 1200;  // A JVM prints up to 1,024 frames.
+  constexpr std::size_t quoted_lines = 4;
+  const std::vector<std::string> lines = plain_lines(nodes[node].daemon->log_tail(searched_lines));
+  for (std::size_t at = lines.size(); at-- > 0;) {
+    if (!options.log_patterns.is_fatal(lines[at])) continue;
+    const auto excerpt = std::span(lines).subspan(at, std::min(quoted_lines, lines.size() - at));
+    return {excerpt.begin(), excerpt.end()};
+  }
+  return {};
+}
+
 Error Cluster::node_error(std::size_t node, const std::string& what) const {
   constexpr std::size_t log_lines = 10;
   std::string message = "node " + places[node].name + ": " + what + "\n  log: " + places[node].log_file.string();
   const std::string tail = nodes[node].daemon->log_tail(log_lines);
+  if (const auto fatal = fatal_excerpt(node); !fatal.empty() && tail.find(fatal.front()) == std::string::npos) {
+    for (const std::string& line : fatal) message += "\n  | " + escape_controls(clip(line, 500));
+    message += "\n  | …";
+  }
   std::size_t begin = 0;
   while (begin < tail.size()) {
     const auto end = tail.find('\n', begin);

@@ -94,7 +94,9 @@ struct Cluster {
   // One request from the client network, without the lock.
   Result<void> ask_unlocked(const std::function<Result<void>()>& request);
   void note_exits();
-  // With the last lines of its log.
+  // The last fatal line near the end of the node's log, and a few lines after it. Empty if there is none.
+  [[nodiscard]] std::vector<std::string> fatal_excerpt(std::size_t node) const;
+  // With that excerpt, and the last lines of its log.
   [[nodiscard]] Error node_error(std::size_t node, const std::string& what) const;
 
   // --- membership.cpp ---

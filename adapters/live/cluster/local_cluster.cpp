@@ -158,6 +158,24 @@ std::string LocalCluster::network_description() const {
   return cluster_->network ? cluster_->network->describe() : "none";
 }
 
+std::vector<FailedNode> LocalCluster::failed_nodes() {
+  const std::lock_guard lock(cluster_->mutex);
+  std::vector<FailedNode> failed;
+  for (const std::size_t node : cluster_->members()) {
+    const NodeDaemon& daemon = *cluster_->nodes[node].daemon;
+    std::string end = cluster_->supervisor ? cluster_->supervisor->last_end(node) : "";
+    if (daemon.ended_unasked()) end = daemon.end();
+    const bool has_fatal_line = !cluster_->fatal_excerpt(node).empty();
+    if (end.empty() && !has_fatal_line) continue;
+    failed.push_back(
+        {.name = cluster_->places[node].name,
+         .has_exited = !end.empty(),
+         .has_fatal_line = has_fatal_line,
+         .error = cluster_->node_error(node, end.empty() ? "it logged a fatal error" : "its process " + end)});
+  }
+  return failed;
+}
+
 std::vector<std::string> LocalCluster::unexpected_exits() {
   const std::lock_guard lock(cluster_->mutex);
   cluster_->note_exits();
@@ -166,7 +184,8 @@ std::vector<std::string> LocalCluster::unexpected_exits() {
 
 std::vector<NodeName> LocalCluster::primaries() {
   const std::lock_guard lock(cluster_->mutex);
-  return cluster_->primaries();
+  const LocalClusterOptions& options = cluster_->options;
+  return !options.leads && options.inferred_leaders ? options.inferred_leaders() : cluster_->primaries();
 }
 
 Result<Value> LocalCluster::apply(const Fault& fault) {

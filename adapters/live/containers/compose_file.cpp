@@ -8,6 +8,7 @@
 #include <faultline/text.hpp>
 
 #include "compose_config.hpp"
+#include "history/base/phrases.hpp"
 
 namespace faultline::live::containers {
 namespace {
@@ -19,11 +20,51 @@ Number leading_number(std::string_view text, Number otherwise) {
   return otherwise;
 }
 
+// Nodes may run different versions of one image, or be built with different arguments.
+std::string origin_of(const Json& config) {
+  if (!config.contains("image")) {
+    const Json& build = field(config, "build");
+    return scalar_text(field(build, "context")) + " " + scalar_text(field(build, "dockerfile"));
+  }
+  const std::string image = scalar_text(config["image"]);
+  return image.substr(0, image.find_first_of(":@", image.substr(0, image.find('@')).rfind('/') + 1));
+}
+
+std::string without_digits(std::string name) {
+  std::erase_if(name, [](unsigned char c) { return std::isdigit(c) != 0; });
+  return name;
+}
+
+// Compose has no word for a service that runs once. One that names no port and has no numbered siblings is taken for
+// such a service if its name, its own tag, its restart policy or its dependencies say so.
+bool seems_to_run_once(const std::string& name, const Json& services) {
+  const Json& config = services[name];
+  std::size_t awaited = 0;
+  bool others_restart = false, shares_tag = false, others_name_ports = false;
+  for (const auto& entry : services.items()) {
+    const Json& other = entry.value();
+    if (entry.key() == name || origin_of(other) != origin_of(config)) continue;
+    if (without_digits(entry.key()) == without_digits(name)) return false;
+    shares_tag = shares_tag || field(other, "image") == field(config, "image");
+    others_name_ports = others_name_ports || other.contains("ports") || other.contains("expose");
+    awaited += field(config, "depends_on").contains(entry.key()) ? 1 : 0;
+    others_restart =
+        others_restart || field(other, "restart") == "always" || field(other, "restart") == "unless-stopped";
+  }
+  if (others_name_ports && !shares_tag) return true;
+  std::string spaced = without_digits(name);
+  std::ranges::replace_if(spaced, [](char c) { return c == '-' || c == '_' || c == '.'; }, ' ');
+  const auto is_named = [&](const char* word) { return std::ranges::count(split(spaced, ' '), word) > 0; };
+  constexpr std::array words{"init", "setup", "join", "migrate", "test", "tests", "client", "cli", "bench"};
+  const std::string restart = scalar_text(field(config, "restart"));
+  const bool stays_down = restart == "no" || restart == "false" || restart.starts_with("on-failure");
+  return std::ranges::any_of(words, is_named) || (stays_down && others_restart) ||
+         (awaited >= 3 || (awaited == 2 && stays_down));
+}
+
 Service service_of(const std::string& name, const Json& services) {
   const Json& config = services[name];
-  Service service{.name = name,
-                  .image = field(config, config.contains("image") ? "image" : "build")
-                               .dump(-1, ' ', false, Json::error_handler_t::replace)};
+  Service service{.name = name, .image = origin_of(config)};
   service.replicas = leading_number(scalar_text(field(field(config, "deploy"), "replicas")),
                                     leading_number(scalar_text(field(config, "scale")), std::size_t(1)));
   for (const char* list : {"ports", "expose"}) {
@@ -38,6 +79,7 @@ Service service_of(const std::string& name, const Json& services) {
   service.is_job = std::any_of(services.begin(), services.end(), [&](const Json& other) {
     return field(field(field(other, "depends_on"), name), "condition") == "service_completed_successfully";
   });
+  if (service.ports.empty() && service.replicas == 1 && seems_to_run_once(name, services)) service.is_job = true;
   return service;
 }
 
@@ -105,6 +147,7 @@ Result<NodeServices> node_services(const std::filesystem::path& file, const std:
     const bool is_node =
         named.empty() ? service.image == image && !service.is_job : std::ranges::count(named, service.name) > 0;
     is_node ? chosen.nodes.push_back(service) : chosen.others.push_back(service.name);
+    if (!is_node && service.is_job && service.image == image) chosen.jobs.push_back(service.name);
   }
   if (chosen.nodes.empty())
     return Error::bad_input(file.string() + " does not show which services are the nodes",

@@ -7,6 +7,8 @@
 
 namespace faultline::live {
 
+// Whether this process is not root, yet may create namespaces: enter_user_namespace() has worked here or in a parent.
+bool is_in_user_namespace();
 // "/run/netns/NAME".
 std::string namespace_path(const std::string& name);
 [[nodiscard]] bool namespace_exists(const std::string& name);

@@ -78,12 +78,25 @@ class ThisMachine final : public Machines {
     place.data_directory = scratch_ / place.name;
     place.log_file = fs::absolute(logs_ / place.name / "daemon.log", ignored);
     if (auto data = make_folder(place.data_directory); !data) return data;
+    if (auto temporary = make_folder(temporary_directory(place.name)); !temporary) return temporary;
+    // The daemon may run as another user.
+    fs::permissions(temporary_directory(place.name), fs::perms::all | fs::perms::sticky_bit, ignored);
     if (auto logs = make_folder(place.log_file.parent_path()); !logs) return logs;
     if (!has_images_) return {};
     auto volume = Volume::make(scratch_ / (place.name + ".img"), place.data_directory, *journal_);
     if (!volume) return Error::environment("node " + place.name + ": " + volume.error().message, volume.error().remedy);
     volumes_[place.name] = std::move(volume).value();
     return {};
+  }
+
+  // The JVM ignores TMPDIR. A flag on its command line still overrides this option.
+  void direct_temporary_files(DaemonSpec& spec) const override {
+    const std::string directory = temporary_directory(spec.name);
+    if (!spec.environment.emplace("TMPDIR", directory).second) return;
+    const char* inherited = std::getenv("JAVA_TOOL_OPTIONS");
+    std::string& options =
+        spec.environment.emplace("JAVA_TOOL_OPTIONS", inherited == nullptr ? "" : inherited).first->second;
+    options = "-Djava.io.tmpdir=\"" + directory + "\"" + (options.empty() ? "" : " ") + options;
   }
 
   std::unique_ptr<NodeDaemon> make_daemon(DaemonSpec spec) override {
@@ -169,6 +182,8 @@ class ThisMachine final : public Machines {
   }
 
  private:
+  [[nodiscard]] fs::path temporary_directory(const NodeName& node) const { return scratch_ / (".tmp-" + node); }
+
   const fs::path logs_;
   const NetworkKind network_;
   const MakeFramer framer_;

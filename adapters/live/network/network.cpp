@@ -134,7 +134,10 @@ Result<void> proxy_works() {
 }
 
 Result<void> namespaces_work() {
-  if (::geteuid() != 0) return Error::environment("network namespaces need root", "run as root");
+  if (::geteuid() != 0 && !is_in_user_namespace()) {
+    const auto possible = user_namespace_works();
+    return possible ? Error::environment("network namespaces need root", "run as root") : possible;
+  }
   if (auto ip = find_program("ip"); !ip) return Error::environment(ip.error().message, "apt install iproute2");
   const auto tool = choose_filter_tool();
   if (!tool) return tool.error();

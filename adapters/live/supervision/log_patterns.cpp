@@ -21,9 +21,12 @@ constexpr std::pair<std::string_view, const char*> default_fatal_forms[] = {
     {"stack smashing", R"(\*\*\* stack smashing detected \*\*\*)"},
     {"panic: ", FL_LINE_START "panic: "},  // Go
     {"fatal error: ", FL_LINE_START "fatal error: "},
+    {"panic serving", R"(\bhttp2?: panic serving \S+: )"},  // net/http recovers, and the process goes on
     {"DATA RACE", FL_LINE_START "WARNING: DATA RACE"},
-    {"panicked at", R"(thread '.*'(?: \(\d+\))? panicked at )"},  // Rust
-    {"Exception in thread", R"(Exception in thread "[^"]*" )"},   // the JVM; Python does not quote the name
+    {"panicked at", R"(thread '.*'(?: \(\d+\))? panicked at )"},                // Rust
+    {"panicked at", R"(\bpanicked at (?:\S+\.rs:\d+:\d+|'.*', \S+\.rs:\d+))"},  // behind a logging hook
+    {"ncaught exception in", R"([Uu]ncaught exception in thread\b)"},  // the handlers of Kafka, Cassandra and others
+    {"Exception in thread", R"(Exception in thread "[^"]*" )"},        // the JVM; Python does not quote the name
     {"OutOfMemoryError", R"((?:^|[\s:])java\.lang\.OutOfMemoryError(?::|$))"},
     {"fatal error has been", "# A fatal error has been detected by the Java Runtime"},
     {"Sanitizer", R"((?:ERROR|WARNING): \w+Sanitizer: )"},
@@ -55,6 +58,29 @@ LinePattern::LinePattern(const std::string& pattern) : compiled_(std::make_share
 
 bool LinePattern::matches(std::string_view line) const { return search(compiled_->pattern, line); }
 
+bool LinePattern::has_group() const { return compiled_->pattern.mark_count() > 0; }
+
+std::optional<std::string> LinePattern::capture(std::string_view line) const {
+  boost::cmatch groups;
+  try {
+    if (!boost::regex_search(line.data(), line.data() + line.size(), groups, compiled_->pattern)) return std::nullopt;
+  } catch (const std::runtime_error&) {
+    return std::nullopt;
+  }
+  const auto first = std::find_if(groups.begin() + 1, groups.end(), [](const auto& group) { return group.matched; });
+  return first == groups.end() ? std::string() : first->str();
+}
+
+Result<void> LinePattern::check(const std::string& pattern) {
+  try {
+    const boost::regex compiled(pattern);
+    return {};
+  } catch (const boost::regex_error& error) {
+    const std::string_view why = error.what();
+    return Error::bad_input("this is not a regular expression: " + std::string(why.substr(0, why.find("  "))));
+  }
+}
+
 struct LogPatterns::Compiled {
   std::vector<std::pair<std::string_view, boost::regex>> defaults;
   std::vector<boost::regex> fatal, harmless;
@@ -70,13 +96,9 @@ LogPatterns::LogPatterns(const std::vector<std::string>& fatal, const std::vecto
 }
 
 Result<void> LogPatterns::check(const std::string& pattern) {
-  try {
-    if (search(boost::regex(pattern), "")) return Error::bad_input("this pattern matches every line");
-    return {};
-  } catch (const boost::regex_error& error) {
-    const std::string_view why = error.what();
-    return Error::bad_input("this is not a regular expression: " + std::string(why.substr(0, why.find("  "))));
-  }
+  if (auto checked = LinePattern::check(pattern); !checked) return checked;
+  if (LinePattern(pattern).matches("")) return Error::bad_input("this pattern matches every line");
+  return {};
 }
 
 bool LogPatterns::is_fatal(std::string_view line) const {

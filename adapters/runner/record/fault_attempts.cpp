@@ -99,6 +99,9 @@ class AttemptReader {
         std::ranges::find_if(active_, [&](std::size_t index) { return attempts_.all[index].fault == fault.value(); });
     if (oldest == active_.end()) return;
     FaultAttempt& attempt = attempts_.all[*oldest];
+    const Value& bypass = stopped.get("done").get("bypassed");
+    attempt.was_bypassed = bypass.is_string();
+    if (attempt.was_bypassed) attempt.error = first_line_of(bypass);
     if (attempt.error.empty() && shows_effect(attempt.fault, stopped.get("done"))) attempt.took_effect = true;
     active_.erase(oldest);
   }

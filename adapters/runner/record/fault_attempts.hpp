@@ -16,6 +16,7 @@ struct FaultAttempt {
   std::string refusal = {};    // the system's answer to a request that it did not carry out
   bool took_effect = false;    // a counter of its kind shows that
   Duration missed_by = {};     // the call or frame that it waited for had gone on; it came this long after its trigger
+  bool was_bypassed = false;   // a partition that the nodes talked past; `error` says how
 };
 
 struct FaultAttempts {

@@ -138,6 +138,9 @@ FaultEvidence fault_evidence(const RunConfig& config, const History& history) {
                          .hardly_answered = why_few_answers(history, made, config.time_limit)};
   const auto has_failed = [](const FaultAttempt& attempt) { return !attempt.error.empty(); };
   if (evidence.vacuous.empty() && std::ranges::all_of(made.all, has_failed)) evidence.vacuous = made.blockage;
+  if (const auto bypassed = std::ranges::find_if(made.all, &FaultAttempt::was_bypassed);
+      bypassed != made.all.end() && !evidence.vacuous.empty())
+    evidence.vacuous = bypassed->error;
   for (const std::string& group : faults.packages)
     std::ranges::move(goals_of_group(group, faults, made), std::back_inserter(evidence.goals));
   if (faults.schedule && !faults.schedule->decisions.empty()) evidence.goals.push_back(goal_of_schedule(faults, made));

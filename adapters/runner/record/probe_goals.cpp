@@ -41,6 +41,7 @@ std::vector<TestGoal> probe_goals(const RunConfig& config, const History& histor
     const std::size_t checks = record.has_checked_final_state ? system.description->checks.size() : 0;
     goals.push_back(goal_with_count(probe, "check commands", checks, "the cluster had not recovered"));
   }
+  if (record.failover) goals.push_back(*record.failover);
   for (const Analysis one : analyses_of(config.workload, config.check.consistency)) {
     switch (one) {
       case Analysis::model: break;  // The verdict has its evidence.

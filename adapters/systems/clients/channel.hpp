@@ -1,4 +1,4 @@
-// Channel: one client of a described system, a program or a connection for HTTP requests, for one node.
+// Channel: one client of a described system, a program or a connection for HTTP requests or lines, for one node.
 //
 // It lives on one executor and must not outlive the thread that runs it, whose end kills the program. One question at a time, whose asker
 // keeps the channel; every wait has the deadline; nothing is tried twice.
@@ -41,5 +41,6 @@ std::shared_ptr<Channel> program_channel(asio::any_io_executor executor, const D
                                          std::filesystem::path log);
 std::shared_ptr<Channel> http_channel(asio::any_io_executor executor, const Description& system, Site site,
                                       FindSite find);
+std::shared_ptr<Channel> lines_channel(asio::any_io_executor executor, const Description& system, Site site);
 
 }  // namespace faultline::systems

@@ -6,6 +6,9 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include <atomic>
+#include <mutex>
+
 #include <faultline/etcd/holding.hpp>
 #include <faultline/live/client.hpp>
 
@@ -13,6 +16,14 @@
 #include "route.hpp"
 
 namespace faultline::systems {
+
+using Steady = std::chrono::steady_clock;
+// Without it a client whose node is down would be started again and again, and take most operations from those that can do some.
+inline constexpr auto rest_after_trouble = std::chrono::milliseconds(100);
+
+// Says why a cluster that has just started does not serve, if its nodes show a reason. Before the wait has timed out, it
+// returns only a reason for which waiting is of no use.
+using StartFailure = std::function<std::optional<Error>(bool has_timed_out)>;
 
 struct ClientsOptions {
   std::vector<NodeName> nodes;
@@ -68,13 +79,19 @@ class Clients {
   Result<void> build();
   // The request `setup`, if the client knows it, until some node takes it within the limit of readiness. Then asks
   // each node for its settings.
-  Result<void> set_up();
-  // "server settings", once they are known.
+  Result<void> set_up(const StartFailure& start_failure = {});
+  // "server settings", once they are known, and a note if faults were aimed at an inferred leader.
   [[nodiscard]] Texts facts() const;
   // One that succeeds on any system that works, about a new key.
   [[nodiscard]] Question first_question() const;
+  // A write of a new key, unless the workload has no simple one.
+  [[nodiscard]] std::optional<Question> first_write() const;
+  // Whether reads began to work only after such a write.
+  [[nodiscard]] bool has_needed_write() const { return has_needed_write_; }
+  // The only node that serves writes, as far as the workers have seen. Any thread.
+  std::vector<NodeName> inferred_leaders();
   // The first node through which an operation succeeds, within the limit of readiness.
-  Result<NodeName> wait_until_served() const;
+  Result<NodeName> wait_until_served(const StartFailure& start_failure = {}) const;
   std::unique_ptr<live::Client> open(asio::any_io_executor executor, Process process, const NodeName& node);
   // See Target::open_extra_client().
   std::unique_ptr<live::Client> open_extra(asio::any_io_executor executor, Process process, const NodeName& node);
@@ -97,12 +114,29 @@ class Clients {
  private:
   class Worker;
   [[nodiscard]] Site completed(Site site, std::size_t worker, Duration limit) const;
+  struct Inquiry {
+    std::function<Question()> next;
+    std::string what;  // the request, in words
+    std::function<void(const Answer&)> on_answer = {};
+    StartFailure start_failure = {};
+    bool tries_writes = false;
+  };
+  // What the nodes have answered to an inquiry so far.
+  struct Unserved {
+    Question question;
+    Answer last;
+    std::string write;  // the `f` of the writes that were tried
+    std::map<NodeName, Answer> answers, write_answers;
+    bool has_written = false;
+  };
   // Asks the nodes in turn until one answers `ok`.
-  Result<NodeName> ask_until_served(const std::function<Question()>& next, const std::string& what,
-                                    const std::function<void(const Answer&)>& on_answer = {}) const;
+  Result<NodeName> ask_until_served(const Inquiry& inquiry) const;
+  [[nodiscard]] Error why_unserved(const Inquiry& inquiry, const Unserved& unserved) const;
+  [[nodiscard]] std::shared_ptr<Channel> unnumbered_channel(asio::any_io_executor executor, Site site,
+                                                            std::size_t worker) const;
   Result<void> greet_nodes();
   Result<void> tear_down();
-  // By its name or its address for clients.
+  // By its name, its {index}, or an address or URL that only it has.
   std::optional<NodeName> node_named(const std::string& text);
   [[nodiscard]] std::filesystem::path log_of(std::size_t worker) const;
   [[nodiscard]] std::optional<Error> mistake_in(const Answer& answer, const Question& question,
@@ -113,8 +147,16 @@ class Clients {
   const ClientsOptions options_;
   const Deadline origin_ = std::chrono::steady_clock::now();
   std::map<std::size_t, std::weak_ptr<Worker>> workers_;
-  std::map<std::size_t, Route> routes_;                                          // by worker; they outlast its programs
-  std::map<NodeName, std::pair<live::Endpoint, std::string>> client_addresses_;  // each while its route leads there
+  std::map<std::size_t, WorkerRoutes> routes_;  // by worker; they outlast its programs
+  std::map<NodeName, std::pair<live::Endpoint, std::set<std::string>>> aliases_;  // each while its route leads there
+  VisitingWrites visits_{options_.concurrency};
+  std::map<Process, std::int64_t> sequences_;  // the last number of each
+  // Requests that no worker has numbered get a process of their own, far above those of the workers.
+  mutable std::atomic<Process> last_own_process_{1'000'000'000};
+  mutable std::atomic<bool> has_needed_write_{false};
+  std::atomic<bool> has_inferred_leader_{false};
+  std::mutex servers_mutex_;
+  WriteServers servers_{options_.nodes.size()};
   std::optional<Error> mistake_;
   std::set<std::string> keys_;
   // Of first questions to a running cluster, which are asked from one thread. Even a read may write a marker.
@@ -132,6 +174,8 @@ class Clients {
 struct HasClients {
   virtual ~HasClients() = default;
   virtual Clients& clients() = 0;
+  // Whether this node has ended with a fatal line in its log.
+  virtual bool has_crashed(const NodeName&) { return false; }
 };
 
 // A command of the description on this machine, in its folder and the network of the calling thread. Its output.

@@ -50,17 +50,18 @@ Value filled_json(const Value& json, const Arguments& arguments, const Texts& va
   return filled(json.as_text(), values);
 }
 
-// Stores keep text, and all workloads but that of `get` write numbers.
-Value as_written(const Value& value) {
-  if (value.is_list()) {
-    std::vector<Value> items;
-    for (const Value& item : value.as_list()) items.push_back(as_written(item));
-    return Value::list(std::move(items));
+// Adds the question's placeholders to `values`, and returns them with their types.
+Arguments add_arguments(const Question& question, Texts& values) {
+  Arguments arguments{{"key", question.key}, {"value", question.value}, {"process", question.process}};
+  if (question.sequence > 0) arguments.emplace("sequence", question.sequence);
+  if (question.value.is_pair())
+    arguments.insert({{"from", question.value.as_list()[0]}, {"to", question.value.as_list()[1]}});
+  if (!question.revision.is_null()) arguments.emplace("revision", question.revision);
+  for (const auto& [name, argument] : arguments) {
+    values[name] = values[name + ".text"] = plain_text(argument);
+    values[name + ".base64"] = etcd::to_base64(values[name]);
   }
-  if (!value.is_string()) return value;
-  if (value.as_text().empty()) return {};
-  const auto parsed = parse_json(value.as_text());
-  return parsed ? parsed.value() : value;
+  return arguments;
 }
 
 // Nothing: the body does not have it.
@@ -136,6 +137,18 @@ Value lease_result(const Question& question, const Value& said, Duration asked, 
 
 }  // namespace
 
+Value as_written(const Value& value) {
+  if (value.is_list()) {
+    std::vector<Value> items;
+    for (const Value& item : value.as_list()) items.push_back(as_written(item));
+    return Value::list(std::move(items));
+  }
+  if (!value.is_string()) return value;
+  if (value.as_text().empty()) return {};
+  const auto parsed = parse_json(value.as_text());
+  return parsed ? parsed.value() : value;
+}
+
 std::optional<Value> pointed_at(Value json, std::string_view pointer) {
   for (std::string step : split(pointer == "json" ? "" : pointer.substr(1), '/')) {
     for (std::size_t at = 0; (at = step.find('~', at)) != step.npos; ++at)
@@ -167,16 +180,13 @@ bool is_read_only(const Question& question) {
                              [](const Value& step) { return step.as_list()[0] == Value("r"); });
 }
 
-bool has_result(const Question& question) {
-  if (question.is_proposed) return true;
-  const std::string& f = question.f;
-  return f == "read" || f == "get" || f == "dequeue" || f == "acquire" || f == "keep" || f == "txn";
-}
+bool has_result(const Question& question) { return question.is_proposed || has_result(question.f); }
 
 std::string line_of(std::int64_t id, const Question& question, std::string_view node) {
-  return fmt::format("{{\"id\":{},\"f\":{},\"key\":\"{}\",\"value\":{},\"process\":{},\"node\":\"{}\"{}}}\n", id,
+  const std::string sequence = question.sequence > 0 ? fmt::format(",\"sequence\":{}", question.sequence) : "";
+  return fmt::format("{{\"id\":{},\"f\":{},\"key\":\"{}\",\"value\":{},\"process\":{},\"node\":\"{}\"{}{}}}\n", id,
                      to_json(question.f), question.key, to_json(question.value), question.process, node,
-                     object_field(question.objects));
+                     object_field(question.objects), sequence);
 }
 
 Answer answer_of(const Value& said, const Question& question) {
@@ -206,15 +216,13 @@ std::string HttpRequest::bytes(std::string_view host) const {
   return fmt::format("{} {} HTTP/1.1\r\nHost: {}\r\n{}", method, path, own_host.empty() ? host : own_host, rest);
 }
 
+std::string text_request_of(const Mapping& mapping, const Question& question, Texts values) {
+  add_arguments(question, values);
+  return filled(mapping.body, values);
+}
+
 HttpRequest request_of(const Mapping& mapping, const Question& question, Texts values) {
-  Arguments arguments{{"key", question.key}, {"value", question.value}, {"process", question.process}};
-  if (question.value.is_pair())
-    arguments.insert({{"from", question.value.as_list()[0]}, {"to", question.value.as_list()[1]}});
-  if (!question.revision.is_null()) arguments.emplace("revision", question.revision);
-  for (const auto& [name, argument] : arguments) {
-    values[name] = values[name + ".text"] = plain_text(argument);
-    values[name + ".base64"] = etcd::to_base64(values[name]);
-  }
+  const Arguments arguments = add_arguments(question, values);
   Texts in_path;
   for (const std::string& name : placeholders_in(mapping.path)) in_path[name] = percent_encoded(values[name]);
   const std::string body =

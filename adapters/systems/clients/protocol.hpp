@@ -19,6 +19,8 @@ struct Question {
   bool is_probe = false;  // it is no operation, and its answer may have any value
   // A model program has proposed it, so its name means nothing here. It says whether the operation only reads.
   bool is_proposed = false, is_proposed_read = false;
+  std::int64_t sequence = 0;  // counts the operations of the process from 1; 0: requests are not numbered
+  std::string avoids = {};    // a node to which no redirection is followed
 };
 
 struct Answer {
@@ -32,8 +34,12 @@ struct Answer {
   std::string served_by, redirect;  // a node's name or address: the one that answered, and a better one to ask next
   bool is_unsent = false;           // a `cas` by revision was not sent, because the read before it found another value
   bool is_fatal = false;            // asking again would not help, as after a refused login
+  bool was_redirected = false;      // `served_by` was reached by following an HTTP redirection
+  std::string location = {};        // the "host:port" of an HTTP redirection that leads to no node's client port
 
   [[nodiscard]] bool is_ok() const { return type == EventType::ok; }
+  // Whether the node has dealt with the operation, if only by refusing it on its merits.
+  [[nodiscard]] bool is_served() const { return is_ok() || error == "precondition-failed" || error == "conflict"; }
   [[nodiscard]] bool is_unsupported() const { return error == "unsupported"; }
 };
 
@@ -53,6 +59,11 @@ struct HttpRequest {
 HttpRequest request_of(const Mapping& mapping, const Question& question, Texts values);
 Answer answer_of(const http::Reply& reply, const Question& question, const Mapping& mapping,
                  const std::set<unsigned>& certainly_not);
+
+// The request of [client.lines], without its newline.
+std::string text_request_of(const Mapping& mapping, const Question& question, Texts values);
+// Stores keep text, and all workloads but that of `get` write numbers.
+Value as_written(const Value& value);
 
 // Whether the error has the words with which a well-known server refuses a login.
 bool reads_like_a_refused_login(std::string_view error);

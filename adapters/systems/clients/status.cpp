@@ -2,12 +2,15 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <charconv>
+#include <cmath>
 
 #include <faultline/formats.hpp>
 #include <faultline/live/status_probe.hpp>
 #include <faultline/text.hpp>
 
+#include "history/base/phrases.hpp"
 #include "history/base/sha256.hpp"
 #include "protocol.hpp"
 
@@ -23,6 +26,30 @@ std::string sorted_if_list(const std::string& text) {
   return to_json(Value::list(std::move(items)));
 }
 
+// Returns the value of the first sample that has the name and all the labels of `selector`, as `state{role="leader"}`.
+std::optional<Value> metric_in(std::string_view text, const std::string& selector) {
+  const std::string name = selector.substr(0, selector.find('{'));
+  std::string wanted = selector.substr(name.size());
+  std::erase_if(wanted, [](char c) { return c == '{' || c == '}' || c == ' '; });
+  for (const std::string& line : split(text, '\n')) {
+    if (!line.starts_with(name + " ") && !line.starts_with(name + "{")) continue;
+    const std::size_t labels_end = line[name.size()] == '{' ? line.rfind('}') : name.size();
+    if (labels_end == std::string::npos) continue;
+    std::string labels = line.substr(name.size(), labels_end - name.size());
+    std::erase_if(labels, [](char c) { return c == '{' || c == ' '; });
+    const std::vector<std::string> present = split(labels, ',');
+    const auto is_present = [&](const std::string& label) { return std::ranges::count(present, label) > 0; };
+    if (!std::ranges::all_of(split(wanted, ','), is_present)) continue;
+    // Exporters print every number as a float, as in 1.2e+06.
+    const std::string sample = line.substr(std::min(line.find_first_not_of("} \t", labels_end), line.size()));
+    double number = 0;
+    const auto parsed = std::from_chars(sample.data(), sample.data() + sample.size(), number);
+    if (parsed.ec != std::errc() || !std::isfinite(number)) return Value();
+    return Value(number == std::floor(number) ? fmt::format("{:.0f}", number) : fmt::format("{}", number));
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 Result<NodeStatus> status_in(std::string_view answer, const StatusDescription& fields) {
@@ -31,10 +58,11 @@ Result<NodeStatus> status_in(std::string_view answer, const StatusDescription& f
   const auto complain = [&](const std::string& what) {
     if (!problem) problem = Error::environment(fmt::format("{} in {}", what, escape_controls(clip(answer, longest))));
   };
-  const auto json = parse_json(answer);
+  const auto json = fields.has_metrics ? Result<Value>(Value()) : parse_json(answer);
   if (!json) complain("no JSON");
   const auto text = [&](const std::string& pointer) -> std::string {
-    const auto value = json && !pointer.empty() ? pointed_at(json.value(), pointer) : Value();
+    if (!json || pointer.empty()) return {};
+    const auto value = fields.has_metrics ? metric_in(answer, pointer) : pointed_at(json.value(), pointer);
     if (!value) complain("no " + pointer);
     if (!value || value->is_null()) return {};
     return value->is_string() ? std::string(value->as_text()) : to_json(*value);
@@ -54,7 +82,7 @@ Result<NodeStatus> status_in(std::string_view answer, const StatusDescription& f
                     .digest = text(fields.digest)};
   status.members = sorted_if_list(text(fields.members));
   if (status.members.size() > 10 * longest) status.members = hexadecimal(sha256(status.members));
-  if (status.role == "false") status.role = "not leader";
+  if (status.role == "false" || (fields.has_metrics && status.role == "0")) status.role = "not leader";
   if (status.digest.size() > longest) status.digest = hexadecimal(sha256(status.digest));
   if (problem) return *problem;
   return status;

@@ -75,6 +75,8 @@ class DescriptionReader {
   void check_names(Section& top) {
     Allowed taken = with(of_cluster_, {"before", "build", "worker", "workload", "timeout", "contact", "process", "key",
                                        "value", "from", "to", "revision"});
+    // Released descriptions may have a parameter of this name.
+    if (system_.client.numbers_requests) taken.emplace_back("sequence");
     for (const auto& parameter : reading_.parameters) taken.push_back(parameter.first);
     for (const char* table : {"parameters", "needs"}) {
       const toml::node* node = top.find(table);
@@ -97,7 +99,8 @@ class DescriptionReader {
       const auto [number, own] = node_in(name);
       system_.least_nodes = std::max(system_.least_nodes, number);
       names_peers = names_peers || name == "peers" || name == "others" || name == "peer" ||
-                    name.starts_with("advertise") || own.starts_with("advertise") || own.starts_with("peer");
+                    system_.node.lists.contains(name) || name.starts_with("advertise") ||
+                    own.starts_with("advertise") || own.starts_with("peer");
     }
     system_.node.takes_proxy = system_.node.takes_proxy && names_peers;
   }
@@ -157,12 +160,24 @@ class DescriptionReader {
     of_cluster_ = with(of_node_, lists);
   }
 
+  void read_lists(Section section) {
+    for (const std::string& name : section.keys()) {
+      if (!is_plain_name(name) || node_in(name).first > 0 || std::ranges::count(of_cluster_, name) > 0)
+        section.complain(
+            name, fmt::format("lists: '{}' is already in use, or is not a lowercase word", escape_controls(name)));
+      system_.node.lists[name] = section.text(name, of_node_);
+      of_cluster_.push_back(name);
+    }
+  }
+
   void read_probes(Section& section) {
     NodeDescription& node = system_.node;
     Section ready = section.section("ready");
     node.ready = read_probe(ready, scope());
     node.ready_limit = ready.duration("within", node.ready_limit);
     node.recovery_limit = section.duration("recovers-within", std::max(node.recovery_limit, node.ready_limit));
+    if (section.find("fails-over-within") != nullptr)
+      node.failover_limit = section.duration("fails-over-within", node.recovery_limit);
     node.stop_limit = section.duration("stops-within", node.stop_limit);
     if (Section leader = section.section("leader")) {
       if (!node.leader.emplace(read_probe(leader, scope())).has_answer())
@@ -234,6 +249,8 @@ class DescriptionReader {
   void read_node(Section section, Section files) {
     NodeDescription& node = system_.node;
     read_ports(section);
+    read_lists(section.section("lists"));
+    for (const unsigned first : section.numbers("first-index", 0, 1)) node.first_index = first;
     const bool starts = section.find("start") != nullptr;
     static_cast<Launch&>(node) = read_launch(section, {});
     read_templates(files, node);
@@ -345,18 +362,24 @@ class DescriptionReader {
       *is_at_leader = where == "leader";
       if (where != "leader" && where != "any") section.complain(key, fmt::format(R"({} is "leader" or "any")", key));
     }
-    Section http = section.section("http");
-    client.certainly_not = http.numbers("certainly-not", 300, 599);
-    client.http = read_operations(http, of_cluster_);
-    client.compares_revisions = client.http.contains("cas") && needs_revision(client.http.at("cas"));
-    if ((section.find("run") != nullptr) != client.http.empty())
-      section.complain(
-          "run",
-          R"(a client is either a program, [client] run = ["./client", "{client}"], or requests under [client.http])");
+    read_requests(section, of_cluster_, client);
+    const bool names_sequence = reading_.placeholders.contains("sequence");
+    client.resends = section.flag("resend");
+    client.numbers_requests = names_sequence || client.resends;
+    if (client.resends && !has_program_ && !names_sequence)
+      section.complain("resend", "resend needs {process} and {sequence} in the requests, so that the system can tell");
+    if (client.numbers_requests && client.compares_revisions)
+      section.complain("http",
+                       "{sequence} and resend cannot be used with a `cas` by {revision}, which is two requests");
+    const int kinds = (has_program_ ? 1 : 0) + (client.http.empty() ? 0 : 1) + (client.lines.empty() ? 0 : 1);
+    if (kinds != 1)
+      section.complain("run",
+                       R"(a client is either a program, [client] run = ["./client", "{client}"], or requests under )"
+                       "[client.http] or [client.lines]");
   }
 
   void read_workloads(Section section) {
-    const auto& http = system_.client.http;
+    const auto& http = system_.client.requests();
     for (const WorkloadInfo& workload : workloads()) {
       Section own = section.section(workload.name);
       const bool is_named = static_cast<bool>(own);
@@ -364,8 +387,9 @@ class DescriptionReader {
       std::vector<std::string> lacking = split(workload.functions, '|');
       std::erase_if(lacking, [&](const std::string& f) { return http.empty() || http.contains(f); });
       if (is_named && !lacking.empty())
-        section.complain(workload.name, fmt::format("{} needs requests under [client.http] for: {}", workload.name,
-                                                    fmt::join(lacking, ", ")));
+        section.complain(workload.name,
+                         fmt::format("{} needs requests under [client.{}] for: {}", workload.name,
+                                     system_.client.lines.empty() ? "http" : "lines", fmt::join(lacking, ", ")));
       if (is_named || (section.keys().empty() && lacking.empty())) system_.workloads.push_back(workload);
     }
     system_.knows_its_workloads = !section.keys().empty() || !http.empty();
@@ -453,6 +477,22 @@ std::optional<std::string> lines_for(const Description& system, std::string_view
   if ((package == "membership" || package == "wipe") && !system.membership)
     return "[membership] remove = […], add = […]";
   return std::nullopt;
+}
+
+std::string launch_text(const NodeDescription& node) {
+  std::string all;
+  for (const Command& command : node.versions) all += join(command, " ");
+  for (const Command& command : node.first) all += join(command, " ");
+  for (const auto& variable : node.environment) all += variable.second;
+  for (const auto& file : node.templates) all += file.second;
+  return all;
+}
+
+bool may_leave_loopback(const Description& system) {
+  const std::string launch = launch_text(system.node);
+  const bool is_told_its_host = launch.find("{client}") != launch.npos || launch.find("{host}") != launch.npos;
+  const auto names = [&](const char* host) { return system.resolved.find(host) != std::string::npos; };
+  return is_told_its_host && !names("127.0.0.1") && !names("localhost");
 }
 
 std::string container_of(const Description& system, std::size_t number) {

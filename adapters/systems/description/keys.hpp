@@ -26,8 +26,8 @@ inline constexpr ReferenceRow description_keys[] = {
     {"Top level", "actions", "Operator commands that are scheduled like faults. Each is a list of steps, or a table"},
     {"Top level", "client", "How the clients talk to the nodes"},
     {"Top level", "workloads",
-     "The workloads that the client supports, each a table. Default: all for a program; for `[client.http]`, those "
-     "that its requests are enough for"},
+     "The workloads that the client supports, each a table. Default: all for a program; otherwise those that the "
+     "requests are enough for"},
     {"Top level", "defaults", "Defaults for the options of `faultline run`"},
     {"Top level", "parameters",
      "Placeholders whose values the user chooses with `--set`. Each is a default value, or a table"},
@@ -48,6 +48,9 @@ inline constexpr ReferenceRow description_keys[] = {
      "runs as root"},
     {"[node]", "after", "The node that has to be ready before the others start, as in `\"n1\"`"},
     {"[node]", "peers", "The template of one entry of `{peers}`. Default: `\"{peer}\"`"},
+    {"[node]", "lists",
+     "Further lists of all nodes, by the template of an entry: `{ apis = \"{index}={client}\" }` defines `{apis}`"},
+    {"[node]", "first-index", "`0` makes `{index}` count from 0. Default: 1"},
     {"[node]", "separator",
      "The text that joins lists. Default: `\",\"`. With `\" \"`, a list that stands alone becomes several words"},
     {"[node]", "ports",
@@ -57,7 +60,7 @@ inline constexpr ReferenceRow description_keys[] = {
      "`true` if peers connect to the client port. `{peer}` is then `{client}`, and the fault proxy leads there"},
     {"[node]", "proxy",
      "`false` if peers use several ports or UDP, or learn each other's real addresses. `{advertise}` is then `{peer}`, "
-     "and network faults need root"},
+     "and network faults need namespaces"},
     {"[node]", "ready",
      "A probe that passes once the node serves. Default: `{ tcp = \"client\" }`. Its key `within` is the time allowed "
      "(default: `\"30s\"`)"},
@@ -73,13 +76,16 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[node]", "recovers-within",
      "The time allowed for the cluster to serve again after healing. Default: 30 s, or `ready.within` if that is "
      "longer"},
+    {"[node]", "fails-over-within",
+     "The time in which a connected majority must serve writes again when the other nodes are cut off, paused or "
+     "killed. Default: it is no finding, but 5 s without a write get a line under the verdict"},
     {"[node]", "stops-within", "The time between SIGTERM and SIGKILL. Default: 2 s"},
     {"[node]", "files",
      "Globs below `{data}` that limit failing calls, crash points and corruption to some files. Default: all files"},
     {"[node]", "compose", "Instead of `start`: a Compose file whose services are the nodes"},
     {"[node]", "services",
-     "The services that are nodes. Default: those with the most common image, except those that others wait for to "
-     "complete"},
+     "The services that are nodes. Default: those with the most common image, whatever its tag, except those that "
+     "run only once"},
     {"[node]", "container", "Instead of `start`: the name of existing containers, as in `\"mykv-{index}\"`"},
     {"[node]", "client-ports", "The client port of single containers or services, as in `{ b = 7002, c = 7003 }`"},
     {"[node]", "runtime", "`\"docker\"` or `\"podman\"`. Default: the first that answers"},
@@ -104,6 +110,9 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[node] status, beside the keys of a probe", "members", "A JSON pointer to the members of its configuration"},
     {"[node] status, beside the keys of a probe", "leader",
      "The role of a leader, in any case. Default: `\"leader\"`. For a flag, write `leader = true`"},
+    {"[node] status, beside the keys of a probe", "metrics",
+     "`true` if the reply is in Prometheus's text format. The fields then name metrics, with labels if need be, as "
+     "`role = 'raft_state{state=\"leader\"}'`, and `leader` is 1 by default"},
     {"[node] status, beside the keys of a probe", "log",
      "Instead of a probe: a regular expression for log lines, with groups named `role`, `term` or `commit`, as in "
      "`'now (?<role>\\w+) in term (?<term>\\d+)'`"},
@@ -147,13 +156,35 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[client]", "writes", "`\"leader\"` sends writes to the leader. Default: `\"any\"`"},
     {"[client]", "reads", "The same for reads, and for transactions that only read"},
     {"[client]", "http", "Instead of `run`: an HTTP request for each operation"},
+    {"[client]", "lines", "Instead of `run`: a line of text over TCP for each operation"},
+    {"[client]", "replies", "Regular expressions that say what a line, or the body of an HTTP reply, means"},
+    {"[client]", "resend",
+     "`true` sends a request whose outcome is unknown again, to the next node, until the operation's timeout. Only "
+     "for a system that promises to apply each `{process}` and `{sequence}` once"},
+    {"[client.replies]", "done", "The operation took effect"},
+    {"[client.replies]", "value", "The result of a read is in the first group"},
+    {"[client.replies]", "absent", "The key is missing"},
+    {"[client.replies]", "refused", "A `cas` found another value"},
+    {"[client.replies]", "certainly-not", "Nothing was changed, and nothing will be"},
+    {"[client.replies]", "leader",
+     "The first group names the node to ask next, by its name, its `{index}` or one of its addresses. It does not "
+     "prove that nothing was changed"},
+    {"[client.lines], beside a line or a table for each operation", "newline",
+     "The text that ends a request. Default: `\"\\n\"`"},
+    {"[client.lines], beside a line or a table for each operation", "reply-ends",
+     "A regular expression that matches once a reply is complete. Default: a reply is one line"},
+    {"[client.lines], beside a line or a table for each operation", "keep-open",
+     "`true` sends further requests on one connection. Default: each has its own"},
+    {"[client.lines.OPERATION]", "send", "The line, with the placeholders of an HTTP request"},
+    {"[client.lines.OPERATION]", "replies", "Patterns that replace those of `[client.replies]` for this operation"},
     {"[client.http], beside a table for each operation", "certainly-not",
      "HTTP statuses that prove that nothing was changed"},
     {"[client.http], beside a table for each operation", "headers",
      "Headers of all requests. They replace `Host` and `Content-Type`, but never `Content-Length`"},
     {"[client.http.OPERATION]", "request",
      "The method and path, as in `\"PUT /kv/{key}\"`. The placeholders are `{key}` and `{value}`, for `cas` `{from}` "
-     "and `{to}`, and each as `{key.base64}`"},
+     "and `{to}`, and each as `{key.base64}`. `{process}` and `{sequence}` identify the request"},
+    {"[client.http.OPERATION]", "replies", "Patterns that replace those of `[client.replies]` for this operation"},
     {"[client.http.OPERATION]", "body", "The body as text"},
     {"[client.http.OPERATION]", "json",
      "The body as a table, in which `\"{value}\"` keeps its type and `\"{value.text}\"` is a string"},

@@ -42,10 +42,39 @@ Texts headers_at(Section& section, const Allowed& allowed, const Texts& common =
   return headers;
 }
 
-Mapping read_mapping(Section section, const std::string& f, const Texts& headers, const Allowed& of_cluster) {
-  Allowed allowed = with(of_cluster, {"process"});
+Allowed of_operation(const std::string& f, const Allowed& of_cluster) {
+  Allowed allowed = with(of_cluster, {"process", "sequence"});
   for (const std::string& name : f == "cas" ? Allowed{"key", "from", "to"} : Allowed{"key", "value"})
     allowed = with(allowed, {name, name + ".text", name + ".base64"});
+  return allowed;
+}
+
+ReplyPatterns::Patterns reply_patterns(Section& section, std::string_view key) {
+  ReplyPatterns::Patterns compiled;
+  for (const std::string& pattern : section.patterns(key, /*may_match_all=*/true)) compiled.emplace_back(pattern);
+  return compiled;
+}
+
+// The keys that the section has replace those of `replies`.
+ReplyPatterns read_replies(Section section, ReplyPatterns replies) {
+  for (const auto& [key, patterns] : {std::pair("done", &replies.done),
+                                      {"value", &replies.value},
+                                      {"absent", &replies.absent},
+                                      {"refused", &replies.refused},
+                                      {"certainly-not", &replies.certainly_not},
+                                      {"leader", &replies.leader}}) {
+    if (section.find(key) == nullptr) continue;
+    *patterns = reply_patterns(section, key);
+    const bool needs_group = patterns == &replies.value || patterns == &replies.leader;
+    if (needs_group && !std::ranges::all_of(*patterns, &live::LinePattern::has_group))
+      section.complain(key, fmt::format(R"({0} needs a group around the {0}, as in '^OK (\S+)')", key));
+  }
+  return replies;
+}
+
+Mapping read_mapping(Section section, const std::string& f, const Texts& headers, const Allowed& of_cluster,
+                     const ReplyPatterns& replies) {
+  Allowed allowed = of_operation(f, of_cluster);
   if (f == "cas") allowed = with(allowed, {"revision", "revision.text"});
   Mapping mapping = request_at(section, "request", allowed);
   mapping.headers = headers_at(section, allowed, headers);
@@ -70,10 +99,64 @@ Mapping read_mapping(Section section, const std::string& f, const Texts& headers
   mapping.may_be_missing = absent != nullptr && absent->value_or(std::string()) == "missing";
   if (!mapping.may_be_missing) mapping.absent = section.numbers("absent", 200, 599);
   mapping.refused = section.numbers("refused", 200, 599);
+  mapping.replies = read_replies(section.section("replies"), replies);
   return mapping;
 }
 
+// A line has no status, so only a pattern can tell that it succeeded.
+Mapping read_line(Section& lines, const std::string& f, const Allowed& of_cluster, const ReplyPatterns& replies) {
+  const Allowed allowed = of_operation(f, of_cluster);
+  Mapping mapping{.replies = replies};
+  if (lines.find(f)->is_table()) {
+    Section own = lines.section(f);
+    mapping.body = own.text("send", allowed);
+    mapping.replies = read_replies(own.section("replies"), replies);
+  } else {
+    mapping.body = lines.text(f, allowed);
+  }
+  if (mapping.body.empty()) lines.complain(f, fmt::format(R"({0} is the line to send, as {0} = "GET {{key}}")", f));
+  const bool gives_value = has_result(f);
+  if (gives_value && mapping.replies.value.empty())
+    lines.complain(f, fmt::format(R"({} needs a pattern for its result: [client.replies] value = '^OK (\S+)')", f));
+  if (!gives_value && mapping.replies.done.empty())
+    lines.complain(f, fmt::format("{} needs a pattern for its success: [client.replies] done = '^OK'", f));
+  return mapping;
+}
+
+std::set<std::string> operation_names() {
+  std::set<std::string> functions{"delete"};
+  for (const WorkloadInfo& workload : workloads()) {
+    for (const std::string& f : split(workload.functions, '|')) functions.insert(f);
+  }
+  return functions;
+}
+
+// Whether the request of a `cas` names {revision}, which a read has to fetch first.
+bool needs_revision(const Mapping& cas) {
+  std::string texts = cas.path + " " + cas.body + " " + to_json(cas.json);
+  for (const auto& header : cas.headers) texts += " " + header.second;
+  return std::ranges::any_of(placeholders_in(texts),
+                             [](const std::string& name) { return name.starts_with("revision"); });
+}
+
+std::map<std::string, Mapping> read_http_operations(Section& http, const Allowed& allowed,
+                                                    const ReplyPatterns& replies) {
+  const Texts headers = headers_at(http, with(allowed, {"process", "sequence"}));
+  std::map<std::string, Mapping> operations;
+  for (const std::string& f : operation_names()) {
+    if (http.find(f) != nullptr) operations[f] = read_mapping(http.section(f), f, headers, allowed, replies);
+  }
+  const bool has_revision = operations.contains("read") && !operations.at("read").revision.empty();
+  if (operations.contains("cas") && needs_revision(operations.at("cas")) && !has_revision)
+    http.complain("cas", R"({revision} needs a read that fetches it: add revision = "/pointer" to `read`)");
+  return operations;
+}
+
 }  // namespace
+
+bool has_result(std::string_view f) {
+  return f == "read" || f == "get" || f == "dequeue" || f == "acquire" || f == "keep" || f == "txn";
+}
 
 Probe read_probe(Section& section, const ProbeScope& scope) {
   Probe probe{.port = section.text("on", {}, section.text("tcp", {}, "client")),
@@ -98,6 +181,8 @@ std::vector<Probe> read_steps(Section& section, std::string_view key, const Prob
 
 StatusDescription read_status(Section& section, const ProbeScope& scope) {
   StatusDescription status;
+  status.has_metrics = section.flag("metrics");
+  if (status.has_metrics) status.leader = "1";
   if (const Value leader = section.value("leader", {}); !leader.is_null())
     status.leader = leader.is_string() ? std::string(leader.as_text()) : to_json(leader);
   if (section.find("log") != nullptr) {
@@ -120,33 +205,30 @@ StatusDescription read_status(Section& section, const ProbeScope& scope) {
     if (section.find(key) == nullptr) continue;
     has_field = true;
     *pointer = section.text(key);
-    if (!pointer->starts_with('/')) section.complain(key, fmt::format(R"({0} is a JSON pointer, as "/{0}")", key));
+    if (status.has_metrics && (pointer->empty() || pointer->starts_with('/')))
+      section.complain(key, fmt::format(R"(with metrics = true, {0} is the name of a metric, as "raft_{0}")", key));
+    if (!status.has_metrics && !pointer->starts_with('/'))
+      section.complain(key, fmt::format(R"({0} is a JSON pointer, as "/{0}")", key));
   }
   if (!has_field) section.complain("role", R"(status needs a field to read, as role = "/role" or term = "/term")");
   return status;
 }
 
-std::map<std::string, Mapping> read_operations(Section& http, const Allowed& allowed) {
-  const Texts headers = headers_at(http, allowed);
-  std::set<std::string> functions{"delete"};
-  for (const WorkloadInfo& workload : workloads()) {
-    for (const std::string& f : split(workload.functions, '|')) functions.insert(f);
+void read_requests(Section& section, const Allowed& allowed, ClientDescription& client) {
+  const ReplyPatterns replies = read_replies(section.section("replies"), {});
+  Section http = section.section("http");
+  client.certainly_not = http.numbers("certainly-not", 300, 599);
+  client.http = read_http_operations(http, allowed, replies);
+  client.compares_revisions = client.http.contains("cas") && needs_revision(client.http.at("cas"));
+  Section lines = section.section("lines");
+  client.newline = lines.text("newline", {}, client.newline);
+  client.reply_ends = reply_patterns(lines, "reply-ends");
+  client.keeps_open = lines.flag("keep-open");
+  for (const std::string& f : operation_names()) {
+    if (lines.find(f) != nullptr) client.lines[f] = read_line(lines, f, allowed, replies);
   }
-  std::map<std::string, Mapping> operations;
-  for (const std::string& f : functions) {
-    if (http.find(f) != nullptr) operations[f] = read_mapping(http.section(f), f, headers, allowed);
-  }
-  const bool has_revision = operations.contains("read") && !operations.at("read").revision.empty();
-  if (operations.contains("cas") && needs_revision(operations.at("cas")) && !has_revision)
-    http.complain("cas", R"({revision} needs a read that fetches it: add revision = "/pointer" to `read`)");
-  return operations;
-}
-
-bool needs_revision(const Mapping& cas) {
-  std::string texts = cas.path + " " + cas.body + " " + to_json(cas.json);
-  for (const auto& header : cas.headers) texts += " " + header.second;
-  return std::ranges::any_of(placeholders_in(texts),
-                             [](const std::string& name) { return name.starts_with("revision"); });
+  if (section.find("replies") != nullptr && client.requests().empty())
+    section.complain("replies", "[client.replies] needs requests under [client.http] or [client.lines]");
 }
 
 }  // namespace faultline::systems

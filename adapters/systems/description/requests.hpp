@@ -1,4 +1,4 @@
-// Reads the tables of a description that say how to ask a node: probes, the status probe, and HTTP operations.
+// Reads the tables of a description that say how to ask a node: probes, the status probe, and operations.
 #pragma once
 
 #include "section.hpp"
@@ -15,10 +15,7 @@ struct ProbeScope {
 Probe read_probe(Section& section, const ProbeScope& scope);
 std::vector<Probe> read_steps(Section& section, std::string_view key, const ProbeScope& scope);
 StatusDescription read_status(Section& section, const ProbeScope& scope);
-// The operations of [client.http], by name.
-std::map<std::string, Mapping> read_operations(Section& http, const Allowed& allowed);
-
-// Whether the request of a `cas` names {revision}, which a read has to fetch first.
-bool needs_revision(const Mapping& cas);
+// Adds [client.http], [client.lines] and [client.replies] to the client. `section` is [client].
+void read_requests(Section& section, const Allowed& allowed, ClientDescription& client);
 
 }  // namespace faultline::systems

@@ -154,11 +154,12 @@ std::vector<Probe> Section::steps(std::string_view key, const Allowed& allowed,
   return all;
 }
 
-std::vector<std::string> Section::patterns(std::string_view key) {
+std::vector<std::string> Section::patterns(std::string_view key, bool may_match_all) {
+  const auto check = may_match_all ? live::LinePattern::check : live::LogPatterns::check;
   std::vector<std::string> all;
   const auto add = [&](const toml::node& node) {
-    const auto checked = node.is_string() ? live::LogPatterns::check(**node.as_string())
-                                          : Error::bad_input("a regular expression in quotes is expected");
+    const auto checked =
+        node.is_string() ? check(**node.as_string()) : Error::bad_input("a regular expression in quotes is expected");
     checked ? all.push_back(**node.as_string())
             : reading_.complain(node.source(), fmt::format("{}: {}", key, checked.error().message));
   };
@@ -178,7 +179,7 @@ Texts Section::texts(std::string_view key, const Allowed& allowed) {
 std::set<unsigned> Section::numbers(std::string_view key, unsigned least, unsigned most) {
   std::set<unsigned> all;
   const auto add = [&](const toml::node& node) {
-    const auto number = node.value_exact<std::int64_t>().value_or(0);
+    const auto number = node.value_exact<std::int64_t>().value_or(-1);
     if (number >= least && number <= most) {
       all.insert(static_cast<unsigned>(number));
     } else {

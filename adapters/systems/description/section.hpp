@@ -54,7 +54,7 @@ class Section {
   std::vector<Probe> steps(std::string_view key, const Allowed& allowed, const std::function<Probe(Section&)>& read);
   Texts texts(std::string_view key, const Allowed& allowed);
   // One regular expression or a list of them.
-  std::vector<std::string> patterns(std::string_view key);
+  std::vector<std::string> patterns(std::string_view key, bool may_match_all = false);
   // One number or a list of them.
   std::set<unsigned> numbers(std::string_view key, unsigned least, unsigned most);
   Value value(std::string_view key, const Allowed& allowed);

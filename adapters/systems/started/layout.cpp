@@ -12,15 +12,22 @@ namespace {
 
 // A daemon that is not told where to bind for its peers finds that in the list of all.
 bool binds_its_entry(const NodeDescription& node) {
-  std::string all;
-  for (const Command& command : node.versions) all += join(command, " ");
-  for (const Command& command : node.first) all += join(command, " ");
-  for (const auto& variable : node.environment) all += variable.second;
-  for (const auto& file : node.templates) all += file.second;
+  const std::string all = launch_text(node);
   return !node.has_one_port && all.find("{peer}") == all.npos && all.find("{peer.port}") == all.npos;
 }
 
 }  // namespace
+
+bool only_peers_use_peer_port(const Description& system) {
+  const NodeDescription& node = system.node;
+  if (node.has_one_port || binds_its_entry(node)) return false;
+  std::vector<Probe> probes{node.ready, node.leader.value_or(Probe()), {.run = system.client.run}};
+  if (node.status) probes.push_back(node.status->probe.value_or(Probe()));
+  for (const Action& action : system.actions) probes.insert(probes.end(), action.run.begin(), action.run.end());
+  return std::ranges::none_of(probes, [](const Probe& probe) {
+    return probe.port == "peer" || join(probe.run, " ").find("peer") != std::string::npos;
+  });
+}
 
 Layout::Layout(const Description& system, const live::TargetOptions& options,
                const std::optional<live::LocalCluster>& cluster)
@@ -43,7 +50,7 @@ Texts Layout::own_values(const live::NodePlace& node, bool from_outside) const {
   const bool is_behind_proxy = !options_.machines && advertised != addresses.peer_listen;
   if (is_behind_proxy ? !system_.node.takes_proxy : system_.node.has_one_port)
     advertised.port = port_of(node, "peer").port;
-  Texts values{{"name", node.name},       {"index", std::to_string(node.index + 1)},
+  Texts values{{"name", node.name},       {"index", std::to_string(node.index + system_.node.first_index)},
                {"host", advertised.host}, {"data", node.data_directory},
                {"run", options_.run_id},  {"here", system_.file.parent_path()}};
   values.insert(needs_.begin(), needs_.end());
@@ -56,6 +63,7 @@ Texts Layout::own_values(const live::NodePlace& node, bool from_outside) const {
 Texts Layout::values_of(const live::NodePlace& node, bool from_outside) const {
   Texts values = own_values(node, from_outside);
   std::vector<std::string> peers, others, nodes;
+  std::map<std::string, std::vector<std::string>> lists;
   for (const live::NodePlace& other : cluster_->places()) {
     const bool is_self = other.index == node.index;
     if (!is_self && other.index >= options_.nodes) continue;
@@ -63,6 +71,7 @@ Texts Layout::values_of(const live::NodePlace& node, bool from_outside) const {
     peers.push_back(filled(system_.node.peers, its));
     if (!is_self) others.push_back(peers.back());
     nodes.push_back(its.at("client"));
+    for (const auto& [name, entry] : system_.node.lists) lists[name].push_back(filled(entry, its));
     if (other.index >= system_.least_nodes) continue;
     for (const auto& [name, text] : its) values[fmt::format("n{}.{}", other.index + 1, name)] = text;
   }
@@ -70,14 +79,17 @@ Texts Layout::values_of(const live::NodePlace& node, bool from_outside) const {
   const std::string& separator = system_.node.separator;
   values.insert(
       {{"peers", join(peers, separator)}, {"others", join(others, separator)}, {"nodes", join(nodes, separator)}});
+  for (const auto& [name, entries] : lists) values[name] = join(entries, separator);
   return values;
 }
 
 Command Layout::words_of(const Command& command, const Texts& values) const {
   Command words;
   for (const std::string& word : command) {
-    const bool spreads =
-        system_.node.separator == " " && (word == "{peers}" || word == "{others}" || word == "{nodes}");
+    const bool is_own_list =
+        std::ranges::any_of(system_.node.lists, [&](const auto& list) { return word == "{" + list.first + "}"; });
+    const bool is_list = is_own_list || word == "{peers}" || word == "{others}" || word == "{nodes}";
+    const bool spreads = system_.node.separator == " " && is_list;
     for (std::string& one : spreads ? split(filled(word, values), ' ') : Command{filled(word, values)})
       words.push_back(std::move(one));
   }

@@ -8,6 +8,9 @@
 
 namespace faultline::systems {
 
+// Whether no probe, client or node itself has a reason to connect to the port on which a node listens for its peers.
+bool only_peers_use_peer_port(const Description& system);
+
 class Layout {
  public:
   // All three outlive it.

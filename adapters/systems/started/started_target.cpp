@@ -16,6 +16,7 @@
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"
 #include "prober.hpp"
+#include "start_failure.hpp"
 
 namespace faultline::systems {
 namespace {
@@ -27,6 +28,7 @@ constexpr Duration probe_limit = std::chrono::seconds(3);  // commands have to s
 live::TargetOptions fitted(live::TargetOptions options, const Description& system) {
   options.needs.more_ports = system.node.ports.size() - 2;
   options.needs.has_one_port = system.node.has_one_port;
+  options.needs.only_peers_connect = only_peers_use_peer_port(system);
   options.ready_limit = system.node.ready_limit;
   return options;
 }
@@ -111,6 +113,10 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
   }
   std::optional<Error> lost() const override { return clients_.mistake() ? clients_.mistake() : cluster_->lost(); }
   Clients& clients() override { return clients_; }
+  bool has_crashed(const NodeName& node) override {
+    const auto is_it = [&](const live::FailedNode& one) { return one.name == node && one.has_fatal_line; };
+    return std::ranges::any_of(cluster_->failed_nodes(), is_it);
+  }
   Texts describe() const override {
     Texts all = facts_of(system_);
     all.merge(clients_.facts());
@@ -234,8 +240,8 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     };
   }
 
-  Result<void> serves() const {
-    const auto served = clients_.wait_until_served();
+  Result<void> serves(const StartFailure& start_failure = {}) const {
+    const auto served = clients_.wait_until_served(start_failure);
     return served ? Result<void>() : served.error();
   }
 
@@ -275,17 +281,22 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     if (auto entered = enter_client_network(); !entered) return entered;
     const NodePlace& first = cluster_->places().front();
     const Duration limit = system_.node.ready_limit;
+    const StartFailure start_failure = start_failure_of(*cluster_, clients_);
+    const auto explained = [&](const std::string& message) {
+      const auto cause = start_failure(/*has_timed_out=*/true);
+      return cause ? Error::environment(cause->message + "\n" + message, cause->remedy) : Error::environment(message);
+    };
     for (const Probe& step : system_.form) {
       const auto done = step.run.empty() ? prober_.repeat([&] { return prober_.perform(step, first, limit); }, limit)
                                          : prober_.perform(step, first, std::chrono::minutes(2));
-      if (!done) return Error::environment("[cluster] form: " + done.error().message);
+      if (!done) return explained("[cluster] form: " + done.error().message);
     }
-    if (auto made = clients_.set_up(); !made) return made;
+    if (auto made = clients_.set_up(start_failure); !made) return made;
     for (const NodePlace& node : cluster_->places().first(system_.formed ? options_.nodes : 0)) {
       const auto ready = prober_.repeat([&] { return prober_.ask(*system_.formed, node, probe_limit); }, limit);
-      if (!ready) return Error::environment(fmt::format("[cluster] ready: {}: {}", node.name, ready.error().message));
+      if (!ready) return explained(fmt::format("[cluster] ready: {}: {}", node.name, ready.error().message));
     }
-    return serves();
+    return serves(start_failure);
   }
 
   live::LocalClusterOptions with_system(live::LocalClusterOptions cluster) {
@@ -310,6 +321,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     if (described.status) cluster.status = status_probe(*described.status);
     if (described.leader || (described.status && !described.status->role.empty()))
       cluster.leads = std::bind_front(&StartedTarget::leads, this);
+    cluster.inferred_leaders = [this] { return clients_.inferred_leaders(); };
     for (const Action& action : system_.actions)
       cluster.actions[action.name] = std::bind_front(&StartedTarget::prepare_action, this, std::cref(action));
     if (const auto& steps = system_.membership)

@@ -20,6 +20,8 @@ inline constexpr StarterLanguage starter_languages[] = {
      R"("javac", "-d", "{build}", "Client.java")"},
     {"c++", "client.cc", R"("{build}/client")", R"("c++", "-o", "{build}/client", "client.cc")"},
     {"shell", "client.sh", R"("bash", "client.sh")"},
-    {"http"}};
+    {"http"},
+    {"lines"},
+    {"grpc", "grpc_client.py", R"("{python}", "grpc_client.py", "{build}/service.pb")"}};
 
 }  // namespace faultline::systems

@@ -32,6 +32,13 @@ class Compose(AsAUser):
         job = '  migrate: {image: store}\n  web: {image: web, depends_on: {migrate: {condition: service_completed_successfully}}}\n'
         self.assertEqual(self.chosen('include: [parts/nodes.yml]\nservices:\n' + job)[:2], (NODES, 4000))
 
+        for once in ('cluster-init: {image: store}', 'former: {image: store, depends_on: [s1, s2, s3]}'):
+            nodes, _, _, guesses = self.chosen('services:\n' + THREE + '  ' + once)
+            self.assertEqual(nodes, NODES)
+            self.assertIn('run only once, and are no nodes: ' + once.split(':')[0], guesses)
+        tagged = 'services:\n  first: {image: "hub:5000/store:1.9"}\n  s1: {image: "hub:5000/store:2", depends_on: [first]}\n  s2: {image: "hub:5000/store@sha256:1"}\n'
+        self.assertEqual(self.chosen(tagged + '  web: {image: "hub:5000/web:2"}')[0], ['first', 's1', 's2'])
+
         self.write('shop/compose.override.yaml', 'services:\n  s4: {image: store}\n')
         self.assertEqual(self.chosen('services:\n' + THREE, 'compose.yaml')[0], [*NODES, 's4'])
 

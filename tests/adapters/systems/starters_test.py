@@ -1,9 +1,34 @@
 """What `faultline init` writes runs as it is, and `doctor` names the mistake that is planted in it."""
 import json
+import tomllib
 
 from as_a_user import AsAUser
 
 DOCTOR = 'faultline doctor --system "my kv/system.toml" '
+PROTO = '''syntax = "proto3";
+package shop.v1;  // rpc Get(Old) returns (Old);
+message Vote { uint64 term = 1; }
+message Item { string key = 1; oneof content { bytes value = 2; } }
+message Reply { bool success = 1; bool found = 2; bytes value = 3; string leader_address = 4; }
+service Store {
+  rpc GetVote(Vote) returns (Vote);
+  rpc GetItem (Item) returns (.shop.v1.Reply) {}
+  rpc Set(Item) returns (Reply);
+}
+'''
+GRPC_SERVER = '''import concurrent.futures, subprocess, sys, grpc
+subprocess.run(['protoc', '--proto_path', sys.argv[1], '--python_out=.', 'kv.proto'], check=True)
+sys.path.append('.')
+from kv_pb2 import Item, Reply
+data = {}
+calls = {'GetItem': lambda item, _: Reply(success=True, found=item.key in data, value=data.get(item.key)),
+         'Set': lambda item, _: data.update({item.key: item.value}) or Reply(success=True)}
+server = grpc.server(concurrent.futures.ThreadPoolExecutor(1), [grpc.method_handlers_generic_handler('shop.v1.Store', {
+    name: grpc.unary_unary_rpc_method_handler(call, Item.FromString, Reply.SerializeToString) for name, call in calls.items()})])
+server.add_insecure_port(sys.argv[3].split('=')[1])
+server.start()
+server.wait_for_termination()
+'''
 
 
 class Starters(AsAUser):
@@ -43,6 +68,32 @@ class Starters(AsAUser):
 
     def test_http_that_does_not_know_absent(self):
         self.works('http', 'system.toml', 'absent = 404', 'absent = [200, 404]', 'wrong register read was answered .* instead of 1')
+
+    def test_lines_that_take_every_value_for_absent(self):
+        self.works('lines', 'system.toml', "'^ok null'", "'^ok'", 'wrong register read was answered .* instead of 1')
+
+    def test_grpc_calls_are_guessed_and_work(self):
+        self.write('api/kv.proto', PROTO)
+        self.expect('faultline init "my kv" --client grpc --proto api/kv.proto', 0, 'Guessed the calls: shop.v1.Store/GetItem for read, shop.v1.Store/Set for write')
+        self.write('my kv/server.py', GRPC_SERVER)
+        self.edit('my kv/system.toml', '"./my kv"', '"{python}", "server.py", "{here}/../api"')
+        result = self.valid('--system "my kv" --nodes 1 --concurrency 3 --nemesis pause', 3)
+        self.assertTrue(any(event['f'] == 'read' and event['type'] == 'ok' and event['value'] for event in self.history()), result)
+
+    def test_init_refuses_a_proto_file_without_calls_and_assumes_no_cas(self):
+        self.write('kv.proto', 'service S { rpc Watch(A) returns (stream B); } // rpc Get(A) returns (B);')
+        self.expect('faultline init kv --client grpc --proto kv.proto', 64, 'kv.proto: error: it has no `rpc` without streams')
+        self.expect('faultline init kv --client grpc', 64, 'need each other')
+        for client in ('python', 'http', 'lines'):
+            self.sh(f'faultline init {client} --bare --client {client}')
+            description = tomllib.loads(self.read(f'{client}/system.toml'))
+            self.assertNotIn('cas', json.dumps(description))
+            self.assertEqual(description['node']['fails-over-within'], '10s')
+
+    def test_an_example_is_copied_with_its_sources_and_its_build_command(self):
+        self.expect('faultline init kv --from openraft', 0, r'kv/src/main.rs.*\(cd kv && cargo build')
+        self.expect('faultline init --from hashicorp-raft', 0, r'hashicorp-raft/go.sum.*go build -o server')
+        self.expect('faultline run --system kv', 3, 'cannot execute .*/kv/server')
 
     def test_doctor_finds_no_fault_with_a_right_client_and_says_what_is_missing(self):
         self.sh('faultline init "my kv"')

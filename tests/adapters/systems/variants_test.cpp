@@ -3,6 +3,7 @@
 #include <faultline/systems/record.hpp>
 
 #include "adapters/systems/clients/route.hpp"
+#include "adapters/systems/clients/tables/replies.hpp"
 #include "adapters/systems/description/pattern.hpp"
 
 namespace faultline::systems {
@@ -117,6 +118,63 @@ TEST(Route, ARedirectHoldsUntilThatNodeCannotServe) {
   EXPECT_EQ(route.next(false, {}), "n2");
   route.answered("n2", false, {.type = EventType::info}, std::nullopt);
   EXPECT_EQ(route.next(false, {}), "n1");
+}
+
+TEST(Route, ReadsStayWithTheOldLeaderWhenWritesHaveFoundTheNewOne) {
+  const std::vector<NodeName> nodes{"n1", "n2", "n3"}, both{"n2", "n1"}, only_new{"n2"};
+  WorkerRoutes routes(nodes, "n3");
+  routes.read_answered({"n1", "n1", {}}, true, {.type = EventType::ok});
+  routes.write_answered({"n1", "n1", "n2"}, true, {.type = EventType::fail});
+  EXPECT_EQ(routes.next_write(true, both), "n2");
+  EXPECT_EQ(routes.next_read(true, both), "n1");
+  EXPECT_EQ(routes.next_read(true, only_new), "n2") << "a node that admits to following may serve stale reads";
+}
+
+TEST(Route, AThirdOfTheWorkersAtMostWaitForAnotherNodeThanTheirOwn) {
+  using enum VisitingWrites::Room;
+  const VisitingWrites::Time start;
+  VisitingWrites writes(6);
+  auto first = writes.enter("n1", start);
+  EXPECT_EQ(writes.room_at("n1", start + std::chrono::seconds(1)), free);
+  const auto second = writes.enter("n1", start);
+  EXPECT_EQ(writes.room_at("n1", start), busy);
+  EXPECT_EQ(writes.room_at("n1", start + std::chrono::seconds(1)), stuck);
+  EXPECT_EQ(writes.room_at("n2", start), free);
+  first.reset();
+  EXPECT_EQ(writes.room_at("n1", start), free);
+}
+
+TEST(Route, NoLeaderIsInferredWhereMostNodesServeWrites) {
+  WriteServers servers(3);
+  servers.answered({"n2", "n1", {}}, {.type = EventType::ok});
+  EXPECT_EQ(servers.leader(), "n1");
+  servers.answered({"n2", "n2", {}}, {.type = EventType::ok});
+  EXPECT_EQ(servers.leader(), std::nullopt);
+  servers.answered({"n1", "n1", {}}, {.type = EventType::info});
+  EXPECT_EQ(servers.leader(), "n2");
+}
+
+TEST(Replies, OnlyAPatternForItMakesAFailureOrASuccess) {
+  const auto one = [](const char* pattern) { return ReplyPatterns::Patterns{live::LinePattern(pattern)}; };
+  const ReplyPatterns patterns{.done = one("OK"),
+                               .value = one(R"(=(\d+))"),
+                               .absent = one("^$"),
+                               .certainly_not = one("NOT"),
+                               .leader = one(R"(try (\S+))")};
+  const Question write{.f = "write"}, read{.f = "read"};
+  EXPECT_EQ(answer_to_line("OK", write, patterns).type, EventType::ok);
+  EXPECT_EQ(answer_to_line("NOT now", write, patterns).type, EventType::fail);
+  for (const char* unclear : {"NOT OK", "", "lost the lead, try n2"})
+    EXPECT_EQ(answer_to_line(unclear, write, patterns).type, EventType::info) << unclear;
+  EXPECT_EQ(answer_to_line("lost the lead, try n2", write, patterns).redirect, "n2");
+  EXPECT_EQ(answer_to_line("=7", read, patterns).value, Value(7));
+  EXPECT_TRUE(answer_to_line("", read, patterns).is_ok());
+  EXPECT_FALSE(with_patterns({}, {.status = 503}, read, patterns).is_ok());
+  EXPECT_FALSE(with_patterns({}, {.status = 500, .body = "OK"}, write, patterns).is_ok());
+  EXPECT_EQ(
+      with_patterns({.type = EventType::ok}, {.status = 200, .body = "try n2"}, write, {.leader = patterns.leader})
+          .type,
+      EventType::info);
 }
 
 }  // namespace

@@ -88,7 +88,8 @@ class NetworkHandler : public FaultHandler {
 };
 
 // {"dropped_pairs":4,"probed_pairs":4}, and {"cut_clients":2} if it cuts clients from nodes. A partition that a probe
-// crosses is taken back and reported as an error, so that it does not count as applied.
+// crosses is taken back and reported as an error, so that it does not count as applied. One that the nodes have bypassed
+// ends with {"bypassed":how} instead of its counters.
 template <>
 class Handler<action::Partition> final : public NetworkHandler {
  public:
@@ -115,6 +116,12 @@ class Handler<action::Partition> final : public NetworkHandler {
     if (!probed) return take_back(probed.error());
     done["probed_pairs"] = probed.value();
     return to_value(done);
+  }
+
+  Result<Value> heal() override {
+    const auto bypass = cluster_.network->find_bypass(burden_.grudge);
+    auto healed = NetworkHandler::heal();
+    return healed && bypass ? Value::map({{"bypassed", *bypass}}) : healed;
   }
 };
 

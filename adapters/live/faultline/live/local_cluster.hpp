@@ -140,6 +140,15 @@ struct LocalClusterOptions {
   Procedures procedures{};
   // Variables for every daemon whose own specification does not set them.
   std::map<std::string, std::string> environment{};
+  // Without `leads`: the nodes at which faults for the leader are aimed. It must not wait.
+  std::function<std::vector<NodeName>()> inferred_leaders{};
+};
+
+// A node that has ended without being asked to, or has a fatal line in its log.
+struct FailedNode {
+  NodeName name;
+  bool has_exited = false, has_fatal_line = false;
+  Error error;  // quotes its log
 };
 
 // Whether DiskOptions::images works here, by trying; the error says what is missing.
@@ -192,6 +201,8 @@ class LocalCluster final : public FaultPort, public EventPort {
   [[nodiscard]] std::optional<Error> lost() const;
   // Daemons that ended without being asked to: "n2: killed by signal 6 (SIGABRT), log …". A finding about the system under test.
   [[nodiscard]] std::vector<std::string> unexpected_exits();
+  // For the diagnosis of a cluster that does not start.
+  [[nodiscard]] std::vector<FailedNode> failed_nodes();
 
   // --- FaultPort: every kind. What each tells of itself stands with its handler, in cluster/faults/ ---
   [[nodiscard]] std::vector<NodeName> nodes() const override;

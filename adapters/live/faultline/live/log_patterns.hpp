@@ -6,6 +6,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,9 +18,15 @@ namespace faultline::live {
 // One regular expression.
 class LinePattern {
  public:
-  // REQUIRES: it passes LogPatterns::check().
+  // REQUIRES: it passes check().
   explicit LinePattern(const std::string& pattern);
+  // Bad input: the pattern is malformed.
+  static Result<void> check(const std::string& pattern);
+
   [[nodiscard]] bool matches(std::string_view line) const;
+  [[nodiscard]] bool has_group() const;
+  // Returns the text of the first group that took part in the match, or nothing if the line does not match.
+  [[nodiscard]] std::optional<std::string> capture(std::string_view line) const;
 
  private:
   struct Compiled;

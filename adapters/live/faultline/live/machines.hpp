@@ -168,6 +168,8 @@ struct Machines {
   // Fills in the folders of the place, which lie on its node, and makes them.
   virtual Result<void> prepare(NodePlace& place) = 0;
   // REQUIRES: prepare() succeeded for its node, and the network is set up.
+  // Gives a daemon that is about to start a temporary directory, which close() removes.
+  virtual void direct_temporary_files(DaemonSpec& /*spec*/) const {}
   virtual std::unique_ptr<NodeDaemon> make_daemon(DaemonSpec spec) = 0;
   virtual std::unique_ptr<ClockControl> make_clock(const NodeName& node) = 0;
   // From now on the node's daemon is started supervised. REQUIRES: prepare() succeeded for its node.

@@ -25,6 +25,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -121,6 +122,8 @@ struct Network {
   // Sends a probe across every directed pair of the grudge and returns how many pairs were probed. The error names the
   // pairs that a probe crossed. Probes do not show in counters(). REQUIRES: the grudge is in force.
   virtual Result<std::int64_t> probe_cut(const Grudge& grudge) = 0;
+  // Says how nodes have talked past this grudge since it was applied, or returns nothing. REQUIRES: it is in force.
+  virtual std::optional<std::string> find_bypass(const Grudge& /*grudge*/) { return std::nullopt; }
   // Makes `traffic` the whole truth about what packets suffer; an empty one heals, and what was under way arrives at once (from netem:
   // when it is due, within 2 s).
   virtual Result<void> shape(const Traffic& traffic) = 0;
@@ -168,6 +171,7 @@ struct NetworkNeeds {
   PacketMechanism mechanism = PacketMechanism::automatic;  // another one rules out the proxy
   std::size_t more_ports = 0;  // of each node, beside those for peers and clients; the proxy does not stand before them
   bool has_one_port = false;   // peers use the port for clients, so the proxy leads there
+  bool only_peers_connect = false;  // to the port for peers, so any connection that the proxy did not make bypasses it
 };
 
 struct NetworkOptions {
@@ -182,6 +186,11 @@ struct NetworkOptions {
 // Whether namespaces work here, by trying: builds a pair of interfaces and loads a rule in a namespace that vanishes again.
 // The error says what is missing and how to get it.
 Result<void> namespaces_work();
+// Whether an ordinary user can have namespaces all the same, inside a user namespace; by trying in a child process.
+Result<void> user_namespace_works();
+// Moves this process into such a namespace for good, with its own /run/netns. It keeps its user id, as do its children.
+// Does nothing for root, or a second time. Fails without a change unless the process has one thread.
+Result<void> enter_user_namespace();
 // Whether packets can be delayed, lost, doubled … in namespaces, by trying; the same.
 Result<void> packet_faults_work();
 // Whether the kernel can delay and lose packets by itself, by trying; the same.

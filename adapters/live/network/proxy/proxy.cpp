@@ -20,6 +20,7 @@
 #include <optional>
 #include <span>
 
+#include "bypass.hpp"
 #include "local/procfs.hpp"
 #include "local/spawn.hpp"
 #include "network/sounding.hpp"
@@ -105,6 +106,7 @@ struct Proxy::Core {
   std::vector<std::shared_ptr<tcp::acceptor>> listeners;
   std::map<std::uint16_t, Probe> probes;  // by source port
   SocketFinder sockets;
+  BypassDetector bypasses{targets};
   Pairs closed;
   Pairs closed_to_clients;
   using LinkIndex = std::pair<std::size_t, std::size_t>;
@@ -144,6 +146,7 @@ struct Proxy::Core {
 
 void Proxy::Core::count_cut(Connection& connection) {
   if (!connection.counted_cut && !connection.is_probe) ++counts.cut_connections;
+  if (!connection.is_probe) bypasses.link_held({connection.from, connection.to});
   connection.counted_cut = true;
 }
 
@@ -263,8 +266,9 @@ asio::awaitable<bool> Proxy::Core::connect(ConnectionPointer connection, std::ui
   asio::steady_timer deadline(context, connect_limit);
   const tcp::endpoint target(asio::ip::address_v4::loopback(), port);
   auto race = co_await (connection->target.async_connect(target, token) || deadline.async_wait(token));
-  if (race.index() != 0 || std::get<0>(std::get<0>(race))) co_return false;
   error_code ignored;
+  bypasses.proxy_connected(connection->to, connection->target.local_endpoint(ignored).port());
+  if (race.index() != 0 || std::get<0>(std::get<0>(race))) co_return false;
   connection->source.set_option(tcp::no_delay(true), ignored);
   connection->target.set_option(tcp::no_delay(true), ignored);
   connection->source.non_blocking(true, ignored);
@@ -502,10 +506,20 @@ Result<void> Proxy::set_process(std::size_t node, pid_t group) {
 }
 
 Result<void> Proxy::set_closed(Pairs closed) {
-  return run([closed = std::move(closed)](Core& core) {
+  auto sockets = closed.empty() ? std::vector<LoopbackSocket>() : sockets_at(targets_);
+  return run([closed = std::move(closed), sockets = std::move(sockets)](Core& core) {
+    if (core.closed.empty()) core.bypasses.partition_begins(sockets);
     core.closed = closed;
     core.gates_changed();
   });
+}
+
+std::optional<std::pair<std::size_t, std::size_t>> Proxy::find_bypass(Pairs cut, bool only_peers_connect) {
+  const auto found = std::make_shared<std::optional<BypassDetector::Link>>();
+  const auto asked = run([found, cut = std::move(cut), sockets = sockets_at(targets_), only_peers_connect](Core& core) {
+    *found = core.bypasses.find(sockets, cut, std::bind_front(&Core::owner, &core), only_peers_connect);
+  });
+  return asked ? *found : std::nullopt;
 }
 
 Result<void> Proxy::set_cut_clients(Pairs cut) {

@@ -73,6 +73,8 @@ class Proxy {
   Result<void> set_process(std::size_t node, pid_t group);
   // The gates that are closed from now on; all others are open. When it returns, no byte passes a closed one.
   Result<void> set_closed(Pairs closed);
+  // See BypassDetector::find(). REQUIRES: the gates of `cut` are closed.
+  std::optional<std::pair<std::size_t, std::size_t>> find_bypass(Pairs cut, bool only_peers_connect);
   // (worker, node): the clients that are cut from nodes from now on.
   Result<void> set_cut_clients(Pairs cut);
   // The faults that lie on links from now on; all others are clear, and what was under way on them arrives at once.

@@ -135,13 +135,24 @@ Result<void> ProxyNetwork::daemon_started(const NodeName& node, pid_t pid) {
   return proxy_ ? proxy_->set_process(index_of(node), pid) : Result<void>();
 }
 
+Proxy::Pairs ProxyNetwork::gates_of(const Grudge& grudge) const {
+  Proxy::Pairs gates;
+  for (const auto& [node, sources] : grudge) {
+    for (const auto& source : sources) gates.emplace(index_of(source), index_of(node));
+  }
+  return gates;
+}
+
 Result<void> ProxyNetwork::apply(const Grudge& grudge) {
   if (!proxy_) return Error::environment("the network is not set up");
-  Proxy::Pairs closed;
-  for (const auto& [node, sources] : grudge) {
-    for (const auto& source : sources) closed.emplace(index_of(source), index_of(node));
-  }
-  return proxy_->set_closed(std::move(closed));
+  return proxy_->set_closed(gates_of(grudge));
+}
+
+std::optional<std::string> ProxyNetwork::find_bypass(const Grudge& grudge) {
+  const auto link = proxy_ ? proxy_->find_bypass(gates_of(grudge), options_.needs.only_peers_connect) : std::nullopt;
+  if (!link) return std::nullopt;
+  return options_.nodes[link->first] + " bypasses the fault proxy: it connects to the real address of " +
+         options_.nodes[link->second] + ", which only network namespaces can cut";
 }
 
 Result<void> ProxyNetwork::can_shape(const PacketRules& rules) const {

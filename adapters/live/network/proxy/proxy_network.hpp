@@ -27,6 +27,7 @@ class ProxyNetwork final : public Network {
   Result<void> daemon_started(const NodeName& node, pid_t pid) override;
   Result<void> apply(const Grudge& grudge) override;
   Result<std::int64_t> probe_cut(const Grudge& grudge) override;
+  std::optional<std::string> find_bypass(const Grudge& grudge) override;
   Result<void> shape(const Traffic& traffic) override;
   [[nodiscard]] Result<void> can_shape(const PacketRules& rules) const override;
   Result<void> cut_clients(const ClientCuts& cuts) override;
@@ -50,6 +51,7 @@ class ProxyNetwork final : public Network {
   };
   static Result<Port> reserve_port();
   [[nodiscard]] std::size_t index_of(const NodeName& node) const;
+  [[nodiscard]] Proxy::Pairs gates_of(const Grudge& grudge) const;
   // A connection of ours that the proxy takes for one from a node to another: both its ends.
   struct Line {
     Descriptor source;

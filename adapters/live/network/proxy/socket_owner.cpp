@@ -8,6 +8,7 @@
 #include <linux/sock_diag.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cstring>
@@ -106,6 +107,29 @@ std::optional<std::uint64_t> inode_from_proc(std::uint16_t local_port, std::uint
     return inode_of_line(std::string_view(text).substr(begin, text.find('\n', at) - begin));
   }
   return std::nullopt;
+}
+
+std::vector<LoopbackSocket> sockets_at(const std::vector<std::uint16_t>& ports) {
+  const auto port_of = [](const std::string& address) {
+    std::uint16_t port = 0;
+    std::from_chars(address.data() + address.find(':') + 1, address.data() + address.size(), port, 16);
+    return port;
+  };
+  std::vector<LoopbackSocket> sockets;
+  for (const char* table : {"/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"}) {
+    std::istringstream lines(read_proc(table));
+    for (std::string line, number, local, remote; std::getline(lines, line);) {
+      std::istringstream(line) >> number >> local >> remote;
+      const LoopbackSocket socket{.local_port = port_of(local), .remote_port = port_of(remote)};
+      const bool is_wanted =
+          std::ranges::count(ports, socket.local_port) + std::ranges::count(ports, socket.remote_port) > 0;
+      const bool is_within_machine = local.substr(0, local.find(':')) == remote.substr(0, remote.find(':'));
+      if (!is_wanted || !is_within_machine || socket.remote_port == 0) continue;
+      sockets.push_back(socket);
+      sockets.back().inode = inode_of_line(line).value_or(0);
+    }
+  }
+  return sockets;
 }
 
 bool owns_socket(pid_t pid, std::uint64_t inode) {

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "history/base/descriptor.hpp"
 
@@ -30,6 +31,14 @@ class SocketFinder {
 
 // The same from /proc/net/tcp and tcp6.
 std::optional<std::uint64_t> inode_from_proc(std::uint16_t local_port, std::uint16_t remote_port);
+
+// One end of a TCP connection within this machine. The inode is 0 once its owner has closed it.
+struct LoopbackSocket {
+  std::uint16_t local_port = 0, remote_port = 0;
+  std::uint64_t inode = 0;
+};
+// Those with either end on one of these ports, including the ones that were closed in the last minute.
+std::vector<LoopbackSocket> sockets_at(const std::vector<std::uint16_t>& ports);
 
 // Whether one of the process's descriptors is that socket. Needs to be of the same user.
 bool owns_socket(pid_t pid, std::uint64_t inode);

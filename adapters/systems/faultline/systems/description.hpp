@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include <faultline/live/log_patterns.hpp>
 #include <faultline/workload.hpp>
 
 namespace faultline::systems {
@@ -18,7 +19,13 @@ namespace faultline::systems {
 using Command = std::vector<std::string>;  // argv; empty: there is none
 using Texts = std::map<std::string, std::string>;
 
-// One operation as an HTTP request, and what its reply means.
+// What the text of a reply means: a line, or the body of an HTTP reply. Any pattern of a list may match.
+struct ReplyPatterns {
+  using Patterns = std::vector<live::LinePattern>;
+  Patterns done, value, absent, refused, certainly_not, leader;
+};
+
+// One operation as an HTTP request, or as the line in `body`, and what its reply means.
 struct Mapping {
   std::string method, path;
   Texts headers;
@@ -31,6 +38,7 @@ struct Mapping {
   std::string revision;             // of a read: a JSON pointer to what a `cas` gets as {revision}
   std::set<unsigned> absent, refused;
   bool may_be_missing = false;  // nothing at `value` means absent, too
+  ReplyPatterns replies = {};
 };
 
 // A request to a node: a command, an HTTP request, a text over TCP, or a request to the client program. With none of
@@ -54,6 +62,7 @@ struct StatusDescription {
   std::string role, term, commit, applied, digest;  // JSON pointers; empty: the answer does not have it
   std::string leader = "leader";                    // the role of a leader
   std::string members = {};                         // a JSON pointer, too
+  bool has_metrics = false;  // the answer is in Prometheus's text format, and the fields name metrics
 };
 
 // How a daemon is prepared and started. It may differ between nodes.
@@ -93,6 +102,10 @@ struct NodeDescription : Launch {
 
   Command stacks;  // prints the stacks of a stuck daemon
 
+  std::optional<Duration> failover_limit = {};  // fails-over-within
+  std::size_t first_index = 1;                  // the {index} of n1
+  Texts lists = {};                             // further lists like {peers}: the template of an entry, by name
+
   [[nodiscard]] const Launch& launch_of(std::size_t number) const {
     return roles.contains(number) ? roles.at(number) : *this;
   }
@@ -116,6 +129,16 @@ struct ClientDescription {
   std::map<std::string, Mapping> http;  // by operation; instead of `run`
   std::set<unsigned> certainly_not;
   bool compares_revisions = false;  // the request of `cas` names {revision}, which a read has to fetch first
+
+  std::map<std::string, Mapping> lines = {};  // by operation; instead of `run` or `http`
+  std::string newline = "\n";                 // ends each of those requests
+  ReplyPatterns::Patterns reply_ends = {};    // empty: a reply is one line
+  bool keeps_open = false;                    // a connection serves more than one of them
+  bool numbers_requests = false;              // each has a process and a sequence number that no other has
+  bool resends = false;                       // the system applies a request once, however often it arrives
+
+  // Empty for a client program.
+  [[nodiscard]] const std::map<std::string, Mapping>& requests() const { return lines.empty() ? http : lines; }
 };
 
 struct Parameter {
@@ -187,6 +210,13 @@ void declare_secrets(const Description& system);
 
 // What the description lacks for the faults of this package, as the lines that would add it; nothing if it lacks nothing.
 std::optional<std::string> lines_for(const Description& system, std::string_view package);
+// Whether the answer to this operation has a value.
+bool has_result(std::string_view f);
+// All the text that tells the daemons how to start, with its placeholders.
+std::string launch_text(const NodeDescription& node);
+// Whether the nodes are told their own host, and nothing names the loopback address. Only then can a description that
+// worked behind the fault proxy be expected to work in network namespaces too.
+bool may_leave_loopback(const Description& system);
 // The container of the node with this number, from 1.
 std::string container_of(const Description& system, std::size_t number);
 

@@ -5,6 +5,15 @@
 
 namespace faultline::systems {
 
+// The part of a gRPC client that follows from a .proto file.
+struct GrpcStarter {
+  std::string calls;       // Python: the body of the client's `perform`
+  std::string guess;       // a sentence that names the methods that were chosen
+  std::string proto = {};  // the file's path from the new folder
+};
+// Bad input: the text of the .proto file has no method without streams.
+Result<GrpcStarter> grpc_starter(std::string_view proto);
+
 struct StarterOptions {
   std::string name;
   std::string client;    // one of starter_languages
@@ -14,6 +23,7 @@ struct StarterOptions {
   std::vector<std::string> services;
   std::uint16_t port = 0;
   std::map<std::string, std::uint16_t> client_ports;  // of the services that have another one
+  GrpcStarter grpc = {};
 };
 
 // By the names of the files.

@@ -11,16 +11,17 @@ namespace faultline::live::containers {
 
 struct Service {
   std::string name;
-  std::string image;  // or what it is built from
+  std::string image;  // without its tag; or what it is built from
   std::size_t replicas = 1;
   std::vector<std::uint16_t> ports;  // TCP, inside the container: published ones, then exposed ones
-  bool is_job = false;               // another service waits for it to complete
+  bool is_job = false;               // another service waits for it to complete, or it seems to run only once
   std::uint16_t client_port = 0;     // a guess; 0: no node names a port
 };
 
 struct NodeServices {
   std::vector<Service> nodes;
-  std::vector<std::string> others;  // the names of the remaining services
+  std::vector<std::string> others;     // the names of the remaining services
+  std::vector<std::string> jobs = {};  // those of them that have the image of the nodes, but run only once
 };
 
 // The services of a Compose project that are nodes: those named, else the largest group with one image. `runtime`: as

@@ -2,7 +2,8 @@
 
 #include "adapters/http/connection.hpp"
 #include "adapters/live/secrets/masking.hpp"
-#include "channel.hpp"
+#include "clients/channel.hpp"
+#include "replies.hpp"
 
 namespace faultline::systems {
 namespace {
@@ -42,6 +43,7 @@ class Requests final : public Channel {
     if (found.value != question.value.as_list()[0]) {
       Answer unsent{.type = EventType::fail, .error = "precondition-failed", .is_own = true};
       unsent.served_by = std::move(found.served_by);
+      unsent.was_redirected = found.was_redirected;
       unsent.is_unsent = true;
       co_return unsent;
     }
@@ -68,6 +70,7 @@ class Requests final : public Channel {
       if (exchange.end != End::replied) {
         Answer silence{.type = exchange.end == End::not_sent ? EventType::fail : EventType::info,
                        .error = exchange.error};
+        silence.was_redirected = !served_by.empty();
         silence.served_by = std::move(served_by);
         co_return silence;
       }
@@ -78,8 +81,15 @@ class Requests final : public Channel {
       const auto next = moves && !authority.empty() ? find_(authority) : std::nullopt;
       if (!moves || exchange.location.empty() || (!authority.empty() && !next)) {
         Answer answer = answer_of(exchange, question, mapping->second);
+        answer.was_redirected = !served_by.empty();
         answer.served_by = std::move(served_by);
+        if (moves && !next) answer.location = authority;
         co_return answer;
+      }
+      if (next && next->node == question.avoids) {
+        Answer unsent{.type = EventType::fail, .error = "not sent on to " + next->node, .is_own = true};
+        unsent.served_by = std::move(served_by);
+        co_return unsent;
       }
       request.path = path;
       if (!next) continue;
@@ -95,6 +105,7 @@ class Requests final : public Channel {
         !mapping.absent.empty() && !mapping.absent.contains(reply.status))
       return {.error = "the server closed the connection before the body of its reply"};
     Answer answer = systems::answer_of(reply, question, mapping, client_.certainly_not);
+    answer = with_patterns(std::move(answer), reply, question, mapping.replies);
     answer.error = live::mask_error(std::move(answer.error));
     return answer;
   }

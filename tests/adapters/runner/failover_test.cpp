@@ -1,0 +1,99 @@
+#include "adapters/runner/failover/failover.hpp"
+
+#include <gtest/gtest.h>
+
+namespace faultline::runner {
+namespace {
+
+using std::chrono::seconds;
+
+// A history of three nodes, second by second.
+class Failover : public testing::Test {
+ protected:
+  void note(const std::string& f, const Fault& fault) {
+    for (const EventType type : {EventType::invoke, EventType::info})
+      ASSERT_TRUE(
+          history_.append({.type = type, .process = nemesis_process, .f = f, .value = to_value(fault), .time = now_}));
+  }
+  void start(const Fault& fault) { note("start-" + fault.kind, fault); }
+  void stop(const Fault& fault) { note("stop-" + fault.kind, fault); }
+  void ask(const std::vector<NodeName>& nodes, int duration, EventType outcome = EventType::fail) {
+    for (int second = 0; second < duration; ++second) {
+      now_ += seconds(1);
+      for (const NodeName& node : nodes) {
+        const Event write{.f = "write", .key = "r", .value = 1, .time = now_};
+        Event completion = write.with("node", node);
+        completion.type = outcome;
+        ASSERT_TRUE(history_.append(write) && history_.append(completion));
+      }
+    }
+  }
+  FailoverRecord check() {
+    note("heal-all", {});
+    return check_failover(history_, {"n1", "n2", "n3"}, seconds(3));
+  }
+
+  static Fault cut() { return {.kind = "partition", .grudge = {{"n1", {"n2", "n3"}}, {"n2", {"n1"}}, {"n3", {"n1"}}}}; }
+
+ private:
+  History history_;
+  Instant now_{};
+};
+
+TEST_F(Failover, AMajorityThatRefusesWritesBeyondTheLimitIsAnOutage) {
+  start(cut());
+  ask({"n2", "n3"}, 6);
+  const SystemEvent outage = check().outage.value_or(SystemEvent());
+  EXPECT_EQ(outage.nodes, (std::vector<std::string>{"n2", "n3"}));
+  EXPECT_EQ(outage.waited, seconds(6));
+}
+
+TEST_F(Failover, AWriteWithinTheLimitIsEvidence) {
+  start({.kind = "kill", .nodes = {"n1"}});
+  ask({"n2", "n3"}, 2);
+  ask({"n2"}, 4, EventType::ok);
+  const FailoverRecord record = check();
+  EXPECT_FALSE(record.outage);
+  EXPECT_EQ(record.served, 1U);
+}
+
+TEST_F(Failover, ANodeThatWasNotAskedMayBeTheNewLeader) {
+  start(cut());
+  ask({"n1", "n2"}, 20);
+  EXPECT_FALSE(check().outage);
+}
+
+TEST_F(Failover, ALeaderThatIsStillHeardMayStayInOffice) {
+  start({.kind = "partition", .grudge = {{"n1", {"n2", "n3"}}}});
+  ask({"n1", "n2", "n3"}, 20);
+  EXPECT_FALSE(check().outage);
+}
+
+TEST_F(Failover, AMajorityThatAFaultTouchesIsNotJudged) {
+  start(cut());
+  start({.kind = "slow_disk", .nodes = {"n2"}});
+  ask({"n2", "n3"}, 20);
+  EXPECT_FALSE(check().outage);
+}
+
+TEST_F(Failover, NodesGetTimeToRecoverFromAnEarlierFault) {
+  const Fault pause{.kind = "pause", .nodes = {"n2"}};
+  start(pause);
+  ask({"n1"}, 10, EventType::ok);
+  stop(pause);
+  start(cut());
+  ask({"n2", "n3"}, 12);
+  EXPECT_FALSE(check().outage);
+}
+
+TEST_F(Failover, NothingIsJudgedAfterAChangeOfMembers) {
+  const Fault shrink{.kind = "membership", .nodes = {"n2"}};
+  start(shrink);
+  stop(shrink);
+  start(cut());
+  ask({"n2", "n3"}, 20);
+  EXPECT_FALSE(check().outage);
+}
+
+}  // namespace
+}  // namespace faultline::runner
