@@ -78,8 +78,10 @@ class Planner {
   Planned disruption(Duration at, Who who, std::string_view length);
   Planned burst(Duration at, std::uint64_t least_writes, std::uint64_t most_writes);
   [[nodiscard]] Who addressee(const std::string& action, Who preferred) const;
+  [[nodiscard]] bool can_perform(const std::string& action) const;
   void add_commands(Duration at, Who who);
   void add_disruption_and_commands();
+  void add_compaction();
   void add_sequel();
   void add_condition();
   void add_load();
@@ -129,6 +131,11 @@ Who Planner::addressee(const std::string& action, Who preferred) const {
   return described == actions.end() || described->on == "any" ? preferred : Who::all;
 }
 
+bool Planner::can_perform(const std::string& action) const {
+  const bool is_described = std::ranges::count(options_.drawing.actions, action, &NamedAction::name) > 0;
+  return can_aim(options_, action) || (is_described && can_aim(options_, actions_package));
+}
+
 void Planner::add_commands(Duration at, Who who) {
   const std::string name(word("command"));
   if (name == "none") return;
@@ -152,17 +159,35 @@ void Planner::add_disruption_and_commands() {
   const Who anyone = rng_.chance(0.75) ? Who::leader : Who::follower;
   if (word("disruption") == "none") return add_commands(lead_in, anyone);
   const Who victim = who_named(word("disruption-on"));
-  const bool commands_come_first = rng_.chance(0.4);
+  // A member change takes effect when it is appended, so one that can never be committed is the hardest to undo.
+  const bool is_doomed_change = word("command").ends_with("-member") && word("disruption") == "partition" &&
+                                victim == Who::leader && rng_.chance(0.6);
+  const bool commands_come_first = !is_doomed_change && rng_.chance(0.4);
   if (commands_come_first) add_commands(lead_in, anyone);
   disruption_ = disruption(faults_.empty() ? lead_in : faults_.back().at + time(1, 100), victim, word("length"));
   disruption_->is_disruption = true;
   faults_.push_back(*disruption_);
   if (commands_come_first) return;
+  if (is_doomed_change) return add_commands(disruption_->at, victim);
   // A node that is cut off still takes commands, and a leader does until it notices.
   if (disruption_->kind == "partition" && rng_.chance(0.6)) {
     add_commands(disruption_->at + (rng_.chance(0.6) ? Duration() : inside(0, 80) - disruption_->at), victim);
   } else {
     add_commands(inside(40, 80), Who::current_leader);
+  }
+}
+
+// A long absence is meant to end with a snapshot, and under a light load the log would not grow enough for one.
+void Planner::add_compaction() {
+  if (!disruption_ || word("length") != "long" || !rng_.chance(0.7)) return;
+  for (const char* name : {"compact", "snapshot"}) {
+    if (!can_perform(name)) continue;
+    faults_.push_back({.at = inside(60, 68),
+                       .lasts = time(5, 5),
+                       .who = Who::current_leader,
+                       .kind = "action",
+                       .parameters = {{"name", name}}});
+    return;
   }
 }
 
@@ -236,6 +261,7 @@ void Planner::add_load() {
 
 std::vector<Planned> Planner::episode() {
   add_disruption_and_commands();
+  add_compaction();
   add_sequel();
   add_condition();
   add_load();
@@ -253,9 +279,7 @@ std::vector<Planned> Planner::short_reign() {
 }
 
 std::vector<Planned> Planner::handover() {
-  const bool is_described = std::ranges::count(options_.drawing.actions, "transfer", &NamedAction::name) > 0;
-  if (can_aim(options_, "transfer") || (is_described && can_aim(options_, actions_package)))
-    return {{.lasts = time(20, 20), .kind = "action", .parameters = {{"name", "transfer"}}}};
+  if (can_perform("transfer")) return {{.lasts = time(20, 20), .kind = "action", .parameters = {{"name", "transfer"}}}};
   if (!can_aim(options_, "pause")) return {};
   return {{.lasts = time(150, 200), .kind = "pause"}};
 }

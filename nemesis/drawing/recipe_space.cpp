@@ -16,7 +16,7 @@ bool allows_disk_fault(const EpisodeOptions& options, std::string_view kind) {
   return own->second.at("kind")[static_cast<std::size_t>(position)] > 0;
 }
 
-// The commands of an operator. One that changes the leader matters most.
+// The commands of an operator. Those that change the leader or the members matter most.
 std::map<std::string, std::uint64_t> commands_of(const EpisodeOptions& options) {
   std::map<std::string, std::uint64_t> commands{{"none", 5}};
   const auto add = [&](const std::string& name) { commands[name] = name == "transfer" ? 5 : 2; };
@@ -27,8 +27,8 @@ std::map<std::string, std::uint64_t> commands_of(const EpisodeOptions& options) 
     if (can_aim(options, actions_package) && !action.is_delicate) add(action.name);
   }
   if (can_aim(options, "membership") && options.nodes.size() >= 3) {
-    commands["remove-member"] = 2;
-    if (options.adds_without_vote) commands["add-member"] = 2;
+    commands["remove-member"] = 3;
+    if (options.adds_without_vote) commands["add-member"] = 4;
   }
   return commands;
 }

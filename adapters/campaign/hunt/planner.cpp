@@ -147,7 +147,7 @@ Options HuntPlanner::next_sampled(Rng& rng) const {
 // A single node has no composed episodes, so more of its runs are aimed.
 bool HuntPlanner::is_time_to_aim(std::uint64_t run_number) const {
   const bool has_explored = state_.seconds * 4 >= std::chrono::duration<double>(matrix_.budget.total).count();
-  const std::uint64_t every = state_.episodes.main_pairs().possible > 0 ? 4 : 2;
+  const std::uint64_t every = state_.episodes.main_pairs().possible > 0 ? 6 : 2;
   return has_explored && run_number % every == 0;
 }
 
