@@ -106,8 +106,11 @@ Duration Planner::end() const {
 Planned Planner::disruption(Duration at, Who who, std::string_view length) {
   Planned fault{.at = at, .lasts = time(70, 180), .who = who, .kind = std::string(word("disruption"))};
   if (length == "short") fault.lasts = time(10, 60);
+  // Without a command for it, only many writes make the leader drop the entries that the victim lacks.
+  const bool can_compact = can_perform("compact") || can_perform("snapshot");
+  if (length == "long") fault.lasts = time(250, can_compact ? 450 : 800);
   if (length == "long")
-    fault.lasts = std::min(time(250, 800), std::max<Duration>(time(250, 300), std::chrono::seconds(4)));
+    fault.lasts = std::min(fault.lasts, std::max<Duration>(time(250, 300), std::chrono::seconds(4)));
   if (fault.kind == "power") {
     fault.kind = "kill";
     fault.parameters = {{"disk", "lose_unsynced"}};
@@ -155,7 +158,7 @@ void Planner::add_commands(Duration at, Who who) {
 }
 
 void Planner::add_disruption_and_commands() {
-  const Duration lead_in = time(10, 100);
+  const Duration lead_in = time(10, 50);
   const Who anyone = rng_.chance(0.75) ? Who::leader : Who::follower;
   if (word("disruption") == "none") return add_commands(lead_in, anyone);
   const Who victim = who_named(word("disruption-on"));
@@ -195,6 +198,8 @@ void Planner::add_sequel() {
   const std::string_view sequel = word("sequel");
   if (sequel == "next-leader") {
     faults_.push_back(disruption(disruption_->at + time(100, 200), Who::current_leader, "election"));
+  } else if (word("length") == "short") {
+    return;  // The victim has missed next to nothing, and a kill would only cure what the episode has caused.
   } else if (sequel == "leader-restart") {
     faults_.push_back({.at = inside(70, 95), .lasts = time(3, 20), .who = Who::current_leader, .kind = "kill"});
   } else if (sequel == "crash-on-return") {
@@ -218,7 +223,7 @@ void Planner::add_sequel() {
 void Planner::add_condition() {
   const std::string_view condition = word("condition");
   if (condition == "none") return;
-  Planned fault{.lasts = end() + time(30, 200), .who = who_named(word("condition-on"))};
+  Planned fault{.lasts = end() + time(30, 120), .who = who_named(word("condition-on"))};
   if (condition == "slow-disk") {
     fault.kind = "slow_disk";
     fault.parameters = {{"latency", exact(time(2, 200))}};
@@ -340,7 +345,7 @@ void compose_episodes(const EpisodeOptions& options, const std::vector<Recipe>& 
     return composed::write_short_reigns(options, recipes[0], most, rng, schedule);
   // A cluster that does not recover gets no further fault, since that could cure it.
   const auto after_recovery = [&] {
-    const Duration gap = log_uniform(options.election_time / 10, options.election_time, rng);
+    const Duration gap = log_uniform(options.election_time / 10, options.election_time / 2, rng);
     return EventTrigger{RecoveryTrigger{options.duration}, rounded(gap)};
   };
   // What an episode has done to a node may show only once that node leads.

@@ -45,29 +45,29 @@ bool can_aim(const EpisodeOptions& options, std::string_view group) {
 RecipeSpace recipe_space(const EpisodeOptions& options) {
   if (options.election_time == Duration() || options.nodes.size() < 2) return {};
   RecipeSpace space{{"condition", {{"none", 5}}},
-                    {"condition-on", {{"leader", 3}, {"follower", 2}, {"followers", 3}, {"all", 1}}},
+                    {"condition-on", {{"leader", 3}, {"follower", 2}, {"followers", 3}, {"all", 3}}},
                     {"disruption", {{"none", 4}}},
                     {"disruption-on", {{"leader", 8}, {"follower", 4}}},
-                    {"length", {{"short", 1}, {"election", 2}, {"long", 3}}},
-                    {"sequel", {{"none", 8}, {"next-leader", 1}}},
+                    {"length", {{"short", 1}, {"election", 3}, {"long", 3}}},
+                    {"sequel", {{"none", 11}, {"next-leader", 1}}},
                     {"command", commands_of(options)},
-                    {"load", {{"steady", 4}}}};
+                    {"load", {{"steady", 5}}}};
   const auto add = [&](bool is_possible, const char* part, const char* word, std::uint64_t weight) {
     if (is_possible) space[part][word] = weight;
   };
-  add(allows_disk_fault(options, "slow_disk"), "condition", "slow-disk", 5);
-  add(allows_disk_fault(options, "io_error"), "condition", "failing-writes", 4);
+  add(allows_disk_fault(options, "slow_disk"), "condition", "slow-disk", 6);
+  add(allows_disk_fault(options, "io_error"), "condition", "failing-writes", 5);
   add(allows_disk_fault(options, "fsync_error"), "condition", "failing-sync", 1);
   add(can_aim(options, "packet"), "condition", "delay-in", 2);
   add(can_aim(options, "packet"), "condition", "delay-out", 1);
   add(can_aim(options, "partition"), "disruption", "partition", 7);
-  add(can_aim(options, "pause"), "disruption", "pause", 2);
+  add(can_aim(options, "pause"), "disruption", "pause", 3);
   add(can_aim(options, "kill"), "disruption", "kill", 2);
   add(can_aim(options, "power"), "disruption", "power", 1);
   add(options.sees_elections && options.nodes.size() >= 3, "disruption-on", "each-leader", 1);
   add(can_aim(options, "kill"), "sequel", "leader-restart", 3);
   add(can_aim(options, "kill"), "sequel", "crash-on-return", 3);
-  add(can_aim(options, "load"), "load", "burst", 3);
+  add(can_aim(options, "load"), "load", "burst", 5);
   add(can_aim(options, "load"), "load", "trickle", 1);
   add(can_aim(options, "load"), "load", "silence", 3);
   return space;

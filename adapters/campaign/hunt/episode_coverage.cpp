@@ -8,6 +8,8 @@
 namespace faultline::campaign {
 namespace {
 
+constexpr std::array<std::string_view, 4> main_parts{"command", "condition", "disruption", "load"};
+
 std::vector<std::string> pairs_of(const Recipe& recipe) {
   std::vector<std::string> pairs;
   for (auto first = recipe.begin(); first != recipe.end(); ++first) {
@@ -50,15 +52,18 @@ void EpisodeCoverage::merge(const EpisodeCoverage& other) {
   for (const auto& [pair, runs] : other.runs_by_pair_) runs_by_pair_[pair] += runs;
 }
 
-// Once every pair has been seen, the first candidate wins, and the weights of the words decide alone.
+// Once every pair has been seen, the first candidate wins, and the weights of the words decide alone. Only the main parts
+// count: there are so many other pairs that rare words would win in every run of a short hunt.
 Recipe EpisodeCoverage::propose(Rng& rng) const {
-  constexpr int candidates = 3;
+  constexpr int candidates = 2;
   Recipe best;
   std::ptrdiff_t most_new = -1;
   for (int n = 0; n < candidates; ++n) {
     Recipe recipe = sample_recipe(space_, {}, rng);
     const auto is_new = [this](const std::string& pair) { return !runs_by_pair_.contains(pair); };
-    const std::ptrdiff_t new_pairs = std::ranges::count_if(pairs_of(recipe), is_new);
+    Recipe main = recipe;
+    std::erase_if(main, [](const auto& part) { return std::ranges::count(main_parts, part.first) == 0; });
+    const std::ptrdiff_t new_pairs = std::ranges::count_if(pairs_of(main), is_new);
     if (new_pairs <= most_new) continue;
     most_new = new_pairs;
     best = std::move(recipe);
@@ -74,7 +79,6 @@ Duration EpisodeCoverage::election_time() const {
 }
 
 EpisodeCoverage::Pairs EpisodeCoverage::main_pairs() const {
-  constexpr std::array<std::string_view, 4> main_parts{"command", "condition", "disruption", "load"};
   std::vector<Recipe::value_type> words;
   for (const auto& [part, choices] : space_) {
     if (std::ranges::count(main_parts, part) == 0) continue;

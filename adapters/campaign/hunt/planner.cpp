@@ -138,7 +138,7 @@ Options HuntPlanner::next_sampled(Rng& rng) const {
       election > Duration() && options.at("workload") != "mvcc")
     options.emplace("election-time", in_milliseconds(std::clamp<Duration>(election, milliseconds(100), seconds(5))));
   // Half of the other runs compose episodes by themselves, and the rest take patterns.
-  if (const Recipe recipe = state_.episodes.propose(rng); !recipe.empty() && rng.chance(0.55))
+  if (const Recipe recipe = state_.episodes.propose(rng); !recipe.empty() && rng.chance(0.75))
     options.emplace("episode", to_text(recipe));
   avoid_frequent_findings(options, rng);
   return options;

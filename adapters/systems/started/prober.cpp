@@ -78,7 +78,9 @@ Result<std::string> Prober::answer_without_client(const Probe& probe, const live
 }
 
 Result<std::string> Prober::answer_to(const Probe& probe, const live::NodePlace& node, Duration limit) {
-  const Texts values = layout_.values_of(node);
+  // A status request is sent many times a second, and seldom has a placeholder.
+  const bool is_constant = probe.http && probe.http->path.find('{') == std::string::npos;
+  const Texts values = is_constant ? Texts() : layout_.values_of(node);
   if (probe.client.empty()) return answer_without_client(probe, node, values, limit);
   return text_in(programs_.ask({.values = values}, question_of(probe, values), limit), probe);
 }
