@@ -108,7 +108,7 @@ Planned Planner::disruption(Duration at, Who who, std::string_view length) {
   if (length == "short") fault.lasts = time(10, 60);
   // Without a command for it, only many writes make the leader drop the entries that the victim lacks.
   const bool can_compact = can_perform("compact") || can_perform("snapshot");
-  if (length == "long") fault.lasts = time(250, can_compact ? 450 : 800);
+  if (length == "long") fault.lasts = time(250, can_compact ? 550 : 800);
   if (length == "long")
     fault.lasts = std::min(fault.lasts, std::max<Duration>(time(250, 300), std::chrono::seconds(4)));
   if (fault.kind == "power") {
@@ -185,7 +185,7 @@ void Planner::add_compaction() {
   if (!disruption_ || word("length") != "long" || !rng_.chance(0.7)) return;
   for (const char* name : {"compact", "snapshot"}) {
     if (!can_perform(name)) continue;
-    faults_.push_back({.at = inside(60, 68),
+    faults_.push_back({.at = inside(62, 72),
                        .lasts = time(5, 5),
                        .who = Who::current_leader,
                        .kind = "action",
@@ -201,7 +201,7 @@ void Planner::add_sequel() {
   } else if (word("length") == "short") {
     return;  // The victim has missed next to nothing, and a kill would only cure what the episode has caused.
   } else if (sequel == "leader-restart") {
-    faults_.push_back({.at = inside(70, 95), .lasts = time(3, 20), .who = Who::current_leader, .kind = "kill"});
+    faults_.push_back({.at = inside(75, 95), .lasts = time(3, 20), .who = Who::current_leader, .kind = "kill"});
   } else if (sequel == "crash-on-return") {
     Planned crash{
         .at = time(1, 100), .lasts = time(5, 50), .who = disruption_->who, .kind = "kill", .after_disruption = true};
@@ -253,7 +253,7 @@ void Planner::add_load() {
   const std::string_view load = word("load");
   if (load == "none" || load == "steady") return;
   Planned quiet{.who = Who::all, .kind = "load", .parameters = {{"pattern", "silence"}}};
-  if (load != "silence") quiet.parameters = {{"pattern", "trickle"}, {"every", exact(time(20, 100))}};
+  if (load != "silence") quiet.parameters = {{"pattern", "trickle"}, {"every", exact(time(8, 60))}};
   if (load == "burst") {
     const bool is_leader_cut_off = disruption_ && disruption_->kind == "partition" && disruption_->who == Who::leader;
     faults_.push_back(burst(is_leader_cut_off ? disruption_->at : rng_.pick(faults_).at, 40, 200));
@@ -350,8 +350,10 @@ void compose_episodes(const EpisodeOptions& options, const std::vector<Recipe>& 
   };
   // What an episode has done to a node may show only once that node leads.
   const bool rotates_leaders = rng.chance(0.5);
+  std::size_t episodes = 0;
   for (Duration filled{}; filled < options.duration && schedule.decisions.size() < most;) {
-    const Recipe& recipe = rng.pick(recipes);
+    // A run may hold only three long episodes, so the recipes take turns.
+    const Recipe& recipe = recipes[episodes++ % recipes.size()];
     const EventTrigger opening = after_recovery();
     filled += composed::write_episode(Planner(options, recipe, rng).episode(), opening, schedule);
     if (!rotates_leaders) continue;

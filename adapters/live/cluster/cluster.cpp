@@ -296,6 +296,16 @@ std::vector<NodeName> Cluster::primaries() const {
   for (const std::size_t node : members()) {
     if (nodes[node].state() == State::running) running.push_back(node);
   }
+  // Under a fault a node may take seconds to answer, and every other fault would wait for it. Its last sample is used then.
+  const bool has_fresh_samples =
+      supervisor && options.status.ask && options.status.interval <= std::chrono::milliseconds(50);
+  const auto is_disturbance = [](const auto& one) { return one->fault().kind != "load"; };
+  if (has_fresh_samples && std::ranges::any_of(active, is_disturbance)) {
+    std::vector<NodeName> claims = supervisor->known_leaders();
+    std::erase_if(claims, [&](const NodeName& name) { return std::ranges::count(running, index_of(name)) == 0; });
+    std::ranges::sort(claims);
+    if (!claims.empty()) return claims;
+  }
   std::vector<char> leads(nodes.size(), 0);
   visit(running, [&](std::size_t node) { leads[node] = options.leads(places[node], options.attempt_limit) ? 1 : 0; });
   std::vector<NodeName> names;

@@ -10,6 +10,7 @@
 #include <faultline/nemesis.hpp>
 
 #include "cluster/handler.hpp"
+#include "supervision/supervisor.hpp"
 
 namespace faultline::live {
 
@@ -37,6 +38,11 @@ class Handler<action::Administer> final : public FaultHandler {
     Indices candidates = aimed_at();
     if (!candidates.empty())
       std::ranges::rotate(candidates, candidates.begin() + cluster_.actions_begun++ % std::ssize(candidates));
+    // A leader that is cut off may still claim to lead, but a command for the leader is meant for its successor.
+    const auto claims = cluster_.supervisor ? cluster_.supervisor->known_leaders() : std::vector<NodeName>();
+    if (!claims.empty() && fault_.parameters.get("target") == Value("primaries"))
+      std::ranges::stable_partition(candidates,
+                                    [&](std::size_t at) { return cluster_.places[at].name == claims.front(); });
     for (const std::size_t at : candidates) {
       if (node(at).state() != State::running) {
         skip(at, node(at).why_idle());
