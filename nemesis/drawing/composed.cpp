@@ -212,9 +212,13 @@ void Planner::add_sequel() {
       crash.at = {};
       crash.lasts = time(150, 400);
       crash.kind = "crash_point";
+      // It also renames the files of its vote and its log, but most systems have this word in the path of a snapshot.
+      const bool aims_at_snapshot = !options_.drawing.only_files && rng_.chance(0.6);
+      const std::uint64_t nth = aims_at_snapshot ? 1 : log_uniform(1, 3, rng_);
       crash.parameters.insert(crash.parameters.end(), {{"call", "rename"},
                                                        {"edge", rng_.chance(0.6) ? "before" : "after"},
-                                                       {"nth", static_cast<std::int64_t>(log_uniform(1, 3, rng_))}});
+                                                       {"nth", static_cast<std::int64_t>(nth)}});
+      if (aims_at_snapshot) crash.parameters.emplace_back("file", "*snap*");
     }
     faults_.push_back(std::move(crash));
   }

@@ -73,7 +73,7 @@ Value Supervisor::await_replicas() {
   if (!patience) return unchecked("there is no leader");
   auto failure = catch_up.failure();
   if (!failure) return node_list_as("caught_up", catch_up.caught_up());
-  if (patience->is_starved()) {
+  if (patience->is_starved() && !catch_up.stands_still()) {
     record({.kind = SystemEvent::Kind::inconclusive,
             .time = steady_now(),
             .what = "The replicas did not converge, but this machine was starved of CPU time."});

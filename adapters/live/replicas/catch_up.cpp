@@ -60,7 +60,11 @@ void CatchUp::compare(const std::string& node, const NodeStatus& status) {
     has_open_node_ = true;
     return;
   }
-  if (is_behind) return behind_.push_back(node);
+  if (is_behind) {
+    Standstill& standstill = standstills_[node];
+    standstill = {.position = *position, .answers = standstill.position == *position ? standstill.answers + 1 : 1};
+    return behind_.push_back(node);
+  }
   caught_up_.push_back(node);
   const auto differ = [](const std::string& a, const std::string& b) { return !a.empty() && !b.empty() && a != b; };
   const bool has_other_members = differ(status.members, leader.members);
@@ -72,6 +76,12 @@ void CatchUp::compare(const std::string& node, const NodeStatus& status) {
 }
 
 bool CatchUp::has_lasting_difference() const { return !differing_.empty() && now_ - differs_since_ >= grace_; }
+
+bool CatchUp::stands_still() const {
+  constexpr std::size_t many_answers = 50;
+  const auto is_still = [&](const std::string& node) { return standstills_.at(node).answers >= many_answers; };
+  return !behind_.empty() && std::ranges::all_of(behind_, is_still);
+}
 
 bool CatchUp::is_decided() const {
   // A cluster without a leader is left to the recovery check.

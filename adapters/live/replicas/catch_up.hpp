@@ -23,6 +23,8 @@ class CatchUp {
   [[nodiscard]] bool is_decided() const;
   // A `diverged` event, for when it is decided or the limit has passed.
   [[nodiscard]] std::optional<SystemEvent> failure() const;
+  // Whether every node that is behind has answered so often without advancing that a lack of CPU time cannot explain it.
+  [[nodiscard]] bool stands_still() const;
   // When the first leader was seen; no_time if none was.
   [[nodiscard]] Instant leader_seen() const { return leader_seen_; }
   [[nodiscard]] const std::vector<std::string>& caught_up() const { return caught_up_; }
@@ -37,6 +39,11 @@ class CatchUp {
   Instant now_, leader_seen_ = no_time, differs_since_ = no_time;
   std::optional<std::int64_t> goal_;
   std::optional<std::int64_t> first_progress_;  // of the leader; a node that has reached it knows of its own removal
+  struct Standstill {
+    std::int64_t position = 0;
+    std::size_t answers = 0;
+  };
+  std::map<std::string, Standstill> standstills_;  // by node that is behind
   // The rest is of the last round.
   ReplicaComparison::Answers answers_;
   std::string leader_;

@@ -38,6 +38,17 @@ TEST(CatchUp, ADoubtfulNodeIsComparedOnceItCommitsAsFarAsTheLeader) {
   EXPECT_EQ(with_commit(8), "2: none");
 }
 
+TEST(CatchUp, AFollowerThatKeepsAnsweringWithoutAdvancingIsNotMerelySlow) {
+  const auto stands_still = [](std::int64_t step) {
+    CatchUp catch_up(seconds(10), {}, Instant());
+    for (std::int64_t round = 0; round < 60; ++round)
+      catch_up.add({{"n1", leader(100)}, {"n2", follower(round * step / 20)}}, Instant(seconds(round)));
+    return catch_up.stands_still();
+  };
+  EXPECT_TRUE(stands_still(0));
+  EXPECT_FALSE(stands_still(1));
+}
+
 TEST(Patience, AShortStarvationIsForgottenOnAQuietMachine) {
   Patience patience(Instant(), seconds(30));
   patience.slept({}, seconds(4));
