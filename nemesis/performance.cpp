@@ -128,6 +128,11 @@ void Performance::release_patient(const Event& completion) {
 void Performance::complete(const Event& completion) {
   if (completion.f == await_replicas_f) {
     if (check_ == Check::in_flight) check_ = Check::done;
+    // Further episodes could only cure the nodes that the check has found, before the run examines them.
+    if (!completion.value.get("behind").is_null() || !completion.value.get("differing").is_null()) {
+      paced.clear();
+      stops_waiting = never;
+    }
     return;
   }
   // A world that performs one operation at a time need not repeat the extras of an invocation.
@@ -152,7 +157,8 @@ void Performance::complete(const Event& completion) {
 
 // Inside a fault that is still in force it ends on time, since no check is possible then.
 bool Performance::is_held(const Due& one) const {
-  if (!one.ends || check_ == Check::done || !outlasts_the_check(decision_at(one.decision).fault)) return false;
+  const bool needs_no_check = !script->checks_replicas || (check_ == Check::done && disturbing_.empty());
+  if (!one.ends || needs_no_check || !outlasts_the_check(decision_at(one.decision).fault)) return false;
   return std::ranges::all_of(
       disturbing_, [&](std::size_t decision) { return std::ranges::count(in_flight_, decision, &Due::decision) > 0; });
 }

@@ -96,6 +96,12 @@ TEST(ReplicaCheck, ASilenceAndTheNextEpisodeWaitForIt) {
   EXPECT_LT(performed.invoked("start-pause")[0], 6520ms);
 }
 
+TEST(ReplicaCheck, ASilenceAlsoWaitsForAFaultThatIsSlowToBegin) {
+  const Overlapping performed(silent_episode, {{"start-kill", 2s}});
+  ASSERT_EQ(performed.invoked(await_replicas_f).size(), 1U);
+  EXPECT_GT(performed.invoked("stop-load").at(0), performed.invoked(await_replicas_f).at(0));
+}
+
 TEST(ReplicaCheck, ItIsNotMadeWhileAFaultIsInForce) {
   const Overlapping performed(R"(
     {"id":1,"at":"1s","for":"10s","fault":{"kind":"kill","nodes":["n1"]}},

@@ -115,4 +115,10 @@ if PLANT == 'no-restart' and RESTARTS or PLANT == 'second-try' and RESTARTS == 1
     sys.exit(f'error: the log ends at {os.getpid()}, before its snapshot')
 if PLANT == 'hangs-at-restart' and RESTARTS:
     signal.pause()
+if PLANT == 'starves-at-restart' and RESTARTS:
+    os.sched_setaffinity(0, [min(os.sched_getaffinity(0))])
+    if os.fork():  # The child takes the core away from the daemon.
+        os.nice(19)
+    while True:
+        pass
 http.server.HTTPServer((ADDRESS[0], int(ADDRESS[1])), Handler).serve_forever()

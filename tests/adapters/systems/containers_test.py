@@ -178,7 +178,7 @@ class Containers(AsAUser):
             mkdir -p empty/{{tmp,run,var/lib/apt/lists}}; ln -s /run empty/var/run
             {{ tar -ch $p $(ldd $p tree/build/container/bin/* | grep -o " /lib[^ ]*\\|/lib64[^ ]*" | sort -u) -f base.tar; tar -rf base.tar -C empty .; }}
             podman import base.tar localhost/base
-            ln -s $(type -P bash env readlink dirname cat cksum cut mkdir podman runc conmon catatonit nft ip iptables) bin/''')
+            cp -s -n /usr/bin/* /usr/sbin/* bin || true; rm -f bin/dpkg-query bin/docker''')
         launch = 'cd my*; PATH=$PWD/../bin FAULTLINE_BASE_IMAGE=localhost/base ../tree/faultline run --rate 100/s --time-limit 8s '
         result = json.loads(self.sh(launch + '--json --nemesis partition'))
         self.assertIn('building the image', self.said)

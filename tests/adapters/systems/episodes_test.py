@@ -56,7 +56,7 @@ class Episodes(AsAUser):
         self.assertLess(abs(restarts[0] - restarts[1]), 2)
 
     def test_slow_a_follower_that_one_more_write_would_cure_is_found(self):
-        episode = ({'at': '1s', 'for': '1s', 'fault': fault('load', pattern='silence', target='all')},
+        episode = ({'at': '1s', 'for': '3s', 'fault': fault('load', pattern='silence', target='all')},
                    {'on': {'start': 1, 'after': '500ms'}, 'for': '200ms', 'fault': fault('kill', 'n2')})
         self.assertEqual(self.causes('behind-until-written', *episode, options='--time-limit 8s'), ['stalled: a follower never caught up'])
         self.assertEqual(self.causes('', *episode, options='--time-limit 8s'), [])
@@ -85,7 +85,8 @@ class Episodes(AsAUser):
 
     def test_slow_a_deleted_cold_key_that_stays_is_found(self):
         options = '--nemesis none --cold-keys delete --rate 300/s --time-limit 10s'
-        self.assertEqual(len(self.causes('keeps-deleted-keys', options=options)), 1)
+        causes = self.causes('keeps-deleted-keys', options=options)
+        self.assertEqual(len(causes), 1, causes)
         self.assertEqual(self.causes('', options=options), [])
         self.assertIn('delete', {event['f'] for event in self.history() if event['type'] == 'ok'})
 

@@ -61,12 +61,14 @@ class Findings(AsAUser):
         self.assertEqual(self.found('second-try', self.schedule(KILL_N2)), [('crashed', 'exited with status 1')])
         self.assertEqual(self.found('hangs-at-restart', self.schedule(KILL_N2), 'recovers-within = "3s"')[0][0], 'no-restart')
 
-    def test_a_node_that_is_not_ready_on_an_overloaded_machine_is_undecided(self):
+    def test_a_node_that_is_not_ready_is_undecided_only_if_it_is_starved_itself(self):
+        self.plant('starves-at-restart', 'recovers-within = "6s"')
+        self.expect(f'{RUN} {self.schedule(KILL_N2)}', 2, 'starved of CPU time')
         self.plant('hangs-at-restart', 'recovers-within = "2s"')
         self.write('load.c', 'int getloadavg(double* load, int count) { *load = 1e6; return count; }')
         self.sh('cc -shared -fPIC load.c -o load.so')
         self.environment['ASAN_OPTIONS'] += ':verify_asan_link_order=0'
-        self.expect(f'LD_PRELOAD=$PWD/load.so {RUN} {self.schedule(KILL_N2)}', 2, 'starved of CPU time')
+        self.expect(f'LD_PRELOAD=$PWD/load.so {RUN} {self.schedule(KILL_N2)}', 1, 'no-restart')
 
     def test_a_cluster_that_does_not_recover_is_found(self):
         kill = self.schedule(KILL_N2) + ' --recovers-within 8s'

@@ -50,8 +50,10 @@ async fn answer(
         "/status" => {
             let state = machine.state.lock().unwrap();
             let digest = hash((&state.data, state.members.membership().get_joint_config()));
+            // openraft may elect several leaders in one term, and orders them by their ids. The pair acts as Raft's term.
+            let term = metrics.vote.leader_id.term * 1000 + metrics.vote.leader_id.node_id;
             let status = serde_json::json!({
-                "role": metrics.state, "term": metrics.current_term, "applied": state.applied.index().unwrap_or(0),
+                "role": metrics.state, "term": term, "applied": state.applied.index().unwrap_or(0),
                 "digest": digest, "members": {"voters": members.get_joint_config(), "learners": members.learner_ids().collect::<Vec<_>>()},
             });
             return Ok((200, status.to_string()));
