@@ -119,6 +119,7 @@ class Calls {
   const seccomp_notif* call_ = nullptr;
   const IsValid* is_valid_ = nullptr;
   Progress progress_ = Progress::fresh;
+  bool has_written_without_waiting_ = false;  // by AIO
 };
 
 }  // namespace faultline::live::disk

@@ -157,7 +157,10 @@ Answer Calls::submit(std::uint64_t count, std::uint64_t blocks) {
     const auto file = writes || syncs ? data_file(static_cast<int>(block.aio_fildes)) : std::nullopt;
     if (!file) continue;
     // An event loop submits with this flag, and a slow disk does not block it. It repeats the write in another thread.
-    if (writes && (block.aio_rw_flags & RWF_NOWAIT) != 0 && state_.rules.slows_writes()) return Failed{EAGAIN};
+    // Its first such write may be a probe at its start, which expects that error only in the completion.
+    const bool must_not_wait = writes && (block.aio_rw_flags & RWF_NOWAIT) != 0;
+    const bool is_first = must_not_wait && !std::exchange(has_written_without_waiting_, true);
+    if (must_not_wait && state_.rules.slows_writes()) return is_first ? Answer(GoOn{}) : Failed{EAGAIN};
     if (auto ruled = before(writes ? DiskCall::write : DiskCall::fsync, file->path)) return std::move(*ruled);
     const int error = syncs ? state_.rules.sync(file->path).error : 0;
     if (error != 0) return Failed{error};

@@ -236,7 +236,12 @@ TEST(DiskFaults, AWriteByAioFailsOrWaitsAsAnyOther) {
   EXPECT_EQ(supervisor->remove(failing).count, 1U);
   EXPECT_EQ(bytes_of(folder.data() / "f"), "");
   const auto slow = supervisor->add(SlowRule{.latency = std::chrono::milliseconds(10)});
-  EXPECT_EQ(submit(RWF_NOWAIT), EAGAIN) << "an event loop is not blocked";
+  const auto submit_after_a_probe = [&] {
+    const auto file = open_file(folder, "f");
+    return submit_write(file, RWF_NOWAIT) == EAGAIN ? 0 : submit_write(file, RWF_NOWAIT);
+  };
+  EXPECT_EQ(run_child(*supervisor, submit_after_a_probe), EAGAIN)
+      << "an event loop is not blocked, nor its probe refused";
   const std::uint64_t slowed_without_write = supervisor->effect(slow).count;
   EXPECT_EQ(submit(0), 0);
   EXPECT_EQ(supervisor->remove(slow).count, 2 * slowed_without_write + 1);
