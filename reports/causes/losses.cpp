@@ -89,8 +89,9 @@ void Losses::collect_witnesses(const ReadAnalysis& reads) {
       witnesses.has_final_leader |= roles_.state(node, sampled).leads;
     }
     const auto next = std::ranges::lower_bound(progress, invoked, {}, &Progress::answered);
-    if (next != progress.begin() && proves_catching_up(node, std::prev(next)->write, answered))
-      up_to_date = std::max(up_to_date, std::prev(next)->write);
+    if (next == progress.begin() || !proves_catching_up(node, std::prev(next)->write, answered)) continue;
+    up_to_date = std::max(up_to_date, std::prev(next)->write);
+    witnesses.caught_up[node] = std::max(witnesses.caught_up[node], std::prev(next)->write);
   }
 }
 
@@ -124,7 +125,10 @@ bool Losses::is_lost(const WrongRead& wrong) const {
   const bool was_read = wrong.last_shown != none;
   const EventIndex last_trace = std::max(history_.completed(wrong.acknowledged), was_read ? wrong.last_shown : 0);
   const auto confirms = [&](const auto& node) { return !node.first.empty() && node.second > last_trace; };
-  const auto confirming = static_cast<std::size_t>(std::ranges::count_if(witnesses.up_to_date, confirms));
+  // Where final reads disagree, some nodes are still behind, so being final does not make a read up to date.
+  const bool do_final_reads_disagree = witnesses.final_reads > 0 && witnesses.final_reads < final_reads_.at(key);
+  const auto& evidence = do_final_reads_disagree ? witnesses.caught_up : witnesses.up_to_date;
+  const auto confirming = static_cast<std::size_t>(std::ranges::count_if(evidence, confirms));
   if (2 * confirming > nodes_.size()) return true;
 
   // In a sharded store, or where only the leader answers, no majority is ever asked. The final reads decide there.

@@ -30,6 +30,7 @@ class Losses {
   // The reads that returned one version of one key.
   struct Witnesses {
     std::map<std::string, EventIndex> up_to_date;  // by node: it had every write that survived from before this event
+    std::map<std::string, EventIndex> caught_up;   // the same without the evidence of final reads
     std::size_t final_reads = 0;
     std::set<Process> final_clients;
     bool has_final_leader = false;

@@ -205,6 +205,12 @@ TEST(LostWrite, NeedsAMajorityThatIsUpToDateAndNoLaterSighting) {
   EXPECT_EQ(cluster.read("n2", 2).causes(), Causes{"follower"});
 }
 
+TEST(LostWrite, IsNotProvedByFinalReadsWhileAnotherShowsALaterWrite) {
+  ScriptedCluster cluster("register", false);
+  cluster.write("n1", 1).write("n1", 2).read("n2", 1).write("n1", 3).read("n2", 1).read("n3", 1).read("n1", 3);
+  EXPECT_EQ(cluster.causes(), Causes{"stale-read"});
+}
+
 TEST(LostWrite, IsBlamedOnAPowerLossOnlyWithAmnesia) {
   ScriptedCluster majority, minority;
   majority.write("n1", 1).write("n1", 2).read("n1", 2).restart({"n1", "n2"}, 1, "lose_unsynced");

@@ -183,6 +183,6 @@ class Containers(AsAUser):
         result = json.loads(self.sh(launch + '--json --nemesis partition'))
         self.assertIn('building the image', self.said)
         self.assertIn('namespace', result['versions']['network'])
-        self.expect(launch + '--reads local', 1, r'report: runs/\S+ repro: \.\./tree/faultline ')
+        self.expect(launch + '--nemesis none', 0, r'report: runs/\S+ repro: \.\./tree/faultline ')
         self.assertNotIn('building the image', self.said)
-        self.assertIn('stale-read', self.read('my work/runs/latest/report.html'))
+        self.assertIn('Linearizable', self.read('my work/runs/latest/report.html'))
