@@ -42,6 +42,11 @@ std::optional<NodeName> WorkerRoutes::visited_by_write(const NodeName& asked) co
   return asked == home_ ? writer_ : asked;
 }
 
+NodeName WorkerRoutes::doubt_hint(const NodeName& hinted) {
+  is_turn_of_home_ = !is_turn_of_home_;
+  return is_turn_of_home_ ? home_ : hinted;
+}
+
 NodeName WorkerRoutes::other_than(const NodeName& node) {
   while (nodes_[++detours_ % nodes_.size()] == node) {
   }
@@ -54,12 +59,17 @@ void WorkerRoutes::write_answered(const Trip& trip, bool needs_leader, const Ans
   if (answer.is_served() && trip.answered == home_) writer_.reset();
 }
 
-VisitingWrites::Room VisitingWrites::room_at(const NodeName& node, Time now) {
+bool VisitingWrites::hangs_at(const NodeName& node, Time now) {
   constexpr auto longest_healthy_write = std::chrono::milliseconds(250);
   auto& writes = in_flight_[node];
   std::erase_if(writes, [](const auto& write) { return write.expired(); });
-  if (writes.size() < limit_) return Room::free;
-  return now - *writes.front().lock() < longest_healthy_write ? Room::busy : Room::stuck;
+  return !writes.empty() && now - *writes.front().lock() >= longest_healthy_write;
+}
+
+VisitingWrites::Room VisitingWrites::room_at(const NodeName& node, Time now) {
+  const bool hangs = hangs_at(node, now);
+  if (in_flight_[node].size() < limit_) return Room::free;
+  return hangs ? Room::stuck : Room::busy;
 }
 
 VisitingWrites::Ticket VisitingWrites::enter(const NodeName& node, Time now) {

@@ -51,6 +51,9 @@ class WorkerRoutes {
   }
   // Returns the other node at which a write to `asked` will probably end up, or nothing if that is the worker's own.
   [[nodiscard]] std::optional<NodeName> visited_by_write(const NodeName& asked) const;
+  // For a write that would follow a hint to a node where writes hang. Every other time it returns the worker's own node,
+  // which may know a new leader by now.
+  NodeName doubt_hint(const NodeName& hinted);
   // Returns each of the other nodes in turn. REQUIRES: there is one.
   NodeName other_than(const NodeName& node);
 
@@ -63,7 +66,7 @@ class WorkerRoutes {
   Route reads_, writes_;
   std::optional<NodeName> reader_;  // the leader that has served this worker's reads, until it fails to
   std::optional<NodeName> writer_;  // where the worker's own node last redirected a write
-  bool is_turn_of_reader_ = false;
+  bool is_turn_of_reader_ = false, is_turn_of_home_ = false;
   std::size_t detours_ = 0;
 };
 
@@ -77,6 +80,8 @@ class VisitingWrites {
 
   explicit VisitingWrites(std::size_t workers) : limit_(std::max<std::size_t>(workers / 3, 1)) {}
   Room room_at(const NodeName& node, Time now);
+  // Whether a write has waited there for longer than a healthy one does.
+  bool hangs_at(const NodeName& node, Time now);
   Ticket enter(const NodeName& node, Time now);
 
  private:

@@ -31,7 +31,12 @@ class Clients::Worker {
     if (all_.system_.client.run.empty()) co_return;
     const std::set<NodeName> nodes{next_node(/*is_read=*/true), next_node(/*is_read=*/false)};
     is_busy_ = true;
-    for (const NodeName& node : nodes) co_await ask(node, all_.first_question());
+    for (const NodeName& node : nodes) {
+      const Answer answer = co_await ask(node, all_.first_question());
+      // The program for the leader would otherwise start within the run, and take the CPU from its first seconds.
+      const auto hint = all_.node_named(answer.redirect);
+      if (hint && !links_.contains(*hint)) co_await ask(*hint, all_.first_question());
+    }
     is_busy_ = false;
   }
 
@@ -97,6 +102,8 @@ class Clients::Worker {
     const Deadline deadline = Steady::now() + all_.options_.timeout;
     const Deadline patience = Steady::now() + all_.options_.timeout / 4;
     VisitingWrites::Ticket ticket;
+    if (!is_read && !needs_leader(is_read) && all_.visits_.hangs_at(node, Steady::now()))
+      node = routes_.doubt_hint(node);
     if (const auto visited = is_read ? std::nullopt : routes_.visited_by_write(node)) {
       while (all_.visits_.room_at(*visited, Steady::now()) == Room::busy && Steady::now() < patience) {
         timer_.expires_after(std::chrono::milliseconds(1));

@@ -136,6 +136,8 @@ TEST(Route, AThirdOfTheWorkersAtMostWaitForAnotherNodeThanTheirOwn) {
   VisitingWrites writes(6);
   auto first = writes.enter("n1", start);
   EXPECT_EQ(writes.room_at("n1", start + std::chrono::seconds(1)), free);
+  EXPECT_FALSE(writes.hangs_at("n1", start));
+  EXPECT_TRUE(writes.hangs_at("n1", start + std::chrono::seconds(1)));
   const auto second = writes.enter("n1", start);
   EXPECT_EQ(writes.room_at("n1", start), busy);
   EXPECT_EQ(writes.room_at("n1", start + std::chrono::seconds(1)), stuck);
