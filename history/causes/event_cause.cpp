@@ -31,6 +31,8 @@ std::string refusals_of(const SystemEvent& stall, const std::vector<std::string>
   }
   answers.erase("ok");
   answers.erase("");
+  // Whether a probe was still waiting for its timeout is chance.
+  if (answers.size() > 1) answers.erase("no answer");
   return join({answers.begin(), answers.end()}, ", ");
 }
 

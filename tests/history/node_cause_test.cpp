@@ -129,6 +129,13 @@ TEST(CrashCause, ComesFromTheExcerptOfAnOlderNote) {
               "panic: gap at # in log.rs");
 }
 
+TEST(StallCause, IsTheSameWhetherOrNotAProbeWasStillWaiting) {
+  SystemEvent stall{.kind = SystemEvent::Kind::stalled, .nodes = {"n2"}, .what = "writes", .line = "timeout"};
+  const std::string cause = cause_of(stall);
+  stall.log = {"n2 write: timeout", "n2 read: no answer"};
+  EXPECT_EQ(cause_of(stall), cause);
+}
+
 TEST(StallCause, SaysWhatIsStuck) {
   const SystemEvent stall{.kind = SystemEvent::Kind::stalled, .nodes = {"n2"}, .what = "writes", .line = "timeout"};
   EXPECT_EQ(cause_of(stall), "stalled: a node does not serve writes; answer: timeout");

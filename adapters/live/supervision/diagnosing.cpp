@@ -113,7 +113,10 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
                     .recent = log_between(daemon, log.size_at(since), log.size_at(Instant::max()))});
   }
   if (const auto repeated = find_repeated_line(logs)) {
-    evidence.repeated_line = repeated->line;
+    // Beside a failed call, the routine of a sound node would only split one cause by the settings of the run.
+    const bool is_of_stuck_node = std::ranges::find(logs, repeated->node, &StallLog::node)->is_stuck;
+    if (!follows_failed_call || is_of_stuck_node || reports_trouble(repeated->line))
+      evidence.repeated_line = repeated->line;
     stall.detail =
         fmt::format("Meanwhile {} logged {} times: {}", repeated->node, repeated->count, clip(repeated->line, 300));
   }
