@@ -158,7 +158,10 @@ action::Any read_pressure(Parameters& p) {
 action::Any read_membership(Parameters& p) {
   const action::Membership membership{.grows = needed_word(p, "change", TwoWords{"shrink", "grow"}) == 1,
                                       .keeps_running = p.flag("keeps_running"),
-                                      .once = p.flag("once")};
+                                      .once = p.flag("once"),
+                                      .non_voter = p.flag("non_voter")};
+  if (membership.non_voter && (!membership.grows || membership.once))
+    p.refuse(Error::bad_input("'non_voter' applies only to a member that is added and started", "remove it"));
   if (membership.once && membership.keeps_running)
     p.refuse(Error::bad_input("'keeps_running' cannot be used with 'once', which always leaves the node running",
                               "remove 'keeps_running'"));

@@ -245,6 +245,7 @@ std::string membership_text(const Fault& fault) {
     const bool grows = fault.parameters.get("change") == Value("grow");
     return fmt::format("{} is asked once to {}", whom(fault), grows ? "add a member" : "remove itself");
   }
+  if (fault.parameters.get("non_voter") == Value(true)) return "a member without a vote joins";
   if (fault.parameters.get("change") == Value("grow")) return "a new member joins";
   return fmt::format("{} {} removed from the cluster{}", whom(fault), is_or_are(fault),
                      fault.parameters.get("keeps_running") == Value(true) ? ", and left running" : "");

@@ -113,7 +113,7 @@ class BuiltInTarget final : public ClusterTarget {
       return spec;
     };
     cluster.ready = [this](const NodePlace& node, Duration limit) -> Result<void> {
-      if (node.is_learner) return system_.procedures.learner_ready(node, limit);
+      if (node.is_learner && system_.procedures.learner_ready) return system_.procedures.learner_ready(node, limit);
       auto version = system_.ready(node.addresses.client, limit);
       if (!version) return version.error();
       const std::lock_guard lock(mutex_);

@@ -64,7 +64,7 @@ struct FaultConfig {
   std::filesystem::path marks;            // the file in which the user notes faults of their own; empty: none
   bool is_sampled = false;  // the schedule is a preset's: a fault that cannot be injected is only recorded
   // Of a preset, for landmarks.json: the recipes of its composed episodes, and the words that it could have sampled.
-  std::vector<Recipe> recipes = {};
+  std::vector<ScheduledRecipe> recipes = {};
   RecipeSpace recipe_space = {};
   RequiredFaults required = RequiredFaults::none;
   // Not empty: why the disk supervisor does not see all writes of this system, as an earlier start of it has shown.

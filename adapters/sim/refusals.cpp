@@ -48,6 +48,8 @@ struct Refusal {
   Result<void> operator()(const action::Membership& membership) const {
     if (membership.once)
       return Error::bad_input("a member change cannot be requested only once in the simulator", "remove 'once'");
+    if (membership.non_voter)
+      return Error::bad_input("a member cannot stay without a vote in the simulator", "remove 'non_voter'");
     if (membership.keeps_running)
       return Error::bad_input("a removed member cannot keep running in the simulator", "remove 'keeps_running'");
     if (engine.system.changes_members()) return membership.grows ? Result<void>() : hits_somebody();

@@ -182,7 +182,7 @@ void Planner::add_disruption_and_commands() {
 
 // A long absence is meant to end with a snapshot, and under a light load the log would not grow enough for one.
 void Planner::add_compaction() {
-  if (!disruption_ || word("length") != "long" || !rng_.chance(0.7)) return;
+  if (!disruption_ || word("length") != "long" || !rng_.chance(0.85)) return;
   for (const char* name : {"compact", "snapshot"}) {
     if (!can_perform(name)) continue;
     faults_.push_back({.at = inside(62, 72),
@@ -258,11 +258,12 @@ void Planner::add_load() {
   if (load == "none" || load == "steady") return;
   Planned quiet{.who = Who::all, .kind = "load", .parameters = {{"pattern", "silence"}}};
   if (load != "silence") quiet.parameters = {{"pattern", "trickle"}, {"every", exact(time(8, 60))}};
-  if (load == "burst") {
-    const bool is_leader_cut_off = disruption_ && disruption_->kind == "partition" && disruption_->who == Who::leader;
+  // A leader that is cut off is interesting for the entries that it appends and cannot commit.
+  const bool is_leader_cut_off = disruption_ && disruption_->kind == "partition" && disruption_->who == Who::leader;
+  if (load == "burst" || (is_leader_cut_off && rng_.chance(0.5)))
     faults_.push_back(burst(is_leader_cut_off ? disruption_->at : rng_.pick(faults_).at, 40, 200));
-  } else if (disruption_ && rng_.chance(0.6)) {
-    quiet.at = inside(20, 60);  // the victim has fallen behind by then
+  if (load != "burst" && disruption_ && (word("length") == "long" || rng_.chance(0.6))) {
+    quiet.at = inside(45, 60);  // the victim has fallen behind by then
   }
   quiet.lasts = end() - quiet.at + time(20, 20);
   faults_.insert(faults_.begin(), std::move(quiet));
@@ -282,8 +283,8 @@ std::vector<Planned> Planner::episode() {
 }
 
 std::vector<Planned> Planner::short_reign() {
-  faults_ = {disruption({}, Who::leader, word("length"))};
-  if (word("load") == "burst" || word("load") == "silence") faults_.push_back(burst({}, 1, 4));
+  faults_ = {disruption({}, Who::leader, rng_.chance(0.7) ? "long" : "election")};
+  if (word("load") != "steady") faults_.push_back(burst({}, 1, 4));
   return faults_;
 }
 
@@ -337,33 +338,63 @@ void write_short_reigns(const EpisodeOptions& options, const Recipe& recipe, std
   schedule.decisions[first_loss].when = first_writes;
 }
 
+// A cluster that does not recover gets no further fault, since that could cure it.
+EventTrigger after_recovery(const EpisodeOptions& options, Rng& rng) {
+  const Duration gap = log_uniform(options.election_time / 10, options.election_time / 2, rng);
+  return {RecoveryTrigger{options.duration}, rounded(gap)};
+}
+
+// A race needs many tries, and its episodes are short. A long episode reaches its bug at once or not at all, and the time is
+// better spent on another recipe. Returns the time that the episodes take.
+Duration write_recipe(const EpisodeOptions& options, const Recipe& recipe, Rng& rng, Schedule& schedule) {
+  Duration takes{};
+  while (takes < 4 * options.election_time) {
+    const EventTrigger opening = after_recovery(options, rng);
+    takes += write_episode(Planner(options, recipe, rng).episode(), opening, schedule);
+  }
+  return takes;
+}
+
 }  // namespace
 }  // namespace composed
 
-void compose_episodes(const EpisodeOptions& options, const std::vector<Recipe>& recipes, std::size_t most,
-                      Schedule& schedule) {
-  using composed::Planner;
+Composition compose_episodes(const EpisodeOptions& options, std::size_t most) {
+  Composition all{.schedule = {.seed = options.seed, .decisions = {}}, .recipes = {}};
+  const std::vector<Decision>& decisions = all.schedule.decisions;
   Rng rng = Rng(options.seed).fork("composed episodes");
-  if (const auto victim = recipes[0].find("disruption-on");
-      victim != recipes[0].end() && victim->second == "each-leader")
-    return composed::write_short_reigns(options, recipes[0], most, rng, schedule);
-  // A cluster that does not recover gets no further fault, since that could cure it.
-  const auto after_recovery = [&] {
-    const Duration gap = log_uniform(options.election_time / 10, options.election_time / 2, rng);
-    return EventTrigger{RecoveryTrigger{options.duration}, rounded(gap)};
-  };
+  if (rng.chance(0.5) && options.recipe.empty()) return all;
+  RecipeSpace space = sample_subspace(options, rng);
+  Recipe recipe = sample_recipe(space, options.recipe, rng);
+  if (recipe.empty()) return all;
+  // Elections are counted from the start of the run, so such a recipe has the run to itself.
+  if (const auto victim = recipe.find("disruption-on"); victim != recipe.end() && victim->second == "each-leader") {
+    composed::write_short_reigns(options, recipe, most, rng, all.schedule);
+    all.recipes.push_back({recipe, 1, decisions.size()});
+    return all;
+  }
+  space["disruption-on"].erase("each-leader");
+  // A non-voter hears both sides of a partition, which shows a leader that counts it. It takes the spare node.
+  const bool can_add = space["command"].contains("add-member") && !options.recipe.contains("command");
+  if (can_add && !recipe["command"].ends_with("-member") && rng.chance(0.15)) {
+    std::erase_if(space["command"], [](const auto& word) { return word.first.ends_with("-member"); });
+    const composed::Planned join{.lasts = options.election_time / 20,
+                                 .kind = "membership",
+                                 .parameters = {{"change", "grow"}, {"non_voter", true}}};
+    composed::write_episode({join}, composed::after_recovery(options, rng), all.schedule);
+  }
   // What an episode has done to a node may show only once that node leads.
   const bool rotates_leaders = rng.chance(0.5);
-  std::size_t episodes = 0;
-  for (Duration filled{}; filled < options.duration && schedule.decisions.size() < most;) {
-    // A run may hold only three long episodes, so the recipes take turns.
-    const Recipe& recipe = recipes[episodes++ % recipes.size()];
-    const EventTrigger opening = after_recovery();
-    filled += composed::write_episode(Planner(options, recipe, rng).episode(), opening, schedule);
-    if (!rotates_leaders) continue;
-    const EventTrigger handover = after_recovery();
-    filled += composed::write_episode(Planner(options, recipe, rng).handover(), handover, schedule);
+  for (Duration filled{}; filled < options.duration && decisions.size() < most && !recipe.empty();) {
+    const std::uint64_t first_id = decisions.size() + 1;
+    filled += composed::write_recipe(options, recipe, rng, all.schedule);
+    all.recipes.push_back({recipe, first_id, decisions.size()});
+    if (rotates_leaders) {
+      const EventTrigger opening = composed::after_recovery(options, rng);
+      filled += composed::write_episode(composed::Planner(options, recipe, rng).handover(), opening, all.schedule);
+    }
+    recipe = sample_recipe(space, options.recipe, rng);
   }
+  return all;
 }
 
 }  // namespace faultline

@@ -305,6 +305,10 @@ Episode::Swarm sample_swarm(const EpisodeOptions& options, Rng rng) {
 
 }  // namespace
 
+std::vector<ScheduledRecipe> sample_recipes(const EpisodeOptions& options) {
+  return compose_episodes(options, most_decisions).recipes;
+}
+
 Result<Schedule> sample_episodes(const EpisodeOptions& options) {
   for (const std::string& group : options.groups) {
     if (const auto known = find_package(group); !known) return known.error();
@@ -322,10 +326,9 @@ Result<Schedule> sample_episodes(const EpisodeOptions& options) {
   const Error too_long = Error::bad_input(
       fmt::format("a run of {} would have more than {} faults", to_text(options.duration), most_decisions),
       "shorten the time limit; `faultline hunt` makes many short runs");
-  if (const std::vector<Recipe> recipes = sample_recipes(options); !recipes.empty()) {
-    compose_episodes(options, recipes, most_decisions, schedule);
-    if (schedule.decisions.size() >= most_decisions) return too_long;
-    return schedule;
+  if (Composition composed = compose_episodes(options, most_decisions); !composed.recipes.empty()) {
+    if (composed.schedule.decisions.size() >= most_decisions) return too_long;
+    return std::move(composed.schedule);
   }
   Duration filled{};
   for (std::uint64_t number = 0; filled < options.duration && !swarm.patterns.empty(); ++number) {

@@ -54,7 +54,7 @@ Recipe sample_recipe(const RecipeSpace& space, const Recipe& pinned, Rng& rng) {
     drop_qualifiers_of_absent_parts(recipe);
     // A leader that was just elected is lost too soon for anything else to happen.
     if (const auto victim = recipe.find("disruption-on"); victim != recipe.end() && victim->second == "each-leader") {
-      for (const char* part : {"condition", "condition-on", "command", "sequel"}) recipe.erase(part);
+      for (const char* part : {"condition", "condition-on", "command", "sequel", "length"}) recipe.erase(part);
     }
     if (!is_absent(recipe, "condition") || !is_absent(recipe, "disruption") || !is_absent(recipe, "command"))
       return recipe;
@@ -62,14 +62,17 @@ Recipe sample_recipe(const RecipeSpace& space, const Recipe& pinned, Rng& rng) {
   return {};
 }
 
-Recipe parts_with_effect(Recipe recipe, const Schedule& injected) {
+Recipe parts_with_effect(const ScheduledRecipe& scheduled, const Schedule& injected) {
+  std::vector<std::string_view> kinds;
+  for (const Decision& decision : injected.decisions) {
+    if (scheduled.first_id <= decision.id && decision.id <= scheduled.last_id) kinds.push_back(decision.fault.kind);
+  }
+  if (kinds.empty()) return {};
+  Recipe recipe = scheduled.recipe;
   for (const RecipePart& part : recipe_parts) {
     const auto word = recipe.find(part.name);
     if (word == recipe.end() || !part.qualifies.empty() || word->second == "none" || word->second == "steady") continue;
-    const auto is_of_part = [&](const Decision& decision) {
-      return std::ranges::count(part.kinds, decision.fault.kind) > 0;
-    };
-    if (std::ranges::none_of(injected.decisions, is_of_part)) recipe.erase(word);
+    if (std::ranges::find_first_of(kinds, part.kinds) == kinds.end()) recipe.erase(word);
   }
   drop_qualifiers_of_absent_parts(recipe);
   return recipe;

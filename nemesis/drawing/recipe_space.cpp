@@ -1,4 +1,4 @@
-// Which words a cluster can take in its composed episodes, how likely each is, and which recipes a seed has.
+// Which words a cluster can take in its composed episodes, how likely each is, and which of them a run has.
 #include <algorithm>
 
 #include "composed.hpp"
@@ -27,8 +27,8 @@ std::map<std::string, std::uint64_t> commands_of(const EpisodeOptions& options) 
     if (can_aim(options, actions_package) && !action.is_delicate) add(action.name);
   }
   if (can_aim(options, "membership") && options.nodes.size() >= 3) {
-    commands["remove-member"] = 3;
-    if (options.adds_without_vote) commands["add-member"] = 4;
+    commands["remove-member"] = 4;
+    if (options.adds_without_vote) commands["add-member"] = 6;
   }
   return commands;
 }
@@ -44,46 +44,54 @@ bool can_aim(const EpisodeOptions& options, std::string_view group) {
 
 RecipeSpace recipe_space(const EpisodeOptions& options) {
   if (options.election_time == Duration() || options.nodes.size() < 2) return {};
-  RecipeSpace space{{"condition", {{"none", 5}}},
+  RecipeSpace space{{"condition", {{"none", 9}}},
                     {"condition-on", {{"leader", 3}, {"follower", 2}, {"followers", 3}, {"all", 3}}},
                     {"disruption", {{"none", 4}}},
-                    {"disruption-on", {{"leader", 8}, {"follower", 4}}},
-                    {"length", {{"short", 1}, {"election", 3}, {"long", 3}}},
-                    {"sequel", {{"none", 11}, {"next-leader", 1}}},
+                    {"disruption-on", {{"leader", 8}, {"follower", 3}}},
+                    {"length", {{"short", 1}, {"election", 3}, {"long", 4}}},
+                    {"sequel", {{"none", 6}, {"next-leader", 1}}},
                     {"command", commands_of(options)},
-                    {"load", {{"steady", 5}}}};
+                    {"load", {{"steady", 4}}}};
   const auto add = [&](bool is_possible, const char* part, const char* word, std::uint64_t weight) {
     if (is_possible) space[part][word] = weight;
   };
   add(allows_disk_fault(options, "slow_disk"), "condition", "slow-disk", 6);
-  add(allows_disk_fault(options, "io_error"), "condition", "failing-writes", 5);
+  add(allows_disk_fault(options, "io_error"), "condition", "failing-writes", 8);
   add(allows_disk_fault(options, "fsync_error"), "condition", "failing-sync", 1);
   add(can_aim(options, "packet"), "condition", "delay-in", 2);
   add(can_aim(options, "packet"), "condition", "delay-out", 1);
-  add(can_aim(options, "partition"), "disruption", "partition", 7);
+  add(can_aim(options, "partition"), "disruption", "partition", 8);
   add(can_aim(options, "pause"), "disruption", "pause", 3);
   add(can_aim(options, "kill"), "disruption", "kill", 2);
   add(can_aim(options, "power"), "disruption", "power", 1);
   add(options.sees_elections && options.nodes.size() >= 3, "disruption-on", "each-leader", 1);
-  add(can_aim(options, "kill"), "sequel", "leader-restart", 3);
-  add(can_aim(options, "kill"), "sequel", "crash-on-return", 3);
+  add(can_aim(options, "kill"), "sequel", "leader-restart", 5);
+  add(can_aim(options, "kill"), "sequel", "crash-on-return", 4);
   add(can_aim(options, "load"), "load", "burst", 5);
   add(can_aim(options, "load"), "load", "trickle", 1);
-  add(can_aim(options, "load"), "load", "silence", 3);
+  add(can_aim(options, "load"), "load", "silence", 4);
   return space;
 }
 
-std::vector<Recipe> sample_recipes(const EpisodeOptions& options) {
-  Rng rng = Rng(options.seed).fork("recipes");
-  if (rng.chance(0.5) && options.recipe.empty()) return {};
+// A restart cures what the episodes before it have caused, and a failing disk stops many a system for good. So a bug may
+// show only in a run that has none of them (Groce et al., "Swarm Testing", ISSTA 2012).
+RecipeSpace sample_subspace(const EpisodeOptions& options, Rng& rng) {
   RecipeSpace space = recipe_space(options);
-  const Recipe first = sample_recipe(space, options.recipe, rng);
-  if (first.empty()) return {};
-  // Elections are counted from the start of the run, so such a recipe has the run to itself.
-  const auto victim = first.find("disruption-on");
-  if ((victim != first.end() && victim->second == "each-leader") || rng.chance(0.3)) return {first};
-  space["disruption-on"].erase("each-leader");
-  return {first, sample_recipe(space, {}, rng)};
+  const auto leave_out = [&](const char* part, std::initializer_list<const char*> words) {
+    const auto pin = options.recipe.find(part);
+    for (const char* word : words) {
+      if (pin == options.recipe.end() || pin->second != word) space[part].erase(word);
+    }
+  };
+  if (space.empty()) return space;
+  const bool has_other_disruptions = can_aim(options, "partition") || can_aim(options, "pause");
+  if (rng.chance(0.4) && has_other_disruptions) {
+    leave_out("disruption", {"kill", "power"});
+    leave_out("sequel", {"leader-restart", "crash-on-return"});
+  }
+  if (rng.chance(0.5) && has_other_disruptions) leave_out("condition", {"failing-writes", "failing-sync"});
+  if (rng.chance(0.3) && has_other_disruptions) leave_out("command", {"add-member", "remove-member"});
+  return space;
 }
 
 }  // namespace faultline

@@ -96,6 +96,7 @@ struct Membership {
   bool keeps_running = false;  // a removed member runs on with its data until the fault ends
   // The fault's node is asked once, to remove itself or to add a spare that is never started. No other node is asked.
   bool once = false;
+  bool non_voter = false;  // the new member is not promoted, and stays after the fault has ended
 };
 struct Clock {
   enum class Change : std::uint8_t { jump, rate, strobe, freeze };

@@ -3,7 +3,7 @@
 // A seed enables two to four patterns (swarm testing): single fault groups, and sequences that name nodes by role. An
 // episode is one pattern, often with further faults inside it or right after it. The next episode begins when the
 // cluster serves again, and sometimes before. Durations are in units of the system's recovery time, Drawing::scale.
-// A live run may instead repeat one or two composed episodes; see recipe.hpp. docs/hunting.md lists both kinds. Pure.
+// A live run may instead compose its episodes from parts; see recipe.hpp. docs/hunting.md lists both kinds. Pure.
 #pragma once
 
 #include <faultline/nemesis.hpp>
@@ -24,7 +24,7 @@ struct EpisodeOptions {
 
   // The rest is for composed episodes.
   Duration election_time{};  // their unit, from the loss of a leader to the next one; zero: none is composed
-  Recipe recipe = {};        // parts that the first one has. Without any, half of the seeds compose episodes
+  Recipe recipe = {};        // parts that all of them have. Without any, half of the seeds compose episodes
   bool sees_elections = false;
   bool adds_without_vote = false;  // so that a member which is added and never started costs no majority
   std::uint64_t most_burst_writes = 200;
@@ -32,8 +32,8 @@ struct EpisodeOptions {
 
 // The words that composed episodes can have with these options.
 RecipeSpace recipe_space(const EpisodeOptions& options);
-// The recipes of the episodes that sample_episodes() composes for this seed; none if it takes patterns.
-std::vector<Recipe> sample_recipes(const EpisodeOptions& options);
+// The recipes of the episodes that sample_episodes() composes for this seed, in order; none if it takes patterns.
+std::vector<ScheduledRecipe> sample_recipes(const EpisodeOptions& options);
 
 // Bad input: an unknown group, or a duration or scale out of range.
 Result<Schedule> sample_episodes(const EpisodeOptions& options);

@@ -51,8 +51,8 @@ TEST(ComposedEpisodes, EverySeedGivesAValidScheduleAndEachOfItsFaultsIsInjected)
     ASSERT_EQ(again.value(), schedule);
     ScriptedPort port;
     EXPECT_EQ(schedule_from_history(perform(schedule, port), seed).decisions.size(), schedule.decisions.size()) << seed;
-    for (const Recipe& recipe : sample_recipes(options)) {
-      for (const auto& [part, word] : recipe) unseen[part].erase(word);
+    for (const ScheduledRecipe& scheduled : sample_recipes(options)) {
+      for (const auto& [part, word] : scheduled.recipe) unseen[part].erase(word);
     }
     for (const Decision& decision : schedule.decisions)
       ASSERT_NE(decision.fault.parameters.get("name"), Value("promote"));
@@ -63,11 +63,8 @@ TEST(ComposedEpisodes, EverySeedGivesAValidScheduleAndEachOfItsFaultsIsInjected)
 TEST(ComposedEpisodes, EachPartHitsTheNodesThatItsRecipeNames) {
   constexpr const char* recipe =
       "condition=slow-disk,condition-on=followers,disruption=pause,disruption-on=leader,sequel=none,command=transfer,"
-      "load=burst";
-  std::size_t runs = 0;
+      "load=burst,length=election";
   for (std::uint64_t seed = 0; seed < 30; ++seed) {
-    if (sample_recipes(options_with(seed, recipe)).size() > 1) continue;
-    ++runs;
     ScriptedPort port;
     (void)perform(sample_episodes(options_with(seed, recipe)).value(), port);
     std::erase_if(port.calls, [](const std::string& call) { return !call.starts_with("apply"); });
@@ -76,7 +73,6 @@ TEST(ComposedEpisodes, EachPartHitsTheNodesThatItsRecipeNames) {
                                      "apply load n1 n2 n3"}))
         << seed;
   }
-  EXPECT_GT(runs, 3U);
 }
 
 TEST(ComposedEpisodes, OnlyTheGivenGroupsAreUsed) {
@@ -92,8 +88,38 @@ TEST(ComposedEpisodes, OnlyTheGivenGroupsAreUsed) {
 TEST(ComposedEpisodes, APartWithoutAnInjectedFaultHasNoEffect) {
   const Recipe recipe =
       parse_recipe("condition=slow-disk,condition-on=all,disruption=pause,length=long,load=steady").value();
-  const Schedule injected{.decisions = {{.id = 1, .when = 1s, .fault = {.kind = "pause"}}}};
-  EXPECT_EQ(to_text(parts_with_effect(recipe, injected)), "disruption=pause,length=long,load=steady");
+  const Schedule injected{.decisions = {{.id = 1, .when = 1s, .fault = {.kind = "slow_disk"}},
+                                        {.id = 3, .when = 2s, .fault = {.kind = "pause"}}}};
+  EXPECT_EQ(to_text(parts_with_effect({recipe, 2, 3}, injected)), "disruption=pause,length=long,load=steady");
+  EXPECT_EQ(to_text(parts_with_effect({recipe, 4, 5}, injected)), "");
+}
+
+TEST(ComposedEpisodes, ARunHasSeveralRecipesWithThePinnedPartsAndManyRunsHaveNoKill) {
+  std::size_t recipes = 0, runs_without_kill = 0;
+  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+    const EpisodeOptions options = options_with(seed, "load=silence,disruption-on=leader");
+    std::set<Recipe> distinct;
+    for (const ScheduledRecipe& scheduled : sample_recipes(options)) {
+      EXPECT_EQ(scheduled.recipe.at("load"), "silence");
+      distinct.insert(scheduled.recipe);
+    }
+    recipes += distinct.size();
+    const auto kills = [](const Decision& one) { return one.fault.kind == "kill" || one.fault.kind == "crash_point"; };
+    runs_without_kill += std::ranges::none_of(sample_episodes(options).value().decisions, kills) ? 1 : 0;
+  }
+  EXPECT_GT(recipes, 400U);
+  EXPECT_GT(runs_without_kill, 30U);
+}
+
+TEST(ComposedEpisodes, SomeRunsKeepANonVoterAndThenChangeNoOtherMember) {
+  std::size_t runs = 0;
+  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+    const std::vector<Decision> decisions = sample_episodes(options_with(seed, "load=steady")).value().decisions;
+    if (decisions.front().fault.parameters.get("non_voter").is_null()) continue;
+    ++runs;
+    EXPECT_EQ(std::ranges::count_if(decisions, [](const Decision& one) { return one.fault.kind == "membership"; }), 1);
+  }
+  EXPECT_GT(runs, 5U);
 }
 
 TEST(ComposedEpisodes, AnUnknownPartIsRefused) {

@@ -52,23 +52,16 @@ void EpisodeCoverage::merge(const EpisodeCoverage& other) {
   for (const auto& [pair, runs] : other.runs_by_pair_) runs_by_pair_[pair] += runs;
 }
 
-// Once every pair has been seen, the first candidate wins, and the weights of the words decide alone. Only the main parts
-// count: there are so many other pairs that rare words would win in every run of a short hunt.
+// Only the main parts count: there are so many other pairs that rare words would win in every run of a short hunt. A word
+// that is sampled by its weight leaves the mix as it is.
 Recipe EpisodeCoverage::propose(Rng& rng) const {
-  constexpr int candidates = 2;
-  Recipe best;
-  std::ptrdiff_t most_new = -1;
-  for (int n = 0; n < candidates; ++n) {
-    Recipe recipe = sample_recipe(space_, {}, rng);
-    const auto is_new = [this](const std::string& pair) { return !runs_by_pair_.contains(pair); };
-    Recipe main = recipe;
-    std::erase_if(main, [](const auto& part) { return std::ranges::count(main_parts, part.first) == 0; });
-    const std::ptrdiff_t new_pairs = std::ranges::count_if(pairs_of(main), is_new);
-    if (new_pairs <= most_new) continue;
-    most_new = new_pairs;
-    best = std::move(recipe);
+  Recipe recipe = sample_recipe(space_, {}, rng);
+  std::erase_if(recipe, [](const auto& part) { return std::ranges::count(main_parts, part.first) == 0; });
+  for (const std::string& pair : pairs_of(recipe)) {
+    if (!runs_by_pair_.contains(pair)) return parse_recipe(pair).value();
   }
-  return best;
+  const auto load = recipe.find("load");
+  return load == recipe.end() ? Recipe() : Recipe{*load};
 }
 
 Duration EpisodeCoverage::election_time() const {

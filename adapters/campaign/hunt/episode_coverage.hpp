@@ -12,7 +12,8 @@ class EpisodeCoverage {
   // Adds what another shard has seen.
   void merge(const EpisodeCoverage& other);
 
-  // Of a few sampled recipes, the one with the most pairs that have not taken effect. Empty until a run has named its parts.
+  // The parts to pin in a run: a pair of a sampled recipe that has not taken effect, or else its load. Empty until a run has
+  // named its parts.
   [[nodiscard]] Recipe propose(Rng& rng) const;
   // The median; zero if none was measured.
   [[nodiscard]] Duration election_time() const;

@@ -16,7 +16,7 @@ namespace fs = std::filesystem;
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-constexpr std::size_t most_jobs_per_core = 5, examples_of_a_finding = 3, most_undecided_kept = 10,
+constexpr std::size_t most_jobs_per_core = 8, examples_of_a_finding = 3, most_undecided_kept = 10,
                       most_broken_in_a_row = 5;
 constexpr std::uint64_t memory_for_a_job = 1ULL << 30, disk_for_a_job = 200ULL << 20;
 
@@ -57,7 +57,7 @@ std::size_t HuntEngine::capacity() const {
   const std::size_t cores = core_count();
   std::size_t jobs = matrix_.budget.parallel;
   if (jobs == 0 && run_cpu_seconds_ > 0) {
-    const double fitting = std::ceil(0.85 * static_cast<double>(cores) * run_seconds_ / run_cpu_seconds_);
+    const double fitting = std::ceil(0.9 * static_cast<double>(cores) * run_seconds_ / run_cpu_seconds_);
     jobs = static_cast<std::size_t>(std::clamp(fitting, 1.0, static_cast<double>(most_jobs_per_core * cores)));
   }
   return std::min(jobs == 0 ? cores : jobs, most_at_once_);

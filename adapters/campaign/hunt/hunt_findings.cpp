@@ -122,7 +122,7 @@ bool HuntEngine::start_shrinking() {
   if (!shrinking_.empty() && 2 * width * (shrinking_.size() + 1) > capacity()) return false;
 
   // These times are summed over the runs that go side by side. Each finding gets a part, because more may come.
-  double left = seconds_of(matrix_.budget.total) / 3 * static_cast<double>(capacity()) - state_.shrinking_seconds;
+  double left = seconds_of(matrix_.budget.total) / 4 * static_cast<double>(capacity()) - state_.shrinking_seconds;
   for (const auto& [id, allowance] : shrinking_)
     left -= seconds_of(allowance.time) * static_cast<double>(allowance.runs_at_once);
   const double least = std::min(left, 5 * seconds_of(usual_run()));

@@ -16,7 +16,7 @@ struct HuntFinding {
   std::string directory;                     // of the run to bundle, relative to the hunt's
   std::string stage;                         // of the hunt's run that it comes from
   double cpu_seconds = 0;                    // that the hunt had used when it was first seen
-  std::set<std::string> common_groups = {};  // the faults that all its runs had, which later runs may avoid
+  std::set<std::string> common_groups = {};  // the fault groups that all its runs had
   std::optional<std::size_t> faults = {};    // how many came before the finding in the run to bundle
   bool is_bundled = false;                   // findings/ID exists
   bool is_outdated = false;                  // findings/ID is of an earlier, larger run

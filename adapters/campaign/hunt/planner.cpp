@@ -85,7 +85,6 @@ HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTa
   for (const RunSpec& run : matrix.runs) {
     const std::string& stage = matrix.cells[run.cell].nemesis;
     std::erase_if(first_runs_, [&](const auto& first) { return first.first == stage; });
-    sampled_done_ += stage == sampled_stage ? 1 : 0;
   }
 }
 
@@ -110,20 +109,23 @@ void HuntPlanner::avoid_frequent_findings(Options& options, Rng& rng) const {
     std::string& list = options[option];
     list += fmt::format("{}{}", list.empty() ? "" : ",", word);
   };
-  for (const auto& entry : state_.findings) {
-    const HuntFinding& seen = entry.second;
-    const std::size_t runs = tally_.runs_with(entry.first);
-    if (runs < 3) continue;
+  // The user's own settings of the workload could contradict an avoidance.
+  const bool is_pinned =
+      std::ranges::any_of(options, [](const auto& option) { return option.first.starts_with("mvcc"); });
+  for (const auto& [id, seen] : state_.findings) {
     const auto avoidable = std::ranges::find(avoidable_findings(), seen.finding.detector, &AvoidableFinding::name);
-    if (avoidable != avoidable_findings().end()) {
-      // The user's own settings of the workload could contradict it.
-      const bool is_pinned =
-          std::ranges::any_of(options, [](const auto& option) { return option.first.starts_with("mvcc"); });
-      if (options.at("workload") == "mvcc" && !is_pinned && rng.chance(0.5)) add("avoid", avoidable->name);
-    } else if (runs * 4 >= sampled_done_ && !seen.common_groups.empty() && !options.contains("nemesis") &&
-               !options.contains("without") && rng.chance(0.25)) {
-      add("without",
-          *std::next(seen.common_groups.begin(), static_cast<std::ptrdiff_t>(rng.below(seen.common_groups.size()))));
+    if (avoidable == avoidable_findings().end() || tally_.runs_with(id) < 3) continue;
+    if (options.at("workload") == "mvcc" && !is_pinned && rng.chance(0.5)) add("avoid", avoidable->name);
+  }
+  if (options.contains("nemesis") || options.contains("without")) return;
+  const std::vector<std::string> causes = failure_rates_.frequent_causes();
+  const bool is_failing_disk = std::ranges::count(causes, failing_disk_family) > 0;
+  for (const std::string& family : causes) {
+    if (!rng.chance(0.7) || (family == "disk" && is_failing_disk)) continue;
+    if (family == failing_disk_family) {
+      options.emplace("nemesis.disk.kind", "slow_disk");
+    } else {
+      add("without", family);
     }
   }
 }
@@ -177,7 +179,11 @@ PlannedRun HuntPlanner::next() {
 
 void HuntPlanner::learn(const PlannedRun& run, const Record& record, const Value& landmarks) {
   const bool is_sampled = run.stage == sampled_stage;
-  sampled_done_ += is_sampled ? 1 : 0;
+  if (is_sampled && record.outcome != Outcome::broken) {
+    auto families = strings_in<std::set<std::string>>(landmarks.get("groups"));
+    if (landmarks.get("fails_disk_calls") == Value(true)) families.insert(failing_disk_family);
+    failure_rates_.add_run(families, record.outcome == Outcome::invalid);
+  }
   state_.coverage.add_run(landmarks, record.run, record.measured.cpu_seconds,
                           is_sampled && record.outcome != Outcome::broken);
   state_.episodes.add_run(landmarks);

@@ -2,9 +2,10 @@
 //
 // First the regression tests, a run without faults, one that measures the recovery time, and one with each action.
 // Then runs with the preset `hunt`; most compose episodes, with the pairs of parts that are still missing. Once a quarter of
-// the budget is spent, every fourth run repeats an earlier one with a fault aimed at a landmark.
+// the budget is spent, some runs repeat an earlier one with a fault aimed at a landmark.
 #pragma once
 
+#include "failure_rates.hpp"
 #include "hunt_state.hpp"
 #include "ledger/record.hpp"
 
@@ -51,7 +52,7 @@ class HuntPlanner {
   const FindingTally& tally_;
   const HuntOffer offer_;
   std::deque<std::pair<std::string, Options>> first_runs_;  // by stage; those that are not begun
-  std::size_t sampled_done_ = 0;
+  FailureRates failure_rates_;                              // of the sampled runs since the hunt began or resumed
 };
 
 }  // namespace faultline::campaign

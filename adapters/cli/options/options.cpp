@@ -206,7 +206,7 @@ std::vector<OptionSpec> run_options() {
        "with --preset: time from the loss of a leader to the next one, which scales composed episodes (default: half "
        "of the recovery time)",
        ""},
-      {"episode", list, "PART=WORD,…", "", "with --preset: repeat a composed episode that has these parts", ""},
+      {"episode", list, "PART=WORD,…", "", "with --preset: compose only episodes that have these parts", ""},
       {"aim", text, "JSON", "",
        "with --preset: also inject a fault at a log line, a file call, an election or an action", ""},
       {"landmarks", flag, "", "", "write landmarks.json, which lists what --aim can wait for", ""},

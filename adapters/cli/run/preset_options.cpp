@@ -24,6 +24,25 @@ void sample_if_open(Settings& settings, std::string_view name, const std::vector
   if (!settings.given(name)) settings.set(name, one_of(settings, name, words));
 }
 
+// Returns the least of a list of whole numbers or of durations, and nothing for any other list.
+std::optional<std::string> smallest_of(const std::vector<std::string>& words) {
+  std::map<std::int64_t, std::string> by_size;
+  for (const std::string& word : words) {
+    const bool is_number = !word.empty() && word.find_first_not_of("0123456789") == std::string::npos;
+    const auto size = parse_duration(is_number ? word + "ns" : word);
+    if (!size) return std::nullopt;
+    by_size.emplace(size.value().count(), word);
+  }
+  return by_size.begin()->second;
+}
+
+// A snapshot is sent only if several thresholds are small at once, which independent samples seldom are.
+std::string sample_parameter(const Settings& settings, const systems::Parameter& parameter) {
+  const bool takes_smallest = one_of<int>(settings, "smallest parameters", {0, 0, 1}) == 1;
+  const auto smallest = takes_smallest ? smallest_of(parameter.sampled) : std::nullopt;
+  return smallest.value_or(one_of(settings, "parameter " + parameter.name, parameter.sampled));
+}
+
 void sample_size(Settings& settings, const std::optional<Described>& described) {
   if (settings.given("inventory") || target_row(settings).facts.is_one_server) return;
   if (!described)
@@ -131,7 +150,7 @@ Result<void> sample_settings(Settings& settings) {
   for (const systems::Parameter& parameter :
        described.value() ? described.value()->system.parameters : std::vector<systems::Parameter>()) {
     if (!parameter.sampled.empty() && !settings.parameters().contains(parameter.name))
-      settings.set_parameter(parameter.name, one_of(settings, "parameter " + parameter.name, parameter.sampled));
+      settings.set_parameter(parameter.name, sample_parameter(settings, parameter));
   }
   described = described_by(settings);
   if (!described) return described.error();
@@ -179,7 +198,7 @@ Result<void> sample_faults(Settings& settings, runner::RunConfig& config, const 
   config.faults.recipes = sample_recipes(options);
   config.faults.recipe_space = recipe_space(options);
   note_impossible_words(options, config.faults.recipe_space, console);
-  for (const Recipe& episode : config.faults.recipes) console.log("episode " + to_text(episode));
+  for (const ScheduledRecipe& one : config.faults.recipes) console.log("episode " + to_text(one.recipe));
   config.faults.packages = runner::packages_of(schedule.value());
   if (config.faults.packages.empty() && settings.text("preset") != "none")
     return Error::bad_input(

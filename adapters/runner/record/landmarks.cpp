@@ -180,14 +180,20 @@ Value landmarks_of(const RunConfig& config, const History& history, const RunInf
         Value::map({{"name", name}, {"on", seen.on}, {"times", times}, {"catching_up", is_of_catching_up}}));
   }
   for (const std::string& group : packages_of(injected)) groups.emplace_back(group);
+  const bool fails_disk_calls = std::ranges::any_of(injected.decisions, [](const Decision& decision) {
+    return decision.fault.kind == "io_error" || decision.fault.kind == "fsync_error" || decision.fault.kind == "enospc";
+  });
   std::vector<Value::Entry> fields{{"schema", 1},
+                                   {"fails_disk_calls", fails_disk_calls},
                                    {"landmarks", Value::list(std::move(landmarks))},
                                    {"groups", Value::list(std::move(groups))},
                                    {"nodes", static_cast<std::int64_t>(run.nodes)},
                                    {"aimed", aimed}};
   std::vector<Value> episodes;
-  for (const Recipe& recipe : config.faults.recipes)
-    episodes.emplace_back(to_text(parts_with_effect(recipe, injected)));
+  for (const ScheduledRecipe& scheduled : config.faults.recipes) {
+    if (const Recipe recipe = parts_with_effect(scheduled, injected); !recipe.empty())
+      episodes.emplace_back(to_text(recipe));
+  }
   fields.insert(fields.end(), {{"episodes", Value::list(std::move(episodes))},
                                {"parts", space_value(config.faults.recipe_space)},
                                {"elections_ms", Value::list(election_milliseconds(history))}});

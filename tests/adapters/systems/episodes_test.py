@@ -75,6 +75,17 @@ class Episodes(AsAUser):
         self.assertEqual(self.causes('', change), [])
         self.assertEqual([self.read(f'runs/latest/nodes/{node}/daemon.log').count('POST /add') for node in ('n1', 'n2', 'n3')], [1, 0, 0])
 
+    def test_a_non_voter_is_started_never_promoted_and_stays(self):
+        self.write('s.toml', DESCRIPTION.replace('promote = ["true"]', 'promote = ["touch", "promoted"]').replace(', members = "/members"', ''))
+        join = {'id': 1, 'at': '200ms', 'for': '10ms', 'fault': fault('membership', change='grow', non_voter=True)}
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': [join]}))
+        self.sh(f'{RUN} --time-limit 3s --schedule faults.json')
+        done = {event['f']: event['value']['done'] for event in self.history() if event['type'] == 'info' and event['f'].endswith('-membership')}
+        self.assertEqual((done['start-membership']['added'], done['stop-membership']['left']), (['n4'], []))
+        self.assertIn('started at', self.read('runs/latest/nodes/n4/daemon.log'))
+        self.assertNotIn('POST /remove', ''.join(self.read(f'runs/latest/nodes/n{n}/daemon.log') for n in range(1, 5)))
+        self.sh('test ! -e promoted')
+
     def test_a_burst_reaches_its_node_and_stays_out_of_the_history(self):
         burst = {'at': '200ms', 'for': '10ms', 'fault': fault('load', 'n2', pattern='burst', writes=30)}
         self.assertEqual(self.causes('', burst, {'at': '1s', 'for': '10ms', 'fault': fault('pause', 'n1')}, options='--time-limit 3s --gomaxprocs 3'), [])

@@ -40,6 +40,16 @@ class Presets(WithStore):
         self.sh('faultline run runs/latest/run.toml --time-limit 1s', None)
         self.assertEqual(self.read('runs/latest/given-schedule.json'), schedule)
 
+    def test_slow_some_seeds_take_the_smallest_value_of_every_parameter(self):
+        lists = ''.join(f'p{n} = {{ default = "1s", sample = ["2s", "1s", "30ms", "1m"] }}\n' for n in range(8))
+        self.edit('system.toml', '[parameters]\n', '[parameters]\n' + lists)
+        smallest = []
+        for seed in range(1, 9):
+            self.sh(f'faultline run --system . --preset hunt --nemesis pause --seed {seed} --time-limit 100ms', None)
+            smallest.append(self.read('runs/latest/run.toml').count('"30ms"'))
+        self.assertIn(8, smallest)
+        self.assertLess(min(smallest), 5)
+
     def test_options_and_keys_that_would_do_nothing_are_refused(self):
         self.decisions({'at': '1s', 'fault': {'kind': 'kill', 'nodes': ['n1']}})
         for options, message in [

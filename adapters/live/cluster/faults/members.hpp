@@ -7,11 +7,16 @@ namespace faultline::live {
 
 // {"removed":["n1"]} or {"added":["n4"]}; healed: {"returned":["n1"]} or {"left":["n4"]}. Either with {"refused":{"n1":why}}.
 // Requested once: {"requested":["n1"]}, with {"unconfirmed":why}. Healing undoes it by the usual steps.
+// A non-voter stays until another node has to join.
 template <>
 class Handler<action::Membership> final : public FaultHandler {
  public:
   Handler(Cluster& cluster, const Fault& fault, const action::Membership& asked)
-      : FaultHandler(cluster, fault), grows_(asked.grows), keeps_running_(asked.keeps_running), once_(asked.once) {}
+      : FaultHandler(cluster, fault),
+        grows_(asked.grows),
+        keeps_running_(asked.keeps_running),
+        once_(asked.once),
+        non_voter_(asked.non_voter) {}
 
   Result<void> check() const override {
     if (cluster_.options.membership) return machines_can(Ability::joining);
@@ -28,13 +33,17 @@ class Handler<action::Membership> final : public FaultHandler {
     for (std::size_t at = cluster_.options.nodes.size(); grows_ && taken_.empty() && at < cluster_.nodes.size(); ++at) {
       if (node(at).standing == Standing::outside) taken_.push_back(at);
     }
+    // The cluster looks for its non-voter in the last place.
+    if (non_voter_ && !taken_.empty()) taken_ = {cluster_.nodes.size() - 1};
     if (taken_.empty()) return Error::environment("no spare node is left to be added");
     if (once_) return request_once(aimed_at().front());
     return move_taken(grows_, grows_ ? "added" : "removed");
   }
 
   Result<Value> heal() override {
-    std::erase_if(taken_, [this](std::size_t at) { return cluster_.is_under("membership", at); });
+    std::erase_if(taken_, [this](std::size_t at) {
+      return cluster_.places[at].is_learner || cluster_.is_under("membership", at);
+    });
     return move_taken(!grows_, grows_ ? "left" : "returned");
   }
 
@@ -50,7 +59,7 @@ class Handler<action::Membership> final : public FaultHandler {
     std::vector<Value> moved;
     Fields refused;
     for (const std::size_t at : taken_) {
-      const auto done = in ? cluster_.bring_in(at, membership_step_limit)
+      const auto done = in ? cluster_.bring_in(at, membership_step_limit, non_voter_)
                            : cluster_.take_out(at, membership_step_limit, keeps_running_);
       if (!done) return done.error();
       done.value() ? void(refused[name(at)] = *done.value()) : void(moved.emplace_back(name(at)));
@@ -60,7 +69,7 @@ class Handler<action::Membership> final : public FaultHandler {
     return to_value(value);
   }
 
-  bool grows_, keeps_running_, once_;
+  bool grows_, keeps_running_, once_, non_voter_;
 };
 
 // The daemon is killed and its data removed. What it had promised is forgotten, so nobody may start it as the member it was: it is in
