@@ -49,6 +49,16 @@ std::optional<std::string> function_of_frame(std::string_view line) {
   return std::nullopt;
 }
 
+// "libraft.so.2+0x904" for "#0 0x7fd712109904 in ?? from libraft.so.2", or nothing if the frame is not in a library. A
+// library is loaded at the start of a page, so the last three digits of an address are the same in every process.
+std::optional<std::string> place_in_library(std::string_view frame) {
+  constexpr std::size_t page_digits = 3;
+  const std::string_view library = after_last(before(after(frame, " from "), " "), "/");
+  const std::string_view address = before(after(frame, " 0x"), " ");
+  if (!has(frame, " from ") || !has(library, ".so") || address.size() < page_digits) return std::nullopt;
+  return std::string(library) + "+0x" + std::string(address.substr(address.size() - page_digits));
+}
+
 bool is_in_c_runtime(std::string_view frame) {
   return has_any(frame, {"libc.so", "libc-", "libpthread", "ld-musl", "libstdc++", "libc++", "libgcc", "libsanitizer",
                          "san.so", "compiler-rt", "sysdeps/", "./nptl/", "./stdlib/", "./malloc/", "./libio/"});
@@ -82,7 +92,11 @@ std::vector<std::string> native_functions(LogLines lines) {
     } else if (is_in_c_runtime(line)) {
       // Without the C library's symbols, a handler's caller is an unnamed frame between those of the program.
       if (was_raised && function->empty() && before_unnamed_frame == 0) before_unnamed_frame = functions.size();
-    } else if (!function->empty() && !is_runtime_function(*function)) {
+    } else if (function->empty()) {
+      // Distributions strip their libraries, and the first named frame is often the event loop of every crash.
+      if (auto place = functions.empty() ? place_in_library(line) : std::nullopt)
+        functions.push_back(std::move(*place));
+    } else if (!is_runtime_function(*function)) {
       in_handler = std::max(in_handler, before_unnamed_frame);
       if (frames > 3 || functions.empty() || functions.back() != *function) functions.push_back(*function);
     }

@@ -121,6 +121,20 @@ TEST(CrashCause, IsOneShortValidLineWhateverTheLogHolds) {
   }
 }
 
+TEST(CrashCause, TellsPlacesInAStrippedLibraryApartWhereverItIsLoaded) {
+  const auto cause_at = [](const std::string& address) {
+    CrashEvidence evidence;
+    evidence.end = "killed by signal 11 (Segmentation fault)";
+    evidence.native_stack = {"#0  0x00007f1c85644ad8 in __strlen_evex from libc.so.6",
+                             "#1  " + address + " in ?? from liblog.so.2",
+                             "#2  0x00007f1c856fc39b in ?? from liblog.so.2", "#3  0x000055d0c0de1234 in main from kv"};
+    return diagnose_crash(evidence).cause;
+  };
+  EXPECT_EQ(cause_at("0x00007f1c8570c706"), "killed by signal 11 (Segmentation fault) in liblog.so.2+0x706 < main");
+  EXPECT_EQ(cause_at("0x00007fd712109706"), cause_at("0x00007f1c8570c706"));
+  EXPECT_NE(cause_at("0x00007f1c8570c904"), cause_at("0x00007f1c8570c706"));
+}
+
 TEST(CrashCause, ComesFromTheExcerptOfAnOlderNote) {
   using enum SystemEvent::Kind;
   const std::vector<std::string> log{"INFO up", "thread 'main' panicked at src/log.rs:9:1:", "gap at 4"};
