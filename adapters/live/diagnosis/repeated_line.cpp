@@ -32,7 +32,8 @@ std::map<std::string, RepeatedLine> count_templates(std::string_view text, const
 
 }  // namespace
 
-std::optional<RepeatedLine> find_repeated_line(const std::vector<StallLog>& logs) {
+std::optional<RepeatedLine> find_repeated_line(const std::vector<StallLog>& logs,
+                                               const std::vector<std::string>& absent) {
   constexpr std::size_t least_count = 3;
   std::vector<std::string> names;
   for (const StallLog& log : logs) names.push_back(log.node);
@@ -44,7 +45,8 @@ std::optional<RepeatedLine> find_repeated_line(const std::vector<StallLog>& logs
   for (const StallLog& log : logs) {
     for (auto& [pattern, seen] : count_templates(log.recent, names)) {
       (log.is_stuck ? of_stuck_nodes : of_sound_nodes).insert(pattern);
-      if (seen.count < least_count) continue;
+      const auto is_named = [&line = seen.line](const std::string& address) { return line.find(address) != line.npos; };
+      if (seen.count < least_count || std::ranges::any_of(absent, is_named)) continue;
       seen.node = log.node;
       candidates.push_back({seen, pattern, {!routine.contains(pattern), reports_trouble(seen.line), log.is_stuck}});
     }

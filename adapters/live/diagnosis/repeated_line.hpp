@@ -20,7 +20,9 @@ struct RepeatedLine {
   std::size_t count = 0;  // of recent lines with its template
 };
 
-// Prefers a line that the healthy cluster did not log, then an error or a warning, then a line of a stuck node.
-std::optional<RepeatedLine> find_repeated_line(const std::vector<StallLog>& logs);
+// Prefers a line that the healthy cluster did not log, then an error or a warning, then a line of a stuck node. A line
+// that names one of the `absent` addresses is about a node that is not meant to run, and is passed over.
+std::optional<RepeatedLine> find_repeated_line(const std::vector<StallLog>& logs,
+                                               const std::vector<std::string>& absent = {});
 
 }  // namespace faultline::live

@@ -112,7 +112,12 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
                     .healthy = log_between(daemon, 0, log.size_at(healthy_until_)),
                     .recent = log_between(daemon, log.size_at(since), log.size_at(Instant::max()))});
   }
-  if (const auto repeated = find_repeated_line(logs)) {
+  std::vector<std::string> absent;
+  for (const NodePlace& place : cluster_.places) {
+    const ClusterNode& node = cluster_.nodes[place.index];
+    if (node.is_new && node.state() == State::down) absent.push_back(place.addresses.peer_advertise.to_string());
+  }
+  if (const auto repeated = find_repeated_line(logs, absent)) {
     // Beside a failed call, the routine of a sound node would only split one cause by the settings of the run.
     const bool is_of_stuck_node = std::ranges::find(logs, repeated->node, &StallLog::node)->is_stuck;
     if (!follows_failed_call || is_of_stuck_node || reports_trouble(repeated->line))

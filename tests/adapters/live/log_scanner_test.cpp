@@ -114,6 +114,12 @@ TEST(RepeatedLine, IsTheComplaintAndNotTheRoutine) {
   EXPECT_EQ(find_repeated_line(logs).value().count, 7U);
 }
 
+TEST(RepeatedLine, IsNotAboutANodeThatWasAddedAndNeverStarted) {
+  const std::string recent = repeated("failed to reach 10.0.0.4:2380, attempt", 80) + repeated("failed to append", 7);
+  EXPECT_EQ(find_repeated_line({{"n1", false, "", recent}}).value().count, 80U);
+  EXPECT_EQ(find_repeated_line({{"n1", false, "", recent}}, {"10.0.0.4:2380"}).value().line, "failed to append 6");
+}
+
 TEST(RepeatedLine, DoesNotDependOnWhereALoopWasCutOff) {
   for (const int votes : {9, 10, 11})
     EXPECT_EQ(find_repeated_line({{"n1", true, "", repeated("vote", votes) + repeated("election", 10)}}).value().line,
