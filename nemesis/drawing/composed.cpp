@@ -377,10 +377,11 @@ Composition compose_episodes(const EpisodeOptions& options, std::size_t most) {
   const bool can_add = space["command"].contains("add-member") && !options.recipe.contains("command");
   if (can_add && !recipe["command"].ends_with("-member") && rng.chance(0.15)) {
     std::erase_if(space["command"], [](const auto& word) { return word.first.ends_with("-member"); });
-    const composed::Planned join{.lasts = options.election_time / 20,
-                                 .kind = "membership",
-                                 .parameters = {{"change", "grow"}, {"non_voter", true}}};
-    composed::write_episode({join}, composed::after_recovery(options, rng), all.schedule);
+    const Fault join{.kind = "membership",
+                     .nodes = {},
+                     .grudge = {},
+                     .parameters = Value::map({{"change", "grow"}, {"non_voter", true}})};
+    all.schedule.decisions.push_back({1, composed::after_recovery(options, rng), options.election_time / 20, join});
   }
   // What an episode has done to a node may show only once that node leads.
   const bool rotates_leaders = rng.chance(0.5);
