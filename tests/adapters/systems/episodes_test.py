@@ -76,7 +76,8 @@ class Episodes(AsAUser):
         self.assertEqual([self.read(f'runs/latest/nodes/{node}/daemon.log').count('POST /add') for node in ('n1', 'n2', 'n3')], [1, 0, 0])
 
     def test_a_non_voter_is_started_never_promoted_and_stays(self):
-        self.write('s.toml', DESCRIPTION.replace('promote = ["true"]', 'promote = ["touch", "promoted"]').replace(', members = "/members"', ''))
+        accepting = DESCRIPTION.replace(REQUEST % 'add', '["true"]').replace(', members = "/members"', '')
+        self.write('s.toml', accepting.replace('promote = ["true"]', 'promote = ["touch", "promoted"]'))
         join = {'id': 1, 'at': '200ms', 'for': '10ms', 'fault': fault('membership', change='grow', non_voter=True)}
         self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': [join]}))
         self.sh(f'{RUN} --time-limit 3s --schedule faults.json')
