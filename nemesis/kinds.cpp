@@ -208,6 +208,9 @@ action::Any read_clock(Parameters& p) {
 
 action::Any read_crash_point(Parameters& p) {
   const action::CrashPoint usual;
+  p.flag("until_caught_up");
+  if (p.duration("hold") && p.word("edge", TwoWords{"before", "after"}) == 1U)
+    p.refuse(Error::bad_input("a call that has been made cannot be held", R"(remove "hold", or use "edge":"before")"));
   return action::CrashPoint{.call = one_of(p, "call", action::disk_call_words, usual.call),
                             .nth = p.count("nth").value_or(usual.nth),
                             .after = p.word("edge", TwoWords{"before", "after"}) == 1U,

@@ -25,10 +25,10 @@ struct Due {
 // A fault that ends when another begins makes way for it.
 bool is_before(const Due& a, const Due& b) { return std::tuple(a.time, !a.ends) < std::tuple(b.time, !b.ends); }
 
-// Whether the end of this fault would cure a stuck follower, although the fault does not keep a healthy one behind.
+// Whether the fault does not keep a healthy follower behind, and its end would cure a stuck one or come too early.
 bool outlasts_the_check(const Fault& fault) {
   if (fault.kind == "load") return fault.parameters.get("pattern") != Value("burst");
-  return fault.parameters.get("once") == Value(true);
+  return fault.parameters.get("once") == Value(true) || fault.parameters.get("until_caught_up") == Value(true);
 }
 
 struct Script {

@@ -12,11 +12,11 @@ namespace faultline {
 
 namespace {
 
-constexpr std::array<std::string_view, 9> shapes{"halves",    "random_halves", "isolate_one",
-                                                 "minority",  "bridge",        "majorities_ring",
-                                                 "primaries", "one_way",       "follower"};
-constexpr std::array<std::string_view, 8> targets{"one",    "minority", "majority", "primaries",
-                                                  "random", "all",      "follower", "followers"};
+constexpr std::array<std::string_view, 10> shapes{"halves",   "random_halves",   "isolate_one", "minority",
+                                                  "bridge",   "majorities_ring", "primaries",   "one_way",
+                                                  "follower", "leader"};
+constexpr std::array<std::string_view, 9> targets{"one", "minority", "majority",  "primaries", "random",
+                                                  "all", "follower", "followers", "leader"};
 
 // Of `count` at random, in the cluster's order.
 Nodes some(const Nodes& nodes, std::size_t count, Rng& rng) {
@@ -37,13 +37,14 @@ Nodes select(std::string_view target, const Nodes& nodes, const Nodes& primaries
   if (target == "majority") return some(nodes, quorum(n), rng);
   if (target == "random") return some(nodes, 1 + rng.below(n), rng);
   if (target == "minority") return some(nodes, 1 + rng.below(std::max<std::size_t>(1, n - quorum(n))), rng);
-  const bool leads = target == "primaries";
+  const bool leads = target == "primaries" || target == "leader";
   FL_ASSERT(leads || target == "follower" || target == "followers");
   Nodes known;
   for (const NodeName& node : nodes) {
     if ((std::find(primaries.begin(), primaries.end(), node) != primaries.end()) == leads) known.push_back(node);
   }
   if (known.empty()) return some(nodes, 1, rng);
+  if (target == "leader") return {*std::ranges::find_first_of(primaries, known)};
   return target == "follower" ? some(known, 1, rng) : known;
 }
 
@@ -123,7 +124,7 @@ Result<void> validate_target(const Fault& fault, const Nodes& nodes) {
 // A cluster grows by a node that is not in it: the port knows which. It shrinks by nodes it has, one or its leader, for
 // with fewer than a majority left it could not even be healed.
 Result<void> validate_membership(const Fault& fault, const Nodes& nodes) {
-  static constexpr std::array<std::string_view, 3> few{"one", "primaries", "follower"};
+  static constexpr std::array<std::string_view, 4> few{"one", "primaries", "follower", "leader"};
   const Value& change = fault.parameters.get("change");
   const Value& target = fault.parameters.get("target");
   if (change.as_text() == "grow" && fault.parameters.get("once") != Value(true)) {
@@ -236,7 +237,7 @@ bool needs_primaries(const Fault& fault) {
   if (is_explicit(fault)) return false;
   for (const std::string_view name : {"shape", "of", "target"}) {
     const std::string_view word = text_of(fault.parameters, name);
-    if (word == "primaries" || word == "follower" || word == "followers") return true;
+    if (word == "primaries" || word == "leader" || word == "follower" || word == "followers") return true;
   }
   return false;
 }

@@ -47,7 +47,7 @@ std::string whom(const Fault& fault) {
     return listed(names);
   }
   const std::string word = text_of(target);
-  if (word == "primaries") return "the leader";
+  if (word == "primaries" || word == "leader") return "the leader";
   if (word == "follower") return "a follower";
   if (word == "followers") return "every follower";
   if (word == "one") return "one node";
@@ -155,6 +155,7 @@ std::string crash_text(const Fault& fault) {
                                  p.get("edge") == Value("after") ? "after" : "before", ordinal(nth),
                                  p.get("call").is_null() ? "fsync" : text_of(p.get("call")));
   if (!p.get("file").is_null()) text += " of " + text_of(p.get("file"));
+  if (!p.get("hold").is_null()) text += ", which is first held for " + text_of(p.get("hold"));
   const std::string lost = lost_data(p.get("disk"));
   return lost.empty() ? text : text + "; the disk " + lost;
 }

@@ -39,6 +39,10 @@ struct Refusal {
     return Error::bad_input("fault 'kill' with 'hold' is not available in the simulator, whose syncs always take time",
                             "remove 'hold'");
   }
+  Result<void> operator()(const action::CrashPoint&) const {
+    if (fault.parameters.get("hold").is_null()) return hits_somebody();
+    return Error::bad_input("fault 'crash_point' with 'hold' is not available in the simulator", "remove 'hold'");
+  }
   Result<void> operator()(const action::Administer&) const {
     return Error::bad_input("fault 'action' is not available in the simulator", "run it live");
   }

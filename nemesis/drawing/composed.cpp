@@ -32,7 +32,7 @@ Who who_named(std::string_view word) {
 }
 
 Fault fault_of(const Planned& planned) {
-  constexpr std::array<const char*, 5> selectors{"primaries", "follower", "followers", "all", "primaries"};
+  constexpr std::array<const char*, 5> selectors{"leader", "follower", "followers", "all", "leader"};
   Entries parameters = planned.parameters;
   parameters.emplace_back(planned.kind == "partition" ? "shape" : "target",
                           selectors[static_cast<std::size_t>(planned.who)]);
@@ -83,6 +83,7 @@ class Planner {
   void add_disruption_and_commands();
   void add_compaction();
   void add_sequel();
+  void add_crash_on_return();
   void add_condition();
   void add_load();
 
@@ -203,25 +204,35 @@ void Planner::add_sequel() {
   } else if (sequel == "leader-restart") {
     faults_.push_back({.at = inside(75, 95), .lasts = time(3, 20), .who = Who::current_leader, .kind = "kill"});
   } else if (sequel == "crash-on-return") {
-    Planned crash{
-        .at = time(1, 100), .lasts = time(5, 50), .who = disruption_->who, .kind = "kill", .after_disruption = true};
-    const bool loses_power = can_aim(options_, "power") && rng_.chance(0.5);
-    crash.parameters = {{"disk", loses_power ? "lose_unsynced" : "keep"}};
-    // A node that catches up by a snapshot replaces files.
-    if (can_aim(options_, "crash") && rng_.chance(0.7)) {
-      crash.at = {};
-      crash.lasts = time(150, 400);
-      crash.kind = "crash_point";
-      // It also renames the files of its vote and its log, but most systems have this word in the path of a snapshot.
-      const bool aims_at_snapshot = !options_.drawing.only_files && rng_.chance(0.6);
-      const std::uint64_t nth = aims_at_snapshot ? 1 : log_uniform(1, 3, rng_);
-      crash.parameters.insert(crash.parameters.end(), {{"call", "rename"},
-                                                       {"edge", rng_.chance(0.6) ? "before" : "after"},
-                                                       {"nth", static_cast<std::int64_t>(nth)}});
-      if (aims_at_snapshot) crash.parameters.emplace_back("file", "*snap*");
-    }
-    faults_.push_back(std::move(crash));
+    add_crash_on_return();
   }
+}
+
+void Planner::add_crash_on_return() {
+  const bool loses_power = can_aim(options_, "power") && rng_.chance(0.5);
+  Planned crash{.who = disruption_->who, .parameters = {{"disk", loses_power ? "lose_unsynced" : "keep"}}};
+  if (!can_aim(options_, "crash") || rng_.chance(0.2)) {
+    crash.kind = "kill";
+    crash.at = time(1, 100);
+    crash.lasts = time(5, 50);
+    crash.after_disruption = true;
+    return faults_.push_back(std::move(crash));
+  }
+  // A node that catches up by a snapshot replaces files. That may be at once, or when TCP sends again, seconds later.
+  crash.kind = "crash_point";
+  crash.at = inside(97, 97);
+  crash.lasts = time(70, 140);
+  // It also renames the files of its vote and its log, but most systems have this word in the path of a snapshot.
+  const bool aims_at_snapshot = !options_.drawing.only_files && rng_.chance(0.75);
+  const auto nth = static_cast<std::int64_t>(aims_at_snapshot ? 1 : log_uniform(1, 3, rng_));
+  const bool is_before = rng_.chance(0.7);
+  crash.parameters.insert(
+      crash.parameters.end(),
+      {{"call", "rename"}, {"edge", is_before ? "before" : "after"}, {"nth", nth}, {"until_caught_up", true}});
+  if (aims_at_snapshot) crash.parameters.emplace_back("file", "*snap*");
+  // Meanwhile another thread may do what ought to wait for the rename, such as dropping the log.
+  if (is_before && rng_.chance(0.8)) crash.parameters.emplace_back("hold", exact(time(10, 40)));
+  faults_.push_back(std::move(crash));
 }
 
 void Planner::add_condition() {
@@ -383,8 +394,8 @@ Composition compose_episodes(const EpisodeOptions& options, std::size_t most) {
                      .parameters = Value::map({{"change", "grow"}, {"non_voter", true}})};
     all.schedule.decisions.push_back({1, composed::after_recovery(options, rng), options.election_time / 20, join});
   }
-  // What an episode has done to a node may show only once that node leads.
-  const bool rotates_leaders = rng.chance(0.5);
+  // What an episode has done to a node may show only once that node leads. Without a transfer, that costs an election.
+  const bool rotates_leaders = rng.chance(space["command"].contains("transfer") ? 0.5 : 0.25);
   for (Duration filled{}; filled < options.duration && decisions.size() < most && !recipe.empty();) {
     const std::uint64_t first_id = decisions.size() + 1;
     filled += composed::write_recipe(options, recipe, rng, all.schedule);

@@ -38,6 +38,19 @@ void drop_qualifiers_of_absent_parts(Recipe& recipe) {
   }
 }
 
+// A long episode is there for the return by a snapshot, and a run has time for only two or three. A failing disk mostly ends
+// it early, further writes hide a follower that is stuck, and a return with nothing else in play is well tested. A node that
+// keeps its connections often catches up from what waits in them.
+double share_to_keep(const Recipe& recipe) {
+  const auto word = [&](const char* part) { return is_absent(recipe, part) ? std::string() : recipe.at(part); };
+  if (word("length") != "long") return word("disruption") == "kill" ? 0.4 : 1;
+  double share = word("disruption") == "pause" ? 0.3 : 1;
+  if (!word("condition").empty()) share *= word("condition").starts_with("failing-") ? 0.15 : 0.4;
+  if (word("load") == "steady" || word("load") == "burst") share *= 0.6;
+  if (word("sequel").empty() && !word("command").ends_with("-member")) share *= 0.5;
+  return share;
+}
+
 }  // namespace
 
 Recipe sample_recipe(const RecipeSpace& space, const Recipe& pinned, Rng& rng) {
@@ -56,8 +69,9 @@ Recipe sample_recipe(const RecipeSpace& space, const Recipe& pinned, Rng& rng) {
     if (const auto victim = recipe.find("disruption-on"); victim != recipe.end() && victim->second == "each-leader") {
       for (const char* part : {"condition", "condition-on", "command", "sequel", "length"}) recipe.erase(part);
     }
-    if (!is_absent(recipe, "condition") || !is_absent(recipe, "disruption") || !is_absent(recipe, "command"))
-      return recipe;
+    if (is_absent(recipe, "condition") && is_absent(recipe, "disruption") && is_absent(recipe, "command")) continue;
+    // Pinned words may leave only recipes that are seldom kept.
+    if (attempt >= most_attempts / 2 || rng.chance(share_to_keep(recipe))) return recipe;
   }
   return {};
 }

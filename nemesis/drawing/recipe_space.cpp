@@ -46,9 +46,9 @@ RecipeSpace recipe_space(const EpisodeOptions& options) {
   if (options.election_time == Duration() || options.nodes.size() < 2) return {};
   RecipeSpace space{{"condition", {{"none", 9}}},
                     {"condition-on", {{"leader", 3}, {"follower", 2}, {"followers", 3}, {"all", 3}}},
-                    {"disruption", {{"none", 4}}},
+                    {"disruption", {{"none", 2}}},
                     {"disruption-on", {{"leader", 8}, {"follower", 3}}},
-                    {"length", {{"short", 1}, {"election", 3}, {"long", 4}}},
+                    {"length", {{"short", 1}, {"election", 3}, {"long", 14}}},
                     {"sequel", {{"none", 6}, {"next-leader", 1}}},
                     {"command", commands_of(options)},
                     {"load", {{"steady", 4}}}};
@@ -62,11 +62,11 @@ RecipeSpace recipe_space(const EpisodeOptions& options) {
   add(can_aim(options, "packet"), "condition", "delay-out", 1);
   add(can_aim(options, "partition"), "disruption", "partition", 8);
   add(can_aim(options, "pause"), "disruption", "pause", 3);
-  add(can_aim(options, "kill"), "disruption", "kill", 2);
+  add(can_aim(options, "kill"), "disruption", "kill", 6);
   add(can_aim(options, "power"), "disruption", "power", 1);
   add(options.sees_elections && options.nodes.size() >= 3, "disruption-on", "each-leader", 1);
   add(can_aim(options, "kill"), "sequel", "leader-restart", 5);
-  add(can_aim(options, "kill"), "sequel", "crash-on-return", 4);
+  add(can_aim(options, "kill"), "sequel", "crash-on-return", 5);
   add(can_aim(options, "load"), "load", "burst", 5);
   add(can_aim(options, "load"), "load", "trickle", 1);
   add(can_aim(options, "load"), "load", "silence", 4);

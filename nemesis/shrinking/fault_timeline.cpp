@@ -80,7 +80,8 @@ std::string fault_text(const Decision& decision) {
   std::string who = victims < relative.size() ? relative[victims] : "";
   if (victims_in(decision) == HealTrigger::Victims::same && nodes_hit_by(fault).size() > 1) who = "each of these nodes";
   if (who.empty() && fault.grudge.empty()) {
-    if (fault.parameters.get("shape") == Value("primaries")) who = "the leader";
+    const Value& shape = fault.parameters.get("shape");
+    if (shape == Value("primaries") || shape == Value("leader")) who = "the leader";
     if (fault.parameters.get("shape") == Value("follower")) who = "a follower";
   }
   if (who.empty()) return sentence(fault);

@@ -176,7 +176,8 @@ void describe(FaultBand& band, const Value& value) {
   band.target = cut(band.target, 80);
   const Value& disk = fault.get("parameters").get("disk");
   band.cuts_power |= disk.is_string() && disk != Value("keep");
-  band.hits_leader |= shape == Value("primaries") || fault.get("parameters").get("target") == Value("primaries");
+  const Value& selector = shape.is_null() ? fault.get("parameters").get("target") : shape;
+  band.hits_leader |= selector == Value("primaries") || selector == Value("leader");
   band.hits_leader &= fault.get("parameters").get("fallback").is_null();  // none was found, and another node was hit
   measure(band, fault);
 }

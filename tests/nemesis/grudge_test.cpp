@@ -261,8 +261,19 @@ TEST(Resolve, EveryTargetHitsWhomItSays) {
                                                                  {"primaries", {1}},
                                                                  {"follower", {1}},
                                                                  {"followers", {4}},
+                                                                 {"leader", {1}},
                                                                  {"random", {1, 2, 3, 4, 5}},
                                                                  {"all", {5}}}));
+}
+
+TEST(Resolve, TheLeaderIsTheFirstOfThePrimariesThatIsAMember) {
+  Rng rng(1);
+  const Nodes nodes{"n1", "n2", "n3"};
+  const auto hit = [&](const char* target) {
+    return resolve(fault("kill", {{"target", target}}), nodes, {"n4", "n3", "n1"}, rng).value().nodes;
+  };
+  EXPECT_EQ(hit("leader"), Nodes{"n3"});
+  EXPECT_EQ(hit("primaries"), (Nodes{"n1", "n3"}));
 }
 
 TEST(Resolve, EveryShapeCutsSomethingInAClusterOfThreeOrMore) {

@@ -119,9 +119,9 @@ TEST(Nemesis, EveryShapeAndTargetIsAskedFor) {
     asked.insert(event.value.get("parameters").get("target"));
   }
   for (const std::string_view shape : shape_names())
-    EXPECT_EQ(asked.contains(Value(shape)), shape != "follower") << shape;
+    EXPECT_EQ(asked.contains(Value(shape)), shape != "follower" && shape != "leader") << shape;
   for (const std::string_view target : target_names())
-    EXPECT_EQ(asked.contains(Value(target)), !target.starts_with("follower")) << target;
+    EXPECT_EQ(asked.contains(Value(target)), !target.starts_with("follower") && target != "leader") << target;
 }
 
 TEST(Nemesis, PackagesHaveTheirOwnIntervals) {

@@ -102,6 +102,16 @@ TEST(ReplicaCheck, ASilenceAlsoWaitsForAFaultThatIsSlowToBegin) {
   EXPECT_GT(performed.invoked("stop-load").at(0), performed.invoked(await_replicas_f).at(0));
 }
 
+TEST(ReplicaCheck, ACrashPointStaysArmedThroughItOnlyIfAsked) {
+  const auto ends_at = [](const std::string& stays) {
+    const std::string point =
+        R"({"id":1,"at":"1s","for":"1s","fault":{"kind":"crash_point","nodes":["n1"],"parameters":{"until_caught_up":)";
+    return Overlapping(point + stays + "}}}", {{await_replicas_f, 4s}}).invoked("stop-crash_point");
+  };
+  EXPECT_EQ(ends_at("true"), Times{6s});
+  EXPECT_EQ(ends_at("false"), Times{2s});
+}
+
 TEST(ReplicaCheck, ItIsNotMadeWhileAFaultIsInForce) {
   const Overlapping performed(R"(
     {"id":1,"at":"1s","for":"10s","fault":{"kind":"kill","nodes":["n1"]}},

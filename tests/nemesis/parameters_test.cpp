@@ -86,6 +86,7 @@ TEST(Parameters, TypesRangesAndMissingOnesAreRefusedByName) {
            {R"({"kind":"packet","nodes":["n1"],"parameters":{"rate":"1MB"}})", "rate of packet is not a rate"},
            {R"({"kind":"packet","parameters":{"loss":0.5,"pairs":2,"target":"one"}})",
             "'pairs' cannot be used with 'target'"},
+           {R"({"kind":"crash_point","nodes":["n1"],"parameters":{"edge":"after","hold":"1s"}})", "cannot be held"},
            {R"({"kind":"crash_point","nodes":["n1"],"parameters":{"nth":0}})",
             "nth of crash_point is not a whole number"},
            {R"({"kind":"clock","nodes":["n1"],"parameters":{"clock":"wall"}})", "clock needs 'change'"},

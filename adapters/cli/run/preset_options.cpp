@@ -55,7 +55,7 @@ void sample_size(Settings& settings, const std::optional<Described>& described) 
     return;
   }
   const std::vector<std::size_t>& sizes = described->system.sizes;
-  std::vector<std::string> words{std::to_string(sizes.front())};
+  std::vector<std::string> words(3, std::to_string(sizes.front()));
   for (const std::size_t size : sizes) words.push_back(std::to_string(size));
   sample_if_open(settings, "nodes", words);
 }

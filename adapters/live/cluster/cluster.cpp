@@ -297,13 +297,13 @@ std::vector<NodeName> Cluster::primaries() const {
     if (nodes[node].state() == State::running) running.push_back(node);
   }
   // Under a fault a node may take seconds to answer, and every other fault would wait for it. Its last sample is used then.
+  // A trigger on a role sees an election before the samples do.
   const bool has_fresh_samples =
-      supervisor && options.status.ask && options.status.interval <= std::chrono::milliseconds(50);
+      supervisor && !roles_ && options.status.ask && options.status.interval <= std::chrono::milliseconds(50);
+  std::vector<NodeName> claims = supervisor ? supervisor->known_leaders() : std::vector<NodeName>();
   const auto is_disturbance = [](const auto& one) { return one->fault().kind != "load"; };
   if (has_fresh_samples && std::ranges::any_of(active, is_disturbance)) {
-    std::vector<NodeName> claims = supervisor->known_leaders();
     std::erase_if(claims, [&](const NodeName& name) { return std::ranges::count(running, index_of(name)) == 0; });
-    std::ranges::sort(claims);
     if (!claims.empty()) return claims;
   }
   std::vector<char> leads(nodes.size(), 0);
@@ -312,6 +312,11 @@ std::vector<NodeName> Cluster::primaries() const {
   for (const std::size_t node : running) {
     if (leads[node] != 0) names.push_back(places[node].name);
   }
+  // The newest claim comes first, and none is newer than one that has not been sampled yet.
+  std::ranges::stable_sort(names, {}, [&](const NodeName& name) {
+    const auto claim = std::ranges::find(claims, name);
+    return claim == claims.end() ? -1 : claim - claims.begin();
+  });
   return names;
 }
 

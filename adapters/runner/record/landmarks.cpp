@@ -95,10 +95,9 @@ std::vector<Value> election_milliseconds(const History& history) {
   std::vector<Value> times;
   for (const InjectedFault& injected : injected_faults(history)) {
     const Fault& fault = injected.decision.fault;
-    const bool removes_leader =
-        (fault.kind == "kill" || fault.kind == "pause") && fault.parameters.get("target") == Value("primaries");
-    const bool cuts_leader = fault.parameters.get("shape") == Value("primaries");
-    if (!(removes_leader || cuts_leader) || !fault.parameters.get("fallback").is_null()) continue;
+    const Value& victim = fault.parameters.get(fault.kind == "kill" || fault.kind == "pause" ? "target" : "shape");
+    const bool removes_leader = victim == Value("primaries") || victim == Value("leader");
+    if (!removes_leader || !fault.parameters.get("fallback").is_null()) continue;
     const Instant lost(injected.applied);
     Nodes old_leader;
     for (const SystemEvent& sample : samples) {

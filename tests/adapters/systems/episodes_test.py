@@ -21,6 +21,21 @@ read = {{ request = "GET /{{key}}", value = "text", absent = 404 }}
 write = {{ request = "PUT /{{key}}", body = "{{value}}" }}
 delete = {{ request = "DELETE /{{key}}" }}
 """
+# Once told to, it renames a snapshot into place, and a little later another thread drops the log without waiting for that.
+RACER = """import glob, os, pathlib, runpy, sys, threading, time
+def install():
+    while not pathlib.Path(__file__).with_name('go').exists():
+        time.sleep(0.05)
+    pathlib.Path('snapshot.new').touch()
+    threading.Timer(0.2, pathlib.Path('log-dropped').touch).start()
+    os.rename('snapshot.new', 'snapshot')
+found = sorted(glob.glob('snapshot*') + glob.glob('log-*'))
+print('found', found, file=sys.stderr, flush=True)
+if not found:
+    threading.Thread(target=install, daemon=True).start()
+sys.argv.pop(0)
+runpy.run_path(sys.argv[0])
+"""
 RUN = 'faultline run --system s.toml --rate 60/s --concurrency 3 --keys 2 --seed 1 --operation-timeout 20s --json'
 
 
@@ -86,6 +101,17 @@ class Episodes(AsAUser):
         self.assertIn('started at', self.read('runs/latest/nodes/n4/daemon.log'))
         self.assertNotIn('POST /remove', ''.join(self.read(f'runs/latest/nodes/n{n}/daemon.log') for n in range(1, 5)))
         self.sh('test ! -e promoted')
+
+    def test_a_held_crash_point_lets_other_threads_finish_first(self):
+        self.write('racer.py', RACER)
+        self.write('s.toml', DESCRIPTION.replace('start = ["python3", ', 'start = ["python3", "{here}/racer.py", '))
+        point = fault('crash_point', 'n2', call='rename', file='snapshot', disk='keep', hold='3s')
+        decisions = [{'id': 1, 'at': '200ms', 'for': '5s', 'fault': point},
+                     {'id': 2, 'on': {'start': 1}, 'for': '10ms', 'fault': fault('action', 'n1', name='finish')}]
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': decisions}))
+        self.sh(f'{RUN} --time-limit 6s --schedule faults.json')
+        self.assertRegex(self.read('runs/latest/history.jsonl'), '"crashed":{"n2"')
+        self.assertEqual(re.findall(r'found (.*)', self.read('runs/latest/nodes/n2/daemon.log')), ['[]', "['log-dropped', 'snapshot.new']"])
 
     def test_a_burst_reaches_its_node_and_stays_out_of_the_history(self):
         burst = {'at': '200ms', 'for': '10ms', 'fault': fault('load', 'n2', pattern='burst', writes=30)}

@@ -3,6 +3,8 @@
 // A daemon that ends because of one stays down until it is healed.
 #pragma once
 
+#include <atomic>
+
 #include "cluster/handler.hpp"
 
 namespace faultline::live {
@@ -136,12 +138,27 @@ class Handler<action::CrashPoint> final : public RuleHandler {
 
  private:
   Result<DiskSupervisor::RuleId> add(std::size_t at, DiskRule rule) override {
-    if (node(at).state() == State::down) return Error::environment(node(at).why_idle());
-    std::get<CrashRule>(rule).crash = [daemon = node(at).daemon.get()] { (void)daemon->kill().ok(); };
-    return RuleHandler::add(at, std::move(rule));
+    const bool awaits_return = fault_.parameters.get("until_caught_up") == Value(true) && cluster_.is_under("kill", at);
+    if (node(at).state() == State::down && !awaits_return) return Error::environment(node(at).why_idle());
+    auto& point = std::get<CrashRule>(rule);
+    point.crash = [daemon = node(at).daemon.get()] { (void)daemon->kill().ok(); };
+    const Value& hold = fault_.parameters.get("hold");
+    if (hold.is_null()) return RuleHandler::add(at, std::move(rule));
+    return RuleHandler::add(at, after_holding(point, parse_duration(hold.as_text()).value()));
+  }
+
+  // The call never returns. A late look at it must not kill the daemon that healing has started.
+  WatchRule after_holding(const CrashRule& point, Duration hold) const {
+    const auto due = std::make_shared<std::atomic<Instant>>();
+    const auto holds = [due, is_healed = is_healed_, crash = point.crash] {
+      if (steady_now() >= due->load() && !*is_healed) crash();
+      return true;
+    };
+    return {point.call, point.nth, point.after, point.file, [due, hold] { *due = steady_now() + hold; }, holds};
   }
 
   Result<void> removed(std::size_t at, const DiskRuleEffect& effect, Rng& rng) override {
+    *is_healed_ = true;
     if (effect.count == 0) return {};
     crashed_[name(at)] = node(at).pid();
     did_["crashed"] = to_value(crashed_);
@@ -154,6 +171,7 @@ class Handler<action::CrashPoint> final : public RuleHandler {
 
   DiskLoss loss_;
   Fields crashed_;
+  std::shared_ptr<std::atomic<bool>> is_healed_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 }  // namespace faultline::live
