@@ -76,6 +76,8 @@ class Planner {
   }
   [[nodiscard]] Duration end() const;
   Planned disruption(Duration at, Who who, std::string_view length);
+  Planned crash(std::string kind);
+  Planned crash_at_rename(std::uint64_t nth, bool is_before, bool aims_at_snapshot);
   Planned burst(Duration at, std::uint64_t least_writes, std::uint64_t most_writes);
   [[nodiscard]] Who addressee(const std::string& action, Who preferred) const;
   [[nodiscard]] bool can_perform(const std::string& action) const;
@@ -208,31 +210,48 @@ void Planner::add_sequel() {
   }
 }
 
-void Planner::add_crash_on_return() {
-  const bool loses_power = can_aim(options_, "power") && rng_.chance(0.5);
-  Planned crash{.who = disruption_->who, .parameters = {{"disk", loses_power ? "lose_unsynced" : "keep"}}};
-  if (!can_aim(options_, "crash") || rng_.chance(0.2)) {
-    crash.kind = "kill";
-    crash.at = time(1, 100);
-    crash.lasts = time(5, 50);
-    crash.after_disruption = true;
-    return faults_.push_back(std::move(crash));
-  }
-  // A node that catches up by a snapshot replaces files. That may be at once, or when TCP sends again, seconds later.
-  crash.kind = "crash_point";
-  crash.at = inside(97, 97);
-  crash.lasts = time(70, 140);
-  // It also renames the files of its vote and its log, but most systems have this word in the path of a snapshot.
-  const bool aims_at_snapshot = !options_.drawing.only_files && rng_.chance(0.75);
-  const auto nth = static_cast<std::int64_t>(aims_at_snapshot ? 1 : log_uniform(1, 3, rng_));
-  const bool is_before = rng_.chance(0.7);
-  crash.parameters.insert(
-      crash.parameters.end(),
-      {{"call", "rename"}, {"edge", is_before ? "before" : "after"}, {"nth", nth}, {"until_caught_up", true}});
-  if (aims_at_snapshot) crash.parameters.emplace_back("file", "*snap*");
+Planned Planner::crash(std::string kind) {
+  const bool loses_power = can_aim(options_, "power") && rng_.chance(0.6);
+  return {.lasts = time(5, 50),
+          .who = disruption_->who,
+          .kind = std::move(kind),
+          .parameters = {{"disk", loses_power ? "lose_unsynced" : "keep"}},
+          .after_disruption = true};
+}
+
+// The snapshot may come at once, or seconds later, when TCP sends again.
+Planned Planner::crash_at_rename(std::uint64_t nth, bool is_before, bool aims_at_snapshot) {
+  Planned point = crash("crash_point");
+  point.parameters.insert(point.parameters.end(), {{"call", "rename"},
+                                                   {"edge", is_before ? "before" : "after"},
+                                                   {"nth", static_cast<std::int64_t>(nth)},
+                                                   {"until_caught_up", true}});
+  // A node also renames the files of its vote and its log, but most systems have this word in the path of a snapshot.
+  if (aims_at_snapshot) point.parameters.emplace_back("file", "*snap*");
   // Meanwhile another thread may do what ought to wait for the rename, such as dropping the log.
-  if (is_before && rng_.chance(0.8)) crash.parameters.emplace_back("hold", exact(time(10, 40)));
-  faults_.push_back(std::move(crash));
+  if (is_before && rng_.chance(0.8)) point.parameters.emplace_back("hold", exact(time(10, 40)));
+  return point;
+}
+
+// A node that catches up by a snapshot replaces files.
+void Planner::add_crash_on_return() {
+  if (!can_aim(options_, "crash") || rng_.chance(0.2)) {
+    faults_.push_back(crash("kill"));
+    faults_.back().at = time(1, 100);
+    return;
+  }
+  const bool aims_at_snapshot = !options_.drawing.only_files && rng_.chance(0.75), is_before = rng_.chance(0.75);
+  const std::uint64_t nth = aims_at_snapshot ? 1 : log_uniform(1, 3, rng_);
+  // It is armed before the node returns, and prolongs the disruption.
+  Planned first = crash_at_rename(nth, is_before, aims_at_snapshot);
+  first.at = inside(97, 97);
+  first.lasts = time(70, 140);
+  first.after_disruption = false;
+  first.is_disruption = true;
+  for (Planned& fault : faults_) fault.is_disruption = false;
+  faults_.push_back(std::move(first));
+  // The node needs the snapshot again, which gives another try, one step further.
+  if (is_before) faults_.push_back(crash_at_rename(nth + 1, /*is_before=*/true, aims_at_snapshot));
 }
 
 void Planner::add_condition() {
