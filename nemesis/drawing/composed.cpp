@@ -167,7 +167,7 @@ void Planner::add_disruption_and_commands() {
   const Who victim = who_named(word("disruption-on"));
   // A member change takes effect when it is appended, so one that can never be committed is the hardest to undo.
   const bool is_doomed_change = word("command").ends_with("-member") && word("disruption") == "partition" &&
-                                victim == Who::leader && rng_.chance(0.6);
+                                victim == Who::leader && rng_.chance(0.8);
   const bool commands_come_first = !is_doomed_change && rng_.chance(0.4);
   if (commands_come_first) add_commands(lead_in, anyone);
   disruption_ = disruption(faults_.empty() ? lead_in : faults_.back().at + time(1, 100), victim, word("length"));
@@ -274,10 +274,17 @@ void Planner::add_condition() {
     if (fault.kind == "fsync_error") {
       fault.parameters.emplace_back("pages", "keep");
     } else {
-      fault.parameters.insert(fault.parameters.end(),
-                              {{"call", "write"}, {"probability", rng_.chance(0.5) ? 0.3 : 1.0}});
+      fault.parameters.insert(
+          fault.parameters.end(),
+          {{"call", "write"}, {"probability", rng_.chance(first_command_ ? 0.3 : 0.8) ? 0.2 : 1.0}});
     }
     if (options_.drawing.only_files) fault.parameters.emplace_back("file", rng_.pick(options_.drawing.files));
+    // A disk that fails is mostly slow too, so that further requests are queued behind the one that fails.
+    if (allows_disk_fault(options_, "slow_disk") && rng_.chance(0.7)) {
+      Planned slow{.at = fault.at, .lasts = fault.lasts, .who = fault.who, .kind = "slow_disk"};
+      slow.parameters = {{"latency", exact(time(1, 6))}};
+      faults_.insert(faults_.begin(), std::move(slow));
+    }
   }
   faults_.insert(faults_.begin(), std::move(fault));
 }
@@ -290,12 +297,18 @@ void Planner::add_load() {
   if (load != "silence") quiet.parameters = {{"pattern", "trickle"}, {"every", exact(time(8, 60))}};
   // A leader that is cut off is interesting for the entries that it appends and cannot commit.
   const bool is_leader_cut_off = disruption_ && disruption_->kind == "partition" && disruption_->who == Who::leader;
-  if (load == "burst" || (is_leader_cut_off && rng_.chance(0.5)))
-    faults_.push_back(burst(is_leader_cut_off ? disruption_->at : rng_.pick(faults_).at, 40, 200));
-  if (load != "burst" && disruption_ && (word("length") == "long" || rng_.chance(0.6))) {
+  // Its log should end up longer than its successor's.
+  if (load == "burst" || (is_leader_cut_off && rng_.chance(0.7)))
+    faults_.push_back(is_leader_cut_off ? burst(disruption_->at, 80, 250) : burst(rng_.pick(faults_).at, 40, 200));
+  if (disruption_ && (word("length") == "long" || (load != "burst" && rng_.chance(0.6)))) {
     quiet.at = inside(45, 60);  // the victim has fallen behind by then
   }
   quiet.lasts = end() - quiet.at + time(20, 20);
+  // The trickle has added a few entries behind the snapshot. More of them could free a follower that is stuck on those.
+  if (load != "silence" && word("length") == "long") {
+    const Duration at = inside(88, 98);
+    faults_.push_back({at, quiet.at + quiet.lasts - at, Who::all, "load", {{"pattern", "silence"}}});
+  }
   faults_.insert(faults_.begin(), std::move(quiet));
 }
 

@@ -38,17 +38,25 @@ void drop_qualifiers_of_absent_parts(Recipe& recipe) {
   }
 }
 
-// A long episode is there for the return by a snapshot, and a run has time for only two or three. A failing disk mostly ends
-// it early, further writes hide a follower that is stuck, and a return with nothing else in play is well tested. A node that
-// keeps its connections often catches up from what waits in them.
-double share_to_keep(const Recipe& recipe) {
-  const auto word = [&](const char* part) { return is_absent(recipe, part) ? std::string() : recipe.at(part); };
-  if (word("length") != "long") return word("disruption") == "kill" ? 0.4 : 1;
-  double share = word("disruption") == "pause" ? 0.3 : 1;
-  if (!word("condition").empty()) share *= word("condition").starts_with("failing-") ? 0.15 : 0.4;
-  if (word("load") == "steady" || word("load") == "burst") share *= 0.6;
-  if (word("sequel").empty() && !word("command").ends_with("-member")) share *= 0.5;
-  return share;
+std::string_view word_of(const Recipe& recipe, std::string_view part) {
+  return is_absent(recipe, part) ? std::string_view() : recipe.find(part)->second;
+}
+
+// A disk fails only while something is written to it, and it stops many a node before anything else can happen.
+double share_with_failing_disk(const Recipe& recipe) {
+  if (!word_of(recipe, "condition").starts_with("failing-")) return 1;
+  const bool is_written_to = word_of(recipe, "load") == "steady" || word_of(recipe, "command").ends_with("-member");
+  return (is_written_to ? 1 : 0.25) * (is_absent(recipe, "disruption") ? 1 : 0.25);
+}
+
+// A long episode is there for the return by a snapshot, and a run has time for only two or three. A condition often keeps it
+// from getting that far, further writes hide a follower that is stuck, and a paused node catches up from what waits in its
+// connections. Short kills are what every other test does.
+double share_by_length(const Recipe& recipe) {
+  const std::string_view disruption = word_of(recipe, "disruption");
+  if (word_of(recipe, "length") != "long") return disruption == "kill" ? 0.4 : 1;
+  return (disruption == "pause" ? 0.3 : 1) * (is_absent(recipe, "condition") ? 1 : 0.4) *
+         (word_of(recipe, "load") == "steady" ? 0.5 : 1);
 }
 
 }  // namespace
@@ -70,8 +78,9 @@ Recipe sample_recipe(const RecipeSpace& space, const Recipe& pinned, Rng& rng) {
       for (const char* part : {"condition", "condition-on", "command", "sequel", "length"}) recipe.erase(part);
     }
     if (is_absent(recipe, "condition") && is_absent(recipe, "disruption") && is_absent(recipe, "command")) continue;
-    // Pinned words may leave only recipes that are seldom kept.
-    if (attempt >= most_attempts / 2 || rng.chance(share_to_keep(recipe))) return recipe;
+    // Only a share of the recipes is kept, unless pinned words leave no better ones.
+    const double share = share_with_failing_disk(recipe) * share_by_length(recipe);
+    if (attempt >= most_attempts / 2 || rng.chance(share)) return recipe;
   }
   return {};
 }

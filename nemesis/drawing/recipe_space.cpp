@@ -6,19 +6,9 @@
 namespace faultline {
 namespace {
 
-// The user may have fixed `nemesis.disk.kind`.
-bool allows_disk_fault(const EpisodeOptions& options, std::string_view kind) {
-  if (!can_aim(options, "disk")) return false;
-  const auto own = options.weights.find("disk");
-  if (own == options.weights.end() || !own->second.contains("kind")) return true;
-  const auto kinds = find_package("disk").value()->questions.front().choices;
-  const auto position = std::ranges::find(kinds, kind, &Choice::word) - kinds.begin();
-  return own->second.at("kind")[static_cast<std::size_t>(position)] > 0;
-}
-
 // The commands of an operator. Those that change the leader or the members matter most.
 std::map<std::string, std::uint64_t> commands_of(const EpisodeOptions& options) {
-  std::map<std::string, std::uint64_t> commands{{"none", 5}};
+  std::map<std::string, std::uint64_t> commands{{"none", 7}};
   const auto add = [&](const std::string& name) { commands[name] = name == "transfer" ? 5 : 2; };
   for (const char* group : {"compact", "defragment", "transfer"}) {
     if (can_aim(options, group)) add(group);
@@ -27,8 +17,8 @@ std::map<std::string, std::uint64_t> commands_of(const EpisodeOptions& options) 
     if (can_aim(options, actions_package) && !action.is_delicate) add(action.name);
   }
   if (can_aim(options, "membership") && options.nodes.size() >= 3) {
-    commands["remove-member"] = 4;
-    if (options.adds_without_vote) commands["add-member"] = 6;
+    commands["remove-member"] = 3;
+    if (options.adds_without_vote) commands["add-member"] = 8;
   }
   return commands;
 }
@@ -42,34 +32,43 @@ bool can_aim(const EpisodeOptions& options, std::string_view group) {
          (own == options.weights.end() || !(is_set("target") || is_set("shape") || is_set("links")));
 }
 
+bool allows_disk_fault(const EpisodeOptions& options, std::string_view kind) {
+  if (!can_aim(options, "disk")) return false;
+  const auto own = options.weights.find("disk");
+  if (own == options.weights.end() || !own->second.contains("kind")) return true;
+  const auto kinds = find_package("disk").value()->questions.front().choices;
+  const auto position = std::ranges::find(kinds, kind, &Choice::word) - kinds.begin();
+  return own->second.at("kind")[static_cast<std::size_t>(position)] > 0;
+}
+
 RecipeSpace recipe_space(const EpisodeOptions& options) {
   if (options.election_time == Duration() || options.nodes.size() < 2) return {};
   RecipeSpace space{{"condition", {{"none", 9}}},
-                    {"condition-on", {{"leader", 3}, {"follower", 2}, {"followers", 3}, {"all", 3}}},
-                    {"disruption", {{"none", 2}}},
-                    {"disruption-on", {{"leader", 8}, {"follower", 3}}},
+                    {"condition-on", {{"leader", 3}, {"follower", 3}, {"followers", 3}, {"all", 3}}},
+                    {"disruption", {{"none", 3}}},
+                    {"disruption-on", {{"leader", 16}, {"follower", 6}}},
                     {"length", {{"short", 1}, {"election", 3}, {"long", 14}}},
                     {"sequel", {{"none", 6}, {"next-leader", 1}}},
                     {"command", commands_of(options)},
-                    {"load", {{"steady", 4}}}};
+                    {"load", {{"steady", 6}}}};
   const auto add = [&](bool is_possible, const char* part, const char* word, std::uint64_t weight) {
     if (is_possible) space[part][word] = weight;
   };
   add(allows_disk_fault(options, "slow_disk"), "condition", "slow-disk", 6);
-  add(allows_disk_fault(options, "io_error"), "condition", "failing-writes", 8);
-  add(allows_disk_fault(options, "fsync_error"), "condition", "failing-sync", 1);
-  add(can_aim(options, "packet"), "condition", "delay-in", 2);
+  add(allows_disk_fault(options, "io_error"), "condition", "failing-writes", 14);
+  add(allows_disk_fault(options, "fsync_error"), "condition", "failing-sync", 2);
+  add(can_aim(options, "packet"), "condition", "delay-in", 3);
   add(can_aim(options, "packet"), "condition", "delay-out", 1);
   add(can_aim(options, "partition"), "disruption", "partition", 8);
   add(can_aim(options, "pause"), "disruption", "pause", 3);
   add(can_aim(options, "kill"), "disruption", "kill", 6);
   add(can_aim(options, "power"), "disruption", "power", 1);
   add(options.sees_elections && options.nodes.size() >= 3, "disruption-on", "each-leader", 1);
-  add(can_aim(options, "kill"), "sequel", "leader-restart", 5);
+  add(can_aim(options, "kill"), "sequel", "leader-restart", 3);
   add(can_aim(options, "kill"), "sequel", "crash-on-return", 5);
-  add(can_aim(options, "load"), "load", "burst", 5);
+  add(can_aim(options, "load"), "load", "burst", 3);
   add(can_aim(options, "load"), "load", "trickle", 1);
-  add(can_aim(options, "load"), "load", "silence", 4);
+  add(can_aim(options, "load"), "load", "silence", 5);
   return space;
 }
 
