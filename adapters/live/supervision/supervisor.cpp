@@ -192,7 +192,12 @@ void Supervisor::record_exit(std::size_t node) {
         Error::environment("node " + cluster_.places[node].name + " ended while the kernel killed processes for memory",
                            "free memory, or run fewer tests at once");
   if (cause) return blame_harness(*cause);
-  if (excuse.empty() && watched.restarts < most_restarts && watched.failed_starts < most_failed_starts)
+  // Healing a failing disk starts its node again, but a daemon may take a moment longer to end.
+  const auto is_under = [&](const char* kind) { return cluster_.is_under(kind, node); };
+  const bool has_outlived_fault = cluster_.nodes[node].has_suffered && !cluster_.nodes[node].has_rotten &&
+                                  std::ranges::none_of(std::array{"io_error", "fsync_error", "enospc"}, is_under);
+  if ((excuse.empty() || has_outlived_fault) && watched.restarts < most_restarts &&
+      watched.failed_starts < most_failed_starts)
     watched.restart_at = steady_now() + restart_delay;
   SystemEvent exit{.kind = SystemEvent::Kind::exited,
                    .nodes = {cluster_.places[node].name},
