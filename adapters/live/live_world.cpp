@@ -7,6 +7,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
 
 #include <fcntl.h>
 #include <sched.h>
@@ -104,7 +105,8 @@ struct LiveWorld::Impl {
   Client& client_of(Process process, Slot& slot);
   void prepare_clients();
   void start(const Event& invocation);
-  void send_burst(const Event& completion);
+  void begin_burst(const Event& completion);
+  asio::awaitable<void> send_burst(action::Load load, NodeName node);
   void close();
 };
 
@@ -142,7 +144,7 @@ Result<void> LiveWorld::Impl::open() {
 
 void LiveWorld::Impl::collect() {
   for (Event& completion : nemesis->take_completions()) {
-    if (completion.f == "start-load" && completion.error().is_null()) send_burst(completion);
+    if (completion.f == "start-load" && completion.error().is_null()) begin_burst(completion);
     completions.push_back(std::move(completion));
   }
 }
@@ -215,15 +217,25 @@ void LiveWorld::Impl::start(const Event& invocation) {
       });
 }
 
-// The writes are not awaited, and their answers are dropped.
-void LiveWorld::Impl::send_burst(const Event& completion) {
+void LiveWorld::Impl::begin_burst(const Event& completion) {
   const auto fault = fault_of_note(completion.value);
   const auto load = fault ? load_of(fault.value()) : std::nullopt;
   if (!load || load->pattern != action::Load::Pattern::burst || !options.burst_write) return;
-  const NodeName& node = fault.value().nodes.front();
+  asio::co_spawn(context, send_burst(*load, fault.value().nodes.front()), [](const std::exception_ptr&) {});
+}
+
+// The writes are not awaited, and their answers are dropped. They leave in small groups: otherwise the first would wait until
+// all had connected, and a leader that is cut off steps down sooner than that.
+asio::awaitable<void> LiveWorld::Impl::send_burst(action::Load load, NodeName node) {
+  constexpr std::uint64_t group = 16;
+  asio::steady_timer pause(context);
   const auto worker = static_cast<std::size_t>(std::ranges::find(nodes, node) - nodes.begin());
-  for (std::uint64_t n = 0; n < load->writes; ++n) {
-    const Invocation write = options.burst_write(burst_writes++, load->bytes);
+  for (std::uint64_t n = 0; n < load.writes; ++n) {
+    if (n > 0 && n % group == 0) {
+      pause.expires_after(std::chrono::milliseconds(3));
+      co_await pause.async_wait(asio::use_awaitable);
+    }
+    const Invocation write = options.burst_write(burst_writes++, load.bytes);
     const Event invocation{
         .process = static_cast<Process>(worker), .f = write.f, .key = write.key, .value = write.value};
     const std::shared_ptr<Client> client = target.open_extra_client(context.get_executor(), invocation.process, node);

@@ -300,12 +300,13 @@ void Planner::add_load() {
   // Its log should end up longer than its successor's.
   if (load == "burst" || (is_leader_cut_off && rng_.chance(0.7)))
     faults_.push_back(is_leader_cut_off ? burst(disruption_->at, 80, 250) : burst(rng_.pick(faults_).at, 40, 200));
-  if (disruption_ && (word("length") == "long" || (load != "burst" && rng_.chance(0.6)))) {
+  const bool is_long = word("length") == "long";
+  if (disruption_ && rng_.chance(load == "silence" ? (is_long ? 1 : 0.6) : 0.4)) {
     quiet.at = inside(45, 60);  // the victim has fallen behind by then
   }
   quiet.lasts = end() - quiet.at + time(20, 20);
   // The trickle has added a few entries behind the snapshot. More of them could free a follower that is stuck on those.
-  if (load != "silence" && word("length") == "long") {
+  if (load != "silence" && is_long) {
     const Duration at = inside(88, 98);
     faults_.push_back({at, quiet.at + quiet.lasts - at, Who::all, "load", {{"pattern", "silence"}}});
   }
