@@ -342,14 +342,14 @@ TEST(Resolve, WhatIsUnknownIsRefusedByName) {
   EXPECT_EQ(refused(fault("partition", {{"shap", "bridge"}})),
             "unknown field of parameters of partition: 'shap'\n  did you mean 'shape'?");
   EXPECT_EQ(refused(fault("kill", {{"target", "everyone"}})),
-            "unknown target 'everyone'\n  known: one, minority, majority, primaries, random, all, follower, followers");
+            "unknown target 'everyone'\n  known: one, minority, majority, primaries, random, all, follower, followers, leader");
   EXPECT_EQ(refused(fault("kill", {{"target", Value::list({"n7"})}})), "unknown node 'n7'\n  known: n1, n2, n3");
   EXPECT_FALSE(refused(fault("kill", {{"target", Value::list({})}})).empty());
   EXPECT_FALSE(refused(fault("kill", {})).empty());
   EXPECT_EQ(refused(fault("membership", {{"change", "shrnk"}})),
             "unknown change of membership 'shrnk'\n  did you mean 'shrink'?");
   EXPECT_EQ(refused(fault("membership", {{"change", "shrink"}, {"target", "all"}})),
-            "unknown target of a shrink 'all'\n  known: one, primaries, follower");
+            "unknown target of a shrink 'all'\n  known: one, primaries, follower, leader");
   EXPECT_FALSE(refused(fault("membership", {{"change", "shrink"}})).empty());
   EXPECT_FALSE(refused(fault("membership", {{"change", "grow"}, {"target", "one"}})).empty());
   EXPECT_FALSE(refused(fault("partition", {{"shape", "one_way"}})).empty());

@@ -105,7 +105,7 @@ class Episodes(AsAUser):
     def test_a_held_crash_point_lets_other_threads_finish_first(self):
         self.write('racer.py', RACER)
         self.write('s.toml', DESCRIPTION.replace('start = ["python3", ', 'start = ["python3", "{here}/racer.py", '))
-        point = fault('crash_point', 'n2', call='rename', file='snapshot', disk='keep', hold='3s')
+        point = fault('crash_point', 'n2', call='rename', file='snapshot.new', disk='keep', hold='3s')
         decisions = [{'id': 1, 'at': '200ms', 'for': '5s', 'fault': point},
                      {'id': 2, 'on': {'start': 1}, 'for': '10ms', 'fault': fault('action', 'n1', name='finish')}]
         self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': decisions}))
