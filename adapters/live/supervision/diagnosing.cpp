@@ -118,9 +118,12 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
     if (node.is_new && node.state() == State::down) absent.push_back(place.addresses.peer_advertise.to_string());
   }
   if (const auto repeated = find_repeated_line(logs, absent)) {
-    // Beside a failed call, the routine of a sound node would only split one cause by the settings of the run.
+    // Beside a failed call, the routine of a sound node would only split one cause by the settings of the run. What
+    // another follower logs has nothing to do with one that lags.
     const bool is_of_stuck_node = std::ranges::find(logs, repeated->node, &StallLog::node)->is_stuck;
-    if (!follows_failed_call || is_of_stuck_node || reports_trouble(repeated->line))
+    const auto role = evidence.leads.find(repeated->node);
+    const bool is_of_other_follower = is_lag(stall) && role != evidence.leads.end() && !role->second;
+    if (is_of_stuck_node || (!is_of_other_follower && (!follows_failed_call || reports_trouble(repeated->line))))
       evidence.repeated_line = repeated->line;
     stall.detail =
         fmt::format("Meanwhile {} logged {} times: {}", repeated->node, repeated->count, clip(repeated->line, 300));
