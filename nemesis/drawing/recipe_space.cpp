@@ -55,7 +55,7 @@ RecipeSpace recipe_space(const EpisodeOptions& options) {
     if (is_possible) space[part][word] = weight;
   };
   add(allows_disk_fault(options, "slow_disk"), "condition", "slow-disk", 6);
-  add(allows_disk_fault(options, "io_error"), "condition", "failing-writes", 14);
+  add(allows_disk_fault(options, "io_error"), "condition", "failing-writes", 24);
   add(allows_disk_fault(options, "fsync_error"), "condition", "failing-sync", 2);
   add(can_aim(options, "packet"), "condition", "delay-in", 3);
   add(can_aim(options, "packet"), "condition", "delay-out", 1);
@@ -65,7 +65,7 @@ RecipeSpace recipe_space(const EpisodeOptions& options) {
   add(can_aim(options, "power"), "disruption", "power", 1);
   add(options.sees_elections && options.nodes.size() >= 3, "disruption-on", "each-leader", 1);
   add(can_aim(options, "kill"), "sequel", "leader-restart", 3);
-  add(can_aim(options, "kill"), "sequel", "crash-on-return", 5);
+  add(can_aim(options, "kill"), "sequel", "crash-on-return", 8);
   add(can_aim(options, "load"), "load", "burst", 3);
   add(can_aim(options, "load"), "load", "trickle", 1);
   add(can_aim(options, "load"), "load", "silence", 5);
