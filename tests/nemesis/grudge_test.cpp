@@ -342,7 +342,8 @@ TEST(Resolve, WhatIsUnknownIsRefusedByName) {
   EXPECT_EQ(refused(fault("partition", {{"shap", "bridge"}})),
             "unknown field of parameters of partition: 'shap'\n  did you mean 'shape'?");
   EXPECT_EQ(refused(fault("kill", {{"target", "everyone"}})),
-            "unknown target 'everyone'\n  known: one, minority, majority, primaries, random, all, follower, followers, leader");
+            "unknown target 'everyone'\n  known: one, minority, majority, primaries, random, all, follower, followers, "
+            "leader");
   EXPECT_EQ(refused(fault("kill", {{"target", Value::list({"n7"})}})), "unknown node 'n7'\n  known: n1, n2, n3");
   EXPECT_FALSE(refused(fault("kill", {{"target", Value::list({})}})).empty());
   EXPECT_FALSE(refused(fault("kill", {})).empty());
