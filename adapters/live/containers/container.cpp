@@ -66,7 +66,9 @@ bool Container::signal_all(int signal) const {
   const ProcessIdentity first = identity();
   const Descriptor pinned(open_pidfd(first.pid));
   if (!is_alive(first) || signal_pidfd(pinned.get(), signal) != 0) return false;
-  for (const pid_t pid : family_of(first.pid)) signal_member({.root = first.pid}, pid, signal);
+  for (const pid_t pid : family_of(first.pid)) {
+    if (pid != first.pid) signal_member({.root = first.pid}, pid, signal);
+  }
   return true;
 }
 

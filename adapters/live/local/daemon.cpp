@@ -124,8 +124,11 @@ int Daemon::Run::signal_group(int number) {
   // Children first: the end of its parent takes a process out of the family.
   const std::vector<pid_t> members = family();
   for (auto member = members.rbegin(); member != members.rend(); ++member) {
-    if (::getpgid(*member) != identity.pid) signal_member({identity.pid, family_mark}, *member, number);
+    if (*member != identity.pid && ::getpgid(*member) != identity.pid)
+      signal_member({identity.pid, family_mark}, *member, number);
   }
+  // Each process gets the signal once: many servers skip their orderly shutdown at a second SIGTERM.
+  if (::getpgid(identity.pid) == identity.pid) return ::kill(-identity.pid, number) == 0 ? 0 : errno;
   const bool leader = pinned ? signal_pidfd(pinned.get(), number) == 0 : ::kill(identity.pid, number) == 0;
   const int error = leader ? 0 : errno;
   ::kill(-identity.pid, number);

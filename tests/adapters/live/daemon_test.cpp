@@ -56,6 +56,24 @@ TEST(Daemon, KillIsOverWhenItReturnsAndTakesTheWholeGroup) {
   EXPECT_NE(daemon.identity(), first);
 }
 
+// Real-time signals queue, so they can be counted. Two of any other kind may merge.
+TEST(Daemon, GetsEachSignalOnce) {
+  const Folder folder;
+  Daemon daemon(shell(folder, R"(exec python3 -u -c '
+from signal import *
+pthread_sigmask(SIG_BLOCK, {SIGRTMIN, SIGUSR1})
+print("ready")
+sigwait({SIGUSR1})
+print(len(list(iter(lambda: sigtimedwait({SIGRTMIN}, 0), None))))')"),
+                nullptr);
+  ASSERT_TRUE(daemon.start().ok());
+  ASSERT_TRUE(test::eventually([&] { return test::read_file(folder / "daemon.log") == "ready\n"; }));
+  ASSERT_TRUE(daemon.nudge(SIGRTMIN));
+  ASSERT_TRUE(daemon.nudge(SIGUSR1));
+  ASSERT_TRUE(test::eventually([&] { return daemon.state() == Daemon::State::down; }));
+  EXPECT_EQ(test::read_file(folder / "daemon.log"), "ready\n1\n");
+}
+
 TEST(Daemon, PauseStopsEveryThreadOfTheGroupAndResumeLetsThemGoOn) {
   const Folder folder;
   Daemon daemon(shell(folder, "(while :; do echo x; sleep 0.01; done) & exec sleep 100"), nullptr);
