@@ -124,6 +124,13 @@ class Excuses(WithStore):
         self.assertRegex(self.said, "excused: n1 exited 1 time; its disk was made to fail: .*Assertion `written == size' failed")
         self.assertEqual(self.classes('dies-on-resume', (0.2, 2.5, failing_writes('unused')), (1, 0.1, PAUSE)), ['crashed'])
 
+    def test_a_node_that_exits_after_its_disk_was_healed_is_restarted_within_the_run(self):
+        self.environment['PLANT'] = 'slow-to-die'
+        self.sh(f'{ANY_RUN} --workload register --time-limit 8s {self.schedule((0.5, 0.5, failing_writes("log")))}')
+        history = [json.loads(line) for line in self.read('runs/latest/history.jsonl').splitlines()]
+        exited, healed = ([event['f'] for event in history].index(name) for name in ('node-exited', 'heal-all'))
+        self.assertIn(('ok', 'write'), {(event['type'], event['f']) for event in history[exited:healed]})
+
     def test_a_failed_call_excuses_no_segfault_and_no_report_of_a_sanitizer(self):
         for plant in ('segfault', 'sanitizer'):
             self.assertEqual(self.classes(plant, (1, 0.3, failing_writes('log'))), ['crashed'], plant)

@@ -9,6 +9,7 @@ import os
 import pathlib
 import signal
 import sys
+import time
 
 PLANT = os.environ.get('PLANT', '')
 log = os.open('log', os.O_RDWR | os.O_CREAT | os.O_APPEND)
@@ -23,6 +24,8 @@ if PLANT == 'mapped':
 def die(*_):
     if PLANT == 'segfault':
         ctypes.string_at(0)
+    if PLANT == 'slow-to-die':
+        time.sleep(1)
     if PLANT == 'sanitizer':
         print('==7==ERROR: AddressSanitizer: heap-use-after-free on address 0x6020', flush=True)
     else:
