@@ -63,7 +63,7 @@ Value Supervisor::await_replicas() {
     auto answers = ask_replicas(replicas, /*wants_digest=*/false);
     if (cluster_.stopping || cluster_.faults_begun != faults_before) return unchecked("it was interrupted");
     const Instant now = steady_now();
-    catch_up.add(std::move(answers), now);
+    catch_up.add(std::move(answers), now, status_->idle_nodes());
     if (!patience && catch_up.leader_seen() != no_time) patience.emplace(now, recovery_limit_);
     if (patience) cpu_wait.allow_for_starvation(*patience);
     if (catch_up.is_decided() || (patience && patience->is_over(now))) break;

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace faultline::live {
 namespace {
@@ -26,10 +27,12 @@ CatchUp::CatchUp(Duration recovery_limit, std::map<std::string, std::int64_t> do
       began_(now),
       now_(now) {}
 
-void CatchUp::add(ReplicaComparison::Answers answers, Instant now) {
+void CatchUp::add(ReplicaComparison::Answers answers, Instant now, const std::set<std::string>& idle) {
   now_ = now;
   answers_ = std::move(answers);
   leader_ = leader_among(answers_);
+  const bool was_leader_idle = std::exchange(is_leader_idle_, idle.contains(leader_));
+  if (was_leader_idle && !is_leader_idle_) differs_since_ = no_time;
   caught_up_.clear();
   behind_.clear();
   differing_.clear();
@@ -72,7 +75,7 @@ void CatchUp::compare(const std::string& node, const NodeStatus& status) {
       status.applied && status.applied == leader.applied && differ(status.digest, leader.digest);
   if (!differing_.empty() || !(has_other_members || has_other_data)) return;
   differing_ = node;
-  difference_ = has_other_members ? "members" : "digests";
+  difference_ = has_other_members && !(is_leader_idle_ && has_other_data) ? "members" : "digests";
 }
 
 bool CatchUp::has_lasting_difference() const { return !differing_.empty() && now_ - differs_since_ >= grace_; }
@@ -86,16 +89,17 @@ bool CatchUp::stands_still() const {
 bool CatchUp::is_decided() const {
   // A cluster without a leader is left to the recovery check.
   if (leader_.empty()) return leader_seen_ == no_time && now_ - began_ >= grace_;
-  if (!differing_.empty()) return has_lasting_difference();
+  if (!differing_.empty()) return has_lasting_difference() && (behind_.empty() || !is_difference_allowed());
   return behind_.empty() && (!has_open_node_ || now_ - leader_seen_ >= grace_);
 }
 
 std::optional<SystemEvent> CatchUp::failure() const {
-  if (!has_lasting_difference() && behind_.empty()) return std::nullopt;
+  const bool differs = has_lasting_difference() && !is_difference_allowed();
+  if (!differs && behind_.empty()) return std::nullopt;
   SystemEvent event{.kind = SystemEvent::Kind::diverged, .time = leader_seen_, .waited = now_ - leader_seen_};
   for (const auto& [node, answer] : answers_)
     event.log.push_back(node + ": " + (answer ? answer.value().to_string() : answer.error().message));
-  if (has_lasting_difference()) {
+  if (differs) {
     event.nodes = {std::min(leader_, differing_), std::max(leader_, differing_)};
     event.what = "different " + difference_;
     event.line =

@@ -3,6 +3,9 @@
 // Each follower must reach the position that the leader had when it was first seen. The leader sets the goal, because
 // without new writes a correct leader may itself stay behind an earlier one. Each must then have the leader's members,
 // and its digest if both are at one position. A difference counts only if it lasts.
+//
+// A member change takes effect before it is committed. A follower may keep one of an earlier term at the end of its log
+// until the leader replaces it, so other members count only under a leader that has committed something in its term.
 #pragma once
 
 #include <set>
@@ -17,8 +20,8 @@ class CatchUp {
   // if it has got further since, and is never blamed for staying behind.
   CatchUp(Duration recovery_limit, std::map<std::string, std::int64_t> doubtful, Instant now);
 
-  // One answer of every node that runs.
-  void add(ReplicaComparison::Answers answers, Instant now);
+  // One answer of every node that runs. `idle`: the nodes that have committed nothing in their present role and term.
+  void add(ReplicaComparison::Answers answers, Instant now, const std::set<std::string>& idle = {});
   // Whether more rounds are useless, although the recovery limit has not passed.
   [[nodiscard]] bool is_decided() const;
   // A `diverged` event, for when it is decided or the limit has passed.
@@ -32,6 +35,7 @@ class CatchUp {
  private:
   void compare(const std::string& node, const NodeStatus& status);
   [[nodiscard]] bool has_lasting_difference() const;
+  [[nodiscard]] bool is_difference_allowed() const { return is_leader_idle_ && difference_ == "members"; }
 
   const Duration grace_;  // for an election, for a difference, and for a doubtful node
   const std::map<std::string, std::int64_t> doubtful_;
@@ -49,7 +53,8 @@ class CatchUp {
   std::string leader_;
   std::vector<std::string> caught_up_, behind_;
   std::string differing_, difference_;  // the first follower that differs from the leader, and in what
-  bool has_open_node_ = false;          // one that gave no answer, or a doubtful one that is behind
+  bool is_leader_idle_ = false;
+  bool has_open_node_ = false;  // one that gave no answer, or a doubtful one that is behind
 };
 
 }  // namespace faultline::live

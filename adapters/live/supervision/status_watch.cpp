@@ -78,6 +78,8 @@ void StatusWatch::take(Node& node, NodeStatus status) {
   if ((has_fallen || hides_commit) && !node.is_last_recorded) record_(*node.last);
   const bool is_first_commit = status.commit && (last == nullptr || !last->commit);
   if (is_news) node.same_since = now;
+  if (is_news || !node.first_progress) node.first_progress = progress_of(status);
+  node.has_advanced = !is_news && (node.has_advanced || progress_of(status) > node.first_progress);
   const bool has_settled = now - node.same_since >= time_to_settle;
   node.is_last_recorded = is_news || has_fallen || is_first_commit || has_settled != node.has_settled;
   node.has_settled = has_settled;
@@ -142,6 +144,15 @@ std::map<NodeName, bool> StatusWatch::roles() const {
 std::optional<std::int64_t> StatusWatch::progress(std::size_t node) const {
   const std::lock_guard lock(mutex_);
   return nodes_[node].last ? progress_of(nodes_[node].last->status) : std::nullopt;
+}
+
+std::set<NodeName> StatusWatch::idle_nodes() const {
+  const std::lock_guard lock(mutex_);
+  std::set<NodeName> idle;
+  for (const Node& node : nodes_) {
+    if (node.first_progress && !node.has_advanced) idle.insert(node.place.name);
+  }
+  return idle;
 }
 
 bool StatusWatch::has_seen_leader() const {

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <mutex>
+#include <set>
 #include <thread>
 
 #include <faultline/live/local_cluster.hpp>
@@ -35,6 +36,8 @@ class StatusWatch {
   [[nodiscard]] std::map<NodeName, bool> roles() const;
   // The commit or else the applied index of its last sample.
   [[nodiscard]] std::optional<std::int64_t> progress(std::size_t node) const;
+  // The nodes that name such an index, and have not raised it in their present role and term.
+  [[nodiscard]] std::set<NodeName> idle_nodes() const;
   // Whether `ask` has ever named a leader.
   [[nodiscard]] bool has_seen_leader() const;
   // Whether any node has given a status yet.
@@ -50,6 +53,8 @@ class StatusWatch {
     std::optional<SystemEvent> last = {};   // sample, since its start
     bool is_last_recorded = false, has_settled = false;
     Instant same_since = {};
+    std::optional<std::int64_t> first_progress = {};  // in its present role and term
+    bool has_advanced = false;                        // beyond that
   };
 
   void poll(const std::stop_token& stop, std::size_t node, Duration attempt_limit);

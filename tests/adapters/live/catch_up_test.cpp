@@ -19,11 +19,15 @@ NodeStatus follower(std::int64_t applied, const char* members = "a") {
 }
 
 // One round a second, of which the last is repeated up to the limit of 10 s: "SECONDS: FAILURE".
-std::string outcome(const std::vector<Answers>& rounds, const std::map<std::string, std::int64_t>& doubtful = {}) {
+// n1 commits its first entry after `idle_rounds`.
+std::string outcome(const std::vector<Answers>& rounds, const std::map<std::string, std::int64_t>& doubtful = {},
+                    std::size_t idle_rounds = 0) {
   CatchUp catch_up(seconds(10), doubtful, Instant());
   std::size_t round = 0;
   for (;; ++round) {
-    catch_up.add(rounds[std::min(round, rounds.size() - 1)], Instant(seconds(round)));
+    std::set<std::string> idle;
+    if (round < idle_rounds) idle.insert("n1");
+    catch_up.add(rounds[std::min(round, rounds.size() - 1)], Instant(seconds(round)), idle);
     if (catch_up.is_decided() || round == 10) break;
   }
   return std::to_string(round) + ": " + catch_up.failure().value_or(SystemEvent{.what = "none"}).what;
@@ -79,6 +83,21 @@ TEST(CatchUp, OnlyMembersThatKeepDifferingAreAFinding) {
   const Answers same{{"n1", leader(9)}, {"n2", follower(9)}}, other{{"n1", leader(9)}, {"n2", follower(9, "b")}};
   EXPECT_EQ(outcome({other, other, same}), "2: none");
   EXPECT_EQ(outcome({other}), "2: different members");
+}
+
+TEST(CatchUp, OtherMembersCountOnlyOnceTheLeaderHasCommittedInItsTerm) {
+  const Answers same{{"n1", leader(9)}, {"n2", follower(9)}}, other{{"n1", leader(9)}, {"n2", follower(9, "b")}};
+  EXPECT_EQ(outcome({other}, {}, 99), "2: none");
+  EXPECT_EQ(outcome({other}, {}, 2), "4: different members");
+  EXPECT_EQ(outcome({other, other, other, same}, {}, 2), "3: none");
+}
+
+TEST(CatchUp, MembersThatMayDifferHideNoOtherFailure) {
+  const auto with_digest = [](NodeStatus status, const char* digest) { return status.digest = digest, status; };
+  EXPECT_EQ(outcome({{{"n1", with_digest(leader(9), "x")}, {"n2", with_digest(follower(9, "b"), "y")}}}, {}, 99),
+            "2: different digests");
+  EXPECT_EQ(outcome({{{"n1", leader(9)}, {"n2", follower(9, "b")}, {"n3", follower(5)}}}, {}, 99),
+            "10: never caught up");
 }
 
 TEST(CatchUp, ANodeThatMayBeRemovedIsComparedOnlyIfItStillFollows) {
