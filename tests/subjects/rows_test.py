@@ -11,6 +11,7 @@ import subprocess
 from as_a_user import FAULTLINE, ROOT, AsAUser, needs_root
 
 CALM = {'recovery': '60s', 'after': '200ms'}
+SEEDS = range(1, 16)
 
 
 class Schedule:
@@ -54,7 +55,7 @@ class Rows(AsAUser):
     def reach(self, subject, compose, options, symptom, control=None, fixed=None):
         """`control` is the options, and `fixed` the subject, without the bug."""
         system, seen = self.built(subject), []
-        for seed in range(1, 16):
+        for seed in SEEDS:
             seen += self.causes(system, compose, options, seed)
             if any(re.search(symptom, cause) for cause in seen):
                 break
@@ -144,6 +145,15 @@ class Openraft(Rows):
             s.add(during(cut, '0ms', 'same'), '4s', 'membership', change='grow', once=True)
         self.reach(self.SUBJECT, compose, '--rate 50/s --time-limit 9s --set keep=0 --set snapshot-every=10', 'different members', fixed=self.FIXED)
 
+    def test_openraft_loses_writes_if_its_leader_campaigns_while_disks_are_slow(self):
+        def compose(s):
+            for _ in range(5):
+                slow = s.add(CALM, '770ms', 'slow_disk', target='all', latency='1800ms')
+                for after in ('180ms', '430ms'):
+                    s.add(during(slow, after), '50ms', 'action', name='elect', target='leader')
+        self.reach(self.SUBJECT, compose, '--rate 150/s --operation-timeout 5s --time-limit 15s', 'deposed-leader|outgoing-writer',
+                   fixed=self.FIXED)
+
     def test_openraft_a_node_that_is_killed_while_it_installs_a_snapshot_never_restarts(self):
         def compose(s):
             s.add('1s', '2s', 'kill', {'nodes': ['n3']})
@@ -169,6 +179,62 @@ class Others(Rows):
                 cut = s.add({'role': 'leader', 'nth': nth} if nth > 1 else '600ms', s.between(1000, 2800), 'partition', shape='primaries')
                 s.add(during(cut, '0ms', 'same'), '10ms', 'load', pattern='burst', writes=1)
         self.reach('libraft-0.15', compose, '--time-limit 15s', 'stalled|diverged')
+
+    def test_libraft_may_keep_an_uncommitted_member_change_until_the_next_write(self):
+        def compose(s):
+            quiet = s.add(CALM, '2s', 'load', pattern='silence', target='all')
+            cut = s.add(during(quiet, '200ms'), '1500ms', 'partition', shape='leader')
+            s.add(during(cut, '0ms', 'same'), '1500ms', 'membership', change='grow', once=True)
+        system = self.built('libraft-0.15')
+        for seed in SEEDS:
+            self.assertEqual(self.causes(system, compose, '--time-limit 6s', seed), [])
+            statuses = [event['value'] for event in self.history() if event['f'] == 'node-status']
+            if any(status['role'] == 'follower' and '[4,' in status['members'] for status in statuses):
+                return
+        self.fail('no deposed leader kept the change')
+
+    def test_libraft_keeps_an_abandoned_member_change_after_a_restart(self):
+        def compose(s):
+            cut = s.add(CALM, '2s', 'partition', shape='leader')
+            s.add(during(cut, '0ms', 'same'), '2s', 'membership', change='grow', once=True)
+            s.add(during(cut, '1s', 'same'), '100ms', 'kill')
+        self.reach('libraft-0.15', compose, '--time-limit 6s', 'different members')
+
+    def test_libraft_a_follower_never_advances_after_a_failed_write(self):
+        def compose(s):
+            s.add(CALM, s.between(100, 200), 'io_error', target='follower', call='write', errno='EIO')
+        self.reach('libraft-0.15', compose, '--rate 50/s --time-limit 2s', 'follower never caught up')
+
+    def test_libraft_gives_up_if_it_cannot_store_a_term(self):
+        def compose(s):
+            failing = s.add(CALM, '1500ms', 'io_error', target='followers', call='write', errno='EIO', file='metadata*')
+            s.add(during(failing, '0ms', 'others'), '1200ms', 'pause')
+        self.reach('libraft-0.15', compose, '--time-limit 4s', 'no leader after a failed disk call', '--set when-unavailable=exit')
+
+    def test_libraft_crashes_if_the_target_of_a_transfer_cannot_store_its_term(self):
+        def compose(s):
+            failing = s.add(CALM, '500ms', 'io_error', target='followers', call='write', errno='EIO', file='metadata*')
+            s.add(during(failing, '50ms', 'others'), '10ms', 'action', name='transfer')
+        self.reach('libraft-0.15', compose, '--time-limit 3s', 'signal (11|6)')
+
+    def test_libraft_stalls_or_diverges_after_a_failed_write_of_the_leader(self):
+        def compose(s):
+            s.add(CALM, s.between(100, 200), 'io_error', target='leader', call='write', errno='EIO')
+        self.reach('libraft-0.15', compose, '--rate 50/s --time-limit 2s', 'leader does not serve|different digests')
+
+    def test_libraft_crashes_if_two_writes_of_the_leader_fail_together(self):
+        def compose(s):
+            for _ in range(6):
+                slow = s.add(CALM, '300ms', 'slow_disk', target='leader', latency=s.between(20, 60))
+                s.add(during(slow, '50ms', 'same'), '200ms', 'io_error', call='write', errno='EIO', probability=0.5)
+        self.reach('libraft-0.15', compose, '--time-limit 4s', 'signal 11')
+
+    def test_libraft_crashes_if_a_follower_campaigns_during_a_write(self):
+        def compose(s):
+            for _ in range(5):
+                slow = s.add(CALM, '900ms', 'slow_disk', target='followers', latency=s.between(300, 600))
+                s.add(during(slow, '100ms', 'others'), '900ms', 'pause')
+        self.reach('libraft-0.15', compose, '--time-limit 8s --set election-ms=150', 'signal 11')
 
     def test_etcd_panics_after_a_power_loss_behind_a_received_snapshot(self):
         def compose(s):
