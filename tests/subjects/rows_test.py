@@ -94,7 +94,8 @@ class Hashicorp(Rows):
             cut = s.add(during(quiet, '100ms', 'same'), '4s', 'partition')
             s.add(during(cut, '0ms', 'same'), '10ms', 'load', pattern='burst', writes=150)
             s.add(during(cut, s.between(3000, 3300)), '10ms', 'action', name='snapshot', target='primaries')
-        self.reach(self.SUBJECT, compose, '--time-limit 6s --set election=600ms --set trailing=4', 'follower never caught up')
+        self.reach(self.SUBJECT, compose, '--time-limit 6s --set election=600ms --set trailing=4', 'follower never caught up',
+                   '--set trailing=10240')
 
     def test_hashicorp_a_follower_never_advances_after_failed_writes(self):
         def compose(s):
@@ -216,6 +217,13 @@ class Others(Rows):
             failing = s.add(CALM, '500ms', 'io_error', target='followers', call='write', errno='EIO', file='metadata*')
             s.add(during(failing, '50ms', 'others'), '10ms', 'action', name='transfer')
         self.reach('libraft-0.15', compose, '--time-limit 3s', 'signal (11|6)')
+
+    def test_libraft_never_restarts_after_a_kill_while_it_truncates_its_log(self):
+        def compose(s):
+            cut = s.add(CALM, '1500ms', 'partition', shape='leader')
+            s.add(during(cut, '0ms', 'same'), '10ms', 'load', pattern='burst', writes=20)
+            s.add(during(cut, '1s', 'same'), '2s', 'crash_point', call='unlink', file='0000*', edge='before', disk='keep')
+        self.reach('libraft-0.15', compose, '--time-limit 5s', 'unexpected closed segment')
 
     def test_libraft_stalls_or_diverges_after_a_failed_write_of_the_leader(self):
         def compose(s):
