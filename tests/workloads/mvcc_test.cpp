@@ -31,6 +31,32 @@ TEST(MvccSettings, ASharedClusterIsNeverCompactedDefragmentedOrSentAnOldRangeInA
   }
 }
 
+bool is_heavy(const MvccSettings& settings) {
+  return settings.watches == 40 && settings.stalls && settings.compaction == 100ms && settings.batch_limit == 1 &&
+         settings.snapshot_count == 10 && settings.catch_up_entries == 10;
+}
+
+TEST(MvccSettings, AFifthOfTheSeedsMayBeHeavyAndTheOthersKeepTheirSettings) {
+  int changed = 0;
+  for (std::uint64_t seed = 0; seed < 500; ++seed) {
+    const MvccSettings settings = sampled_settings({.seed = seed, .may_be_heavy = true});
+    if (pins_of(settings) == pins_of(sampled_settings({.seed = seed}))) continue;
+    ++changed;
+    EXPECT_TRUE(is_heavy(settings)) << seed;
+  }
+  EXPECT_NEAR(changed, 100, 30);
+}
+
+TEST(MvccSettings, AHeavySeedYieldsToPinsAvoidancesAndASharedCluster) {
+  for (std::uint64_t seed = 0; seed < 100; ++seed) {
+    const MvccSettings own = sampled_settings(
+        {.seed = seed, .pinned = {"watches=2"}, .avoided = {"watch-missed-event"}, .may_be_heavy = true});
+    EXPECT_TRUE(own.watches == 2 && !own.stalls) << seed;
+    const MvccSettings shared = sampled_settings({.seed = seed, .is_shared = true, .may_be_heavy = true});
+    EXPECT_TRUE(shared.watches <= 8 && !shared.stalls && shared.compaction == 0s) << seed;
+  }
+}
+
 // Requests succeed at revision 5, but for puts and transactions before `serves_from`. Watches receive nothing.
 RunResult run_mvcc(const std::vector<std::string>& pins, Generator faults, Instant serves_from = {}) {
   ScriptedWorld world([&](const Event& event, Rng&) {

@@ -50,6 +50,7 @@ struct MvccChoices {
   bool is_shared = false;   // the cluster holds other data: nothing that could harm it is sampled or accepted
   bool sets_server = true;  // false: batch limit, catch-up entries and progress interval stay at the defaults
   bool is_etcd = false;
+  bool may_be_heavy = false;  // a fifth of the seeds put the most pressure on the server in every way at once
 };
 
 // Bad input: an unknown name, a malformed value, or a pinned value that the cluster or an avoided finding rules out.

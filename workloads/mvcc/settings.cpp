@@ -73,6 +73,10 @@ constexpr Setting all_settings[] = {
     {"fault-interval", "The mean duration of a fault", &S::fault_interval, "300ms 1s 2s", 10, 3'600'000},
 };
 
+// A queue overflows only if it is filled fast and drained slowly. Settings that are sampled one by one rarely do both.
+constexpr std::string_view heavy_pins =
+    "watches=40 stalls=on compaction=100ms batch-limit=1 snapshot-count=10 catch-up-entries=10";
+
 constexpr AvoidableFinding avoidable[] = {
     {"refused-write-applied", "old-ranges-in-writes=off"},
     {"revision-went-back", "batch-limit=1000"},
@@ -193,6 +197,12 @@ Result<MvccSettings> sample_mvcc_settings(const MvccChoices& choices) {
     const std::vector<std::string_view> words = words_in(row.sampled);
     const auto sampled = apply_pin(settings, fmt::format("{}={}", row.name, rng.fork(row.name).pick(words)));
     FL_ASSERT(sampled.ok());
+  }
+  if (choices.may_be_heavy && rng.fork("heavy").chance(0.2)) {
+    for (const std::string_view pin : words_in(heavy_pins)) {
+      const auto applied = apply_pin(settings, pin);
+      FL_ASSERT(applied.ok());
+    }
   }
   if (choices.is_shared) {  // light on its memory, unless the user pins more
     settings.value_bytes = 8;

@@ -65,7 +65,8 @@ Result<std::optional<MvccSettings>> settle_mvcc(Settings& settings, bool has_sch
                                        .avoided = settings.list("avoid"),
                                        .is_shared = is_shared,
                                        .sets_server = !is_shared && !settings.given("server-flags"),
-                                       .is_etcd = is_etcd});
+                                       .is_etcd = is_etcd,
+                                       .may_be_heavy = settings.given("preset")});
   if (!sampled) return sampled.error();
   sampled.value().others_compact |= compacts_by_itself(settings);
   settings.set("mvcc", join(pins_of(sampled.value()), ","));
