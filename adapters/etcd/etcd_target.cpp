@@ -184,6 +184,10 @@ std::unique_ptr<live::Target> make_etcd_target(live::TargetOptions options) {
   };
   // The term in etcd's status is that of the last entry it applied: a new leader still reports the old one.
   system.status.in_log = status_in_log;
+  // After a snapshot, etcd reports its old applied index until the next entry. A linearizable read shows the truth.
+  system.status.has_applied_all = [at](const live::NodePlace& node, Duration limit) {
+    return ask_whether_it_serves(at(node.addresses.client), limit).ok();
+  };
   system.status.interval = std::chrono::milliseconds(250);
   return live::make_cluster_target(row.facts, std::move(options), std::move(system));
 }

@@ -14,6 +14,16 @@ Value node_list_as(const char* name, const std::vector<std::string>& nodes) {
   return Value::map({{name, Value::list({nodes.begin(), nodes.end()})}});
 }
 
+Result<NodeStatus> ask_replica(const StatusProbe& probe, const NodePlace& node, Duration limit, bool wants_digest) {
+  auto answer = probe.ask(node, limit, wants_digest);
+  // A digest belongs to the index that came with it, not to a later one.
+  if (!answer || !probe.has_applied_all || !answer.value().digest.empty()) return answer;
+  NodeStatus& status = answer.value();
+  if (status.applied && status.applied < status.commit && probe.has_applied_all(node, limit))
+    status.applied = status.commit;
+  return answer;
+}
+
 }  // namespace
 
 std::optional<std::int64_t> Supervisor::progress_of(std::size_t node) const { return status_->progress(node); }
@@ -25,7 +35,7 @@ ReplicaComparison::Answers Supervisor::ask_replicas(const Indices& which, bool w
   const LocalClusterOptions& options = cluster_.options;
   cluster_.wait_unlocked([&, places = cluster_.places] {
     cluster_.visit(which, [&](std::size_t node) {
-      answers.at(places[node].name) = options.status.ask(places[node], options.attempt_limit, wants_digest);
+      answers.at(places[node].name) = ask_replica(options.status, places[node], options.attempt_limit, wants_digest);
     });
   });
   return answers;

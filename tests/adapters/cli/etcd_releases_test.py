@@ -1,6 +1,7 @@
 """Each release of etcd gets its own settings, and an operator's procedures work on 3.6 and 3.7.
 
-Settings uses scripts that only report a version. Pinned builds the members of tests/subjects/etcd, which needs Go.
+Settings uses scripts that only report a version. Installed uses the etcd in PATH.
+Pinned builds the members of tests/subjects/etcd, which needs Go.
 """
 import fcntl
 import itertools
@@ -9,7 +10,7 @@ import re
 import subprocess
 import tomllib
 
-from as_a_user import FAULTLINE, ROOT, AsAUser
+from as_a_user import FAULTLINE, ROOT, AsAUser, needs_root
 
 TUNED = '--workload mvcc --mvcc catch-up-entries=10,snapshot-count=10,batch-limit=2,progress-interval=100ms,election-timeout=500ms'
 # No release is free of the race for prev_kv, and no setting avoids it.
@@ -64,6 +65,19 @@ def upgrade(version, *nodes):
 
 KILL = {'kind': 'kill', 'parameters': {'target': 'primaries'}}
 PARTITION = {'kind': 'partition', 'parameters': {'shape': 'primaries'}}
+
+
+@needs_root
+class Installed(AsAUser):
+    def test_real_a_member_that_gets_a_snapshot_while_nothing_is_written_has_caught_up(self):
+        # A follower that is only cut off would campaign, and the next leader would write an entry.
+        decisions = [{'at': '0.2s', 'fault': {'kind': 'partition', 'parameters': {'shape': 'follower'}}},
+                     {'on': {'start': 1, 'victims': 'same'}, 'fault': {'kind': 'pause'}},
+                     {'at': '3s', 'fault': {'kind': 'load', 'parameters': {'pattern': 'silence', 'target': 'all'}}}]
+        listed = [{'id': number, 'for': '20s', **decision} for number, decision in enumerate(decisions, 1)]
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': listed}))
+        self.sh('faultline run --target etcd --log-entries 10 --rate 60/s --time-limit 8s --recovers-within 20s --schedule faults.json')
+        self.sh('grep "applying snapshot" runs/latest/nodes/*/daemon.log')
 
 
 class Pinned(AsAUser):

@@ -31,6 +31,8 @@ struct StatusProbe {
   std::function<ReplicaReport(const std::vector<NodePlace>&, const std::function<bool()>& is_stopping)> compare = {};
   Duration interval = std::chrono::milliseconds(100);  // between two calls of `ask` for a node
   bool is_required = false;                            // a probe that does not work makes the run inconclusive
+  // For a system whose applied index can be out of date: whether the node has applied all that was committed.
+  std::function<bool(const NodePlace& node, Duration limit)> has_applied_all = {};
 };
 
 // "leader" if the role is `leader_role` in any case, else the role itself.
