@@ -62,8 +62,15 @@ class Rows(AsAUser):
         else:
             self.fail(f'no run shows {symptom}: {seen}')
         if control or fixed:
-            silent = self.causes(self.built(fixed or subject), compose, f'{options} {control or ""}', seed)
-            self.assertEqual([cause for cause in silent if re.search(symptom, cause)], [])
+            self.assert_silent(self.built(fixed or subject), compose, f'{options} {control or ""}', symptom, seed)
+
+    def assert_silent(self, system, compose, options, symptom, first_seed):
+        """A run without a verdict is no control, so the next seed is tried."""
+        for seed in range(first_seed, first_seed + 5):
+            self.assertEqual([cause for cause in self.causes(system, compose, options, seed) if re.search(symptom, cause)], [])
+            if self.code != 2:
+                return
+        self.fail('no control has a verdict: ' + self.said[-3000:])
 
 
 @needs_root
@@ -236,6 +243,13 @@ class Others(Rows):
                 slow = s.add(CALM, '300ms', 'slow_disk', target='leader', latency=s.between(20, 60))
                 s.add(during(slow, '50ms', 'same'), '200ms', 'io_error', call='write', errno='EIO', probability=0.5)
         self.reach('libraft-0.15', compose, '--time-limit 4s', 'signal 11')
+
+    def test_libraft_crashes_if_its_leader_cannot_write_a_member_change(self):
+        def compose(s):
+            quiet = s.add(CALM, '1s', 'load', pattern='silence', target='all')
+            failing = s.add(during(quiet, '200ms'), '250ms', 'io_error', target='leader', call='write', errno='EIO')
+            s.add(during(failing, '20ms', 'same'), '500ms', 'membership', change='grow', once=True)
+        self.reach('libraft-0.15', compose, '--time-limit 3s --set segment-kb=8', 'signal 11')
 
     def test_libraft_crashes_if_a_follower_campaigns_during_a_write(self):
         def compose(s):
