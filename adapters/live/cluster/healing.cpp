@@ -144,7 +144,11 @@ Result<Value> Cluster::heal_all() {
   // A supervised run has a recovery check instead.
   if (!failures.any() && options.serves && !supervisor)
     visit({0}, [&](std::size_t) { failures.check(options.serves()); });
-  for (ClusterNode& node : nodes) node.has_suffered = node.has_rotten;
+  for (std::size_t node = 0; node < nodes.size(); ++node) {
+    // A fatal line that still waits for its stack trace has to be judged while the failed disk excuses it.
+    if (supervisor && nodes[node].has_suffered) supervisor->observe(node);
+    nodes[node].has_suffered = nodes[node].has_rotten;
+  }
   if (failures.any()) return failures.error("read the logs of the nodes");
   // The writes of the recovery check could cure a follower that is stuck.
   if (supervisor) supervisor->await_replicas();

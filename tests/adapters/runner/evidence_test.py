@@ -124,6 +124,11 @@ class Excuses(WithStore):
         self.assertRegex(self.said, "excused: n1 exited 1 time; its disk was made to fail: .*Assertion `written == size' failed")
         self.assertEqual(self.classes('dies-on-resume', (0.2, 2.5, failing_writes('unused')), (1, 0.1, PAUSE)), ['crashed'])
 
+    def test_a_fatal_line_just_before_the_final_healing_is_excused_too(self):
+        self.write('s.toml', DESCRIPTION.replace('[client.http]', 'fatal = ["^PANIC"]\n[client.http]'))
+        self.assertEqual(self.classes('survives', (1, 10, failing_writes('log'))), [])
+        self.assertRegex(self.said, 'excused: n1 reported an error; its disk was made to fail')
+
     def test_a_node_that_exits_after_its_disk_was_healed_is_restarted_within_the_run(self):
         self.environment['PLANT'] = 'slow-to-die'
         self.sh(f'{ANY_RUN} --workload register --time-limit 8s {self.schedule((0.5, 0.5, failing_writes("log")))}')

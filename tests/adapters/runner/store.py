@@ -50,7 +50,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         try:
             os.write(log, b'%s %s\n' % (key, value))
             os.fsync(log)
-        except OSError:
+        except OSError as error:
+            if PLANT == 'survives':
+                print(f'PANIC: could not write the log: {error.strerror}', flush=True)
+                return self.answer(500)
             die()
         data[key] = value
         self.answer(200)
