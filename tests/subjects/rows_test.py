@@ -95,20 +95,37 @@ class Hashicorp(Rows):
                 s.add(CALM, '100ms', 'action', name='transfer', target='primaries')
         self.reach(self.SUBJECT, compose, '--rate 100/s --time-limit 16s --set read-path=log', 'leader does not serve.*transfer in progress')
 
+    @staticmethod
+    def depose_with_a_long_log(s):
+        """Returns the partition that cuts the old leader off."""
+        quiet = s.add(CALM, '5s', 'load', pattern='trickle', every='150ms', target='primaries')
+        cut = s.add(during(quiet, '100ms', 'same'), '4s', 'partition')
+        s.add(during(cut, '0ms', 'same'), '10ms', 'load', pattern='burst', writes=150)
+        s.add(during(cut, s.between(3000, 3300)), '10ms', 'action', name='snapshot', target='primaries')
+        return cut
+
     def test_hashicorp_a_deposed_leader_gets_snapshots_without_end(self):
+        self.reach(self.SUBJECT, self.depose_with_a_long_log, '--time-limit 6s --set election=600ms --set trailing=4',
+                   'follower never caught up', '--set trailing=10240')
+
+    def test_hashicorp_stalls_if_the_majority_needs_that_deposed_leader(self):
         def compose(s):
-            quiet = s.add(CALM, '5s', 'load', pattern='trickle', every='150ms', target='primaries')
-            cut = s.add(during(quiet, '100ms', 'same'), '4s', 'partition')
-            s.add(during(cut, '0ms', 'same'), '10ms', 'load', pattern='burst', writes=150)
-            s.add(during(cut, s.between(3000, 3300)), '10ms', 'action', name='snapshot', target='primaries')
-        self.reach(self.SUBJECT, compose, '--time-limit 6s --set election=600ms --set trailing=4', 'follower never caught up',
-                   '--set trailing=10240')
+            cut = self.depose_with_a_long_log(s)
+            s.add(during(cut, '3800ms', 'others'), '1s', 'membership', change='shrink', once=True, target='follower')
+        self.reach(self.SUBJECT, compose, '--time-limit 6s --set election=600ms --set trailing=4', 'leader does not serve', '--set trailing=10240')
 
     def test_hashicorp_a_follower_never_advances_after_failed_writes(self):
         def compose(s):
             for _ in range(10):
                 s.add(CALM, s.between(20, 200), 'io_error', target='follower', call='write', errno='ENOSPC', probability=0.3)
         self.reach(self.SUBJECT, compose, '--rate 500/s --concurrency 30 --time-limit 5s --set read-path=log', 'follower never caught up',
+                   '--set in-flight=1')
+
+    def test_hashicorp_stalls_if_writes_fail_on_both_followers(self):
+        def compose(s):
+            for nth in range(12):
+                s.add(f'{1000 + 300 * nth}ms', s.between(20, 200), 'io_error', target='followers', call='write', errno='ENOSPC', probability=0.3)
+        self.reach(self.SUBJECT, compose, '--rate 500/s --concurrency 30 --time-limit 5s --set read-path=log', 'leader does not serve',
                    '--set in-flight=1')
 
     def test_hashicorp_old_replies_confirm_a_deposed_leader(self):
