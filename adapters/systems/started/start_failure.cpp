@@ -48,7 +48,7 @@ std::optional<Error> closed_peer_ports(const Clients& clients) {
 }
 
 StartFailure start_failure_of(live::LocalCluster& cluster, const Clients& clients) {
-  constexpr auto between_looks = std::chrono::seconds(2);
+  static constexpr auto between_looks = std::chrono::seconds(2);
   return [&, next_look = Steady::now() + between_looks,
           had_no_majority = false](bool has_timed_out) mutable -> std::optional<Error> {
     if (!has_timed_out && Steady::now() < next_look) return std::nullopt;

@@ -144,6 +144,8 @@ class FirstRun(AsAUser):
 
     def test_a_start_that_fails_is_explained_by_the_exit_and_its_fatal_line(self):
         self.describe(LINES, within='10m')
+        # The check for a failed start outlives the function that makes it.
+        self.environment['ASAN_OPTIONS'] += ':detect_stack_use_after_return=1'
         for command in (DOCTOR, RUN):
             self.expect(command + '--set flaw=crashes', 3, r'its process exited with status 2.*panic: the log has a gap')
             self.assertNotIn('absent', self.said)
