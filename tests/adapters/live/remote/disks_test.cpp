@@ -138,7 +138,8 @@ void processors_are_slow(Writers& writers) {
   const Fault kill = on_disks("kill", {"n1"});
   ASSERT_TRUE(is_ok(cluster.apply(kill)));
   ASSERT_TRUE(is_ok(cluster.heal(kill)));
-  EXPECT_TRUE(writers.writes("n1"));
+  // The kernel counts a throttled period only when it ends, which can be after the first write.
+  for (int write = 0; write < 5; ++write) EXPECT_TRUE(writers.writes("n1"));
   const auto healed = cluster.heal(slow);
   ASSERT_TRUE(is_ok(healed));
   EXPECT_GT(count(healed.value(), "slowed_events"), 0) << "also of the daemon that was started since";

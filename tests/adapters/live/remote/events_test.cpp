@@ -186,10 +186,11 @@ TEST(RemoteFrames, ThoseOfRaftAreSeenByTheNodesTheyReachAndTheirFaultsBite) {
     }
   }
   std::ofstream(nodes.folder() / "frames.json") << R"({"version":1,"seed":3,"decisions":[)" << decisions << "]}";
-  const CommandResult done =
-      nodes.faultline({"run", "--target", "raft", "--inventory", nodes.write_inventory("", nodes.raft_table()).string(),
-                       "--schedule", (nodes.folder() / "frames.json").string(), "--rate", "100/s", "--seed", "7",
-                       "--time-limit", "4s", "--out", (nodes.folder() / "frames").string(), "--json"});
+  // Only the leader sends these frames, so the triggers of the other nodes never fire.
+  const CommandResult done = nodes.faultline(
+      {"run", "--target", "raft", "--inventory", nodes.write_inventory("", nodes.raft_table()).string(), "--schedule",
+       (nodes.folder() / "frames.json").string(), "--require-faults", "none", "--rate", "100/s", "--seed", "7",
+       "--time-limit", "4s", "--out", (nodes.folder() / "frames").string(), "--json"});
   ASSERT_EQ(done.status, 0) << done.output << done.errors;
   const json verdict = json::parse(done.output, nullptr, false);
   EXPECT_EQ(verdict["verdict"], "valid");
