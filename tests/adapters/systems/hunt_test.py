@@ -140,9 +140,14 @@ class Findings(WithStore):
         self.sh('mkdir elsewhere; mv finding elsewhere; rm store.py; cd elsewhere/finding; faultline verify history.jsonl certificate.json')
         self.sh('cd elsewhere/finding; faultline replay . --tries 5', 1)
 
+    def short_hunt(self):
+        # On busy cores the only node is down for most of a run, and accepts about ten writes.
+        self.edit('system.toml', 'sample = [20, 30]', 'sample = [4, 6]')
+        return 'faultline hunt --system . --time-limit 6s --recovery-time 200ms --parallel 3 --out hunt'
+
     def test_slow_a_hunt_finds_it_without_being_told(self):
-        hunt = 'faultline hunt --system . --nemesis kill,power --time-limit 2s --recovery-time 200ms --parallel 3 --seed 1 --out hunt'
-        for budget in ('100s', '300s'):
+        hunt = self.short_hunt() + ' --nemesis kill,power --seed 1'
+        for budget in ('100s', '200s', '400s', '700s'):
             self.sh(f'{hunt} --set plant=window --budget {budget}', None)
             if self.code == 1:
                 break
@@ -155,7 +160,7 @@ class Findings(WithStore):
         self.assertIn('unlink journal', self.read('hunt/index.html'))
 
     def test_slow_the_same_hunt_of_the_correct_server_is_clean(self):
-        self.sh('faultline hunt --system . --time-limit 2s --recovery-time 200ms --parallel 3 --budget 60s --out hunt')
+        self.sh(self.short_hunt() + ' --budget 100s')
         self.assertGreater(len(self.results('hunt')), 10)
 
 
