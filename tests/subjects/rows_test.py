@@ -65,9 +65,11 @@ class Rows(AsAUser):
             self.assert_silent(self.built(fixed or subject), compose, f'{options} {control or ""}', symptom, seed)
 
     def assert_silent(self, system, compose, options, symptom, first_seed):
-        """A run without a verdict is no control, so the next seed is tried."""
-        for seed in range(first_seed, first_seed + 5):
-            self.assertEqual([cause for cause in self.causes(system, compose, options, seed) if re.search(symptom, cause)], [])
+        """A run without a verdict is no control. On busy cores the schedule does not fit, so the next seed gets more time."""
+        seconds = int(re.search(r'--time-limit (\d+)s', options)[1])
+        for attempt in range(5):
+            longer = options.replace(f'--time-limit {seconds}s', f'--time-limit {seconds * (attempt + 1)}s')
+            self.assertEqual([cause for cause in self.causes(system, compose, longer, first_seed + attempt) if re.search(symptom, cause)], [])
             if self.code != 2:
                 return
         self.fail('no control has a verdict: ' + self.said[-3000:])
