@@ -93,7 +93,7 @@ Json convert_yaml(const fs::path& file, bool allows_tags) {
 
 }  // namespace
 
-const Json& field(const Json& map, const std::string& name) {
+const Json& field(const Json& map, std::string_view name) {
   static const Json none;
   return map.contains(name) ? map[name] : none;
 }

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <nlohmann/json.hpp>
@@ -19,7 +20,7 @@ using Json = nlohmann::json;
 Result<Json> compose_config(const std::filesystem::path& file, const std::string& project, bool ask_docker);
 
 // The member of a map; null if there is none.
-const Json& field(const Json& map, const std::string& name);
+const Json& field(const Json& map, std::string_view name);
 // A string or a number as text; empty for anything else.
 std::string scalar_text(const Json& value);
 
