@@ -205,9 +205,8 @@ Result<void> PacketFilter::set_up() {
   if (!loaded) return loaded.error();
   if (tool_ != FilterTool::nft || table_family(plan_) != "ip" || !plan_.ports.empty() || !plan_.clients.empty())
     return {};
-  auto opened = NftSocket::open(name_space_, plan_.name);
-  if (!opened) return opened.error();
-  socket_ = std::move(opened).value();
+  // The socket is only faster. An emulator such as qemu-user does not offer it, and `nft` then does its work.
+  if (auto opened = NftSocket::open(name_space_, plan_.name)) socket_ = std::move(opened).value();
   return {};
 }
 
