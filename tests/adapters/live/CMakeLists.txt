@@ -1,10 +1,15 @@
-# gossip: the system under test of these tests. victim: a harness for them to kill.
-foreach(program gossip victim)
-  add_executable(live_${program} ${program}/${program}.cpp)
-  target_link_libraries(live_${program} PRIVATE faultline::live faultline_flags Threads::Threads)
-  target_include_directories(live_${program} PRIVATE "${PROJECT_SOURCE_DIR}")
-  faultline_optimise(live_${program} g system)
-endforeach()
+# The system under test of these tests. It starts a thread for each connection, which the runtime of AddressSanitizer makes
+# slow in the emulated machine of tests/kernel/run.
+add_executable(live_gossip gossip/gossip.cpp)
+target_link_libraries(live_gossip PRIVATE faultline_flags Threads::Threads)
+target_compile_options(live_gossip PRIVATE -Og -fno-sanitize=all)
+target_link_options(live_gossip PRIVATE -fno-sanitize=all)
+
+# A harness for them to kill.
+add_executable(live_victim victim/victim.cpp)
+target_link_libraries(live_victim PRIVATE faultline::live faultline_flags Threads::Threads)
+target_include_directories(live_victim PRIVATE "${PROJECT_SOURCE_DIR}")
+faultline_optimise(live_victim g system)
 
 faultline_tests(live WAITS DEPENDS live PRIVATE fmt::fmt)
 add_dependencies(live_test live_gossip live_victim)

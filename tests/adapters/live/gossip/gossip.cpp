@@ -11,9 +11,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <cstdlib>
+#include <ctime>
 #include <map>
 #include <mutex>
 #include <string>
@@ -133,9 +135,17 @@ void throw_datagrams_to(const std::string& self, const std::string& where) {
   }
 }
 
+std::chrono::nanoseconds thread_cpu_time() {
+  timespec time{};
+  ::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &time);
+  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
+}
+
+// Takes at most a fiftieth of a core. A call for each beat would saturate the emulated machine of tests/kernel/run.
 void call_afresh(const std::string& self, const std::string& peer, const std::string& where) {
   const sockaddr_in address = parse(where);
   for (long number = 1;; ++number) {
+    const auto before = thread_cpu_time();
     const int socket = open_socket(SOCK_STREAM);
     const timeval limit{.tv_sec = 0, .tv_usec = 300000};
     ::setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
@@ -145,7 +155,7 @@ void call_afresh(const std::string& self, const std::string& peer, const std::st
       hear("acknowledged " + peer + " " + std::to_string(number));
     }
     ::close(socket);
-    std::this_thread::sleep_for(beat);
+    std::this_thread::sleep_for(std::max<std::chrono::nanoseconds>(beat, 50 * (thread_cpu_time() - before)));
   }
 }
 
