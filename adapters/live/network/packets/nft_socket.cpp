@@ -55,7 +55,7 @@ Error failure(int error) { return Error::environment("nftables refused a request
 }  // namespace
 }  // namespace nft
 
-Result<NftSocket> NftSocket::open(const std::string& name_space, std::string table) {
+Result<std::optional<NftSocket>> NftSocket::open(const std::string& name_space, std::string table) {
   NftSocket opened;
   opened.table_ = std::move(table);
   int error = 0;
@@ -68,8 +68,9 @@ Result<NftSocket> NftSocket::open(const std::string& name_space, std::string tab
   } else if (auto entered = run_in_namespace(name_space, make); !entered) {
     return entered.error();
   }
-  if (!opened.socket_) return nft::failure(error);
-  return opened;
+  if (opened.socket_) return std::optional(std::move(opened));
+  if (error == EPROTONOSUPPORT) return std::optional<NftSocket>();
+  return nft::failure(error);
 }
 
 // The kernel answers within the call that sends, and continues a dump within each call that receives. Nothing waits.

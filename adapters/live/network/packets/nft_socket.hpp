@@ -4,6 +4,7 @@
 // exist. The socket keeps its network namespace alive. One thread at a time.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -20,8 +21,8 @@ class NftSocket {
     std::string source, counter;
   };
 
-  // `name_space`: a path; empty: the calling thread's.
-  static Result<NftSocket> open(const std::string& name_space, std::string table);
+  // `name_space`: a path; empty: the calling thread's. Returns no socket if the system offers none, as under qemu-user.
+  static Result<std::optional<NftSocket>> open(const std::string& name_space, std::string table);
 
   // In one transaction.
   Result<void> replace_rules(const std::vector<Rule>& rules);

@@ -205,8 +205,9 @@ Result<void> PacketFilter::set_up() {
   if (!loaded) return loaded.error();
   if (tool_ != FilterTool::nft || table_family(plan_) != "ip" || !plan_.ports.empty() || !plan_.clients.empty())
     return {};
-  // The socket is only faster. An emulator such as qemu-user does not offer it, and `nft` then does its work.
-  if (auto opened = NftSocket::open(name_space_, plan_.name)) socket_ = std::move(opened).value();
+  auto opened = NftSocket::open(name_space_, plan_.name);
+  if (!opened) return opened.error();
+  socket_ = std::move(opened).value();  // without one, `nft` does its work, more slowly
   return {};
 }
 
