@@ -178,9 +178,9 @@ inline bool grows(const LocalCluster& cluster, const NodeName& node, const std::
   return eventually([&] { return heard(cluster, node, what) >= before + more; }, limit);
 }
 
-// Whether `node` hears nothing new of that kind while everything keeps talking, for long enough for a hundred messages to arrive if they
-// could. What had arrived at the node when it was cut off may still wait to be read there, on a busy machine for a while: so a later window
-// may be the silent one.
+// Whether `node` hears nothing new of that kind for a second, in which its peer sends a hundred messages (on a slow machine, fewer on fresh
+// connections). What had arrived at the node when it was cut off may still wait to be read there, on a busy machine for a while: so a later
+// window may be the silent one.
 inline bool is_deaf(const LocalCluster& cluster, const NodeName& node, const std::string& what) {
   for (int window = 0; window < 5; ++window) {
     const long before = heard(cluster, node, what);

@@ -3,7 +3,8 @@
 //   gossip NAME PEER_HOST:PORT CLIENT_HOST:PORT [PEER=HOST:PORT …]
 //
 // To each peer it sends numbered lines, every 10 ms on one long connection, every 10 ms as a datagram, and on a fresh connection (which
-// the peer must acknowledge) as often as that works. A client that connects gets one line and the end of the stream:
+// the peer must acknowledge) every 10 ms, or less often where a connection costs more than 0.2 ms of CPU time.
+// A client that connects gets one line and the end of the stream:
 //   name=n1 leads=1 wall=1700000000000 mono=81234 acknowledged.n2=7 datagram.n2=41 fresh.n2=6 stream.n2=40 …
 // where wall and mono are its clocks in milliseconds and the numbers are the highest heard from (acknowledged: by) the peer. It believes itself leader if it has heard nothing for 300 ms
 // from any node of a smaller name.
