@@ -17,7 +17,7 @@ class BurstFinder {
   void add(const WrongRead& wrong) {
     const bool is_loss = losses_.is_lost(wrong);
     if (wrong.missed == none) return bursts_.push_back({.reads = {&wrong}});
-    const std::vector<Circumstance> holding = circumstances(wrong);
+    const std::vector<Circumstance> holding = circumstances(wrong, is_loss);
     std::optional<std::size_t> burst = burst_with_same_write(wrong);
     if (!burst && continues_latest(wrong, holding)) burst = latest_;
     // A proved loss starts a burst of its own, so that stale reads before it cannot hide it.
@@ -35,11 +35,14 @@ class BurstFinder {
   std::vector<Burst> take() { return std::move(bursts_); }
 
  private:
-  [[nodiscard]] std::vector<Circumstance> circumstances(const WrongRead& wrong) const {
+  [[nodiscard]] std::vector<Circumstance> circumstances(const WrongRead& wrong, bool is_loss) const {
     if (!roles_.are_known()) return {};
     std::vector<Circumstance> holding = circumstances_of(history_, roles_, losses_, wrong);
+    if (holding.front() < Circumstance::follower) return holding;
+    // A lost write is missing on the leader too, so it is chance whether a follower was asked first.
+    if (is_loss) return {Circumstance::other};
     // A wrong `cas` in a calm cluster is a bug of the comparison, whichever node passed it on.
-    if (!is_plain_read(history_, wrong.read) && holding.front() >= Circumstance::follower) holding.clear();
+    if (!is_plain_read(history_, wrong.read)) holding.clear();
     return holding;
   }
 

@@ -205,6 +205,15 @@ TEST(LostWrite, NeedsAMajorityThatIsUpToDateAndNoLaterSighting) {
   EXPECT_EQ(cluster.read("n2", 2).causes(), Causes{"follower"});
 }
 
+TEST(LostWrite, HasOneCauseWhetherTheLeaderOrAFollowerIsAskedFirst) {
+  for (const char* first : {"n1", "n2"}) {
+    ScriptedCluster cluster;
+    cluster.write("n1", 1).write("n1", 2).read(first, 1).read_everywhere(1);
+    EXPECT_EQ(cluster.causes(), Causes{"lost-write: other"}) << first;
+    EXPECT_FALSE(has_words(cluster.sentence(), "follower")) << first;
+  }
+}
+
 TEST(LostWrite, IsNotProvedByFinalReadsWhileAnotherShowsALaterWrite) {
   ScriptedCluster cluster("register", false);
   cluster.write("n1", 1).write("n1", 2).read("n2", 1).write("n1", 3).read("n2", 1).read("n3", 1).read("n1", 3);
