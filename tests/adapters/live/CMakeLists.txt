@@ -17,4 +17,5 @@ target_compile_definitions(live_test PRIVATE FL_GOSSIP="$<TARGET_FILE:live_gossi
 
 add_executable(live_no_mount no_mount/no_mount.cpp)
 target_link_libraries(live_no_mount PRIVATE faultline_flags)
+target_include_directories(live_no_mount PRIVATE "${PROJECT_SOURCE_DIR}")
 faultline_user_tests(live confined ENVIRONMENT NO_MOUNT=${CMAKE_CURRENT_BINARY_DIR}/live_no_mount)
