@@ -4,7 +4,8 @@
 usage: little_memory_test.py FAULTLINE [--operations N] [--attempts N] [--verbose]
 
 The address space is limited as by `ulimit -v`: to values between the least that the program starts with and the least that is enough for
-the verdict. Then `--memory-limit` is given values below what the history takes: the process may hold a tenth more than it says.
+the verdict. Then `--memory-limit` is given values between what the program holds for a short history and for the long one: the process
+may hold a tenth more than it says.
 """
 import argparse
 import json
@@ -91,8 +92,12 @@ def main():
         if decided == 0 or undecided == 0:
             problems.append('all attempts ended alike: these limits cannot have mattered')
         needed = json.loads(run(check)[1])['peak_rss_bytes']
-        for share in (0.5, 0.7, 0.9):
-            limit = int(needed * share)
+        write_history(folder / 'short.jsonl', 8)
+        baseline = json.loads(run([*check[:-1], str(folder / 'short.jsonl')])[1])['peak_rss_bytes']
+        for share in (0.1, 0.4, 0.7):
+            limit = int(baseline + (needed - baseline) * share)
+            if 1.1 * limit >= needed:
+                problems.append(f'--memory-limit {limit} cannot matter, as the history takes only {needed} bytes: raise --operations')
             code, out, err = run([*check, '--memory-limit', f'{limit >> 10}KiB'])
             wrong = complaint(code, out, err)
             if wrong:
