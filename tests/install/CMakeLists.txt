@@ -5,4 +5,5 @@ endif()
 add_test(NAME install.ten_lines_against_the_package
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${CMAKE_BINARY_DIR} ${CMAKE_CURRENT_SOURCE_DIR}/consumer "${flags}")
 faultline_user_tests(install elsewhere)
-set_tests_properties(install.elsewhere.another_project_builds_only_the_libraries_that_it_links PROPERTIES PROCESSORS 4)
+set_tests_properties(install.ten_lines_against_the_package install.elsewhere.another_project_builds_only_the_libraries_that_it_links
+                     PROPERTIES PROCESSORS 4)
