@@ -4,8 +4,8 @@
 usage: little_memory_test.py FAULTLINE [--operations N] [--attempts N] [--verbose]
 
 The address space is limited as by `ulimit -v`: to values between the least that the program starts with and the least that is enough for
-the verdict. Then `--memory-limit` is given values between what the program holds for a short history and for the long one: the process
-may hold a tenth more than it says.
+the verdict. Then `--memory-limit` is given values between what the program holds for a short history and for the long one. The process
+may exceed the limit by 10 %.
 """
 import argparse
 import json
