@@ -1,6 +1,7 @@
 #include "bursts.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "words.hpp"
 
@@ -8,6 +9,11 @@ namespace faultline::reports {
 namespace {
 
 constexpr Duration pause_between_bursts = std::chrono::seconds(1);
+
+// A lost write is missing on the leader too, so it is chance whether a follower was asked first.
+Circumstance circumstance_of_loss(Circumstance of_read) {
+  return of_read == Circumstance::follower ? Circumstance::other : of_read;
+}
 
 class BurstFinder {
  public:
@@ -39,8 +45,7 @@ class BurstFinder {
     if (!roles_.are_known()) return {};
     std::vector<Circumstance> holding = circumstances_of(history_, roles_, losses_, wrong);
     if (holding.front() < Circumstance::follower) return holding;
-    // A lost write is missing on the leader too, so it is chance whether a follower was asked first.
-    if (is_loss) return {Circumstance::other};
+    if (is_loss) return {circumstance_of_loss(holding.front())};
     // A wrong `cas` in a calm cluster is a bug of the comparison, whichever node passed it on.
     if (!is_plain_read(history_, wrong.read)) holding.clear();
     return holding;
@@ -85,6 +90,23 @@ class BurstFinder {
   std::map<OperationIndex, std::pair<std::size_t, const WrongRead*>> last_miss_;  // by write: the burst and the read
 };
 
+// A loss is proved only if enough nodes happen to be asked before the key is written again. So where one is proved, a
+// burst in the same circumstance whose writes never come back is more of that loss, and no second bug.
+void merge_unproved_losses(const History& history, std::vector<Burst>& bursts) {
+  std::map<Circumstance, Burst*> first_losses;
+  for (Burst& burst : bursts) {
+    if (burst.is_loss && burst.circumstance) first_losses.try_emplace(*burst.circumstance, &burst);
+  }
+  const auto comes_back = [&](const WrongRead* wrong) { return is_shown_later(history, *wrong); };
+  for (Burst& burst : bursts) {
+    if (burst.is_loss || !burst.circumstance || std::ranges::any_of(burst.reads, comes_back)) continue;
+    const auto loss = first_losses.find(circumstance_of_loss(*burst.circumstance));
+    if (loss == first_losses.end()) continue;
+    std::ranges::copy(std::exchange(burst.reads, {}), std::back_inserter(loss->second->reads));
+  }
+  std::erase_if(bursts, [](const Burst& burst) { return burst.reads.empty(); });
+}
+
 }  // namespace
 
 bool is_plain_read(const History& history, OperationIndex operation) {
@@ -111,7 +133,9 @@ std::vector<Burst> bursts_of(const History& history, const Roles& roles, const L
                              const std::vector<WrongRead>& wrong) {
   BurstFinder finder(history, roles, losses);
   for (const WrongRead& read : wrong) finder.add(read);
-  return finder.take();
+  std::vector<Burst> bursts = finder.take();
+  merge_unproved_losses(history, bursts);
+  return bursts;
 }
 
 }  // namespace faultline::reports

@@ -11,7 +11,7 @@
 namespace faultline::reports {
 
 struct Burst {
-  std::vector<const WrongRead*> reads;  // in order of completion
+  std::vector<const WrongRead*> reads;  // the first one shows the cause
   bool is_loss = false;
   std::optional<Circumstance> circumstance = {};
 

@@ -214,6 +214,38 @@ TEST(LostWrite, HasOneCauseWhetherTheLeaderOrAFollowerIsAskedFirst) {
   }
 }
 
+TEST(LostWrite, HasTheSameCauseIfACasIsFirstToMissIt) {
+  ScriptedCluster cluster("cas-register");
+  cluster.write("n1", 1).write("n1", 2).ask("n2", "cas", Value::list({1, 3}));
+  EXPECT_EQ(cluster.read_everywhere(1).causes(), Causes{"lost-write: other"});
+}
+
+TEST(LostWrite, ThatIsOverwrittenBeforeItIsProvedBelongsToTheProvedOne) {
+  for (const char* asked : {"n1", "n2"}) {
+    ScriptedCluster cluster;
+    cluster.write("n1", 1).write("n1", 2).read(asked, 1).write("n1", 3).read_everywhere(3).wait();
+    EXPECT_EQ(cluster.causes(), Causes{asked == std::string("n1") ? "other" : "follower"});
+    cluster.write("n1", 4).read_everywhere(3);
+    EXPECT_EQ(cluster.causes(), Causes{"lost-write: other"}) << asked;
+    EXPECT_TRUE(cluster.sentence().starts_with("Acknowledged write 4 is gone.")) << cluster.sentence();
+  }
+}
+
+TEST(LostWrite, OfEachOutgoingLeaderIsOneFindingIfOnlyTheLastIsProved) {
+  ScriptedCluster cluster;
+  cluster.write("n1", 1).write("n1", 2).elect("n2", 2, {"n1", "n3"}).read("n3", 1).write("n2", 3).read_everywhere(3);
+  cluster.write("n2", 4).elect("n3", 3, {"n1", "n2"}).read_everywhere(3);
+  EXPECT_EQ(cluster.causes(), Causes{"lost-write: outgoing-writer"});
+}
+
+TEST(LostWrite, HidesNoMissOfAWriteThatComesBackOrOfAnotherCircumstance) {
+  ScriptedCluster lagging, deposed = with_deposed_read();
+  lagging.write("n1", 1).write("n1", 2).read("n2", 1).read_everywhere(2).wait();
+  EXPECT_EQ(lagging.write("n1", 3).read_everywhere(2).causes(), (Causes{"follower", "lost-write: other"}));
+  deposed.status("n1", "follower", 2).write("n2", 3).read_everywhere(3).wait();
+  EXPECT_EQ(deposed.write("n2", 4).read_everywhere(3).causes(), (Causes{"deposed-leader", "lost-write: other"}));
+}
+
 TEST(LostWrite, IsNotProvedByFinalReadsWhileAnotherShowsALaterWrite) {
   ScriptedCluster cluster("register", false);
   cluster.write("n1", 1).write("n1", 2).read("n2", 1).write("n1", 3).read("n2", 1).read("n3", 1).read("n1", 3);
