@@ -136,11 +136,13 @@ class Clusters(WithStandby):
         self.assertGreater(sum(event['f'] == 'write' for event in self.completions()), 4)
 
     def test_actions_are_performed_undone_and_may_be_refused(self):
-        def action(name):
-            return {'kind': 'action', 'parameters': {'name': name, 'target': 'all'}}
+        def action(number, name, **begins):
+            return {'id': number, **begins, 'for': '100ms', 'fault': {'kind': 'action', 'parameters': {'name': name, 'target': 'all'}}}
 
-        self.sh('faultline run --system . --time-limit 8s --rate 20/s '
-                + self.schedule((0.1, 0.1, action('mark')), (0.3, 0.1, action('refuse')), (0.5, 0.1, action('promote'))), None)
+        # The faults of a schedule may overlap, so each action waits for the end of the one before it.
+        decisions = [action(1, 'mark', at='100ms'), action(2, 'refuse', on={'heal': 1}), action(3, 'promote', on={'heal': 2})]
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': decisions}))
+        self.sh('faultline run --system . --time-limit 8s --rate 20/s --schedule faults.json', None)
         self.assertEqual(self.journal()[6:], ['n2 mark do', 'n2 mark undo', 'n2 promote', 'n1 start again'])
         done = [event['value']['done'] for event in self.history() if event['f'] == 'start-action' and event['type'] != 'invoke']
         self.assertIn('status 1', done[1]['refused'])
