@@ -227,7 +227,7 @@ bool settles(const ModelView& model, const Call& call, bool holds_nil) {
   return (locks || found_nothing) && !model.refusal({}, {}, call);
 }
 
-Items relaxed(const ModelView& model, const Items& items, const Choice& choice) {
+Items relaxed(const ModelView& model, const Items& items, const KeptItems& choice) {
   const EventIndex begin = choice.since == none ? 0 : items[choice.since].invoked;
   Items kept, loose;
   EventIndex last_return = 0;

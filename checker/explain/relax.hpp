@@ -15,7 +15,7 @@
 namespace faultline {
 
 // Which items are kept, and from where on.
-struct Choice {
+struct KeptItems {
   std::vector<bool> kept;      // by index; of no effect on items that are open anyway
   std::uint32_t since = none;  // an index, kept; or none
 };
@@ -30,6 +30,6 @@ bool is_blind(const ModelView& model, const Call& call);
 
 // The kept items as they are, the relaxed ones that matter as open; by invocation. REQUIRES: kept items invoked before
 // `since` had returned are blind.
-Items relaxed(const ModelView& model, const Items& items, const Choice& choice);
+Items relaxed(const ModelView& model, const Items& items, const KeptItems& choice);
 
 }  // namespace faultline

@@ -42,7 +42,7 @@ class Shrinker {
 
   // The same from a few operations that are said to contradict each other; nullopt if the engine does not agree.
   std::optional<Core> run_from(const std::vector<std::uint32_t>& suspects) {
-    Choice choice{.kept = std::vector<bool>(items_.size(), false)};
+    KeptItems choice{.kept = std::vector<bool>(items_.size(), false)};
     for (const std::uint32_t i : suspects) choice.kept[i] = true;
     if (!accept(std::move(choice))) return std::nullopt;
     const bool all_tried = try_singles();
@@ -52,9 +52,9 @@ class Shrinker {
  private:
   enum class Answer { accepted, legal, unknown };
 
-  Answer ask(const Choice& choice) { return ask_about(items_, choice); }
+  Answer ask(const KeptItems& choice) { return ask_about(items_, choice); }
 
-  Answer ask_about(const Items& items, const Choice& choice) {
+  Answer ask_about(const Items& items, const KeptItems& choice) {
     if (spent()) return Answer::unknown;
     looked_at_ += items.size();
     std::uint64_t polls = 0;
@@ -92,15 +92,15 @@ class Shrinker {
     return Answer::unknown;
   }
 
-  bool accept(Choice choice) {
+  bool accept(KeptItems choice) {
     const bool accepted = ask(choice) == Answer::accepted;
     if (accepted) choice_ = std::move(choice);
     return accepted;
   }
 
   // Kept with this start: what was invoked after it returned, and what can be put in front of it.
-  [[nodiscard]] Choice starting_at(std::uint32_t start) const {
-    Choice choice{.kept = choice_.kept, .since = start};
+  [[nodiscard]] KeptItems starting_at(std::uint32_t start) const {
+    KeptItems choice{.kept = choice_.kept, .since = start};
     const Item& begin = items_[start];
     for (std::uint32_t i = 0; i < items_.size(); ++i) {
       const bool after = items_[i].invoked > begin.completed;
@@ -143,7 +143,7 @@ class Shrinker {
     for (std::size_t chunk = kept().size() / 2; chunk > 0; chunk /= 2) {
       const std::vector<std::uint32_t> candidates = kept();
       for (std::size_t from = 0; from < candidates.size(); from += chunk) {
-        Choice choice = choice_;
+        KeptItems choice = choice_;
         for (std::size_t i = from; i < std::min(from + chunk, candidates.size()); ++i)
           choice.kept[candidates[i]] = false;
         accept(std::move(choice));
@@ -183,7 +183,7 @@ class Shrinker {
       }
       if (writer == none) continue;
       shown.insert(*value);
-      Choice choice = choice_;
+      KeptItems choice = choice_;
       choice.kept[writer] = true;
       accept(std::move(choice));
     }
@@ -192,7 +192,7 @@ class Shrinker {
   // Without a start the proof is easier to follow, if it still is one.
   void drop_start() {
     if (choice_.since == none) return;
-    Choice choice = choice_;
+    KeptItems choice = choice_;
     choice.since = none;
     accept(std::move(choice));
   }
@@ -213,7 +213,7 @@ class Shrinker {
       }
       const Answer answer = relax_single(i);
       if (answer == Answer::legal) continue;
-      Choice without = choice_;
+      KeptItems without = choice_;
       without.kept[i] = false;
       const bool removed = answer == Answer::accepted && i != choice_.since && accept(std::move(without));
       if (removed || !all_tried) continue;
@@ -226,11 +226,11 @@ class Shrinker {
 
   Answer relax_single(std::uint32_t i) {
     const Items small = relaxed(model_, items_, choice_);
-    Choice others{.kept = std::vector<bool>(small.size(), true)};
+    KeptItems others{.kept = std::vector<bool>(small.size(), true)};
     for (std::size_t j = 0; j < small.size(); ++j) others.kept[j] = small[j].operation != items_[i].operation;
     const Answer answer = ask_about(small, others);
     if (answer == Answer::legal || i != choice_.since) return answer;
-    Choice without_start = choice_;  // relaxing the start brings back what was before it
+    KeptItems without_start = choice_;  // relaxing the start brings back what was before it
     without_start.kept[i] = false;
     without_start.since = none;
     return ask(without_start);
@@ -248,7 +248,7 @@ class Shrinker {
   const Engine& engine_;
   const Budget& budget_;
   const bool holds_nil_;
-  Choice choice_;
+  KeptItems choice_;
   std::uint64_t polls_ = 0;
   std::size_t looked_at_ = 0;
   std::string doubt_;        // why the latest answer was unknown

@@ -200,6 +200,22 @@ def check_early_returns(files, findings):
                 findings.append(f'{path}:{number}: the test returns early and passes; use FL_SKIP_UNLESS or GTEST_SKIP')
 
 
+def check_unique_types(files, findings):
+    """Of two types with one name the linker keeps one destructor. Inlining hides that, and the unoptimised build crashes."""
+    first = {}
+    for path, text in files.items():
+        namespaces = []
+        for number, line in enumerate([] if path.startswith('tests/') else text.split('\n'), 1):
+            if found := re.fullmatch(r'namespace ?([\w:]*) \{', line):
+                namespaces.append(found[1])
+            elif line.startswith('}  // namespace'):
+                namespaces = namespaces[:-1]
+            elif namespaces and all(namespaces) and (found := re.match(r'(?:struct|class|enum(?: class)?) (\w+)(?: final)?(?: : .*)? \{', line)):
+                name = '::'.join([*namespaces, found[1]])
+                if first.setdefault(name, path) != path:
+                    findings.append(f'{path}:{number}: {first[name]} also defines {name}; rename one')
+
+
 def check_folders(files, findings):
     counts = collections.Counter(path.rpartition('/')[0] for path in files if not path.startswith('tests/'))
     findings.extend(f'{folder}: {count} files beside each other; give them folders' for folder, count in counts.items() if count > FULLEST_FOLDER)
@@ -215,6 +231,7 @@ def main():
     check_purity(files, findings)
     check_shape(files, findings)
     check_early_returns(files, findings)
+    check_unique_types(files, findings)
     for finding in findings:
         print(finding)
     print(f'{len(files)} files, {len(findings)} findings')

@@ -43,6 +43,11 @@ class Tidy(unittest.TestCase):
             self.expect('tests/x.cpp', f'TEST(A, B) {{\n  {guard}\n  EXPECT_TRUE(works());\n}}\n', ':2: the test returns early')
         self.assertEqual(findings({'tests/x.cpp': 'TEST(A, B) {\n  if (HasFailure()) return;\n}\n'})[0], 0)
 
+    def test_two_types_with_one_name_are_found_unless_they_are_private(self):
+        for namespace, code in (('namespace faultline {', 1), ('namespace {', 0)):
+            text = namespace + '\nstruct Choice {};\n}  // namespace\n'
+            self.assertEqual(findings({'history/x.cpp': text, 'checker/x.cpp': text})[0], code)
+
     def test_an_arrow_that_points_upwards_is_found(self):
         self.expect('history/x.cpp', '#include <faultline/checker.hpp>\n', 'history may not include checker')
 

@@ -118,8 +118,8 @@ TEST_P(EveryModel, EveryVerdictIsExplainedMinimallyAndItsCertificateVerifies) {
 }
 
 // Any choice of what to keep, with any start that is allowed.
-Choice random_choice(const ModelView& model, const Items& items, Rng& rng) {
-  Choice choice;
+KeptItems random_choice(const ModelView& model, const Items& items, Rng& rng) {
+  KeptItems choice;
   for (std::size_t i = 0; i < items.size(); ++i) choice.kept.push_back(rng.chance(0.7));
   const auto start = static_cast<std::uint32_t>(rng.below(items.size()));
   if (items[start].completed == none || !settles(model, items[start].call) || rng.chance(0.3)) return choice;
@@ -146,7 +146,7 @@ TEST_P(EveryModel, RelaxingAValidHistoryNeverMakesItInvalidNorIsSuchAProofConfir
       const Items small = relaxed(model, key.items, random_choice(model, key.items, rng));
       ASSERT_EQ(model.search(small, UINT64_MAX).kind, VerdictKind::valid) << s.text();
 
-      Choice choice = random_choice(model, key.items, rng);
+      KeptItems choice = random_choice(model, key.items, rng);
       KeyProof proof{.key = key.key, .kind = VerdictKind::invalid, .order = {}, .core = {}, .context = {}};
       for (const Item& item : relaxed(model, key.items, choice)) {
         (item.completed == none ? proof.context : proof.core).push_back(item.operation);
@@ -182,7 +182,7 @@ TEST_P(EveryModel, NoClassIsNamedInAValidHistory) {
       const bool bad = std::any_of(judged.anomalies.begin(), judged.anomalies.end(),
                                    [&](const Anomaly& a) { return a.key == key.key; });
       if (bad || key.items.empty()) continue;
-      Choice choice = random_choice(model, key.items, rng);
+      KeptItems choice = random_choice(model, key.items, rng);
       if (choice.since == none) choice.kept.assign(key.items.size(), true);
       std::vector<OperationIndex> core;
       for (std::size_t i = 0; i < key.items.size(); ++i) {
