@@ -2,26 +2,46 @@
 #
 #   faultline_room(checker DEPENDS history)             library faultline::checker from ./*.cpp, public face ./faultline/
 #   faultline_room(base DIR base SOURCES_FROM . extra)  sources from the named folders, relative to DIR
-#   faultline_room(cli APART a.cpp b.cpp)               these make a second batch of their folder, see FaultlineCompile.cmake
+#   faultline_room(cli APART a.cpp+b.cpp)               these make a second batch, see FaultlineBatch.cmake
 #   faultline_room(redis TARGET DEPENDS live)           a system under test, which the command line links
-#   faultline_room(history SANITIZED)                   a parser or the checker: it has sanitizers in the default tier of tests, too
+#   faultline_room(history SANITIZED)                   a parser or the checker: it has sanitizers in the preset sanitized-core, too
+#   faultline_room(http ASIO)                           it includes Asio, which the quick build precompiles for it
 #   faultline_program(faultline main.cpp DEPENDS cli)   an executable from one file; its room is a library, so that tests reach it
 #   faultline_tests(history DEPENDS history)            one GoogleTest binary from tests/<folder>/*.cpp
 #
-# A room is optimised as far as that pays:                         release   tests
-#   HOT    simulations spend their time in it                      -O3       -O1
-#          (the default) it searches or reads much                 -O2       -O1
-#   LIGHT  it does a little for each operation, packet or fault    -O1       -Og
-#   WAITS  it mostly waits for others                              -Og       -Og
+# A room is optimised as far as that pays:                         release   where sanitized   quick
+#   HOT    simulations spend their time in it                      -O3       -O1               -O0
+#          (the default) it searches or reads much                 -O2       -O1               -O0
+#   LIGHT  it does a little for each operation, packet or fault    -O1       -Og               -O0
+#   WAITS  it mostly waits for others                              -Og       -Og               -O0
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
-include(FaultlineCompile)
 
 get_filename_component(FAULTLINE_ROOT "${CMAKE_CURRENT_LIST_DIR}" DIRECTORY)
+include(FaultlineCompile)
 set_property(GLOBAL PROPERTY FAULTLINE_EXPORTED "")
 
+# The level in the table above, for the arguments of the faultline_room() that calls this.
+function(faultline_room_level result)
+  if(CMAKE_BUILD_TYPE STREQUAL "Quick")
+    set(level 0)
+    if(FAULTLINE_SANITIZE STREQUAL "core" AND ROOM_SANITIZED AND NOT (ROOM_LIGHT OR ROOM_WAITS))
+      set(level 1)
+    endif()
+  elseif(ROOM_WAITS OR (ROOM_LIGHT AND CMAKE_BUILD_TYPE STREQUAL "Dev"))
+    set(level g)
+  elseif(ROOM_LIGHT OR CMAKE_BUILD_TYPE STREQUAL "Dev")
+    set(level 1)
+  elseif(ROOM_HOT)
+    set(level 3)
+  else()
+    set(level 2)
+  endif()
+  set(${result} ${level} PARENT_SCOPE)
+endfunction()
+
 function(faultline_room name)
-  cmake_parse_arguments(ROOM "EXPORTED;TARGET;HOT;LIGHT;WAITS;SANITIZED" "DIR;EXCEPT" "SOURCES_FROM;DEPENDS;PRIVATE;APART" ${ARGN})
+  cmake_parse_arguments(ROOM "EXPORTED;TARGET;HOT;LIGHT;WAITS;SANITIZED;ASIO" "DIR;EXCEPT" "SOURCES_FROM;DEPENDS;PRIVATE;APART" ${ARGN})
   get_filename_component(dir "./${ROOM_DIR}" ABSOLUTE)
   if(NOT ROOM_SOURCES_FROM)
     set(ROOM_SOURCES_FROM ".")
@@ -38,22 +58,23 @@ function(faultline_room name)
   set(target "faultline_${name}")
   add_library(${target} STATIC ${sources})
   target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:faultline_flags> ${ROOM_PRIVATE})
-  faultline_batch(${target} "${dir}" APART ${ROOM_APART})
+  faultline_room_level(level)
+  set(headers standard)
+  if(ROOM_ASIO AND level STREQUAL "0" AND CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    set(headers asio)
+  elseif(ROOM_LIGHT OR ROOM_WAITS OR level STREQUAL "0")
+    set(headers system)
+  endif()
   set(sanitized "")
   if(ROOM_SANITIZED)
     set(sanitized SANITIZED)
   endif()
-  if(ROOM_WAITS OR (ROOM_LIGHT AND CMAKE_BUILD_TYPE STREQUAL "Dev"))
-    faultline_optimise(${target} g system ${sanitized})
-  elseif(ROOM_LIGHT)
-    faultline_optimise(${target} 1 system ${sanitized})
-  elseif(CMAKE_BUILD_TYPE STREQUAL "Dev")
-    faultline_optimise(${target} 1 standard ${sanitized})
-  elseif(ROOM_HOT)
-    faultline_optimise(${target} 3 standard ${sanitized})
-  else()
-    faultline_optimise(${target} 2 standard ${sanitized})
+  faultline_optimise(${target} ${level} ${headers} ${sanitized})
+  set(split "")
+  if(level MATCHES "[23]" OR CMAKE_BUILD_TYPE STREQUAL "Dev")
+    set(split BY_DIRECTORY)
   endif()
+  faultline_batch(${target} "${dir}" ${split} APART ${ROOM_APART})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
   add_library(faultline::${name} ALIAS ${target})
   target_include_directories(${target} PUBLIC "$<BUILD_INTERFACE:${dir}>" "$<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>")
@@ -90,6 +111,9 @@ function(faultline_program name main)
   target_link_libraries(${name} PRIVATE faultline_flags Threads::Threads ${PROGRAM_PRIVATE})
   target_include_directories(${name} PRIVATE "${CMAKE_CURRENT_SOURCE_DIR}" "${FAULTLINE_ROOT}")
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
+  if(CMAKE_BUILD_TYPE STREQUAL "Quick")
+    faultline_optimise(${name} 0 system)
+  endif()
   if(NOT PROGRAM_UNINSTALLED)
     install(TARGETS ${name} RUNTIME DESTINATION "${CMAKE_INSTALL_BINDIR}")
   endif()
@@ -117,10 +141,9 @@ function(faultline_tests name)
   foreach(dependency IN LISTS TESTS_DEPENDS)
     target_link_libraries(${target} PRIVATE faultline::${dependency})
   endforeach()
-  target_link_libraries(${target} PRIVATE faultline_flags GTest::gtest_main Threads::Threads ${TESTS_PRIVATE})
+  target_link_libraries(${target} PRIVATE faultline_flags test_paths GTest::gtest_main Threads::Threads ${TESTS_PRIVATE})
   target_include_directories(${target} PRIVATE "${PROJECT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}")
-  target_compile_definitions(${target} PRIVATE FL_SOURCE_DIR="${PROJECT_SOURCE_DIR}" FL_BINARY_DIR="${CMAKE_BINARY_DIR}")
-  if(TESTS_COMPUTES)
+  if(TESTS_COMPUTES AND (FAULTLINE_SANITIZE OR NOT CMAKE_BUILD_TYPE STREQUAL "Quick"))
     faultline_optimise(${target} 1 tests)
   else()
     faultline_optimise(${target} g tests)

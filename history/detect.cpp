@@ -19,7 +19,7 @@ namespace faultline {
 
 namespace {
 
-constexpr std::string_view remedy =
+constexpr std::string_view unknown_format_remedy =
     "the formats are jsonl, jepsen-edn, jepsen-log, jepsen-tsv, kv-log and records (JSON or CSV with a header); name "
     "one with --format, or convert the file to jsonl";
 
@@ -40,8 +40,9 @@ Error unrecognised(std::string_view head, std::string_view rest, std::string_vie
   const auto line_number = static_cast<std::uint64_t>(std::count(before.begin(), before.end(), '\n')) + 1;
   const std::size_t line_start = before.rfind('\n') == std::string_view::npos ? 0 : before.rfind('\n') + 1;
   const std::string_view line = first_line(head.substr(line_start));
-  return located({file, line_number, before.size() - line_start + 1, line, 0},
-                 {0, "expected a history in a known format, found " + std::string(seen), std::string(remedy)});
+  return located(
+      {file, line_number, before.size() - line_start + 1, line, 0},
+      {0, "expected a history in a known format, found " + std::string(seen), std::string(unknown_format_remedy)});
 }
 
 // A kv-log is EDN maps whose first has a string key and one of the three functions.

@@ -2,6 +2,10 @@ if(FAULTLINE_TESTS)
   find_package(GTest REQUIRED)
   include(GoogleTest)
   find_package(Python3 REQUIRED COMPONENTS Interpreter)
+  # The only source that knows where the checkout is, so that the compiler cache has all others for a second clone.
+  add_library(test_paths STATIC support/paths.cpp)
+  target_link_libraries(test_paths PRIVATE faultline_flags)
+  target_compile_definitions(test_paths PRIVATE FL_SOURCE_DIR="${PROJECT_SOURCE_DIR}" FL_BINARY_DIR="${CMAKE_BINARY_DIR}")
   foreach(folder
       history
       checker checker/proof checker/register checker/monitors checker/online checker/txn checker/weak checker/mvcc checker/cumulative

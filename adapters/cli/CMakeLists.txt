@@ -24,14 +24,15 @@ endif()
 
 # What a live run needs.
 get_property(targets GLOBAL PROPERTY FAULTLINE_TARGETS)
-faultline_room(cli_run WAITS SOURCES_FROM run targets
+faultline_room(cli_run ASIO WAITS SOURCES_FROM run targets
                DEPENDS cli_check runner ${targets}
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 # The other verbs: campaigns, and those that take a recorded run of either world.
-faultline_room(cli WAITS SOURCES_FROM recorded reproduce campaign reference DEPENDS cli_run campaign sim raft_sim protocols serve
+faultline_room(cli ASIO WAITS SOURCES_FROM recorded reproduce campaign reference DEPENDS cli_run campaign sim raft_sim protocols serve
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
+set_source_files_properties(main/heap.cpp PROPERTIES COMPILE_DEFINITIONS $<$<BOOL:${FAULTLINE_SANITIZE}>:FL_LINKS_SANITIZERS>)
 faultline_program(faultline "main/faultline.cpp;main/heap.cpp" DEPENDS cli PRIVATE ${FAULTLINE_HEAP}
                   FIRST ${FAULTLINE_FAST_ROOMS})
 faultline_program(faultline-run "main/run.cpp;main/heap.cpp" UNINSTALLED FIRST history checker workloads etcd_codec DEPENDS cli_run

@@ -12,6 +12,7 @@
 #include "adapters/platform/spelling.hpp"
 #include "commands.hpp"
 #include "options/units.hpp"
+#include "quick_build.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -46,10 +47,16 @@ int call(const VerbSpec& verb, const std::vector<std::string>& words, const Comm
   install_signal_handlers();
   Console console(settings.value());
   const auto command = commands.find(verb.name);
-  if (command != commands.end()) return command->second(settings.value(), console);
-  return fail(Error::environment(fmt::format("this program is built without the subcommand '{}'", verb.name),
-                                 "use `faultline`"),
-              console);
+  if (command == commands.end()) {
+    return fail(Error::environment(fmt::format("this program is built without the subcommand '{}'", verb.name),
+                                   "use `faultline`"),
+                console);
+  }
+  const bool only_computes = verb.name == "check" || verb.name == "verify" || verb.name == "sim";
+  if (only_computes && !settings.value().flag("quiet")) advise_optimised_build_when_slow();
+  const int code = command->second(settings.value(), console);
+  if (code == unknown_exit && verb.name == "check" && settings.value().given("time-limit")) advise_optimised_build();
+  return code;
 }
 
 int dispatch(const std::vector<std::string>& words, const Commands& commands) {

@@ -1,4 +1,5 @@
 faultline_room(deterministic WAITS DEPENDS live platform_process PRIVATE fmt::fmt)
+target_compile_definitions(faultline_deterministic PRIVATE $<$<BOOL:${FAULTLINE_SANITIZE}>:FL_LINKS_SANITIZERS>)
 
 file(READ guest/build guest_build)
 file(GLOB patches CONFIGURE_DEPENDS guest/patches/*.patch)

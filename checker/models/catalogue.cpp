@@ -25,7 +25,7 @@ namespace {
 constexpr std::string_view bank = "bank", multi_register = "multi-register", bank_total = "bank-total",
                            consensus = "consensus", atomic_commit = "atomic-commit", bank_overdraft = "bank-overdraft",
                            bank_total_overdraft = "bank-total-overdraft";
-constexpr std::array<std::string_view, 22> names{
+constexpr std::array<std::string_view, 22> listed_models{
     Register::name,    CasRegister::name,   Kv::name,        Mutex::name,
     Set::name,         Counter::name,       FifoQueue::name, UnorderedQueue::name,
     Stack::name,       PriorityQueue::name, UniqueIds::name, AppendList::name,
@@ -136,7 +136,7 @@ bool fits(Shape shape, const Value& value) {
   FL_ASSERT(false && "unknown shape");
 }
 
-std::span<const std::string_view> model_names() { return names; }
+std::span<const std::string_view> model_names() { return listed_models; }
 
 std::string_view canonical_model(std::string_view name) {
   constexpr std::pair<std::string_view, std::string_view> aliases[] = {{"list-append", transactions_model},
@@ -232,8 +232,8 @@ std::optional<Error> misplaced_option(std::string_view name, const ModelOptions&
 }  // namespace
 
 Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) {
-  if (std::ranges::count(names, name) == 0 && std::ranges::count(cumulative_models, name) == 0) {
-    std::vector<std::string_view> all(names.begin(), names.end());
+  if (std::ranges::count(listed_models, name) == 0 && std::ranges::count(cumulative_models, name) == 0) {
+    std::vector<std::string_view> all(listed_models.begin(), listed_models.end());
     all.insert(all.end(), cumulative_models.begin(), cumulative_models.end());
     all.insert(all.end(), {transactions_model, mvcc_model});
     all.insert(all.end(), convergence_models.begin(), convergence_models.end());
@@ -289,12 +289,12 @@ Error unknown_function(std::string_view model, std::string_view f, std::string_v
   std::vector<std::string_view> known;
   for (const FunctionSpec& spec : functions_of(model)) known.push_back(spec.f);
   std::vector<std::string_view> elsewhere;
-  for (const std::string_view other : names) {
+  for (const std::string_view other : listed_models) {
     if (find_function(functions_of(other), f) != nullptr) elsewhere.push_back(other);
   }
   std::string remedy =
       elsewhere.empty()
-          ? fmt::format("no model supports {}; models: {}", escape_controls(f), joined(names))
+          ? fmt::format("no model supports {}; models: {}", escape_controls(f), joined(listed_models))
           : fmt::format("{} is supported by {}: choose it with --model", escape_controls(f), joined(elsewhere));
   return Error::bad_input(fmt::format("{}{}model {} does not support {}; it supports {}", place,
                                       place.empty() ? "" : ": ", model, escape_controls(f), joined(known)),

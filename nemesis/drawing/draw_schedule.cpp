@@ -12,11 +12,11 @@ namespace faultline {
 
 namespace {
 
-constexpr std::array<Choice, 3> starts{{{"time", 6}, {"frame", 1}, {"role", 1}}};
+constexpr std::array<Choice, 3> default_starts{{{"time", 6}, {"frame", 1}, {"role", 1}}};
 constexpr std::array<Choice, 3> frame_starts{{{"time", 1}, {"frame", 3}, {"role", 1}}};
 
 std::span<const Choice> starts_of(const Package& package) {
-  return package.name == "frames" ? std::span<const Choice>(frame_starts) : starts;
+  return package.name == "frames" ? std::span<const Choice>(frame_starts) : default_starts;
 }
 
 // Dwell times in tenths of the scale.

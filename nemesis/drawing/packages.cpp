@@ -30,7 +30,7 @@ constexpr std::array<Choice, 6> target_words{
 constexpr std::array<Choice, 2> rarely{{{"no", 1}, {"yes", 0}}};
 constexpr std::array<Choice, 2> perhaps{{{"no", 3}, {"yes", 2}}};
 constexpr std::array<Choice, 2> usually{{{"no", 1}, {"yes", 3}}};
-constexpr std::array<Choice, 3> sizes{{{"small", 1}, {"medium", 1}, {"large", 1}}};
+constexpr std::array<Choice, 3> size_words{{{"small", 1}, {"medium", 1}, {"large", 1}}};
 constexpr std::array<Choice, 3> forgetful_disks{{{"lose_unsynced", 2}, {"torn", 1}, {"reordered", 1}}};
 constexpr std::array<Choice, 4> crash_disks{{{"keep", 1}, {"lose_unsynced", 2}, {"torn", 1}, {"reordered", 1}}};
 constexpr std::array<Choice, 5> crash_calls{
@@ -48,9 +48,9 @@ constexpr std::array<Question, 3> partition_questions{
 constexpr std::array<Question, 3> directed_questions{
     {{"shape", directed_shapes}, {"of", one_way_of}, {"clients", perhaps}}};
 constexpr std::array<Question, 1> target_questions{{{"target", target_words}}};
-constexpr std::array<Question, 2> rolling_questions{{{"target", target_words}, {"size", sizes}}};
+constexpr std::array<Question, 2> rolling_questions{{{"target", target_words}, {"size", size_words}}};
 constexpr std::array<Question, 4> clog_questions{
-    {{"kind", clog_kinds}, {"links", link_choices}, {"target", target_words}, {"size", sizes}}};
+    {{"kind", clog_kinds}, {"links", link_choices}, {"target", target_words}, {"size", size_words}}};
 constexpr std::array<Question, 9> packet_questions{{{"links", link_choices},
                                                     {"target", target_words},
                                                     {"delay", perhaps},
@@ -59,7 +59,7 @@ constexpr std::array<Question, 9> packet_questions{{{"links", link_choices},
                                                     {"reorder", perhaps},
                                                     {"corrupt", rarely},
                                                     {"rate", rarely},
-                                                    {"size", sizes}}};
+                                                    {"size", size_words}}};
 constexpr std::array<Choice, 3> few_links{{{"target", 1}, {"pairs", 3}, {"all", 0}}};
 constexpr std::array<Question, 9> frame_questions{{{"links", few_links},
                                                    {"target", target_words},
@@ -69,17 +69,21 @@ constexpr std::array<Question, 9> frame_questions{{{"links", few_links},
                                                    {"reorder", usually},
                                                    {"corrupt", rarely},
                                                    {"rate", rarely},
-                                                   {"size", sizes}}};
+                                                   {"size", size_words}}};
 constexpr std::array<Question, 2> power_questions{{{"target", target_words}, {"disk", forgetful_disks}}};
-constexpr std::array<Question, 5> crash_questions{
-    {{"target", target_words}, {"call", crash_calls}, {"edge", edge_words}, {"disk", crash_disks}, {"size", sizes}}};
+constexpr std::array<Question, 5> crash_questions{{{"target", target_words},
+                                                   {"call", crash_calls},
+                                                   {"edge", edge_words},
+                                                   {"disk", crash_disks},
+                                                   {"size", size_words}}};
 constexpr std::array<Question, 4> clock_questions{
-    {{"target", target_words}, {"clock", clock_words}, {"change", change_words}, {"size", sizes}}};
-constexpr std::array<Question, 3> disk_questions{{{"kind", disk_kinds}, {"target", target_words}, {"size", sizes}}};
-constexpr std::array<Choice, 8> sequences{
+    {{"target", target_words}, {"clock", clock_words}, {"change", change_words}, {"size", size_words}}};
+constexpr std::array<Question, 3> disk_questions{
+    {{"kind", disk_kinds}, {"target", target_words}, {"size", size_words}}};
+constexpr std::array<Choice, 8> sequence_words{
     {{"churn", 3}, {"lease", 2}, {"bounce", 2}, {"rot", 2}, {"change", 2}, {"deaf", 2}, {"tails", 2}, {"late", 2}}};
-constexpr std::array<Question, 1> sequence_questions{{{"play", sequences}}};
-constexpr std::array<Question, 2> pressure_questions{{{"target", target_words}, {"size", sizes}}};
+constexpr std::array<Question, 1> sequence_questions{{{"play", sequence_words}}};
+constexpr std::array<Question, 2> pressure_questions{{{"target", target_words}, {"size", size_words}}};
 constexpr std::array<Choice, 2> any_node{{{"primaries", 1}, {"one", 2}}};
 constexpr std::array<Question, 2> maintenance_questions{{{"target", any_node}, {"interrupt", usually}}};
 constexpr std::array<Question, 1> survivor_questions{{{"target", any_node}}};

@@ -12,13 +12,14 @@ namespace faultline {
 namespace {
 
 using Word = std::string_view;
-constexpr std::array<Word, 1> kill{"kill"}, partition{"partition"}, directed{"directed"}, pause{"pause"};
-constexpr std::array<Word, 3> frames{"kill", "packet", "frames"};
-constexpr std::array<Word, 2> power{"power", "crash"};
-constexpr std::array<Word, 3> io{"kill", "power", "disk"};
-constexpr std::array<Word, 2> clock{"partition", "clock"};
-constexpr std::array<Word, 2> membership{"partition", "membership"};
-constexpr std::array<Word, 5> snapshot{"partition", "kill", "pause", "packet", "frames"};
+constexpr std::array<Word, 1> kill_groups{"kill"}, partition_groups{"partition"}, directed_groups{"directed"},
+    pause_groups{"pause"};
+constexpr std::array<Word, 3> frames_groups{"kill", "packet", "frames"};
+constexpr std::array<Word, 2> power_groups{"power", "crash"};
+constexpr std::array<Word, 3> io_groups{"kill", "power", "disk"};
+constexpr std::array<Word, 2> clock_groups{"partition", "clock"};
+constexpr std::array<Word, 2> membership_groups{"partition", "membership"};
+constexpr std::array<Word, 5> snapshot_groups{"partition", "kill", "pause", "packet", "frames"};
 constexpr std::array<Word, 14> everything{"partition", "kill",  "pause", "membership", "directed", "clog", "packet",
                                           "frames",    "power", "crash", "clock",      "disk",     "wipe", "pressure"};
 constexpr std::array<Word, 15> and_sequences{"partition", "kill",   "pause",  "membership", "directed",
@@ -41,16 +42,17 @@ constexpr std::array<std::pair<Word, Word>, 1> often{{{"snapshot_entries", "16"}
 
 constexpr std::array<Preset, 14> all_presets{{
     {"none", "no fault at all", {}, false, {}},
-    {"kill", "daemons killed", kill, false, {}},
-    {"partition", "partitions of all shapes", partition, false, {}},
-    {"directed", "one-way cuts, bridges, rings, clients cut off", directed, false, {}},
-    {"frames", "frames reordered, delayed, duplicated, lost; daemons killed", frames, false, {}},
-    {"power", "power losses, and crashes at file system calls", power, false, {}},
-    {"io", "failing disks and corruption, with kills and power losses", io, false, {}},
-    {"pause", "daemons paused", pause, false, {}},
-    {"clock", "clock jumps, skew and freezes, partitions, lease reads", clock, false, lease},
-    {"membership", "members leaving and joining, partitions", membership, false, {}},
-    {"snapshot", "snapshots every few entries under cuts, kills, pauses and bad packets", snapshot, false, often},
+    {"kill", "daemons killed", kill_groups, false, {}},
+    {"partition", "partitions of all shapes", partition_groups, false, {}},
+    {"directed", "one-way cuts, bridges, rings, clients cut off", directed_groups, false, {}},
+    {"frames", "frames reordered, delayed, duplicated, lost; daemons killed", frames_groups, false, {}},
+    {"power", "power losses, and crashes at file system calls", power_groups, false, {}},
+    {"io", "failing disks and corruption, with kills and power losses", io_groups, false, {}},
+    {"pause", "daemons paused", pause_groups, false, {}},
+    {"clock", "clock jumps, skew and freezes, partitions, lease reads", clock_groups, false, lease},
+    {"membership", "members leaving and joining, partitions", membership_groups, false, {}},
+    {"snapshot", "snapshots every few entries under cuts, kills, pauses and bad packets", snapshot_groups, false,
+     often},
     {"swarm", "a random sample of all faults for each run", everything, true, {}},
     {"default", "as swarm, and sequences of related faults", and_sequences, true, {}},
     {"hunt", "dense, nested faults and sequences by role, paced by recovery", hunting, true, {}, true},

@@ -6,4 +6,4 @@ target_include_directories(checker_histories PRIVATE "${PROJECT_SOURCE_DIR}" .)
 faultline_batch(checker_histories "${CMAKE_CURRENT_SOURCE_DIR}")
 faultline_optimise(checker_histories 1 standard)
 
-faultline_tests(checker COMPUTES APART models_test.cpp plain_test.cpp tested_test.cpp DEPENDS checker PRIVATE checker_histories)
+faultline_tests(checker COMPUTES APART models_test.cpp+plain_test.cpp+tested_test.cpp DEPENDS checker PRIVATE checker_histories)

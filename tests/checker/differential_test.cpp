@@ -11,13 +11,14 @@
 #include "checker/search/generic.hpp"
 #include "oracle.hpp"
 #include "tests/checker/histories/tiny.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline::test {
 namespace {
 
 std::uint64_t histories_per_model() {
   const char* wanted = std::getenv("FL_TINY");
-  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 10'000;
+  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : scaled(10'000U);
 }
 
 template <Model M>

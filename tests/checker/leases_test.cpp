@@ -6,6 +6,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/cases.hpp"
+
 namespace faultline {
 namespace {
 
@@ -132,7 +134,7 @@ History tiny(Rng& rng) {
 TEST(FencingMonitor, AgreesWithTheGeneralSearch) {
   Rng rng(7);
   std::size_t decided = 0, invalid = 0;
-  for (int i = 0; i < 20'000; ++i) {
+  for (int i = 0; i < scaled(20'000); ++i) {
     const History history = tiny(rng);
     const auto fast = check(history, "fencing", {.engine = "monitor", .explain = false});
     const auto slow = check(history, "fencing", {.engine = "generic", .explain = false});
@@ -143,9 +145,9 @@ TEST(FencingMonitor, AgreesWithTheGeneralSearch) {
     invalid += slow.value().kind == VerdictKind::invalid;
     ASSERT_EQ(fast.value().kind, slow.value().kind) << "history " << i;
   }
-  EXPECT_GT(decided, 5'000U);
-  EXPECT_GT(invalid, 1'000U);
-  EXPECT_GT(decided - invalid, 1'000U);
+  EXPECT_GT(decided, scaled(5'000U));
+  EXPECT_GT(invalid, scaled(1'000U));
+  EXPECT_GT(decided - invalid, scaled(1'000U));
 }
 
 TEST(FencingMonitor, ItsContradictionsHoldByThemselves) {

@@ -15,6 +15,7 @@
 #include <faultline/tested.hpp>
 
 #include "tests/checker/histories/tiny.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline::test {
 namespace {
@@ -417,7 +418,7 @@ History random_history(const Kind& kind, Rng& rng) {
 
 std::uint64_t histories() {
   const char* wanted = std::getenv("FL_TINY");
-  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 800;
+  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : scaled(800U);
 }
 
 bool has_answer(const History& history, std::string_view f) {

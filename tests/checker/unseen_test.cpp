@@ -8,6 +8,7 @@
 #include "checker/prepare.hpp"
 #include "checker/unseen.hpp"
 #include "oracle.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::test {
 namespace {
@@ -58,7 +59,7 @@ TEST(Unseen, WhatReturnedStays) {
 // What simulated clients of one key saw (seed 601447): 200 operations, of 18 open updates 11 in no result. A search that places them all
 // fills a gigabyte.
 TEST(Unseen, AHistoryWithElevenOpenUpdatesThatNobodySawIsDecidedInSixteenMegabytes) {
-  const auto read = read_history_file(FL_SOURCE_DIR "/tests/checker/seed_601447.jsonl");
+  const auto read = read_history_file(source_path("tests/checker/seed_601447.jsonl"));
   ASSERT_TRUE(read.ok()) << read.error().to_string();
   const Items items = items_of(read.value().history);
   const std::size_t seen = without_unseen_updates(items).size();

@@ -12,6 +12,7 @@
 #include <faultline/rng.hpp>
 
 #include "fuzz.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::fuzz {
 namespace {
@@ -38,7 +39,7 @@ std::string content_of(const std::filesystem::path& file) {
 class Replay : public testing::TestWithParam<Target> {};
 
 TEST_P(Replay, KeepsEveryPromiseOnSeedsAndFindings) {
-  const std::filesystem::path root = std::filesystem::path(FL_SOURCE_DIR) / "tests/fuzz";
+  const std::filesystem::path root = source_path("tests/fuzz");
   const auto seeds = files_in(root / "corpus" / GetParam().name);
   EXPECT_FALSE(seeds.empty());
   for (const auto& folder : {root / "corpus" / GetParam().name, root / "findings" / GetParam().name}) {
@@ -50,7 +51,7 @@ TEST_P(Replay, KeepsEveryPromiseOnSeedsAndFindings) {
 }
 
 TEST_P(Replay, KeepsEveryPromiseOnEveryPrefixOfEverySeed) {
-  const std::filesystem::path root = std::filesystem::path(FL_SOURCE_DIR) / "tests/fuzz";
+  const std::filesystem::path root = source_path("tests/fuzz");
   for (const auto& file : files_in(root / "corpus" / GetParam().name)) {
     const std::string whole = content_of(file);
     for (std::size_t size = 0; size < whole.size(); ++size) GetParam().run(std::string_view(whole).substr(0, size));
@@ -60,7 +61,7 @@ TEST_P(Replay, KeepsEveryPromiseOnEveryPrefixOfEverySeed) {
 // The same inputs every day: a piece of one seed takes the place of a piece of another, and a byte changes.
 TEST_P(Replay, KeepsEveryPromiseOnSplicedSeeds) {
   std::vector<std::string> seeds;
-  for (const auto& file : files_in(std::filesystem::path(FL_SOURCE_DIR) / "tests/fuzz/corpus" / GetParam().name))
+  for (const auto& file : files_in(std::filesystem::path(source_path("tests/fuzz/corpus")) / GetParam().name))
     seeds.push_back(content_of(file));
   ASSERT_FALSE(seeds.empty());
   Rng rng(1);

@@ -10,6 +10,7 @@
 
 #include "random_values.hpp"
 #include "support.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline {
 namespace {
@@ -102,7 +103,7 @@ TEST(Hostile, MutatedBytesNeverCrashAnyReader) {
   for (const Format format :
        {Format::jsonl, Format::jepsen_edn, Format::jepsen_log, Format::jepsen_tsv, Format::kv_log, Format::records}) {
     const std::string whole = sample(format);
-    for (int round = 0; round < 3000; ++round) {
+    for (int round = 0; round < scaled(3000); ++round) {
       std::string text = whole;
       for (std::uint64_t n = 1 + rng.below(3); n > 0; --n) {
         const std::size_t at = rng.below(text.size());

@@ -2,6 +2,7 @@
 // aside and changes nothing else, so each text is read twice and must mean the same.
 #include "random_values.hpp"
 #include "support.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline {
 namespace {
@@ -150,7 +151,7 @@ TEST(FastJsonl, AgreesWithTheGeneralParserOnMutatedLines) {
                                         "\"error\":\"x\"",
                                         std::string(1, '\0'),
                                         "\"type\":\"ok\""};
-  for (std::uint64_t seed = 0; seed < 6000; ++seed) {
+  for (std::uint64_t seed = 0; seed < scaled(6000U); ++seed) {
     Rng rng(seed);
     std::string text = plain_history(rng);
     if (seed % 2 == 1) text = respelled(text, rng);

@@ -71,7 +71,11 @@ inline Value random_tagged(Rng& rng, int depth) {
       }
       return Value::tagged("set", Value::list(std::move(items)));
     }
-    default: return Value::tagged(rng.chance(0.7) ? "jepsen.Thing" : random_text(rng), random_value(rng, depth - 1));
+    default: {
+      // Compilers evaluate arguments in different orders, so each call has only one that samples.
+      const Value content = random_value(rng, depth - 1);
+      return Value::tagged(rng.chance(0.7) ? "jepsen.Thing" : random_text(rng), content);
+    }
   }
 }
 
@@ -93,8 +97,8 @@ inline Value random_value(Rng& rng, int depth) {
     default: {
       std::vector<Value::Entry> entries;
       for (std::uint64_t n = rng.below(4); n > 0; --n) {
-        entries.emplace_back(kind == 8 ? Value(random_text(rng)) : random_value(rng, depth - 1),
-                             random_value(rng, depth - 1));
+        const Value item = random_value(rng, depth - 1);
+        entries.emplace_back(kind == 8 ? Value(random_text(rng)) : random_value(rng, depth - 1), item);
       }
       return Value::map(std::move(entries));
     }
@@ -122,7 +126,10 @@ inline Event random_payload(Rng& rng, const RandomShape& shape, Event event) {
     if (!error.is_null()) event = event.with("error", error);
   }
   if (shape.extras && rng.chance(0.3)) event = event.with("node", "n1");
-  if (shape.extras && rng.chance(0.3)) event = event.with(random_text(rng, true) + "x", random_value(rng, 2));
+  if (shape.extras && rng.chance(0.3)) {
+    const Value field = random_value(rng, 2);
+    event = event.with(random_text(rng, true) + "x", field);
+  }
   return event;
 }
 

@@ -25,8 +25,8 @@ class Elsewhere(AsAUser):
     def test_a_deterministic_run_installs_the_tools_for_its_kernel(self):
         self.sh(f'mkdir tree; cp {ROOT}/faultline tree/')
         self.write('tree/.ci/install', '#!/bin/sh\necho installing "$@"; exit 9\n')
-        self.expect('chmod +x tree/.ci/install; tree/faultline run', 9, '^installing run$')
-        self.expect('FAULTLINE_KERNEL=mine tree/faultline run --deterministic', 9, '^installing run$')
+        self.expect('chmod +x tree/.ci/install; tree/faultline run', 9, '^installing quick$')
+        self.expect('FAULTLINE_KERNEL=mine tree/faultline run --deterministic', 9, '^installing quick$')
         if glob.glob('/usr/lib/faultline/kernel-*'):
             self.skipTest('the package faultline-guest is installed')
         self.expect('tree/faultline run --deterministic', 9, '^installing guest$')

@@ -9,7 +9,7 @@ trap 'rm -rf "$scratch"' EXIT
 mkdir -p "$scratch"/{history,checker,workloads,nemesis,reports,adapters,.cmake,.ci}
 cp "$root/faultline" "$scratch/"
 cp "$root"/.ci/{install,jobs,packages} "$scratch/.ci/"
-grep -E '^run (build-essential|cmake|ninja-build|git)$' "$root/.ci/packages" >"$scratch/.ci/packages"
+grep -E '^(run (build-essential|cmake|ninja-build|git)$|quick )' "$root/.ci/packages" >"$scratch/.ci/packages"
 cp "$root/CMakePresets.json" "$scratch/"
 cat >"$scratch/CMakeLists.txt" <<'END'
 cmake_minimum_required(VERSION 3.25)
@@ -30,7 +30,7 @@ expect "$(PATH=$scratch:$scratch/installed:$PATH "$scratch/faultline" --from-pac
 [ ! -e "$scratch/build" ]
 
 # Each verb builds what it needs, and no more.
-built() { (LC_ALL=C && cd "$scratch/build/release/bin" && echo *); }
+built() { (LC_ALL=C && cd "$scratch/build/${1:-quick}/bin" && echo *); }
 say one 0
 expect "$("$scratch/faultline" check 2>"$scratch/log")" "one check"
 expect "$(built)" "faultline-check"
@@ -75,3 +75,50 @@ grep -q 'the build failed; the whole log is' "$scratch/log"
 say three 0
 ln -s "$scratch/faultline" "$scratch/.ci/linked"
 expect "$("$scratch/.ci/linked" run 2>/dev/null)" "three run"
+
+# From here on each program says which build it is from.
+printf '#include <cstdio>\nint main(int, char** a) { std::puts(a[0]); }\n' >"$scratch/adapters/main.cpp"
+cd "$scratch"
+uses() { expect "$(./faultline "${@:2}" 2>log | sed -E 's,.*/build/(.*)/bin/.*,\1,'): ${*:2}" "$1: ${*:2}"; }
+mkdir 'a run'
+truncate -s 9M one.jsonl two.jsonl
+truncate -s 2M packed.jsonl.gz
+truncate -s 16M 'a run/history.jsonl'
+
+# Light work needs no optimised build.
+uses quick check one.jsonl
+uses quick hunt --help
+uses quick campaign nightly.toml --dry-run
+uses quick sim --seeds 1..100
+uses quick --quick hunt
+[ ! -e build/release ]
+
+# Heavy work builds it, and says why.
+builds_optimised() {
+  rm -rf build/release/bin
+  uses release "${@:2}"
+  grep -q "$1 needs the optimised programs" log
+}
+builds_optimised 'a large history' check one.jsonl two.jsonl
+builds_optimised 'a large history' check 'a run'
+builds_optimised 'a large history' check - <'a run/history.jsonl'
+builds_optimised 'a large history' verify packed.jsonl.gz
+expect "$(built release)" faultline-check
+uses release check one.jsonl
+uses quick run
+uses release --optimised run
+builds_optimised 'a long simulation' sim --seeds=1..50000
+FAULTLINE_KERNEL=mine builds_optimised 'a deterministic run' run --deterministic
+builds_optimised 'a campaign' campaign nightly.toml
+builds_optimised 'a hunt' hunt
+
+# From then on everything uses it.
+uses release run
+expect "$(cat log)" ""
+uses quick --quick run
+
+# The build does not depend on the packages that only make it quicker.
+printf '#!/bin/sh\n[ "$1" = run ]\n' >.ci/install
+rm -r build
+uses quick check
+grep -q 'continuing without those packages' log

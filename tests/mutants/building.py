@@ -5,8 +5,8 @@ them in front of that build's archives: of what an archive has, too, the linker 
 the build's own, and 48 mutants cost about fifty objects. An object is known by its command and everything it includes from the tree;
 two runs may share one cache.
 
-A quick build beside a build of the tests compiles single sources instead. The rest of their batch comes from the archive and calls the new functions, because GCC
-neither inlines nor binds what another object may replace (-fPIC). If it did, the bug would survive its script, and that test would fail."""
+A quick build beside a build of the tests compiles single sources instead. The rest of their batch comes from the archive and calls the new functions, because GCC,
+and Clang at -O0, neither inline nor bind what another object may replace (-fPIC). If it did, the bug would survive its script, and that test would fail."""
 
 import concurrent.futures
 import fcntl
@@ -54,8 +54,7 @@ class Tree:
             name = name.decode()
             near = [os.path.normpath(os.path.join(os.path.dirname(path), name))] if kind == b'"' else []
             for candidate in [*near, *(f"{folder}/{name}" for folder in self.folders)]:
-                if os.path.isabs(candidate):  # as a batch of sources names them
-                    candidate = os.path.relpath(candidate, self.root)
+                candidate = os.path.normpath(candidate)
                 if self.read(candidate) is not None:
                     found.append(candidate)
                     break
@@ -93,6 +92,8 @@ def recipe_of(commands: str, root: Path) -> Recipe:
     for line in commands.splitlines():
         words = [word for word in shlex.split(line) if word not in (":", "&&")]
         if "-c" in words:
+            if words[0].endswith("/cached-compile"):  # the sources of a mutant have a new path each time
+                words = words[3:]
             source = Path(words[words.index("-c") + 1])
             kept, skip = [], False
             for word in words:
@@ -110,8 +111,8 @@ class Builder:
     """`build`: a configured build directory of Ninja's. With `quick`, what is compiled here is not optimised: for single runs."""
 
     def __init__(self, root: Path, build: Path, jobs: int, quick: bool = False):
-        self.root, self.folder, self.jobs, self.quick = root, build, jobs, quick
-        self.cache = build / "mutants"
+        self.root, self.folder, self.jobs, self.quick = root, build.resolve(), jobs, quick
+        self.cache = self.folder / "mutants"
         for folder in ("objects", "programs", "results"):
             (self.cache / folder).mkdir(parents=True, exist_ok=True)
 
@@ -188,18 +189,17 @@ class Builder:
         missing = [(path, file) for path, file in zip(changed, objects) if not file.exists()]
         if not missing:
             return objects
-        whole_path = f'#include "{self.root}/'.encode()  # as a batch names its sources
         with tempfile.TemporaryDirectory(dir=self.cache, prefix="tree-") as scratch:
             for path in {name for source, _ in missing for name in tree.needs(source)}:
                 (Path(scratch) / path).parent.mkdir(parents=True, exist_ok=True)
-                (Path(scratch) / path).write_bytes((tree.read(path) or b"").replace(whole_path, b'#include "'))
+                (Path(scratch) / path).write_bytes(tree.read(path) or b"")
             with concurrent.futures.ThreadPoolExecutor(self.jobs) as pool:
                 for done in [pool.submit(self._compile, scratch, sources[path], path, file) for path, file in missing]:
                     done.result()
         return objects
 
     def _command(self, words: list[str]) -> list[str]:
-        if not self.quick:
+        if not self.quick or "-include-pch" in words:  # Clang's builds of the tests are quick as they are
             return words
         words = [word for word in words if not SLOW.fullmatch(word)] + ["-O0"]
         if "-include" in words:
@@ -220,12 +220,12 @@ class Builder:
         return str(copy)
 
     def _compile(self, scratch: str, words: list[str], path: str, file: Path) -> None:
-        # From within the scratch tree and by relative names, so that no object knows where it was compiled.
+        # From within the build directory, to which the paths in a precompiled header are relative.
         inside = []
         for word in self._command(words):
             folder = Path(word[2:])
-            inside.append(f"-I{folder.relative_to(self.root)}" if word.startswith("-I") and folder.is_relative_to(self.root) else word)
-        self._run([*inside, "-c", path, "-o"], file, Path(scratch))
+            inside.append(f"-I{scratch}/{folder.relative_to(self.root)}" if word.startswith("-I") and folder.is_relative_to(self.root) else word)
+        self._run([*inside, f"-ffile-prefix-map={scratch}/=", "-c", f"{scratch}/{path}", "-o"], file, self.folder)
 
     def _run(self, command: list[str], output: Path, folder: Path) -> None:
         # Under another name first: a build that was interrupted leaves nothing behind that looks finished.

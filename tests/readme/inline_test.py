@@ -12,13 +12,13 @@ PAGES = [ROOT / 'README.md', *sorted((ROOT / 'docs').rglob('*.md'))]
 RUN_BY = {
     'tests/adapters/systems/catalogue_test.py': ['faultline campaign tests/campaigns/findings.toml', 'faultline campaign tests/campaigns/observed.toml'],
     'tests/install/bare-root': ['tests/install/static-archive'],
-    'tests/launcher/launcher_test.sh': ['faultline --from-package'],
+    'tests/launcher/launcher_test.sh': ['faultline --from-package', 'faultline --optimised', 'faultline --quick'],
     'tests/readme/reference_test.py': ['tests/bench/bugs'],
     'tests/release/deterministic_test.py': ['adapters/cli/package/guest dist', 'faultline replay --binary', 'faultline replay --system'],
     'tests/triage/week_test.py': ['git bisect run'],
     'tests/tiers/extended_test.py': ['.ci/catalogue', 'tests/extended kernel debian-12'],
-    'tests/tiers/suite_test.py': ['.ci/run', "tests/run -R '^history'", 'tests/run --changed', 'tests/run --all', 'tests/bench/build ci all',
-                                  'tests/bench/page'],
+    'tests/tiers/suite_test.py': ['.ci/run', "tests/run -R '^history'", 'tests/run --checks', 'tests/run --changed',
+                                  'tests/run --all', 'tests/bench/build ci all', 'tests/bench/page'],
 }
 # These are tests themselves. docs/testing.md says why all but the first are in no tier.
 TESTS = ['tests/lint', 'tests/install/bare-root', 'tests/install/stand-ins', 'tests/kernel/run', 'SEEDS=15 tests/bench/deterministic',

@@ -10,11 +10,13 @@
 #include <fstream>
 #include <sstream>
 
+#include "tests/support/paths.hpp"
+
 namespace faultline {
 namespace {
 
 void compare(const std::string& file, const std::string& text) {
-  const std::filesystem::path path = std::filesystem::path(FL_SOURCE_DIR) / "tests/reports/golden" / file;
+  const std::filesystem::path path = std::filesystem::path(source_path("tests/reports/golden")) / file;
   if (std::getenv("FL_REWRITE") != nullptr) {
     std::ofstream(path, std::ios::binary) << text;
     return;

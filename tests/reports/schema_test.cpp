@@ -9,11 +9,13 @@
 #include <fstream>
 #include <iterator>
 
+#include "tests/support/paths.hpp"
+
 namespace faultline {
 namespace {
 
 Value schema(const std::string& name = "verdict") {
-  std::ifstream file(FL_SOURCE_DIR "/reports/" + name + ".schema.json");
+  std::ifstream file(source_path("reports/" + name + ".schema.json"));
   const std::string text((std::istreambuf_iterator<char>(file)), std::istreambuf_iterator<char>());
   const auto parsed = parse_json(text);
   EXPECT_TRUE(parsed.ok());

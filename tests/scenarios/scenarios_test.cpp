@@ -9,12 +9,14 @@
 #include <cctype>
 #include <fstream>
 
+#include "tests/support/paths.hpp"
+
 namespace faultline::cli {
 namespace {
 
 std::vector<std::filesystem::path> files() {
   std::vector<std::filesystem::path> found;
-  for (const auto& entry : std::filesystem::directory_iterator(FL_SOURCE_DIR "/tests/scenarios")) {
+  for (const auto& entry : std::filesystem::directory_iterator(source_path("tests/scenarios"))) {
     if (entry.path().extension() == ".json") found.push_back(entry.path());
   }
   std::sort(found.begin(), found.end());

@@ -11,13 +11,14 @@
 
 #include <faultline/formats.hpp>
 
+#include "paths.hpp"
 #include "requirements.hpp"
 
 namespace faultline {
 
 inline std::filesystem::path corpus_directory() {
   const char* shared = std::getenv("FAULTLINE_SHARED");
-  return std::filesystem::path(shared != nullptr ? shared : FL_SOURCE_DIR "/../shared") / "histories";
+  return std::filesystem::path(shared != nullptr ? shared : source_path("../shared")) / "histories";
 }
 
 // A directory that FAULTLINE_SHARED names counts as present, so that a mistyped name fails instead of skipping.

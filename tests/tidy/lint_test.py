@@ -16,13 +16,14 @@ HALF = 'double half(int n) { return 1.0 * (n / 2); }\n'
 class Lint(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        self.enterContext(mock.patch.dict(os.environ, XDG_CACHE_HOME=self.enterContext(tempfile.TemporaryDirectory())))
         self.write('history/a.cpp', '#include "a.hpp"\n')
         self.write('history/a.hpp', HALF)
-        batch = self.write('build/dev/Unity/unity.cxx', f'#include "{self.root}/history/a.cpp"\n')
-        self.write('build/dev/compile_commands.json', json.dumps([{'file': str(batch), 'command': 'c++ -std=c++20'}]))
+        batch = self.write('build/quick/batches/history.cxx', '#include "history/a.cpp"\n')
+        self.write('build/quick/compile_commands.json', json.dumps([{'file': str(batch), 'command': 'c++ -std=c++20'}]))
         self.write('tests/fine.sh', '#!/bin/sh\necho fine\n')
-        for name in ('tests/lint', '.clang-tidy'):
-            shutil.copy(ROOT / name, self.root / name)
+        for name in ('tests/lint', 'tests/tiers/units.py', '.clang-tidy', '.cmake/warnings'):
+            shutil.copy(ROOT / name, self.write(name, ''))
         for words in (['init'], ['add', '.'], ['-c', 'user.name=test', '-c', 'user.email=test@localhost', 'commit', '-m', 'Begin']):
             subprocess.run(['git', *words], cwd=self.root, check=True, capture_output=True)
 
@@ -61,14 +62,24 @@ class Lint(unittest.TestCase):
         self.assertEqual(status('FL_LINT_SINCE=HEAD'), 0)
         self.assertEqual(status('rm -rf .git;'), 77)
 
-    def test_a_pass_is_remembered_until_an_included_file_changes(self):
+    def test_a_pass_is_remembered_in_every_clone_until_an_included_file_changes(self):
         self.write('history/a.hpp', 'int one();\n')
         self.assertEqual(self.lint('cpp').returncode, 0)
-        self.write('bin/clang-tidy-19', '#!/bin/sh\nexit 1\n').chmod(0o755)
+        first, self.root = self.root, Path(self.enterContext(tempfile.TemporaryDirectory())).resolve() / 'clone'
+        shutil.copytree(first, self.root)
+        database = 'build/quick/compile_commands.json'
+        self.write(database, (first / database).read_text().replace(str(first), str(self.root)))
+        self.write('bin/clang-tidy-19', f'#!/bin/sh\n[ "$1" = --version ] && {shutil.which("clang-tidy-19")} "$1"\n').chmod(0o755)
         with mock.patch.dict(os.environ, PATH=f'{self.root}/bin:{os.environ["PATH"]}'):
             self.assertEqual(self.lint('cpp').returncode, 0)
             self.write('history/a.hpp', 'int two();\n')
             self.assertEqual([self.lint('cpp').returncode for _ in range(2)], [1, 1])
+
+    def test_a_warning_of_gcc_is_a_finding(self):
+        self.write('history/a.hpp', 'int count;\nint twice(int count) { return 2 * count; }\n')
+        done = self.lint('cpp')
+        self.assertEqual(done.returncode, 1)
+        self.assertIn('-Werror=shadow', done.stdout)
 
     def test_files_that_the_build_does_not_compile_are_checked(self):
         for name in ('tests/bench/speed.cpp', 'history/unused.hpp', 'adapters/starter.cc'):

@@ -1,1 +1,1 @@
-faultline_user_tests(tiers extended suite PROGRAM /bin/false)
+faultline_user_tests(tiers building extended suite PROGRAM /bin/false)

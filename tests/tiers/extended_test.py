@@ -10,7 +10,7 @@ from as_a_user import ROOT, AsAUser
 SCRIPTS = ['tests/install/bare-root', 'tests/install/stand-ins', 'tests/kernel/run', 'tests/bench/deterministic', 'tests/bench/page',
            'tests/bench/registers']
 PARTS = ['debian-12', 'debian-13', 'stand-ins', 'kernel', 'deterministic', 'benchmarks']
-TESTS = ['bare-root bookworm', 'bare-root trixie', 'stand-ins build/bench/bin/faultline', 'run build/dev', 'SEEDS=15 deterministic', 'page',
+TESTS = ['bare-root bookworm', 'bare-root trixie', 'stand-ins build/bench/bin/faultline', 'run build/quick', 'SEEDS=15 deterministic', 'page',
          'registers']
 
 
@@ -46,7 +46,7 @@ class Extended(AsAUser):
         self.assertEqual(self.reached('tests/extended'), TESTS)
         self.assertEqual(re.findall(r'^(\S+): passed', self.said, re.M), PARTS)
         self.assertEqual(self.reached('cd bin; SEEDS=2 ../tests/extended deterministic')[-1], 'SEEDS=2 deterministic')
-        self.assertEqual(self.reached('tests/extended kernel debian-12'), ['run build/dev', 'bare-root bookworm'])
+        self.assertEqual(self.reached('tests/extended kernel debian-12'), ['run build/quick', 'bare-root bookworm'])
 
     def test_a_part_that_fails_or_is_skipped_fails_the_run_and_the_others_still_run(self):
         for code, result in ((1, 'exit code 1'), (77, 'skipped')):

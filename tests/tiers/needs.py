@@ -1,14 +1,23 @@
-"""Finds the build targets that a selection of tests needs, so that `tests/run -R PATTERN` builds nothing else.
+"""Lists the tests of a configured build with the targets that each needs, so that `tests/run` builds nothing else.
 
 A test needs the built files that its command and its environment name. ctest knows the tests of a GoogleTest program
 only once that is built, so their names are also read from the program's sources.
 """
 import json
+import os
 import re
 import subprocess
+from dataclasses import dataclass
 from pathlib import Path
 
 EVERYTHING = 'all'
+
+
+@dataclass(frozen=True)
+class Test:
+    name: str
+    directory: str  # where it is declared, relative to the checkout
+    targets: frozenset[str]
 
 
 def output_of(*command: str | Path) -> str:
@@ -25,34 +34,31 @@ def names_in_sources(prefix: str, directory: Path) -> list[str]:
     return names
 
 
-def needed_targets(root: Path, build: Path, pattern: re.Pattern[str]) -> set[str]:
-    """`build` must be configured. If no known name matches, the pattern may mean a parameter, and everything is needed."""
+def list_tests(root: Path, build: Path) -> list[Test]:
     linked = set(re.findall(r'^(.+): \w+_LINKER_', output_of('ninja', '-C', build, '-t', 'targets', 'all'), re.M))
     # faultline starts the programs beside it, such as raftd.
     programs = {target for target in linked if target.startswith('bin/')}
-    needed = set()
-    for target in map(Path, linked):
-        if target.name.endswith('_test'):
-            names = names_in_sources(target.name.removesuffix('_test'), root / target.parent)
-            if any(map(pattern.search, names)):
-                needed.add(str(target))
+    tests = [Test(name, str(target.parent), frozenset({str(target)}))
+             for target in map(Path, sorted(linked)) if target.name.endswith('_test')
+             for name in names_in_sources(target.name.removesuffix('_test'), root / target.parent)]
 
-    listing = output_of('ctest', '--test-dir', build, '--show-only=json-v1', '-R', pattern.pattern)
+    # A test program that a failed build has left may not even list its tests.
+    listing = output_of('ctest', '--test-dir', build, '--show-only=json-v1')
     if not listing.startswith('{'):
-        return {EVERYTHING}
-    tests = [test for test in json.loads(listing)['tests'] if not test['name'].endswith('_NOT_BUILT')]
-    if not tests and not needed:
-        return {EVERYTHING}
-    for test in tests:
+        return []
+    for test in json.loads(listing)['tests']:
+        if test['name'].endswith('_NOT_BUILT'):
+            continue
+        properties = {setting['name']: setting['value'] for setting in test['properties']}
         # ctest omits a command whose program does not exist yet.
         words = test.get('command', [str(build / 'bin/faultline')])
-        for setting in test.get('properties', []):
-            if setting['name'] == 'ENVIRONMENT':
-                words += [variable.partition('=')[2] for variable in setting['value']]
+        words += [variable.partition('=')[2] for variable in properties.get('ENVIRONMENT', [])]
         named = {str(Path(word).relative_to(build)) for word in words if Path(word).is_relative_to(build)}
-        if '.' in named:
-            return {EVERYTHING}
-        needed |= {name for name in named if name in linked or name.endswith('.o')}
+        targets = {name for name in named if name in linked or name.endswith('.o')}
         if 'bin/faultline' in named:
-            needed |= programs
-    return needed
+            targets |= programs
+        if '.' in named:
+            targets = {EVERYTHING}
+        directory = Path(properties['WORKING_DIRECTORY'])
+        tests.append(Test(test['name'], os.path.relpath(directory, build if directory.is_relative_to(build) else root), frozenset(targets)))
+    return tests

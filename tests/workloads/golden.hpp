@@ -8,11 +8,13 @@
 #include <sstream>
 #include <string>
 
+#include "tests/support/paths.hpp"
+
 namespace faultline {
 
 // `file` is relative to the source tree.
 inline void expect_golden(const std::string& file, const std::string& actual) {
-  const std::string path = std::string(FL_SOURCE_DIR) + "/" + file;
+  const std::string path = source_path(file);
   if (std::getenv("FL_REWRITE") != nullptr) {
     std::ofstream(path, std::ios::binary) << actual;
     return;

@@ -53,7 +53,7 @@ const Json& list_in(const Json& object, const char* name) {
 }
 
 // Wall-clock times have more digits than they mean.
-double rounded(double seconds) { return static_cast<double>(static_cast<std::uint64_t>(seconds * 1e6 + 0.5)) / 1e6; }
+double rounded(double value) { return static_cast<double>(static_cast<std::uint64_t>(value * 1e6 + 0.5)) / 1e6; }
 
 Json measured_json(const Measured& m) {
   Json object{{"seconds", rounded(m.seconds)}, {"seconds_check", rounded(m.seconds_check)}, {"attempts", m.attempts}};

@@ -5,7 +5,7 @@
 // them. A long history is read in two thirds of the time so, for it costs one fault in place of 512.
 //
 // Only for the program itself: sanitizers bring a heap and operators of their own.
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__) && !defined(FL_LINKS_SANITIZERS)
 
 #include <mimalloc.h>
 #include <sys/mman.h>

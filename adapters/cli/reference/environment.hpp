@@ -16,6 +16,8 @@ inline constexpr ReferenceRow environment_variables[] = {
     {"Read by Faultline", "XDG_CACHE_HOME", "The guest kernel is kept in `faultline` there. Default: `~/.cache`"},
     {"Read by Faultline", "FAULTLINE_CALLED_AS",
      "The program's name in the commands that it prints. The launcher sets it"},
+    {"Read by Faultline", "FAULTLINE_LAUNCHED_BUILD",
+     "With `quick`, a slow check or simulation points to the optimised build. The launcher sets it"},
     {"Read by Faultline", "PATH", "Where servers and tools are searched"},
     {"Read by Faultline", "TMPDIR", "Where the data directories of local nodes are made"},
     {"Read by Faultline", "HOME", "Where `.ssh` and the defaults above are found"},

@@ -3,7 +3,7 @@
 find_package(nlohmann_json REQUIRED)
 file(GLOB_RECURSE agent_sources CONFIGURE_DEPENDS *.cpp)
 set(root ${PROJECT_SOURCE_DIR})
-get_target_property(clock_sources faultline_clock SOURCES)
+get_target_property(clock_sources faultline_clock FAULTLINE_SOURCES)
 file(GLOB base_sources CONFIGURE_DEPENDS ${root}/history/base/*.cpp)
 file(GLOB_RECURSE disk_sources CONFIGURE_DEPENDS ${root}/adapters/live/disk/*.cpp)
 set(live_sources leftovers/leftovers leftovers/leftovers_heal
@@ -17,12 +17,11 @@ add_executable(faultline-agent ${framer_sources} ${agent_sources} ${live_sources
 target_include_directories(faultline-agent PRIVATE . ${root} ${root}/adapters/live ${root}/adapters/live/clock ${root}/adapters/live/disk ${root}/history
                            ${root}/history/base ${root}/nemesis)
 target_link_libraries(faultline-agent PRIVATE faultline_flags fmt::fmt-header-only nlohmann_json::nlohmann_json Threads::Threads)
-target_link_options(faultline-agent PRIVATE -static -s -fuse-ld=bfd -Wl,--no-warnings)
-target_compile_options(faultline-agent PRIVATE -O1 -g0)
-if(FAULTLINE_SANITIZE)
+target_link_options(faultline-agent PRIVATE -static -s -fno-sanitize=all -fuse-ld=bfd -Wl,--no-warnings)
+target_compile_options(faultline-agent PRIVATE $<$<NOT:$<CONFIG:Quick>>:-O1> -g0)
+if(FAULTLINE_SANITIZE AND NOT FAULTLINE_SANITIZE STREQUAL "core")
   # GCC 12 takes the assertions of this preset without sanitizers for overflows of memcpy.
   target_compile_options(faultline-agent PRIVATE -Og -fno-sanitize=all $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overflow>)
-  target_link_options(faultline-agent PRIVATE -fno-sanitize=all)
 endif()
 get_source_file_property(stub_options ${root}/adapters/live/clock/x86_64/stub.cpp DIRECTORY ${root}/adapters/live/clock COMPILE_OPTIONS)
 set_source_files_properties(${root}/adapters/live/clock/x86_64/stub.cpp PROPERTIES COMPILE_OPTIONS "${stub_options}")

@@ -2,7 +2,7 @@ set(processor elsewhere)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   set(processor x86_64)
 endif()
-faultline_room(clock WAITS SOURCES_FROM . ${processor} DEPENDS base PRIVATE Threads::Threads)
 # What runs inside other processes: it must not call, link or expect anything, nor touch a vector register.
 set_source_files_properties(x86_64/stub.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON COMPILE_OPTIONS
-  "-O2;-g0;-ffreestanding;-fpic;-mgeneral-regs-only;-fno-sanitize=all;-fno-exceptions;-fno-asynchronous-unwind-tables;-fno-stack-protector;-fno-jump-tables;-fno-tree-loop-distribute-patterns;-fcf-protection=none;-fomit-frame-pointer")
+  "-O2;-g0;-ffreestanding;-fpic;$<IF:$<CXX_COMPILER_ID:GNU>,-mgeneral-regs-only,-mno-implicit-float>;-fno-sanitize=all;-fno-exceptions;-fno-asynchronous-unwind-tables;-fno-stack-protector;-fno-jump-tables;$<$<CXX_COMPILER_ID:GNU>:-fno-tree-loop-distribute-patterns>;-fcf-protection=none;-fomit-frame-pointer")
+faultline_room(clock WAITS SOURCES_FROM . ${processor} DEPENDS base PRIVATE Threads::Threads)

@@ -7,10 +7,8 @@
 namespace faultline::live {
 namespace {
 
-using std::chrono::milliseconds;
-
-constexpr Duration restart_delay = milliseconds(500);
-constexpr Duration time_for_a_stack_trace = milliseconds(1000);  // to follow its fatal line
+constexpr Duration restart_delay = std::chrono::milliseconds(500);
+constexpr Duration time_for_a_stack_trace = std::chrono::milliseconds(1000);  // to follow its fatal line
 constexpr unsigned most_restarts = 20;  // of one node; after that only the end of a fault starts it
 
 // How many processes the kernel has killed for memory, on the whole machine.
@@ -60,7 +58,7 @@ void Supervisor::end() {
 void Supervisor::watch(const std::stop_token& stop) {
   // As the nemesis does, from whose thread daemons are restarted otherwise.
   if (auto entered = cluster_.network->enter(); !entered) return blame_harness(entered.error());
-  const Duration pause = milliseconds(are_local() ? 50 : 250);
+  const Duration pause = std::chrono::milliseconds(are_local() ? 50 : 250);
   for (unsigned round = 0; sleep_unless_stopped(stop, pause); ++round) {
     const std::unique_lock lock(cluster_.mutex, std::try_to_lock);
     if (!lock || cluster_.stopping) continue;
@@ -109,7 +107,8 @@ void Supervisor::observe(std::size_t node) {
   const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
   if (is_dumping(node)) {
     const Instant until = steady_now() + std::chrono::seconds(10);
-    while (daemon.state() != State::down && steady_now() < until) std::this_thread::sleep_for(milliseconds(5));
+    while (daemon.state() != State::down && steady_now() < until)
+      std::this_thread::sleep_for(std::chrono::milliseconds(5));
   }
   // In this order, so that the log of a daemon that has ended is whole.
   const bool has_ended = daemon.state() == State::down;

@@ -1,6 +1,9 @@
+# CLI11 takes long to optimise, and runs once. Optimising the rest as one batch would take too much memory.
+if(NOT CMAKE_BUILD_TYPE STREQUAL "Quick")
+  set_source_files_properties(settings.cpp PROPERTIES COMPILE_OPTIONS -Og SKIP_PRECOMPILE_HEADERS ON)
+  set(second_batch events.cpp+metrics.cpp+node.cpp)
+endif()
 # raftd: the reference target. Its room is a library, so that tests reach the parts.
-faultline_room(raft_daemon EXCEPT main.cpp APART events.cpp metrics.cpp node.cpp
+faultline_room(raft_daemon ASIO EXCEPT main.cpp APART ${second_batch}
                DEPENDS raft_host raft_gateway live PRIVATE fmt::fmt nlohmann_json::nlohmann_json CLI11::CLI11)
-# CLI11 takes long to optimise, and runs once.
-set_source_files_properties(settings.cpp PROPERTIES COMPILE_OPTIONS -Og SKIP_PRECOMPILE_HEADERS ON)
 faultline_program(raftd main.cpp FIRST raft_core raft_kv raft_storage raft_host raft_gateway DEPENDS raft_daemon PRIVATE fmt::fmt)

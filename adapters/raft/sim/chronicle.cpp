@@ -2,11 +2,10 @@
 
 #include <fmt/format.h>
 
+#include "invariants/words.hpp"
+
 namespace faultline::raft::sim {
 namespace {
-
-std::string name(NodeId id) { return fmt::format("n{}", id.value); }
-std::string at(LogIndex index, Term term) { return fmt::format("{}/{}", index.value, term.value); }
 
 // "n1", "n1 and n2", "n1, n2 and n3".
 std::string listed(const std::vector<std::string>& words) {

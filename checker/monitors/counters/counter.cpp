@@ -34,7 +34,7 @@ namespace {
 
 // Amounts up to here add up within 64 bits, however many there are.
 constexpr std::int64_t largest_amount = INT32_MAX;
-constexpr std::uint64_t bytes_per_item = 96;
+constexpr std::uint64_t counter_bytes_per_item = 96;
 
 struct Change {
   std::uint32_t item;
@@ -49,7 +49,7 @@ struct Reading {
 class CounterMonitor {
  public:
   CounterMonitor(const Items& items, std::int64_t initial, const Budget& budget)
-      : items_(items), initial_(initial), pulse_(budget, items.size() * bytes_per_item) {}
+      : items_(items), initial_(initial), pulse_(budget, items.size() * counter_bytes_per_item) {}
 
   std::optional<SearchResult> run() {
     if (!pulse_.poll()) return finish();

@@ -12,6 +12,6 @@ class Deterministic(AsAUser):
         self.expect('faultline run --prepare-for kill', 64, 'requires --schedule')
 
     def test_a_build_with_sanitizers_says_that_it_cannot_boot_the_guest(self):
-        if 'libasan' not in self.sh('ldd $(type -P faultline)'):
+        if '__asan_init' not in self.sh('nm $(type -P faultline) | grep asan_init || true'):
             self.skipTest('this build has no sanitizers')
         self.expect('faultline run --deterministic', 3, 'AddressSanitizer')

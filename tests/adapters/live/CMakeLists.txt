@@ -7,13 +7,12 @@ target_link_options(live_gossip PRIVATE -fno-sanitize=all)
 
 # A harness for them to kill.
 add_executable(live_victim victim/victim.cpp)
-target_link_libraries(live_victim PRIVATE faultline::live faultline_flags Threads::Threads)
+target_link_libraries(live_victim PRIVATE faultline::live faultline_flags test_paths Threads::Threads)
 target_include_directories(live_victim PRIVATE "${PROJECT_SOURCE_DIR}")
 faultline_optimise(live_victim g system)
 
 faultline_tests(live WAITS DEPENDS live PRIVATE fmt::fmt)
 add_dependencies(live_test live_gossip live_victim)
-target_compile_definitions(live_test PRIVATE FL_GOSSIP="$<TARGET_FILE:live_gossip>" FL_VICTIM="$<TARGET_FILE:live_victim>")
 
 add_executable(live_no_mount no_mount/no_mount.cpp)
 target_link_libraries(live_no_mount PRIVATE faultline_flags)

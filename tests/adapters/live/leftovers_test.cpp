@@ -13,6 +13,7 @@
 #include "adapters/live/leftovers/namespaces.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "support.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::live {
 namespace {
@@ -302,7 +303,8 @@ void kill_harness_at_random_moments(const std::string& network, std::uint64_t se
     const std::string run = fresh_run_id();
     const auto delay = std::chrono::milliseconds(rng.between(1, 1200));
     const Descriptor output(::open((folder / "victim.log").c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
-    auto victim = spawn({.command = {FL_VICTIM, run, (folder / "run").string(), network, FL_GOSSIP},
+    auto victim = spawn({.command = {built_path("tests/adapters/live/live_victim"), run, (folder / "run").string(),
+                                     network, built_path("tests/adapters/live/live_gossip")},
                          .environment = {},
                          .working_directory = {},
                          .output = output.get(),

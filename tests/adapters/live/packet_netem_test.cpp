@@ -14,6 +14,7 @@
 #include "adapters/live/leftovers/namespaces.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "support.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::live {
 namespace {
@@ -86,7 +87,7 @@ TEST(PacketNetem, FaultsOnOneLinkAddUpUnlessTheirSpreadsWould) {
 
 // What tc 6.1 said of three ports on Linux 6.1 while packets were on their way: p0 with a clear netem, p1 without any, p2 with two.
 TEST(PacketNetem, CountsAreReadAsTcPrintsThem) {
-  std::ifstream file(FL_SOURCE_DIR "/tests/adapters/live/netem_listing.json");
+  std::ifstream file(source_path("tests/adapters/live/netem_listing.json"));
   const std::string listing{std::istreambuf_iterator<char>(file), {}};
   const auto counts = netem_counts(listing);
   ASSERT_TRUE(counts.ok()) << counts.error().to_string();

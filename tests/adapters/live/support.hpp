@@ -23,6 +23,7 @@
 
 #include "adapters/live/local/procfs.hpp"
 #include "history/base/descriptor.hpp"
+#include "tests/support/paths.hpp"
 #include "tests/support/requirements.hpp"
 
 namespace faultline::live::test {
@@ -130,10 +131,7 @@ inline Status parse_status(const std::string& text) {
 
 inline std::string gossip_program() {
   const char* chosen = std::getenv("FAULTLINE_TEST_GOSSIP");
-#ifdef FL_GOSSIP
-  if (chosen == nullptr) return FL_GOSSIP;
-#endif
-  return chosen != nullptr ? chosen : "";
+  return chosen != nullptr ? chosen : built_path("tests/adapters/live/live_gossip");
 }
 
 inline LocalClusterOptions gossip_options(const fs::path& run_directory, NetworkKind network,

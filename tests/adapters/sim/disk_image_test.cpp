@@ -9,6 +9,8 @@
 #include <map>
 #include <set>
 
+#include "tests/support/cases.hpp"
+
 namespace faultline::sim {
 namespace {
 
@@ -68,7 +70,7 @@ constexpr std::array<PowerLoss, 3> losses{PowerLoss::lose_unsynced, PowerLoss::t
 TEST(Inode, AfterAPowerLossHoldsWhatTheTwinAllowsAndAllThatWasSynced) {
   Rng rng(1);
   std::map<PowerLoss, int> differs;
-  for (int round = 0; round < 600; ++round) {
+  for (int round = 0; round < scaled(600); ++round) {
     Inode file;
     TwinFile twin;
     const std::size_t longest = rng.chance(0.7) ? 300 : 5000;
@@ -107,7 +109,7 @@ TEST(Inode, AfterAPowerLossHoldsWhatTheTwinAllowsAndAllThatWasSynced) {
     }
     ASSERT_TRUE(file.is_clean());
   }
-  for (const PowerLoss loss : losses) EXPECT_GT(differs[loss], 50);
+  for (const PowerLoss loss : losses) EXPECT_GT(differs[loss], scaled(50));
 }
 
 // The exact models, over all versions of the file since its last sync.
@@ -170,7 +172,7 @@ bool is_reordered_image(const std::string& image, const std::vector<Version>& ve
 TEST(Inode, ATornImageIsAPrefixAndSectorsAReorderedOneAVersionOfEachPage) {
   Rng rng(2);
   std::map<PowerLoss, std::map<bool, int>> seen;  // whether it is some version as a whole
-  for (int round = 0; round < 3000; ++round) {
+  for (int round = 0; round < scaled(3000); ++round) {
     Inode file;
     std::vector<Version> versions(1);
     for (std::uint64_t steps = 1 + rng.below(8); steps > 0; --steps) {
@@ -208,7 +210,7 @@ TEST(Inode, ATornImageIsAPrefixAndSectorsAReorderedOneAVersionOfEachPage) {
                                    [&](const Version& v) { return v.bytes == text_of(file.bytes()); });
     ++seen[loss][whole];
   }
-  for (const PowerLoss loss : {PowerLoss::torn, PowerLoss::reordered}) EXPECT_GT(seen[loss][false], 200);
+  for (const PowerLoss loss : {PowerLoss::torn, PowerLoss::reordered}) EXPECT_GT(seen[loss][false], scaled(200));
 }
 
 TEST(Inode, AProcessThatIsKilledLosesNothing) {

@@ -139,8 +139,7 @@ TEST(Clock, AskingWhenOfAStrobingClockAgainAndAgainComesToAnEnd) {
     clock.strobe(0, rng.between(-300, 300), 1 + static_cast<Ticks>(rng.below(100)));
     const Ticks own = rng.between(0, 2000);
     Ticks at = 0;
-    int asked = 0;
-    for (; clock.read(at) < own; ++asked) {
+    while (clock.read(at) < own) {
       const Ticks next = clock.when(own, at);
       ASSERT_GT(next, at);
       at = next;

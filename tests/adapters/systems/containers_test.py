@@ -170,13 +170,13 @@ class Containers(AsAUser):
 
     def test_the_launcher_runs_in_a_container_where_there_is_no_apt(self):
         """The image is made of this machine's programs, and the build is the one under test, so nothing is downloaded or compiled."""
-        self.sh(f'''mkdir -p tree/.ci tree/build/container/bin 'my work' bin tree/{{history,checker,workloads,nemesis,reports,adapters,.cmake}}
+        self.sh(f'''mkdir -p tree/.ci tree/build/container/quick/bin 'my work' bin tree/{{history,checker,workloads,nemesis,reports,adapters,.cmake}}
             cp {ROOT}/faultline tree; cp {ROOT}/.ci/{{in-container,packages}} tree/.ci; touch tree/CMake{{Lists.txt,Presets.json}}
             printf '#!/bin/sh\\n' | install /dev/stdin tree/.ci/install
-            cp {FAULTLINE} {FAULTLINE.parent}/raftd tree/build/container/bin; touch -d tomorrow tree/build/container/.built-{{faultline,raftd}}
+            cp {FAULTLINE} {FAULTLINE.parent}/raftd tree/build/container/quick/bin; touch -d tomorrow tree/build/container/quick/.built-{{faultline,raftd}}
             p="/bin/sh $(type -P bash env rm find grep readlink dirname dpkg-query ip nft)"
             mkdir -p empty/{{tmp,run,var/lib/apt/lists}}; ln -s /run empty/var/run
-            {{ tar -ch $p $(ldd $p tree/build/container/bin/* | grep -o " /lib[^ ]*\\|/lib64[^ ]*" | sort -u) -f base.tar; tar -rf base.tar -C empty .; }}
+            {{ tar -ch $p $(ldd $p tree/build/container/quick/bin/* | grep -o " /lib[^ ]*\\|/lib64[^ ]*" | sort -u) -f base.tar; tar -rf base.tar -C empty .; }}
             podman import base.tar localhost/base
             cp -s -n /usr/bin/* /usr/sbin/* bin || true; rm -f bin/dpkg-query bin/docker''')
         launch = 'cd my*; PATH=$PWD/../bin FAULTLINE_BASE_IMAGE=localhost/base ../tree/faultline run --rate 100/s --time-limit 8s '

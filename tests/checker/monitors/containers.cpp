@@ -14,6 +14,7 @@
 #include "checker/prepare.hpp"
 #include "checker/proof/brute_force.hpp"
 #include "checker/search/generic.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline::containers {
 
@@ -37,7 +38,7 @@ const Kind unordered_queue{.model = "unordered-queue",
 
 std::uint64_t histories(std::uint64_t ordinarily) {
   const char* wanted = std::getenv("FL_TINY");
-  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : ordinarily;
+  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : scaled(ordinarily);
 }
 
 namespace {
@@ -449,7 +450,7 @@ void swap_results(const Kind& kind, Items& items, Rng& rng) {
 
 void expect_what_the_search_finds(const Kind& kind) {
   Tally tally;
-  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+  for (std::uint64_t seed = 1; seed <= scaled(200U); ++seed) {
     const double open_removals = seed % 3 == 0 ? 0.03 : 0;
     const History history = by_construction(
         kind,

@@ -14,6 +14,7 @@
 
 #include "checker/proof/brute_force.hpp"
 #include "tests/checker/oracle.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline::test {
 
@@ -126,7 +127,7 @@ inline std::string to_text(const Items& items) {
 
 inline std::uint64_t rounds() {
   const char* wanted = std::getenv("FL_ROUNDS");
-  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 8'000;
+  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : scaled(8'000U);
 }
 
 using Found = std::optional<SearchResult>;

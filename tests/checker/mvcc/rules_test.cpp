@@ -10,6 +10,7 @@
 
 #include "no_legal_log.hpp"
 #include "random_history.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::testing {
 namespace {
@@ -380,7 +381,7 @@ TEST(MvccCertificates, ThoseOfVersion1VerifyIfTheHistoryHasALegalLog) {
   using enum Verification::Outcome;
   for (const auto& [name, outcome] :
        {std::pair("legal.jsonl", confirmed), {"report", confirmed}, {"illegal.jsonl", rejected}}) {
-    const std::string path = FL_SOURCE_DIR "/tests/checker/mvcc/version1/" + std::string(name);
+    const std::string path = source_path("tests/checker/mvcc/version1/") + std::string(name);
     std::ostringstream text;
     text << std::ifstream(path + ".certificate.json").rdbuf();
     const Certificate stored = parse_certificate(text.str()).value();

@@ -9,6 +9,7 @@
 
 #include "no_legal_log.hpp"
 #include "random_history.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline::testing {
 namespace {
@@ -192,16 +193,16 @@ Tally compare(const MvccShape& shape, std::uint64_t seeds) {
 
 std::uint64_t twin_seeds() {
   const char* const given = std::getenv("FL_TWIN_SEEDS");
-  return given == nullptr ? 4000 : std::stoull(given);
+  return given == nullptr ? scaled(4000U) : std::stoull(given);
 }
 
 TEST(MvccTwin, AgreesWithTheSearchThroughAllOrders) {
   for (const MvccShape& shape :
        {MvccShape(), MvccShape{.has_witness = false}, MvccShape{.indeterminate = 0, .has_witness = false}}) {
     const Tally tally = compare(shape, twin_seeds());
-    EXPECT_GT(tally.valid, 1000);
-    EXPECT_GT(tally.invalid, 500);
-    EXPECT_TRUE(!shape.has_witness || tally.by_unknown_delete > 50) << tally.by_unknown_delete;
+    EXPECT_GT(tally.valid, scaled(1000));
+    EXPECT_GT(tally.invalid, scaled(500));
+    EXPECT_TRUE(!shape.has_witness || tally.by_unknown_delete > scaled(50)) << tally.by_unknown_delete;
   }
 }
 
@@ -209,20 +210,20 @@ TEST(MvccTwin, AgreesWithLeasesAndCompaction) {
   for (const bool has_witness : {false, true}) {
     const Tally tally = compare(
         {.operations = 8, .has_witness = has_witness, .has_compaction = true, .has_leases = true}, twin_seeds());
-    EXPECT_GT(tally.invalid, 400);
+    EXPECT_GT(tally.invalid, scaled(400));
   }
 }
 
 TEST(MvccTwin, AgreesWhereMostWritesAreIndeterminate) {
   const Tally tally =
       compare({.operations = 8, .clients = 2, .keys = 2, .indeterminate = 0.7, .has_witness = false}, twin_seeds() / 2);
-  EXPECT_GT(tally.by_search, 50);
+  EXPECT_GT(tally.by_search, scaled(50));
 }
 
 TEST(MvccTwin, AgreesWhereOtherClientsWrite) {
   const Tally tally = compare(
       {.operations = 6, .keys = 2, .indeterminate = 0.5, .has_witness = false, .has_others = true}, twin_seeds() / 2);
-  EXPECT_GT(tally.by_search, 5);
+  EXPECT_GT(tally.by_search, scaled(5));
 }
 
 TEST(MvccTwin, OutagesWithoutAWatchAreExplained) {
@@ -234,7 +235,7 @@ TEST(MvccTwin, OutagesWithoutAWatchAreExplained) {
                         .has_old_ranges = false,
                         .has_leases = true,
                         .outage = 40};
-  for (std::uint64_t seed = 0; seed < twin_seeds() / 500; ++seed) {
+  for (std::uint64_t seed = 0; seed * 500 < twin_seeds(); ++seed) {
     const auto checked = check_and_verify(history_of(RandomMvccHistory(shape, seed).events()), mvcc_model, {});
     ASSERT_TRUE(checked.ok()) << seed << checked.error().to_string();
     EXPECT_EQ(checked.value().verdict.kind, VerdictKind::valid) << seed << checked.value().verdict.reason;

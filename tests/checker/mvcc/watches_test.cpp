@@ -7,6 +7,7 @@
 
 #include "no_legal_log.hpp"
 #include "random_history.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline::testing {
 namespace {
@@ -67,7 +68,7 @@ void add_polls(std::vector<Event>& events, const Value& create, const std::vecto
 
 TEST(MvccWatches, FaithfulOnesAreLegalAndEveryVerdictOnDamagedOnesIsConfirmed) {
   std::set<std::string> classes;
-  for (std::uint64_t seed = 0; seed < 4000 && !HasFailure(); ++seed) {
+  for (std::uint64_t seed = 0; seed < scaled(4000U) && !HasFailure(); ++seed) {
     Rng rng = Rng(seed).fork("watch");
     std::vector<Event> events =
         RandomMvccHistory({.operations = 14, .has_compaction = true, .has_leases = true}, seed).events();

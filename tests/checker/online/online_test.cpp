@@ -12,6 +12,7 @@
 #include "tests/checker/histories/by_construction.hpp"
 #include "tests/checker/histories/tiny.hpp"
 #include "tests/checker/oracle.hpp"
+#include "tests/support/cases.hpp"
 #include "tests/support/synthetic.hpp"
 
 namespace faultline::test {
@@ -22,7 +23,7 @@ constexpr std::string_view models[] = {"register", "cas-register", "kv",        
 
 std::uint64_t histories_per_model() {
   const char* wanted = std::getenv("FL_ONLINE_TINY");
-  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : 13'000;
+  return wanted != nullptr ? std::strtoull(wanted, nullptr, 10) : scaled(13'000U);
 }
 
 History beginning_of(const History& history, std::size_t events) {

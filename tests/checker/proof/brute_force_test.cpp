@@ -11,6 +11,7 @@
 
 #include "checker/prepare.hpp"
 #include "tests/checker/histories/tiny.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline {
 namespace {
@@ -108,7 +109,7 @@ void compare(const M& model, std::uint64_t seed, Compared& compared) {
 
 TEST_P(BruteForceOf, SavingsNeverChangeVerdictNorLengthOfThePrefix) {
   Compared compared;
-  for (std::uint64_t seed = 0; seed < 4000; ++seed) {
+  for (std::uint64_t seed = 0; seed < scaled(4000U); ++seed) {
     const auto known = with_any_model(GetParam(), ModelOptions{}, [&](const auto& model) {
       compare(model, seed, compared);
       return true;
@@ -116,8 +117,8 @@ TEST_P(BruteForceOf, SavingsNeverChangeVerdictNorLengthOfThePrefix) {
     ASSERT_TRUE(known.ok());
     if (HasFatalFailure()) return;
   }
-  EXPECT_GT(compared.invalid, 300);
-  EXPECT_GT(compared.valid, 300);
+  EXPECT_GT(compared.invalid, scaled(300));
+  EXPECT_GT(compared.valid, scaled(300));
 }
 
 INSTANTIATE_TEST_SUITE_P(Models, BruteForceOf, testing::ValuesIn(model_names().begin(), model_names().end()),

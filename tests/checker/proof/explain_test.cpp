@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "support.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline {
 namespace {
@@ -20,7 +21,7 @@ struct Script {
   std::string expected;
 };
 
-const std::filesystem::path folder = FL_SOURCE_DIR "/tests/checker/proof/scripts";
+const std::filesystem::path folder = source_path("tests/checker/proof/scripts");
 
 std::vector<std::string> script_names() {
   std::vector<std::string> names;

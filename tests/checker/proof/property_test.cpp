@@ -9,6 +9,7 @@
 #include "checker/explain/classes/classify.hpp"
 #include "support.hpp"
 #include "tests/checker/histories/tiny.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline {
 namespace {
@@ -96,7 +97,7 @@ void expect_culprit_named(const Sample& s, const Anomaly& anomaly) {
 
 TEST_P(EveryModel, EveryVerdictIsExplainedMinimallyAndItsCertificateVerifies) {
   int invalid = 0, valid = 0;
-  for (std::uint64_t seed = 0; seed < 1500; ++seed) {
+  for (std::uint64_t seed = 0; seed < scaled(1500U); ++seed) {
     const Sample s = sample(GetParam(), seed);
     const Judged judged = judge(s.history, s.model, s.options);
     (judged.kind == VerdictKind::invalid ? invalid : valid) += 1;
@@ -113,8 +114,8 @@ TEST_P(EveryModel, EveryVerdictIsExplainedMinimallyAndItsCertificateVerifies) {
       if (HasFatalFailure()) return;
     }
   }
-  EXPECT_GT(invalid, 100);
-  EXPECT_GT(valid, 100);
+  EXPECT_GT(invalid, scaled(100));
+  EXPECT_GT(valid, scaled(100));
 }
 
 // Any choice of what to keep, with any start that is allowed.
@@ -135,7 +136,7 @@ KeptItems random_choice(const ModelView& model, const Items& items, Rng& rng) {
 // The heart of the matter, for the shrinker and, separately, for the verifier.
 TEST_P(EveryModel, RelaxingAValidHistoryNeverMakesItInvalidNorIsSuchAProofConfirmed) {
   int checked = 0;
-  for (std::uint64_t seed = 0; seed < 6000; ++seed) {
+  for (std::uint64_t seed = 0; seed < scaled(6000U); ++seed) {
     const Sample s = sample(GetParam(), seed, 8);
     const ModelView model = view_by_name(s.model, s.options.initial);
     const Judged judged = judge(s.history, s.model, s.options);
@@ -168,12 +169,12 @@ TEST_P(EveryModel, RelaxingAValidHistoryNeverMakesItInvalidNorIsSuchAProofConfir
       ++checked;
     }
   }
-  EXPECT_GT(checked, 500);
+  EXPECT_GT(checked, scaled(500));
 }
 
 // A class is a theorem: its premise cannot hold in a history that has a legal order, whatever is taken for the core.
 TEST_P(EveryModel, NoClassIsNamedInAValidHistory) {
-  for (std::uint64_t seed = 0; seed < 6000; ++seed) {
+  for (std::uint64_t seed = 0; seed < scaled(6000U); ++seed) {
     const Sample s = sample(GetParam(), seed, 8);
     const ModelView model = view_by_name(s.model, s.options.initial);
     const Judged judged = judge(s.history, s.model, s.options);

@@ -9,6 +9,7 @@
 #include "checker/explain/recording.hpp"
 #include "support.hpp"
 #include "tests/checker/histories/tiny.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline {
 namespace {
@@ -153,7 +154,7 @@ History with_lost_answers_open(const History& history) {
 TEST(Recording, IsSaidToMakeItLegalExactlyWhereItDoes) {
   int excused = 0, remaining = 0;
   for (const std::string_view model : model_names()) {
-    for (std::uint64_t seed = 0; seed < 1500; ++seed) {
+    for (std::uint64_t seed = 0; seed < scaled(1500U); ++seed) {
       Rng rng = Rng(seed).fork(model);
       const History history = test::tiny_history(model, rng, 6);
       const Judged judged = judge(history, model);
@@ -165,8 +166,8 @@ TEST(Recording, IsSaidToMakeItLegalExactlyWhereItDoes) {
       (legal ? excused : remaining) += 1;
     }
   }
-  EXPECT_GT(excused, 50);
-  EXPECT_GT(remaining, 500);
+  EXPECT_GT(excused, scaled(50));
+  EXPECT_GT(remaining, scaled(500));
 }
 
 }  // namespace

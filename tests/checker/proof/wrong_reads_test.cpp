@@ -7,6 +7,7 @@
 #include <set>
 
 #include "support.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline {
 namespace {
@@ -118,7 +119,7 @@ TEST(WrongReads, AreNeverFoundInALegalHistoryAndNearlyAlwaysInAnIllegalOne) {
     SCOPED_TRACE(store.model + " with " + store.functions.back());
     const Verdict verdict = claimed_invalid(store.model);
     std::size_t illegal = 0, noticed = 0, listed = 0, proved = 0;
-    for (std::uint64_t seed = 0; seed < 400; ++seed) {
+    for (std::uint64_t seed = 0; seed < scaled(400U); ++seed) {
       const History history = store.history(seed);
       const bool is_legal = judge(history, store.model).kind == VerdictKind::valid;
       const ReadAnalysis analysis = analyse_reads(history, verdict, {});
@@ -133,7 +134,7 @@ TEST(WrongReads, AreNeverFoundInALegalHistoryAndNearlyAlwaysInAnIllegalOne) {
         ASSERT_EQ(judge(minimal_history(history, *anomaly), store.model).kind, VerdictKind::invalid) << "seed " << seed;
       }
     }
-    EXPECT_GT(illegal, 50U);
+    EXPECT_GT(illegal, scaled(50U));
     EXPECT_LT(illegal, 350U);
     EXPECT_GE(10 * noticed, 9 * illegal);
     EXPECT_GE(10 * proved, 9 * listed);

@@ -12,13 +12,14 @@
 #include "checker/txn/verifier/verify.hpp"
 #include "database.hpp"
 #include "every_order.hpp"
+#include "tests/support/cases.hpp"
 
 namespace faultline::test {
 namespace {
 
 std::uint64_t tiny_histories() {
   const char* wanted = std::getenv("FL_TINY");
-  return wanted != nullptr ? std::stoull(wanted) : 3000;
+  return wanted != nullptr ? std::stoull(wanted) : scaled(3000U);
 }
 
 Value misread(const Value& seen, Rng& rng) {

@@ -8,6 +8,8 @@
 #include <faultline/consistency.hpp>
 #include <faultline/rng.hpp>
 
+#include "tests/support/cases.hpp"
+
 namespace faultline::test {
 namespace {
 
@@ -159,7 +161,7 @@ using WeakerLevel = testing::TestWithParam<std::string_view>;
 
 TEST_P(WeakerLevel, AgreesWithEveryOrderAndNoProofOfAnotherHistoryShowsTheOpposite) {
   const char* wanted = std::getenv("FL_TINY");
-  const std::uint64_t count = wanted != nullptr ? std::stoull(wanted) : 2000;
+  const std::uint64_t count = wanted != nullptr ? std::stoull(wanted) : scaled(2000U);
   std::map<std::pair<std::size_t, bool>, Verdict> last;
   std::map<bool, std::uint64_t> decided;
   for (std::uint64_t seed = 0; seed < count; ++seed) {

@@ -31,7 +31,7 @@ target_include_directories(faultline_fuzz_readers PUBLIC ${root} ${root}/checker
                            ${root}/adapters/cli ${root}/adapters/live ..)
 target_link_libraries(faultline_fuzz_readers PUBLIC faultline::history fmt::fmt nlohmann_json::nlohmann_json
                       tomlplusplus::tomlplusplus CLI11::CLI11 PRIVATE faultline_flags)
-faultline_batch(faultline_fuzz_readers ${root})
+faultline_batch(faultline_fuzz_readers ${root} BY_DIRECTORY)
 faultline_optimise(faultline_fuzz_readers 2 standard)
 
 foreach(target jsonl jepsen_edn jepsen_log jepsen_tsv kv_log values certificate schedule settings)

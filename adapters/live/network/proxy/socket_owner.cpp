@@ -93,10 +93,10 @@ std::optional<std::uint64_t> SocketFinder::inode(std::uint16_t local_port, std::
 
 std::optional<std::uint64_t> inode_from_proc(std::uint16_t local_port, std::uint16_t remote_port) {
   // Addresses are printed as the number their bytes make on this machine; a mapped one ends with those of IPv4.
-  const std::string loopback = htonl(1) == 1 ? "7F000001" : "0100007F";
-  const std::string mapped = (htonl(1) == 1 ? "0000FFFF" : "FFFF0000") + loopback;
+  const std::string address = htonl(1) == 1 ? "7F000001" : "0100007F";
+  const std::string mapped = (htonl(1) == 1 ? "0000FFFF" : "FFFF0000") + address;
   const std::string ports[] = {":" + hex_port(local_port) + " ", ":" + hex_port(remote_port) + " "};
-  const std::string needles[] = {loopback + ports[0] + loopback + ports[1],
+  const std::string needles[] = {address + ports[0] + address + ports[1],
                                  mapped + ports[0] + std::string(16, '0') + mapped + ports[1]};
   for (const auto& [table, needle] :
        {std::pair("/proc/thread-self/net/tcp", needles[0]), std::pair("/proc/thread-self/net/tcp6", needles[1])}) {

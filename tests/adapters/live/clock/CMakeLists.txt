@@ -6,8 +6,6 @@ target_link_options(live_clock_target PRIVATE -fno-sanitize=all)
 
 faultline_tests(live_clock DEPENDS clock)
 add_dependencies(live_clock_test live_clock_target)
-target_compile_definitions(live_clock_test PRIVATE FL_CLOCK_TARGET="$<TARGET_FILE:live_clock_target>"
-                                                   FL_CLOCK_LIBRARY="$<TARGET_FILE:faultline_clock>")
 
 # No tier builds for arm64, where a member that only x86-64 defines breaks the link.
 add_library(live_clock_elsewhere OBJECT "${PROJECT_SOURCE_DIR}/adapters/live/clock/elsewhere/clock_fault.cpp")
@@ -18,7 +16,6 @@ add_test(NAME live_clock.other_processors_define_every_member_of_a_clock_fault
 
 # Prints how long patching stops a busy process; not a test, and built only when it is asked for.
 add_executable(live_clock_bench EXCLUDE_FROM_ALL bench/bench.cpp)
-target_link_libraries(live_clock_bench PRIVATE faultline::clock faultline_flags GTest::gtest Threads::Threads)
+target_link_libraries(live_clock_bench PRIVATE faultline::clock faultline_flags test_paths GTest::gtest Threads::Threads)
 target_include_directories(live_clock_bench PRIVATE "${PROJECT_SOURCE_DIR}")
-target_compile_definitions(live_clock_bench PRIVATE FL_CLOCK_TARGET="$<TARGET_FILE:live_clock_target>")
 add_dependencies(live_clock_bench live_clock_target)

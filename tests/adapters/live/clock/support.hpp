@@ -19,6 +19,8 @@
 
 #include <faultline/live/clock.hpp>
 
+#include "tests/support/paths.hpp"
+
 namespace faultline::live::test {
 
 using namespace std::chrono_literals;
@@ -30,7 +32,8 @@ inline std::int64_t true_clock(clockid_t clock) {
 }
 
 // Opened at once: an ordinary user may not be able to reach it where it was built.
-inline const int target_program = ::open(FL_CLOCK_TARGET, O_RDONLY | O_CLOEXEC);
+inline const int target_program =
+    ::open(built_path("tests/adapters/live/clock/live_clock_target").c_str(), O_RDONLY | O_CLOEXEC);
 
 // A child of this test, killed and reaped at the end.
 class Target {
@@ -41,7 +44,7 @@ class Target {
     int to[2], from[2];
     EXPECT_EQ(::pipe2(to, O_CLOEXEC), 0);
     EXPECT_EQ(::pipe2(from, O_CLOEXEC), 0);
-    arguments.insert(arguments.begin(), FL_CLOCK_TARGET);
+    arguments.insert(arguments.begin(), built_path("tests/adapters/live/clock/live_clock_target"));
     std::vector<char*> argv;
     for (auto& argument : arguments) argv.push_back(argument.data());
     argv.push_back(nullptr);

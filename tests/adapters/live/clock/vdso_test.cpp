@@ -15,6 +15,7 @@
 #include "adapters/live/clock/x86_64/patch.hpp"
 #include "adapters/live/clock/x86_64/process.hpp"
 #include "adapters/live/clock/x86_64/stub.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::live::clock {
 namespace {
@@ -220,10 +221,11 @@ std::string output_of(const std::string& command) {
 
 // What is copied elsewhere must not expect anything there.
 TEST(ClockStub, HasNoRelocationNoVectorRegisterAndNoCallOutside) {
-  const std::string relocations = output_of("readelf -rW " FL_CLOCK_LIBRARY);
+  const std::string relocations = output_of("readelf -rW " + built_path("adapters/live/clock/libfaultline_clock.a"));
   EXPECT_NE(relocations.find(".rela.text"), std::string::npos) << "nothing was examined";
   EXPECT_EQ(relocations.find(".relafl_clock_stub"), std::string::npos) << relocations;
-  const std::string code = output_of("objdump -d --no-show-raw-insn -j fl_clock_stub " FL_CLOCK_LIBRARY " 2>/dev/null");
+  const std::string code = output_of("objdump -d --no-show-raw-insn -j fl_clock_stub " +
+                                     built_path("adapters/live/clock/libfaultline_clock.a") + " 2>/dev/null");
   EXPECT_NE(code.find("syscall"), std::string::npos) << "nothing was examined";
   for (const char* forbidden :
        {"%xmm", "%ymm", "%zmm", "%st", "%fs:", "%gs:", "@plt", "__stack_chk", "__asan", "__ubsan"})

@@ -3,6 +3,7 @@
 
 #include "adapters/live/remote/node_link.hpp"
 #include "nodes.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::live::remote {
 namespace {
@@ -15,7 +16,7 @@ LinkOptions link_options(const InventoryNode& node, const Nodes& nodes) {
           .state = nodes.state(node.name).string(),
           .run_id = fresh_run_id(),
           .time_to_live = std::chrono::seconds(30),
-          .agent = agent_at(FL_AGENT).value()};
+          .agent = agent_at(built_path("bin/faultline-agent")).value()};
 }
 
 TEST(RemoteAccess, AKeyOfTheSshAgentLetsInWithoutAFile) {

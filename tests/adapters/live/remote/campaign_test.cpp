@@ -3,6 +3,7 @@
 
 #include "history/base/phrases.hpp"
 #include "nodes.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::live::remote {
 namespace {
@@ -73,7 +74,7 @@ TEST(RemoteManual, ItsCommandsWork) {
   FL_SKIP_UNLESS(packet_faults_work());
   Nodes nodes;
   int commands = 0;
-  for (const std::string& line : split(live::test::read_file(FL_SOURCE_DIR "/docs/remote-hosts.md"), '\n')) {
+  for (const std::string& line : split(live::test::read_file(source_path("docs/remote-hosts.md")), '\n')) {
     if (!line.starts_with("faultline ")) continue;
     std::vector<std::string> words = split(line.substr(line.find(' ') + 1), ' ');
     std::ranges::replace(words, "nodes.toml", nodes.write_inventory().string());
@@ -92,10 +93,10 @@ TEST(RemoteCampaign, TheSmokeCampaignPassesWithRaftdByDescriptionHereAndOverSsh)
   const auto replaced = [](std::string text, const std::string& old, const std::string& by) {
     return text.replace(text.find(old), old.size(), by);
   };
-  const std::string description = live::test::read_file(FL_SOURCE_DIR "/tests/adapters/systems/raftd/system.toml");
+  const std::string description = live::test::read_file(source_path("tests/adapters/systems/raftd/system.toml"));
   std::ofstream(nodes.folder() / "system.toml")
       << replaced(description, "[\"raftd", "[\"./" + fs::relative(nodes.raftd(), nodes.folder().path()).string());
-  std::string smoke = replaced(live::test::read_file(FL_SOURCE_DIR "/tests/campaigns/smoke.toml"), "parallel-live = 2",
+  std::string smoke = replaced(live::test::read_file(source_path("tests/campaigns/smoke.toml")), "parallel-live = 2",
                                "parallel-live = 1");
   if (std::getenv("FL_WHOLE") == nullptr)
     smoke = smoke.substr(0, smoke.find("[[matrix]]")) +

@@ -7,6 +7,7 @@
 
 #include "adapters/live/remote/node_link.hpp"
 #include "nodes.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::live::remote {
 namespace {
@@ -22,7 +23,7 @@ LinkOptions link_options(const Nodes& nodes, const NodeName& name, Duration time
           .state = nodes.state(name).string(),
           .run_id = fresh_run_id(),
           .time_to_live = time_to_live,
-          .agent = agent_at(FL_AGENT).value()};
+          .agent = agent_at(built_path("bin/faultline-agent")).value()};
 }
 
 TEST(RemoteLink, ARequestWhoseReplyIsLostActsOnce) {
@@ -99,7 +100,7 @@ TEST(RemoteLink, AnUploadThatIsNotWhatItsNameSaysIsReplaced) {
   fs::resize_file(agent, fs::file_size(agent) / 2);
   NodeLink link(link_options(nodes, "n1", std::chrono::seconds(30)));
   EXPECT_TRUE(is_ok(link.connect()));
-  EXPECT_EQ(live::test::read_file(agent), live::test::read_file(FL_AGENT));
+  EXPECT_EQ(live::test::read_file(agent), live::test::read_file(built_path("bin/faultline-agent")));
 }
 
 TEST(RemoteLease, ANodeHealsWhatLapsesAndTheNextStartReportsIt) {

@@ -9,6 +9,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "tests/support/paths.hpp"
+
 namespace faultline::live::remote::test {
 namespace {
 
@@ -145,9 +147,9 @@ std::string Nodes::rules(const NodeName& node) const {
 fs::path Nodes::raftd() const {
   const fs::path small = folder_ / "raftd";
   if (fs::exists(small)) return small;
-  const auto stripped =
-      run_command({"strip", "--strip-debug", "-o", small.string(), FL_RAFTD}, "", "", std::chrono::minutes(1));
-  return stripped.ok() && stripped.value().status == 0 ? small : fs::path(FL_RAFTD);
+  const auto stripped = run_command({"strip", "--strip-debug", "-o", small.string(), built_path("bin/raftd")}, "", "",
+                                    std::chrono::minutes(1));
+  return stripped.ok() && stripped.value().status == 0 ? small : fs::path(built_path("bin/raftd"));
 }
 
 std::string Nodes::raft_table() const { return "[targets.raft]\nupload = \"" + raftd().string() + "\"\n"; }
@@ -165,7 +167,7 @@ void Nodes::set_wire(const NodeName& node, bool up) {
 }
 
 CommandResult Nodes::faultline(const std::vector<std::string>& words, Duration limit) const {
-  std::vector<std::string> command{FL_FAULTLINE};
+  std::vector<std::string> command{built_path("bin/faultline")};
   command.insert(command.end(), words.begin(), words.end());
   auto done = run_command(command, "", "", limit);
   EXPECT_TRUE(done.ok()) << (done.ok() ? "" : done.error().to_string());
@@ -176,10 +178,12 @@ LocalClusterOptions gossip_on(const Nodes& nodes, const Inventory& inventory, st
   std::vector<NodeName> names;
   for (const auto& node : inventory.nodes) names.push_back(node.name);
   LocalClusterOptions options = live::test::gossip_options(nodes.folder() / "run", NetworkKind::automatic, names);
-  options.machines = make_machines(
-      {.inventory = inventory, .target = "gossip", .agent = FL_AGENT, .note = [notes](const std::string& text) {
-         if (notes != nullptr) notes->push_back(text);
-       }});
+  options.machines = make_machines({.inventory = inventory,
+                                    .target = "gossip",
+                                    .agent = built_path("bin/faultline-agent"),
+                                    .note = [notes](const std::string& text) {
+                                      if (notes != nullptr) notes->push_back(text);
+                                    }});
   return options;
 }
 

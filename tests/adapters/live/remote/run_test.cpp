@@ -5,6 +5,7 @@
 #include <nlohmann/json.hpp>
 
 #include "nodes.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::live::remote {
 namespace {
@@ -107,8 +108,8 @@ TEST(RemoteRun, AnyDeploymentIsDrivenByItsOwnCommandsAndNoSecretIsKept) {
   FL_SKIP_UNLESS(test::can_host_nodes());
   Nodes nodes;
   std::string tables = deployment;
-  for (const auto& [from, to] :
-       {std::pair<std::string, std::string>("RAFTD", FL_RAFTD), {"FOLDER", nodes.folder().path().string()}}) {
+  for (const auto& [from, to] : {std::pair<std::string, std::string>("RAFTD", built_path("bin/raftd")),
+                                 {"FOLDER", nodes.folder().path().string()}}) {
     for (std::size_t at = 0; (at = tables.find(from, at)) != std::string::npos; at += to.size())
       tables.replace(at, from.size(), to);
   }
@@ -216,8 +217,8 @@ TEST(RemoteRun, WhatIsWrongWithAnInventoryIsSaidBeforeAnythingStarts) {
   const Folder folder;
   std::ofstream(folder / "nodes.toml") << "[nodes.n1]\naddres = \"10.0.0.1\"\n";
   const auto run = [&](const std::vector<std::string>& more) {
-    std::vector<std::string> words{
-        FL_FAULTLINE, "run", "--inventory", (folder / "nodes.toml").string(), "--out", (folder / "runs").string()};
+    std::vector<std::string> words{built_path("bin/faultline"),      "run",   "--inventory",
+                                   (folder / "nodes.toml").string(), "--out", (folder / "runs").string()};
     words.insert(words.end(), more.begin(), more.end());
     return run_command(words, "", "").value();
   };

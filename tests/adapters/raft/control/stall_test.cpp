@@ -14,6 +14,7 @@
 #include <faultline/workload.hpp>
 
 #include "adapters/raft/control/row.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::raft {
 namespace {
@@ -48,7 +49,7 @@ History stalled_run(Generator clients, std::string_view name) {
   const Folder folder;
   live::TargetOptions options{.nodes = 3, .run_directory = folder.run()};
   options.network = live::NetworkKind::proxy;
-  options.binary = FL_RAFTD;
+  options.binary = built_path("bin/raftd");
   options.concurrency = 10;
   options.objects = find_workload(name).value().objects;
   const auto target = make_target(std::move(options));

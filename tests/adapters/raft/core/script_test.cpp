@@ -19,6 +19,7 @@
 #include <sstream>
 
 #include "network.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::raft::test {
 namespace {
@@ -172,7 +173,7 @@ std::string replay(const std::string& text, std::string& violations) {
 }
 
 TEST(Scripts, HappenAsWritten) {
-  const std::filesystem::path folder = FL_SOURCE_DIR "/tests/adapters/raft/core/scripts";
+  const std::filesystem::path folder = source_path("tests/adapters/raft/core/scripts");
   std::size_t scripts = 0;
   for (const auto& file : std::filesystem::directory_iterator(folder)) {
     std::ostringstream text;

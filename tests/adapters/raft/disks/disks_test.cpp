@@ -14,6 +14,7 @@
 #include <faultline/live/disk.hpp>
 
 #include "adapters/raft/control/row.hpp"
+#include "tests/support/paths.hpp"
 
 namespace faultline::raft {
 namespace {
@@ -32,7 +33,7 @@ class Cluster {
     live::TargetOptions options{.nodes = 3, .spares = spares, .run_directory = folder_ / "run"};
     options.network = live::NetworkKind::proxy;
     options.disks = {.supervised = true, .reads = true, .seed = 7};
-    options.binary = FL_RAFTD;
+    options.binary = built_path("bin/raftd");
     options.fsync = fsync ? "always" : "off";
     options.snapshot_entries = 50;
     target_ = make_target(std::move(options));

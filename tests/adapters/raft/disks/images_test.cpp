@@ -22,6 +22,7 @@
 #include <faultline/live/local_cluster.hpp>
 
 #include "adapters/raft/control/row.hpp"
+#include "tests/support/paths.hpp"
 #include "tests/support/requirements.hpp"
 
 namespace faultline::raft {
@@ -54,7 +55,7 @@ class Folder {
     live::TargetOptions options{.nodes = 3, .run_directory = path_ / "run"};
     options.network = live::NetworkKind::proxy;
     options.disks = {.images = true};
-    options.binary = FL_RAFTD;
+    options.binary = built_path("bin/raftd");
     options.fsync = fsync ? "always" : "off";
     return make_target(std::move(options));
   }

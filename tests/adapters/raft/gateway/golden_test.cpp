@@ -14,6 +14,8 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/paths.hpp"
+
 namespace faultline::raft::gateway {
 namespace {
 
@@ -30,7 +32,7 @@ struct Case {
   std::vector<Step> steps;
 };
 
-std::string folder() { return std::string(FL_SOURCE_DIR) + "/tests/adapters/etcd/conformance/"; }
+std::string folder() { return source_path("tests/adapters/etcd/conformance/"); }
 
 std::vector<Case> read_cases(const std::string& path) {
   std::ifstream file(path);

@@ -7,6 +7,8 @@
 #include <faultline/raft/kv/store.hpp>
 #include <faultline/rng.hpp>
 
+#include "tests/support/cases.hpp"
+
 namespace faultline::raft::kv {
 namespace {
 
@@ -83,7 +85,7 @@ Operations random_operations(Rng& rng, int depth) {
 TEST(Check, AKeyWrittenTwiceIsFoundAsByItsTwin) {
   Rng rng(11);
   std::uint64_t refused = 0;
-  for (int i = 0; i < 100'000; ++i) {
+  for (int i = 0; i < scaled(100'000); ++i) {
     const Txn txn{.success = random_operations(rng, 2), .failure = random_operations(rng, 1)};
     const bool expected = written(txn.success).twice || written(txn.failure).twice;
     const auto failure = check(Command{.request = txn});
@@ -92,8 +94,8 @@ TEST(Check, AKeyWrittenTwiceIsFoundAsByItsTwin) {
     ASSERT_EQ(*failure, errors::duplicate_key());
     ++refused;
   }
-  EXPECT_GT(refused, 10'000U);
-  EXPECT_LT(refused, 90'000U);
+  EXPECT_GT(refused, scaled(10'000U));
+  EXPECT_LT(refused, scaled(90'000U));
 }
 
 }  // namespace

@@ -1,0 +1,51 @@
+"""The batches and the compiler cache of .cmake, on a tiny project with the real compilers."""
+import shutil
+from pathlib import Path
+
+from as_a_user import ROOT, AsAUser
+from units import read_units
+
+PROJECT = '''
+cmake_minimum_required(VERSION 3.25)
+project(tiny CXX)
+list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/.cmake)
+include(FaultlineRoom)
+find_package(fmt REQUIRED)
+set(FAULTLINE_HEADERS_system <cstdio>)
+faultline_room(word DIR word)
+faultline_program(say main.cpp DEPENDS word)
+'''
+
+
+class Building(AsAUser):
+    def expect_a_second_clone_to_reuse_the_first(self, compiler):
+        if not shutil.which('ccache'):
+            self.skipTest('ccache is not installed')
+        self.write('first/CMakeLists.txt', PROJECT)
+        self.write('first/main.cpp', '#include <cstdio>\nconst char* word();\nint main() { std::puts(word()); }\n')
+        self.write('first/word/word.cpp', '#include "word.hpp"\nconst char* word() { return WORD; }\n')
+        self.write('first/word/word.hpp', '#define WORD "one"\n')
+        build = f'CXX={compiler} cmake --preset quick >&2; ninja -C build/quick >&2; build/quick/bin/say'
+        self.sh(f'cp -r {ROOT}/.cmake {ROOT}/CMakePresets.json first; mkdir "far away"; cp -r first "far away/second"')
+        self.assertEqual(self.sh(f'cd first; {build}'), 'one\n')
+        self.assertEqual(self.sh(f'rm -r first; ccache --zero-stats >&2; cd far*/second; {build}'), 'one\n')
+        self.expect('ccache --print-stats', 0, r' cache_miss 0 .* direct_cache_hit 4 ')
+        # This compiles behind the precompiled header of the clone that is gone.
+        self.edit('far away/second/word/word.hpp', 'one', 'two')
+        self.assertEqual(self.sh(f'cd far*/second; {build}'), 'two\n')
+
+    def test_a_second_clone_compiles_only_its_changes_with_clang(self):
+        self.expect_a_second_clone_to_reuse_the_first('clang++-19')
+
+    def test_a_second_clone_compiles_only_its_changes_with_gcc(self):
+        self.expect_a_second_clone_to_reuse_the_first('g++')
+
+    def test_no_verifier_shares_a_batch_with_a_search(self):
+        def verifies(source):
+            return source.parent.name in ('proof', 'verifier') or source.name.endswith('verify.cpp')
+
+        for preset in ('quick', 'release'):
+            self.sh(f'cmake -S {ROOT} -B {preset} --preset {preset} -DFAULTLINE_PARTS=libraries')
+            batches = [unit.sources for unit in read_units(self.folder / preset) if 'faultline_checker-' in unit.file.name]
+            with_a_verifier = [source for sources in batches if any(map(verifies, sources)) for source in sources]
+            self.assertCountEqual(with_a_verifier, filter(verifies, Path(ROOT, 'checker').rglob('*.cpp')))
