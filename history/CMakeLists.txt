@@ -1,5 +1,5 @@
 find_package(ZLIB REQUIRED)
 find_library(FAULTLINE_ZSTD zstd REQUIRED)
 faultline_room(base EXPORTED SANITIZED DIR base)
-faultline_room(history EXPORTED SANITIZED SOURCES_FROM . bytes causes json jepsen mapping records recording rewriting txn mvcc
+faultline_room(history EXPORTED SANITIZED SOURCES_FROM . bytes causes faults json jepsen mapping records recording rewriting txn mvcc
                DEPENDS base PRIVATE fmt::fmt simdjson::simdjson ZLIB::ZLIB $<BUILD_INTERFACE:${FAULTLINE_ZSTD}> $<INSTALL_INTERFACE:zstd>)

@@ -70,13 +70,6 @@ std::size_t leaders_by_status(const History& history) {
   return by_term.size() + without_term;
 }
 
-std::string kind_of(std::string_view f) {
-  for (const std::string_view prefix : {"start-", "stop-"}) {
-    if (f.starts_with(prefix)) return std::string(f.substr(prefix.size()));
-  }
-  return {};
-}
-
 // Whether a fault of this kind may be one of the package's.
 bool draws(const Package& package, std::string_view kind) {
   const Kind* known = find_kind(kind);
@@ -84,142 +77,90 @@ bool draws(const Package& package, std::string_view kind) {
          (package.kind == "action" && package.name == kind) || (known != nullptr && known->package == package.name);
 }
 
-std::int64_t amount(const Value& counter) {
-  if (counter.is_integer()) return counter.as_integer();
-  if (counter.is_list()) return static_cast<std::int64_t>(counter.as_list().size());
-  if (counter.is_map()) return static_cast<std::int64_t>(counter.as_map().size());
-  return 0;
+void describe_effect(KindEffect& mine) {
+  const auto append = [&](std::string_view text) { mine.text += (mine.text.empty() ? "" : ", ") + std::string(text); };
+  if (const Kind* kind = find_kind(mine.kind); kind != nullptr) {
+    for (const Evidence& evidence : kind->evidence) {
+      const auto found = mine.counters.find(std::string(evidence.counter));
+      if (found != mine.counters.end()) append(counted_evidence(found->second, evidence.text));
+    }
+  } else {
+    for (const auto& [name, n] : mine.counters) append(fmt::format("{} {}", n, name));
+  }
+  mine.bit = !mine.text.empty() || mine.leader_changes > 0;
+  if (mine.leader_changes > 0)
+    append(fmt::format("{} leader change{}", mine.leader_changes, mine.leader_changes == 1 ? "" : "s"));
+  // An action that returned an error may have done a part of its work.
+  if (const auto errors = mine.counters.find("action_errors"); errors != mine.counters.end())
+    append(counted_evidence(errors->second, "actions returned an error"));
+  if (mine.text.empty()) mine.text = mine.count == 0 && mine.failed > 0 ? "never applied: " + mine.error : "no effect";
 }
 
-class Collector {
- public:
-  void see_completion(const Value& extra) {
-    if (!leadership_.changed(extra)) return;
-    for (const std::string& kind : active_) ++effect(kind).leader_changes;
+// The completions that tell of a new leader.
+std::vector<EventIndex> changes_of_leader(const History& history) {
+  Leadership leadership;
+  std::vector<EventIndex> changes;
+  for (EventIndex i = 0; i < history.size(); ++i) {
+    const bool is_answer = history.process(i) != nemesis_process && history.type(i) != EventType::invoke;
+    if (is_answer && leadership.changed(history.extra(i))) changes.push_back(i);
   }
+  return changes;
+}
 
-  void see_note(const Event& event) {
-    if (event.f == "heal-all") return heal_all(event);
-    const std::string kind = kind_of(event.f);
-    if (kind.empty()) return;
-    const bool starts = event.f.starts_with("start-");
-    if (event.type == EventType::invoke) {
-      if (starts) active_.insert(kind);
-      return;
-    }
-    KindEffect& mine = effect(kind);
-    add(mine, event.value.get("done"));
-    if (!starts) {
-      active_.erase(kind);
-    } else if (event.error().is_null()) {
-      ++mine.count;
-      if (event.value.get("done").get("refused").is_string()) ++mine.counters["action_errors"];
-    } else {
-      ++mine.failed;
-      // A partition that failed was taken back, so a later election is not its effect.
-      if (kind == "partition" && mine.count == 0) {
-        mine.leader_changes = 0;
-        active_.erase(kind);
-      }
-      if (mine.error.empty())
-        mine.error = event.error().is_string() ? event.error().as_text() : event.error().to_string();
-    }
-  }
+void add_to_effect(KindEffect& effect, const FaultRecord& fault) {
+  for (const auto& [name, count] : fault.counters()) effect.counters[name] += count;
+  ++(fault.was_injected() ? effect.count : effect.failed);
+  if (fault.kind == FaultKind::action && !fault.refusal().empty()) ++effect.counters["action_errors"];
+  if (effect.error.empty()) effect.error = fault.start.error;
+}
 
-  std::vector<KindEffect> finish() && {
-    for (KindEffect& mine : effects_) describe(mine);
-    return std::move(effects_);
-  }
-
- private:
-  KindEffect& effect(const std::string& kind) {
-    const auto found =
-        std::find_if(effects_.begin(), effects_.end(), [&](const KindEffect& e) { return e.kind == kind; });
-    if (found != effects_.end()) return *found;
-    effects_.emplace_back().kind = kind;
-    return effects_.back();
-  }
-
-  static void add(KindEffect& mine, const Value& done) {
-    if (!done.is_map()) return;
-    for (const auto& [name, counter] : done.as_map()) {
-      if (const std::int64_t n = amount(counter); n > 0 && name.is_string())
-        mine.counters[std::string(name.as_text())] += n;
-    }
-  }
-
-  void heal_all(const Event& event) {
-    if (event.type == EventType::invoke) return;
-    const Value& stopped = event.value.get("stopped");
-    if (stopped.is_list()) {
-      for (const Value& one : stopped.as_list()) {
-        if (one.get("kind").is_string()) add(effect(std::string(one.get("kind").as_text())), one.get("done"));
-      }
-    }
-    active_.clear();
-  }
-
-  static void describe(KindEffect& mine) {
-    const auto append = [&](std::string_view text) {
-      mine.text += (mine.text.empty() ? "" : ", ") + std::string(text);
-    };
-    if (const Kind* kind = find_kind(mine.kind); kind != nullptr) {
-      for (const Evidence& evidence : kind->evidence) {
-        const auto found = mine.counters.find(std::string(evidence.counter));
-        if (found != mine.counters.end()) append(counted_evidence(found->second, evidence.text));
-      }
-    } else {
-      for (const auto& [name, n] : mine.counters) append(fmt::format("{} {}", n, name));
-    }
-    mine.bit = !mine.text.empty() || mine.leader_changes > 0;
-    if (mine.leader_changes > 0)
-      append(fmt::format("{} leader change{}", mine.leader_changes, mine.leader_changes == 1 ? "" : "s"));
-    // An action that returned an error may have done a part of its work.
-    if (const auto errors = mine.counters.find("action_errors"); errors != mine.counters.end())
-      append(counted_evidence(errors->second, "actions returned an error"));
-    if (mine.text.empty())
-      mine.text = mine.count == 0 && mine.failed > 0 ? "never applied: " + mine.error : "no effect";
-  }
-
-  std::vector<KindEffect> effects_;
-  std::set<std::string> active_;
-  Leadership leadership_;
-};
+std::vector<FaultRecord> faults_of_nemesis(const History& history) {
+  std::vector<FaultRecord> faults = fault_records(history);
+  std::erase_if(faults, [](const FaultRecord& fault) { return fault.kind == FaultKind::mark; });
+  return faults;
+}
 
 }  // namespace
 
+bool took_effect(const FaultRecord& fault) {
+  const Kind* kind = find_kind(fault.kind_name);
+  const auto is_shown = [&](const Evidence& evidence) { return fault.count(evidence.counter) > 0; };
+  return fault.was_injected() && kind != nullptr && std::ranges::any_of(kind->evidence, is_shown);
+}
+
 std::vector<KindEffect> fault_effects(const History& history) {
-  Collector collector;
-  for (EventIndex i = 0; i < history.size(); ++i) {
-    if (history.process(i) == nemesis_process) {
-      collector.see_note(history.event(i));
-    } else if (history.type(i) != EventType::invoke) {
-      collector.see_completion(history.extra(i));
-    }
+  const std::vector<EventIndex> changes = changes_of_leader(history);
+  std::vector<KindEffect> effects;
+  std::map<std::string, EventIndex> counted_until;  // by kind, since its faults may overlap
+  for (const FaultRecord& fault : faults_of_nemesis(history)) {
+    if (!fault.start.is_complete()) continue;
+    auto effect = std::ranges::find(effects, fault.kind_name, &KindEffect::kind);
+    if (effect == effects.end()) effect = effects.insert(effect, KindEffect{.kind = fault.kind_name});
+    add_to_effect(*effect, fault);
+    // An election is not the effect of a fault that failed.
+    if (!fault.was_injected() && !fault.works_while_starting()) continue;
+    EventIndex& until = counted_until[fault.kind_name];
+    const EventIndex from = std::max(until, fault.start.invoked);
+    until = std::max(from, fault.stop.completed);
+    effect->leader_changes +=
+        static_cast<std::size_t>(std::ranges::lower_bound(changes, until) - std::ranges::lower_bound(changes, from));
   }
-  return std::move(collector).finish();
+  std::ranges::for_each(effects, describe_effect);
+  return effects;
 }
 
 std::size_t leader_changes(const History& history) {
-  if (const std::size_t leaders = leaders_by_status(history); leaders > 0) return leaders - 1;
-  Leadership leadership;
-  std::size_t count = 0;
-  for (EventIndex i = 0; i < history.size(); ++i) {
-    if (history.process(i) != nemesis_process && history.type(i) != EventType::invoke &&
-        leadership.changed(history.extra(i)))
-      ++count;
-  }
-  return count;
+  const std::size_t leaders = leaders_by_status(history);
+  return leaders > 0 ? leaders - 1 : changes_of_leader(history).size();
 }
 
 std::vector<std::string> never_came(const History& history, std::span<const std::string> requested) {
   std::set<std::string, std::less<>> begun;
-  for (const EventIndex note : history.notes()) {
-    const std::string& f = history.functions()[history.function(note)];
+  for (const FaultRecord& fault : faults_of_nemesis(history)) {
     // Each built-in action has a package of its name.
-    const Value& action = history.value(note).get("parameters").get("name");
-    if (f.starts_with("start-")) begun.insert(action.is_string() ? std::string(action.as_text()) : kind_of(f));
-    if (f == "start-action") begun.emplace(actions_package);
+    const Value& action = fault.parameter("name");
+    begun.insert(action.is_string() ? std::string(action.as_text()) : fault.kind_name);
+    if (fault.kind == FaultKind::action) begun.emplace(actions_package);
   }
   std::vector<std::string> missing;
   for (const std::string& name : requested) {
@@ -260,13 +201,9 @@ std::string vacuous(const History& history, std::span<const std::string> request
     for (const KindEffect& e : effects) reason += fmt::format("{}{}: {}", reason.empty() ? "" : "; ", e.kind, e.text);
     return reason;
   }
-  bool began = false;
-  for (EventIndex i = 0; i < history.size(); ++i) {
-    if (history.process(i) == nemesis_process) {
-      began = began || !kind_of(history.functions()[history.function(i)]).empty();
-    } else if (began && history.type(i) == EventType::ok && history.functions()[history.function(i)] != "watch") {
-      return {};
-    }
+  for (EventIndex i = faults_of_nemesis(history).front().start.invoked; i < history.size(); ++i) {
+    const bool is_success = history.process(i) != nemesis_process && history.type(i) == EventType::ok;
+    if (is_success && history.functions()[history.function(i)] != "watch") return {};
   }
   return "no operation succeeded after the first fault began";
 }

@@ -14,20 +14,16 @@ namespace faultline {
 namespace {
 
 // A world that performs a schedule by itself tells which decision it was; else they are counted.
-std::uint64_t id_of(const Event& note, const Schedule& so_far) {
+std::uint64_t id_of(const FaultRecord& fault, const Schedule& so_far) {
+  if (fault.decision != 0 && std::ranges::count(so_far.decisions, fault.decision, &Decision::id) == 0)
+    return fault.decision;
   std::uint64_t largest = 0;
-  const Value& told = note.extra.get("decision");
-  bool is_free = told.is_integer() && told.as_integer() >= 1;
-  for (const Decision& decision : so_far.decisions) {
-    largest = std::max(largest, decision.id);
-    is_free = is_free && decision.id != static_cast<std::uint64_t>(told.as_integer());
-  }
-  return is_free ? static_cast<std::uint64_t>(told.as_integer()) : largest + 1;
+  for (const Decision& decision : so_far.decisions) largest = std::max(largest, decision.id);
+  return largest + 1;
 }
 
 // The event that it followed, if it can be waited for again.
-std::optional<EventTrigger> event_of(const Event& note, const Schedule& so_far) {
-  const Value& told = note.extra.get("on");
+std::optional<EventTrigger> event_of(const Value& told, const Schedule& so_far) {
   if (told.is_null()) return std::nullopt;
   auto trigger = trigger_from_value(told, {});
   if (!trigger) return std::nullopt;
@@ -57,65 +53,42 @@ struct Performed {
   std::vector<InjectedFault> injected;  // one for each decision
 };
 
-Performed read_notes(const History& history, std::uint64_t seed, bool keeps_roles) {
-  struct Begun {
-    std::size_t decision;
-    Duration at;
-    Fault fault;  // as it was resolved
-    Value id;     // of the decision, if its notes have one
-  };
-  Schedule schedule{.seed = seed, .decisions = {}};
-  std::vector<Begun> active;  // oldest first
-  std::vector<InjectedFault> injected;
-  // The operations of different decisions may overlap, so a completion finds its invocation by the decision.
-  std::map<Value, Event> invocations;
-  for (const EventIndex note : history.notes()) {
-    const Event event = history.event(note);
-    if (!event.f.starts_with("start-") && !event.f.starts_with("stop-")) continue;
-    const Value& id = event.extra.get("decision");
-    if (event.type == EventType::invoke) {
-      invocations[id] = invocations[Value()] = event;
-      continue;
-    }
-    const auto fault = fault_of_note(event.value);
-    if (!fault) continue;  // notes of another tool
-    const Event& invocation = invocations[invocations.contains(id) ? id : Value()];
-    const Value& late = event.extra.get("late");
-    const Duration asked = invocation.time == no_time ? Duration() : invocation.time.time_since_epoch();
-    const Duration at = asked + Duration(late.is_integer() ? late.as_integer() : 0);
-    if (event.f == "start-" + fault.value().kind && event.error().is_null()) {
-      const auto invoked = fault_of_note(invocation.value);
-      const bool keeps_role = keeps_roles && invoked && needs_primaries(invoked.value());
-      active.push_back({schedule.decisions.size(), at, fault.value(), id});
-      Decision decision{
-          .id = id_of(event, schedule), .when = at, .lasts = {}, .fault = keeps_role ? invoked.value() : fault.value()};
-      if (auto on = event_of(event, schedule)) decision.when = std::move(*on);
-      const Duration applied = std::max(at, event.time.time_since_epoch());
-      injected.push_back({decision, at, applied, event.value.get("done")});
-      schedule.decisions.push_back(std::move(decision));
-    } else if (event.f == "stop-" + fault.value().kind) {
-      const auto ended = std::ranges::find_if(active, [&](const Begun& begun) {
-        return begun.fault == fault.value() && (id.is_null() || begun.id.is_null() || begun.id == id);
-      });
-      if (ended == active.end()) continue;
-      schedule.decisions[ended->decision].lasts = std::max(Duration::zero(), at - ended->at);
-      injected[ended->decision].decision.lasts = schedule.decisions[ended->decision].lasts;
-      active.erase(ended);
-    }
+Duration since_run_began(Instant time) { return time == no_time ? Duration() : time.time_since_epoch(); }
+
+Performed performed_in(const History& history, std::uint64_t seed, bool keeps_roles) {
+  std::vector<FaultRecord> records = fault_records(history);
+  std::ranges::stable_sort(records, {}, [](const FaultRecord& record) { return record.start.completed; });
+  Performed performed{.schedule = {.seed = seed, .decisions = {}}, .injected = {}};
+  for (const FaultRecord& record : records) {
+    const auto asked = fault_from_value(record.asked), resolved = fault_from_value(record.resolved);
+    const bool is_own = resolved && resolved.value().kind == record.kind_name;  // else another tool wrote it
+    if (!is_own || !record.was_injected()) continue;
+    const Duration at = since_run_began(record.start.invoked_at) + record.late;
+    const bool keeps_role = keeps_roles && asked && needs_primaries(asked.value());
+    Decision decision{.id = id_of(record, performed.schedule),
+                      .when = at,
+                      .lasts = {},
+                      .fault = keeps_role ? asked.value() : resolved.value()};
+    if (auto on = event_of(record.trigger, performed.schedule)) decision.when = std::move(*on);
+    if (record.stop.is_complete() && !record.lasted_until_healing)
+      decision.lasts = std::max(Duration(), since_run_began(record.stop.invoked_at) - at);
+    const Duration applied = std::max(at, since_run_began(record.start.completed_at));
+    performed.injected.push_back({decision, at, applied, record.start.done, record});
+    performed.schedule.decisions.push_back(std::move(decision));
   }
-  return {std::move(schedule), std::move(injected)};
+  return performed;
 }
 
 }  // namespace
 
 Schedule schedule_from_history(const History& history, std::uint64_t seed) {
-  return read_notes(history, seed, false).schedule;
+  return performed_in(history, seed, false).schedule;
 }
 
-std::vector<InjectedFault> injected_faults(const History& history) { return read_notes(history, 0, false).injected; }
+std::vector<InjectedFault> injected_faults(const History& history) { return performed_in(history, 0, false).injected; }
 
 Schedule schedule_to_repeat(const History& history, std::uint64_t seed) {
-  Schedule schedule = read_notes(history, seed, true).schedule;
+  Schedule schedule = performed_in(history, seed, true).schedule;
   for (Decision& decision : schedule.decisions) decision.fault = action::with_defaults(std::move(decision.fault));
   return schedule;
 }

@@ -298,11 +298,11 @@ std::vector<FaultCoverage> fault_coverage(const History& history) {
   std::vector<FaultCoverage> kinds;
   std::vector<FaultyTimes> joined;
   for (const FaultBand& band : fault_bands(history)) {
-    const auto same = [&](const FaultCoverage& f) { return f.kind == band.kind; };
+    const auto same = [&](const FaultCoverage& f) { return f.kind == band.kind_name; };
     const auto at = static_cast<std::size_t>(std::find_if(kinds.begin(), kinds.end(), same) - kinds.begin());
     if (at == kinds.size() && kinds.size() == max_fault_kinds) continue;
     if (at == kinds.size()) {
-      kinds.push_back({.kind = band.kind, .under = {}});
+      kinds.push_back({.kind = band.kind_name, .under = {}});
       joined.emplace_back();
     }
     ++kinds[at].count;

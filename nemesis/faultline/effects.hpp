@@ -2,6 +2,7 @@
 // the verdict: a run whose faults all missed proves nothing.
 #pragma once
 
+#include <faultline/fault_record.hpp>
 #include <faultline/history.hpp>
 
 #include <map>
@@ -23,6 +24,9 @@ struct KindEffect {
   bool bit = false;                // a counter that shows an effect of this kind is above zero
   std::string text;                // "812 packets dropped, 3 leader changes", "no effect"
 };
+
+// Whether it was injected, and a counter of its kind shows an effect.
+bool took_effect(const FaultRecord& fault);
 
 // By kind, in order of first appearance.
 std::vector<KindEffect> fault_effects(const History& history);

@@ -5,6 +5,7 @@
 // roles that the victims had, and can be performed many times in one run. Pure.
 #pragma once
 
+#include <faultline/fault_record.hpp>
 #include <faultline/schedule.hpp>
 #include <faultline/system_event.hpp>
 
@@ -15,6 +16,7 @@ struct InjectedFault {
   Decision decision;  // with its trigger, and the nodes that it hit
   Duration asked{}, applied{};
   Value done;  // what the world reported, such as {"killed":{"n1":4711}}
+  FaultRecord record = {};
 };
 // In the order of schedule_from_history().
 std::vector<InjectedFault> injected_faults(const History& history);

@@ -77,7 +77,7 @@ void write_faults(JsonWriter& json, const History& history, const PageClock& clo
   std::size_t written = 0;
   for (const FaultBand& band : fault_bands(history)) {
     if (!clock.knows(history, band.from) || written++ >= max_bands) continue;
-    json.open_object(true).key("label").string(band.label()).key("kind").string(band.kind);
+    json.open_object(true).key("label").string(band.label()).key("kind").string(band.kind_name);
     json.key("from").integer(clock.tick(history, band.from)).key("to");
     const bool ends = band.to != none && clock.knows(history, band.to);
     if (ends) {

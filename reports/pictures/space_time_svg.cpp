@@ -87,7 +87,7 @@ class SpaceTimeDrawing {
   void draw_cuts() {
     for (const FaultBand& band : fault_bands(history_)) {
       const double from = y_of(history_.time(band.from)), to = band.to == none ? bottom_ : y_of(history_.time(band.to));
-      if (band.kind != "partition" || to <= from) continue;
+      if (band.kind != FaultKind::partition || to <= from) continue;
       for (const std::string& node : band.affected) bar("stripe", x_of(node), column() * 0.6, from, to);
     }
   }

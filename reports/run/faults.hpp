@@ -1,8 +1,4 @@
-// Faults: from the nemesis' notes in a history to intervals that can be drawn and counted.
-//
-// A note of process -1 whose f is `start-KIND` opens a band, `stop-KIND` closes it, `heal-all` closes all; each may be
-// followed by its completion, which carries what was really done. Notes may come from any harness, so everything is
-// optional and nothing is trusted. A note `mark` is a fault of the user's own: of one moment, or until the mark "end".
+// FaultBand: a FaultRecord as reports draw and name it. A fault that could not be injected has no band.
 #pragma once
 
 #include <map>
@@ -11,12 +7,13 @@
 #include <string>
 #include <vector>
 
-#include <faultline/history.hpp>
+#include <faultline/fault_record.hpp>
 
 namespace faultline::reports {
 
 struct FaultBand {
-  std::string kind;                // "partition", escaped
+  FaultKind kind = FaultKind::other;
+  std::string kind_name;           // "partition", escaped
   std::string target;              // "n1 | n2 n3", "n1", "bridge"; may be empty
   std::set<std::string> affected;  // nodes whose lanes are tinted, as recorded
   EventIndex from = 0;
@@ -29,12 +26,13 @@ struct FaultBand {
   bool is_inbound = false;  // it hits only links into the affected nodes
 
   [[nodiscard]] std::string name() const {
-    return cuts_power && !is_idle ? "power loss" : action.empty() ? kind : action;
+    return cuts_power && !is_idle ? "power loss" : action.empty() ? kind_name : action;
   }
   [[nodiscard]] std::string label() const;     // "power loss n1, 2 pages lost"
   [[nodiscard]] std::string in_words() const;  // "the leader n1 lost power"
   [[nodiscard]] bool may_lose_data() const {
-    return kind == "kill" || (kind == "crash_point" && !is_idle) || kind == "wipe" || kind == "truncate";
+    return kind == FaultKind::kill || (kind == FaultKind::crash_point && !is_idle) || kind == FaultKind::wipe ||
+           kind == FaultKind::truncate;
   }
 };
 

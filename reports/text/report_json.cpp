@@ -95,7 +95,7 @@ void write_bands(JsonWriter& json, const History& history) {
   const std::vector<FaultBand> bands = fault_bands(history);
   json.key("fault_bands").open_list();
   for (std::size_t i = 0; i < std::min(bands.size(), most); ++i) {
-    json.open_object(true).key("kind").string(bands[i].kind).key("label").string(bands[i].label()).key("from");
+    json.open_object(true).key("kind").string(bands[i].kind_name).key("label").string(bands[i].label()).key("from");
     write_time(json, history, bands[i].from).key("to");
     write_time(json, history, bands[i].to).key("nodes").open_list(true);
     for (const std::string& node : bands[i].affected) json.string(outside(node, 40));

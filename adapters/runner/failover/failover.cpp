@@ -1,6 +1,6 @@
 #include "failover.hpp"
 
-#include <faultline/nemesis.hpp>
+#include <faultline/fault_record.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -24,25 +24,32 @@ bool is_one_of(std::string_view word, std::initializer_list<std::string_view> wo
   return std::ranges::count(words, word) > 0;
 }
 
-bool may_have_lasting_effect(const Fault& fault) {
-  const Value& action = fault.parameters.get("name");
-  if (fault.kind == "action")
+bool may_have_lasting_effect(const FaultRecord& fault) {
+  const Value& action = fault.parameter("name");
+  if (fault.kind == FaultKind::action)
     return !action.is_string() || !is_one_of(action.as_text(), {"transfer", "compact", "defragment"});
-  return !is_one_of(
-      fault.kind, {"partition", "kill", "pause", "restart", "packet", "clog", "swizzle_clog", "slow_disk", "pressure"});
+  return !fault.is_one_of({FaultKind::partition, FaultKind::kill, FaultKind::pause, FaultKind::restart,
+                           FaultKind::packet, FaultKind::clog, FaultKind::swizzle_clog, FaultKind::slow_disk,
+                           FaultKind::pressure});
 }
 
 // Returns nothing unless the faults leave a majority untouched, and remove all other nodes from it.
-std::vector<NodeName> untouched_majority(const std::vector<Fault>& faults, const std::vector<NodeName>& nodes) {
+std::vector<NodeName> untouched_majority(const std::vector<const FaultRecord*>& faults,
+                                         const std::vector<NodeName>& nodes) {
   std::set<std::pair<NodeName, NodeName>> dropped;
   std::vector<NodeName> running = nodes;
-  for (const Fault& fault : faults) {
-    if (!is_one_of(fault.kind, {"partition", "kill", "pause"}) || !fault.parameters.get("clients").is_null()) return {};
-    for (const auto& [deaf, sources] : fault.grudge) {
+  for (const FaultRecord* fault : faults) {
+    if (!fault->is_one_of({FaultKind::partition, FaultKind::kill, FaultKind::pause}) ||
+        !fault->parameter("clients").is_null())
+      return {};
+    for (const auto& [deaf, sources] : fault->grudge) {
       for (const NodeName& source : sources) dropped.emplace(deaf, source);
     }
-    if (fault.kind != "partition")
-      std::erase_if(running, [&](const NodeName& node) { return std::ranges::count(fault.nodes, node) > 0; });
+    // A kill also keeps a node down that it skipped, because that was down already.
+    const auto is_stopped = [&](const NodeName& node) {
+      return fault->victims.contains(node) || !fault->start.done.get("skipped").get(node).is_null();
+    };
+    if (fault->kind != FaultKind::partition) std::erase_if(running, is_stopped);
   }
   const auto directions = [&](const NodeName& a, const NodeName& b) {
     return a == b ? 2 : 2 - dropped.count({a, b}) - dropped.count({b, a});
@@ -62,71 +69,46 @@ std::vector<NodeName> untouched_majority(const std::vector<Fault>& faults, const
   return {};
 }
 
-// Follows the notes of the nemesis. A window closes when a fault is asked to begin or end, and opens when that is done.
-class WindowReader {
- public:
-  WindowReader(const std::vector<NodeName>& nodes, Duration limit) : nodes_(nodes), limit_(limit) {}
-
-  // Returns false once nothing more can be judged.
-  bool read(const Event& note) {
-    const bool starts = note.f.starts_with("start-");
-    if ((!starts && !note.f.starts_with("stop-") && note.f != "heal-all") || note.f.ends_with("-load")) return true;
-    if (note.type == EventType::invoke) {
-      close(note.time);
-      ++in_flight_;
-      return note.f != "heal-all";
-    }
-    const auto fault = fault_of_note(note.value);
-    if (!fault || !note.error().is_null() || may_have_lasting_effect(fault.value()) || in_flight_ == 0) return false;
-    if (starts) {
-      active_.push_back(fault.value());
-      began_.push_back(note.time);
-    } else {
-      end(fault.value(), note.time);
-    }
-    if (--in_flight_ == 0) open_ = {untouched_majority(active_, nodes_), std::max(note.time, settled_), {}};
-    return true;
-  }
-
-  void close(Instant end) {
-    if (!open_.majority.empty() && open_.begin < end) windows_.push_back({open_.majority, open_.begin, end});
-    open_ = {};
-  }
-  std::vector<MajorityWindow> take() && { return std::move(windows_); }
-
- private:
-  // TCP and most retry loops back off exponentially, so a link may stay silent for as long again as it was cut.
-  void end(const Fault& fault, Instant now) {
-    const auto index = std::ranges::find(active_, fault) - active_.begin();
-    if (index == std::ssize(active_)) return;
-    settled_ = std::max(settled_, now + std::max(now - began_[static_cast<std::size_t>(index)], limit_));
-    active_.erase(active_.begin() + index);
-    began_.erase(began_.begin() + index);
-  }
-
-  const std::vector<NodeName>& nodes_;
-  const Duration limit_;
-  std::vector<Fault> active_;
-  std::vector<Instant> began_;  // of each active fault
-  std::size_t in_flight_ = 0;
-  Instant settled_{};  // when the nodes have had their time to recover from earlier faults
-  MajorityWindow open_;
-  std::vector<MajorityWindow> windows_;
-};
-
-std::vector<MajorityWindow> majority_windows(const History& history, const std::vector<NodeName>& nodes,
-                                             Duration limit) {
-  Instant first_crash = Instant::max();
+Instant first_crash_in(const History& history) {
+  Instant first = Instant::max();
   for (const SystemEvent& event : system_events(history)) {
     if (event.kind == SystemEvent::Kind::exited || event.kind == SystemEvent::Kind::logged)
-      first_crash = std::min(first_crash, event.time);
+      first = std::min(first, event.time);
   }
-  WindowReader reader(nodes, limit);
-  for (const EventIndex note : history.notes()) {
-    if (history.time(note) > first_crash) reader.close(first_crash);
-    if (history.time(note) > first_crash || !reader.read(history.event(note))) break;
+  return first;
+}
+
+// The windows lie between the steps of the nemesis, while none is in flight.
+std::vector<MajorityWindow> majority_windows(const History& history, const std::vector<NodeName>& nodes,
+                                             Duration limit) {
+  const std::vector<FaultRecord> faults = fault_records(history);
+  std::map<EventIndex, const FaultRecord*> steps;  // by their invocation
+  for (const FaultRecord& fault : faults) {
+    if (fault.is_one_of({FaultKind::load, FaultKind::mark})) continue;
+    steps.emplace(fault.start.invoked, &fault);
+    if (fault.stop.invoked != none) steps.emplace(fault.stop.invoked, &fault);
   }
-  return std::move(reader).take();
+  const Instant first_crash = first_crash_in(history);
+  std::vector<MajorityWindow> windows;
+  std::vector<const FaultRecord*> in_force;
+  Instant settled{};  // when the earlier steps were done, and the nodes had had their time to recover
+  for (const auto& [invocation, fault] : steps) {
+    const bool starts = invocation == fault->start.invoked;
+    const FaultStep& step = starts ? fault->start : fault->stop;
+    MajorityWindow window{untouched_majority(in_force, nodes), settled, std::min(step.invoked_at, first_crash)};
+    if (!window.majority.empty() && window.begin < window.end) windows.push_back(std::move(window));
+    const bool is_final = !starts && fault->lasted_until_healing;
+    if (is_final || !step.is_complete() || !step.error.empty() || may_have_lasting_effect(*fault)) break;
+    settled = std::max(settled, step.completed_at);
+    if (starts) {
+      in_force.push_back(fault);
+    } else {
+      std::erase(in_force, fault);
+      // TCP and most retry loops back off exponentially, so a link may stay silent for as long again as it was cut.
+      settled = std::max(settled, step.completed_at + std::max(step.completed_at - fault->start.completed_at, limit));
+    }
+  }
+  return windows;
 }
 
 struct WriteAttempt {

@@ -3,17 +3,63 @@
 #include <faultline/effects.hpp>
 #include <faultline/nemesis.hpp>
 #include <faultline/tested.hpp>
+#include <faultline/text.hpp>
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <map>
 
-#include "fault_attempts.hpp"
 #include "history/base/phrases.hpp"
+#include "schedule_file.hpp"
 
 namespace faultline::runner {
 namespace {
+
+// A fault of the nemesis, as this run's goals count it.
+struct FaultAttempt {
+  FaultRecord fault;
+  std::string group;  // the fault group that asks for such a fault
+  std::string error;  // not empty: why it does not count as injected
+
+  [[nodiscard]] bool took_effect() const { return error.empty() && faultline::took_effect(fault); }
+  // A partition that the nodes talked past says how they did.
+  [[nodiscard]] const Value& bypass() const { return fault.stop.done.get("bypassed"); }
+  [[nodiscard]] bool was_bypassed() const { return bypass().is_string(); }
+};
+
+struct FaultAttempts {
+  std::vector<FaultAttempt> all;
+  // Not empty: one step of the nemesis took half of the run, as "the clock fault blocked for 38 s".
+  std::string blockage;
+};
+
+std::string first_line_of(std::string_view text) { return clip(text.substr(0, text.find('\n')), 300); }
+
+std::string blockage_by(const FaultRecord& fault, const FaultStep& step, Duration time_limit) {
+  // In a schedule, other faults begin while such a fault waits.
+  if (fault.decision != 0 && fault.works_while_starting()) return {};
+  if (step.took() < std::max<Duration>(time_limit / 2, std::chrono::seconds(5))) return {};
+  return fmt::format("the {} fault blocked for {}", fault.kind_name, to_text(step.took()));
+}
+
+FaultAttempts fault_attempts(const History& history, Duration time_limit) {
+  FaultAttempts made;
+  for (const FaultRecord& fault : fault_records(history)) {
+    const auto resolved = fault_from_value(fault.resolved);
+    if (!resolved || !fault.start.is_complete()) continue;
+    const Schedule alone{.decisions = {{.when = Duration(), .lasts = {}, .fault = resolved.value()}}};
+    FaultAttempt attempt{fault, packages_of(alone).front(), first_line_of(fault.start.error)};
+    const std::string slow_start = blockage_by(fault, fault.start, time_limit);
+    const std::string slow_stop = fault.lasted_until_healing ? "" : blockage_by(fault, fault.stop, time_limit);
+    if (!slow_start.empty()) made.blockage = slow_start;
+    if (!slow_stop.empty()) made.blockage = slow_stop;
+    if (attempt.error.empty() && !fault.works_while_starting()) attempt.error = slow_start;
+    if (attempt.was_bypassed()) attempt.error = first_line_of(attempt.bypass().as_text());
+    made.all.push_back(std::move(attempt));
+  }
+  return made;
+}
 
 using Attempts = std::vector<const FaultAttempt*>;
 
@@ -21,9 +67,9 @@ using Attempts = std::vector<const FaultAttempt*>;
 bool belongs_to(const FaultAttempt& attempt, const std::string& group, const FaultConfig& faults) {
   if (attempt.group == group) return true;
   // A description may give its action the name of a built-in one.
-  if (attempt.fault.kind == "action") return group == actions_package && !faults.has(attempt.group);
+  if (attempt.fault.kind == FaultKind::action) return group == actions_package && !faults.has(attempt.group);
   const auto package = find_package(group);
-  return package && attempt.fault.kind != "kill" && package.value()->kind == attempt.fault.kind;
+  return package && attempt.fault.kind != FaultKind::kill && package.value()->kind == attempt.fault.kind_name;
 }
 
 bool was_injected(const FaultAttempt* attempt) { return attempt->error.empty(); }
@@ -32,7 +78,8 @@ bool was_injected(const FaultAttempt* attempt) { return attempt->error.empty(); 
 std::string why_in_vain(const Attempts& attempts) {
   const auto injected = std::ranges::find_if(attempts, was_injected);
   if (injected == attempts.end()) return "it could not be injected: " + attempts.front()->error;
-  return (*injected)->refusal.empty() ? "it had no effect" : "it returned an error: " + (*injected)->refusal;
+  const std::string refusal = first_line_of((*injected)->fault.refusal());
+  return refusal.empty() ? "it had no effect" : "it returned an error: " + refusal;
 }
 
 TestGoal goal_of_attempts(std::string name, const Attempts& attempts) {
@@ -49,10 +96,10 @@ std::vector<TestGoal> goals_within_group(const std::string& group, const Attempt
   const auto is_of_group = [&](const Kind& kind) { return kind.package == group; };
   const bool has_several_kinds = std::ranges::count_if(kinds(), is_of_group) > 1;
   for (const FaultAttempt* attempt : attempts) {
-    const Value& action = attempt->fault.parameters.get("name");
+    const Value& action = attempt->fault.parameter("name");
     if (group == actions_package && action.is_string())
       parts[fmt::format("action {}", action.as_text())].push_back(attempt);
-    if (has_several_kinds && attempt->fault.kind != group) parts[attempt->fault.kind].push_back(attempt);
+    if (has_several_kinds && attempt->fault.kind_name != group) parts[attempt->fault.kind_name].push_back(attempt);
   }
   std::vector<TestGoal> goals;
   goals.reserve(parts.size());
@@ -81,15 +128,17 @@ std::vector<TestGoal> goals_of_group(const std::string& group, const FaultConfig
 
 // Why a scheduled fault did not happen as it was written; empty if it did.
 std::string why_missing(const Decision& decision, const FaultAttempts& made) {
-  const auto attempt = std::ranges::find(made.all, decision.id, &FaultAttempt::decision);
+  const auto attempt =
+      std::ranges::find(made.all, decision.id, [](const FaultAttempt& one) { return one.fault.decision; });
   if (attempt == made.all.end()) {
     if (!made.blockage.empty()) return "was never injected: " + made.blockage;
     const bool has_trigger = std::holds_alternative<EventTrigger>(decision.when);
     return has_trigger ? "was never injected: its trigger did not occur" : "was never injected: the run ended first";
   }
   if (!attempt->error.empty()) return "could not be injected: " + attempt->error;
-  if (attempt->missed_by > Duration()) return fmt::format("came {} after its trigger", to_text(attempt->missed_by));
-  return decision.fault.kind == "crash_point" && !attempt->took_effect ? "did not meet its call" : "";
+  if (attempt->fault.missed_by > Duration())
+    return fmt::format("came {} after its trigger", to_text(attempt->fault.missed_by));
+  return attempt->fault.kind == FaultKind::crash_point && !attempt->took_effect() ? "did not meet its call" : "";
 }
 
 TestGoal goal_of_schedule(const FaultConfig& faults, const FaultAttempts& made) {

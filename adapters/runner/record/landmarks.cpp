@@ -25,12 +25,11 @@ using Returns = std::multimap<NodeName, Duration>;
 
 Returns returns_in(const History& history, std::size_t nodes) {
   Returns returns;
-  for (const InjectedFault& injected : injected_faults(history)) {
-    const Fault& fault = injected.decision.fault;
-    if (!injected.decision.lasts) continue;
-    const Duration healed = injected.applied + *injected.decision.lasts;
-    for (const NodeName& node : fault.nodes) {
-      if (fault.kind == "kill" || fault.kind == "pause") returns.emplace(node, healed);
+  for (const FaultRecord& fault : fault_records(history)) {
+    if (!fault.was_injected() || !fault.stop.is_complete() || fault.lasted_until_healing) continue;
+    const Duration healed = fault.stop.invoked_at.time_since_epoch();
+    for (const auto& [node, role] : fault.victims) {
+      if (fault.is_one_of({FaultKind::kill, FaultKind::pause})) returns.emplace(node, healed);
     }
     for (const auto& [node, unheard] : fault.grudge) {
       if (2 * unheard.size() > nodes) returns.emplace(node, healed);
@@ -94,10 +93,8 @@ std::vector<Value> election_milliseconds(const History& history) {
   const std::vector<SystemEvent> samples = system_events(history, SystemEvent::Kind::status);
   std::vector<Value> times;
   for (const InjectedFault& injected : injected_faults(history)) {
-    const Fault& fault = injected.decision.fault;
-    const Value& victim = fault.parameters.get(fault.kind == "kill" || fault.kind == "pause" ? "target" : "shape");
-    const bool removes_leader = victim == Value("primaries") || victim == Value("leader");
-    if (!removes_leader || !fault.parameters.get("fallback").is_null()) continue;
+    const bool removes_node = injected.record.is_one_of({FaultKind::kill, FaultKind::pause, FaultKind::partition});
+    if (!removes_node || !injected.record.found_leader()) continue;
     const Instant lost(injected.applied);
     Nodes old_leader;
     for (const SystemEvent& sample : samples) {

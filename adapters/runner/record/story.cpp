@@ -54,18 +54,11 @@ std::vector<Moment> elections_in(const History& history) {
   return moments;
 }
 
-// The system's reason for refusing a member change or an action; empty if it did not.
-std::string refusal_in(const Value& done) {
-  Value reason = done.get("refused");
-  if (reason.is_map() && !reason.as_map().empty()) reason = Value(reason.as_map().front().second);
-  return reason.is_string() ? clip(reason.as_text(), 120) : "";
-}
-
 // The sentence for a fault that was refused, or that waited for a node. Empty if the usual one says it all.
 std::string special_step(const InjectedFault& injected) {
   const Decision& decision = injected.decision;
   const Fault& fault = decision.fault;
-  if (const std::string refusal = refusal_in(injected.done); !refusal.empty()) {
+  if (const std::string refusal = clip(injected.record.refusal(), 120); !refusal.empty()) {
     if (fault.kind != "membership") return fmt::format("{}, which returns an error: {}", sentence(fault), refusal);
     if (fault.parameters.get("change") == Value("grow")) return "the cluster refuses a new member: " + refusal;
     return fmt::format("the cluster refuses to remove {}: {}", join(fault.nodes, ", "), refusal);
@@ -83,6 +76,7 @@ std::vector<std::string> story_until(const History& history, std::vector<Moment>
   Schedule faults;
   for (const InjectedFault& injected : injected_faults(history)) {
     if (Instant(injected.asked) > end) break;
+    if (injected.record.never_fired()) continue;
     if (std::string text = special_step(injected); !text.empty()) {
       moments.push_back({Instant(injected.asked), {}, "step", std::move(text)});
     } else {

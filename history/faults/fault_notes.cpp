@@ -1,0 +1,260 @@
+// Pairs the notes of the nemesis into FaultRecords.
+#include <faultline/fault_record.hpp>
+#include <faultline/system_event.hpp>
+
+#include <deque>
+
+namespace faultline {
+namespace {
+
+std::string note_text(const Value& value) {
+  return value.is_string() || value.is_keyword() ? std::string(value.as_text()) : value.to_string();
+}
+
+std::span<const Value> note_list(const Value& value) {
+  return value.is_list() ? value.as_list() : std::span<const Value>();
+}
+
+std::int64_t note_number(const Value& value) {
+  return value.is_integer() ? std::max<std::int64_t>(value.as_integer(), 0) : 0;
+}
+
+// The map that describes the fault, wherever the note carries it.
+const Value& note_body(const Value& value) { return value.get("fault").is_map() ? value.get("fault") : value; }
+
+Value without_report(const Value& body) {
+  if (!body.is_map()) return body;
+  std::vector<Value::Entry> entries(body.as_map().begin(), body.as_map().end());
+  std::erase_if(entries, [](const Value::Entry& entry) { return entry.first == Value("done"); });
+  return Value::map(std::move(entries));
+}
+
+bool names_victims(const Value& fault) { return !fault.get("nodes").is_null() || !fault.get("grudge").is_null(); }
+
+// The nodes that no longer reach a majority; if there are none, all that were cut from another.
+std::set<std::string> partition_victims(const FaultRecord& fault) {
+  const std::set<std::string> all = fault.nodes_of_grudge();
+  std::set<std::string> minority;
+  for (const std::string& node : all) {
+    const auto reached =
+        std::ranges::count_if(all, [&](const std::string& other) { return fault.connects(node, other); });
+    if (2 * reached <= std::ssize(all)) minority.insert(node);
+  }
+  return minority.empty() ? all : minority;
+}
+
+std::set<std::string> victim_names(const FaultRecord& fault) {
+  if (!fault.grudge.empty()) return partition_victims(fault);
+  std::set<std::string> names;
+  for (const Value& link : note_list(fault.parameter("links"))) {
+    if (link.is_pair()) names.insert(note_text(link.as_list()[1]));
+  }
+  // An action goes to only one of the nodes that it names.
+  for (const std::string& counter : {note_text(fault.parameter("name")), std::string("performed")}) {
+    for (const Value& node : note_list(fault.start.done.get(counter))) names.insert(note_text(node));
+  }
+  if (!names.empty()) return names;
+  for (const Value& node : note_list(fault.resolved.get("nodes"))) {
+    if (fault.start.done.get("skipped").get(note_text(node)).is_null()) names.insert(note_text(node));
+  }
+  return names;
+}
+
+// The changes of role that the status probe saw.
+class SampledRoles {
+ public:
+  // Reads only three fields, since a long run has very many samples.
+  explicit SampledRoles(const History& history) {
+    const std::string status = to_note({.kind = SystemEvent::Kind::status}).f;
+    for (const EventIndex note : history.notes()) {
+      if (history.functions()[history.function(note)] != status) continue;
+      const Value& sample = history.value(note);
+      const std::string role = sample.get("role").is_null() ? "" : note_text(sample.get("role"));
+      for (const Value& node : note_list(sample.get("nodes"))) {
+        auto& changes = changes_[note_text(node)];
+        if (changes.empty() || changes.rbegin()->second != role)
+          changes[Instant(Duration(note_number(sample.get("time"))))] = role;
+      }
+    }
+  }
+
+  [[nodiscard]] std::string at(const std::string& node, Instant time) const {
+    const auto changes = changes_.find(node);
+    if (changes == changes_.end()) return {};
+    const auto next = changes->second.upper_bound(time);
+    return next == changes->second.begin() ? "" : std::prev(next)->second;
+  }
+
+ private:
+  std::map<std::string, std::map<Instant, std::string>> changes_;
+};
+
+class FaultNoteReader {
+ public:
+  explicit FaultNoteReader(const History& history) : history_(history) {}
+
+  std::vector<FaultRecord> read() && {
+    for (const EventIndex note : history_.notes()) {
+      const std::string& f = history_.functions()[history_.function(note)];
+      if (f.starts_with("start-") || f == "start") {
+        start(note, f == "start" ? "fault" : f.substr(6));
+      } else if (f.starts_with("stop-") || f == "stop") {
+        stop(note, f == "stop" ? "fault" : f.substr(5));
+      } else if (f == "heal-all") {
+        heal_all(note);
+      } else if (f == "mark") {
+        mark(note);
+      }
+    }
+    return {std::make_move_iterator(records_.begin()), std::make_move_iterator(records_.end())};
+  }
+
+ private:
+  // The steps that await their completion, by decision: those of a schedule may overlap.
+  using Pending = std::map<std::uint64_t, FaultRecord*>;
+  struct OfKind {
+    std::deque<FaultRecord*> in_force;  // the oldest first
+    Pending starting, stopping;
+  };
+
+  [[nodiscard]] bool is_invocation(EventIndex note) const { return history_.type(note) == EventType::invoke; }
+  [[nodiscard]] Value fault_in(EventIndex note) const { return without_report(note_body(history_.value(note))); }
+  [[nodiscard]] std::uint64_t decision_of(EventIndex note) const {
+    return static_cast<std::uint64_t>(note_number(history_.extra(note).get("decision")));
+  }
+
+  // A world that performs one step at a time need not repeat the decision in a completion.
+  FaultRecord* take_pending(Pending& pending, EventIndex note) const {
+    const auto found = decision_of(note) == 0 ? pending.begin() : pending.find(decision_of(note));
+    return is_invocation(note) || found == pending.end() ? nullptr : pending.extract(found).mapped();
+  }
+
+  void complete(FaultStep& step, EventIndex note) const {
+    step.completed = note;
+    step.completed_at = history_.time(note);
+    step.done = note_body(history_.value(note)).get("done");
+    if (const Value& error = history_.extra(note).get("error"); !error.is_null()) step.error = note_text(error);
+  }
+
+  // A note that is no invocation may be the only one of its step.
+  [[nodiscard]] FaultStep step_at(EventIndex note) const {
+    FaultStep step{.invoked = note, .invoked_at = history_.time(note)};
+    if (!is_invocation(note)) complete(step, note);
+    return step;
+  }
+
+  void start(EventIndex note, const std::string& kind) {
+    OfKind& those = kinds_[kind];
+    const Value fault = fault_in(note);
+    FaultRecord* record = take_pending(those.starting, note);
+    // Jepsen writes two notes of type info. Where neither is an invocation, a note about other nodes is another fault.
+    const bool is_another = record != nullptr && !is_invocation(record->start.invoked) &&
+                            !fault.get("kind").is_null() && fault != record->asked && names_victims(record->asked);
+    if (record == nullptr || is_another) {
+      record = &records_.emplace_back(FaultRecord{.kind = fault_kind_named(kind),
+                                                  .kind_name = kind,
+                                                  .decision = decision_of(note),
+                                                  .asked = fault,
+                                                  .resolved = fault,
+                                                  .start = step_at(note)});
+      those.in_force.push_back(record);
+      those.starting[record->decision] = record;
+      those.stopping.erase(0);
+    } else {
+      complete(record->start, note);
+      if (names_victims(fault) || (!fault.get("kind").is_null() && !names_victims(record->asked)))
+        record->resolved = fault;
+    }
+    const Value& extra = history_.extra(note);
+    if (!extra.get("on").is_null()) record->trigger = extra.get("on");
+    record->late = Duration(note_number(extra.get("late")));
+    record->missed_by = Duration(note_number(extra.get("missed_by")));
+  }
+
+  // A stop names its fault by the decision, or repeats what the start asked for or hit. One that names none ends every
+  // fault of its kind.
+  void stop(EventIndex note, const std::string& kind) {
+    OfKind& those = kinds_[kind];
+    those.starting.erase(0);
+    const std::uint64_t decision = decision_of(note);
+    const auto named = std::ranges::find_if(those.in_force, [&, fault = fault_in(note)](const FaultRecord* one) {
+      if (decision != 0 && one->decision != 0) return one->decision == decision;
+      return fault == one->asked || fault == one->resolved;
+    });
+    const bool names_one = named != those.in_force.end();
+    // The completion of a stop must not end a second fault of the same kind.
+    FaultRecord* const stopping = take_pending(those.stopping, note);
+    if (stopping != nullptr && (!names_one || is_invocation(stopping->stop.invoked)))
+      return complete(stopping->stop, note);
+    if (names_one) {
+      those.stopping[decision] = *named;
+      (*named)->stop = step_at(note);
+      those.in_force.erase(named);
+    } else if (decision == 0) {
+      for (FaultRecord* const one : std::exchange(those.in_force, {})) {
+        those.stopping[decision] = one;
+        one->stop = step_at(note);
+      }
+    }
+  }
+
+  // Its completion lists the faults that were still in force, each with its own report.
+  void heal_all(EventIndex note) {
+    for (auto& [kind, those] : kinds_) {
+      for (FaultRecord* const one : std::exchange(those.in_force, {})) {
+        one->stop = {.invoked = note, .invoked_at = history_.time(note)};
+        one->lasted_until_healing = true;
+        healing_.emplace(one->resolved, one);
+      }
+      those.starting.erase(0);
+      those.stopping.erase(0);
+    }
+    if (is_invocation(note)) return;
+    for (const auto& [fault, one] : healing_) {
+      one->stop.completed = note;
+      one->stop.completed_at = history_.time(note);
+    }
+    for (const Value& stopped : note_list(history_.value(note).get("stopped"))) {
+      const auto [oldest, end] = healing_.equal_range(without_report(stopped));
+      if (oldest != end) healing_.extract(oldest).mapped()->stop.done = stopped.get("done");
+    }
+    healing_.clear();
+  }
+
+  void mark(EventIndex note) {
+    if (history_.value(note) != Value("end")) {
+      open_marks_.push_back(&records_.emplace_back(FaultRecord{.kind = FaultKind::mark,
+                                                               .kind_name = "mark",
+                                                               .asked = history_.value(note),
+                                                               .start = step_at(note),
+                                                               .stop = step_at(note)}));
+    } else if (!open_marks_.empty()) {
+      open_marks_.back()->stop = step_at(note);
+      open_marks_.pop_back();
+    }
+  }
+
+  const History& history_;
+  std::deque<FaultRecord> records_;  // the members below point into it
+  std::map<std::string, OfKind> kinds_;
+  std::multimap<Value, FaultRecord*> healing_;  // ended by a heal-all that has not completed
+  std::vector<FaultRecord*> open_marks_;
+};
+
+}  // namespace
+
+std::vector<FaultRecord> fault_records(const History& history) {
+  std::vector<FaultRecord> records = FaultNoteReader(history).read();
+  if (records.empty()) return records;
+  const SampledRoles roles(history);
+  for (FaultRecord& fault : records) {
+    const Value& grudge = fault.resolved.get("grudge");
+    for (const auto& [node, dropped] : grudge.is_map() ? grudge.as_map() : std::span<const Value::Entry>()) {
+      for (const Value& other : note_list(dropped)) fault.grudge[note_text(node)].insert(note_text(other));
+    }
+    for (const std::string& node : victim_names(fault)) fault.victims[node] = roles.at(node, fault.start.invoked_at);
+  }
+  return records;
+}
+
+}  // namespace faultline
