@@ -86,9 +86,8 @@ Result<void> Cluster::set_up() {
   std::stable_partition(order.begin(), order.end(), is_first);
   for (const std::size_t node : order) {
     if (stopping) return Error::environment("the run was ended before its nodes were started");
-    auto started = start_daemon(node);
-    if (started && is_first(node)) started = wait_until_ready({node});
-    if (!started) return started;
+    if (auto started = start_those_down({node}); !started) return started.error();
+    if (auto ready = is_first(node) ? wait_until_ready({node}) : Result<void>(); !ready) return ready;
   }
   auto ready = wait_until_ready(members());
   if (ready && supervisor) supervisor->begin();
@@ -104,7 +103,11 @@ Result<void> Cluster::prepare_start(std::size_t node) {
     spec.environment = command.environment;
     spec.user = command.user;
     if (at.disk) at.disk->forget();  // nobody sees what the command writes
-    return machines->run(spec);
+    Result<std::string> output = std::string();
+    at.is_preparing = true;
+    wait_unlocked([&] { output = machines->run(spec); });
+    at.is_preparing = false;
+    return output;
   });
   return prepared ? prepared
                   : Error::environment("node " + places[node].name + ": " + prepared.error().message,
@@ -132,11 +135,9 @@ void Cluster::wait_until_listening(const Indices& which) {
   }
 }
 
-Result<void> Cluster::start_daemon(std::size_t node) {
-  const bool was_new = nodes[node].is_new;
-  if (auto launched = launch_daemon(node); !launched) return launched;
-  if (!was_new || !clock_changes(node).empty()) wait_until_listening({node});
-  return {};
+void Cluster::await_starts(const Indices& which) {
+  const auto is_preparing = [this](std::size_t node) { return nodes[node].is_preparing; };
+  while (may_unlock && std::ranges::any_of(which, is_preparing)) sleep_unlocked(std::chrono::milliseconds(5));
 }
 
 Result<void> Cluster::launch_daemon(std::size_t node) {
@@ -199,25 +200,30 @@ std::vector<Result<void>> Cluster::kill_at_once(const Indices& which) {
 Result<Fields> Cluster::start_those_down(const Indices& which) {
   Fields back;
   Indices launched;
-  Failures failures;
+  std::optional<Error> failure;
   for (const std::size_t node : which) {
-    if (nodes[node].state() != State::down || !nodes[node].should_run() || nodes[node].is_restarting) continue;
-    if (is_under("kill", node) || is_under("wipe", node) || is_under("action", node)) continue;
-    if (!failures.check(launch_daemon(node))) continue;
-    launched.push_back(node);
+    const ClusterNode& at = nodes[node];
+    const bool is_wanted = (at.should_run() || places[node].is_learner) && at.kept_down_by.empty();
+    if (!is_wanted || at.state() != State::down || at.is_preparing) continue;
+    const bool was_new = at.is_new;
+    if (const auto started = launch_daemon(node); !started) {
+      if (!failure) failure = started.error();
+      continue;
+    }
+    if (!was_new || !clock_changes(node).empty()) launched.push_back(node);
     back[places[node].name] = nodes[node].pid();
   }
   wait_until_listening(launched);
-  if (failures.any()) return failures.error();
+  if (failure) return *failure;
   return back;
 }
 
-void Cluster::wait_unlocked(const std::function<void()>& wait) {
+void Cluster::wait_unlocked(const std::function<void()>& wait, bool lets_next_begin) {
   if (!may_unlock) return wait();
   may_unlock = false;
   ++waiting_faults;
   mutex.unlock();
-  let_next_fault_begin();
+  if (lets_next_begin) let_next_fault_begin();
   wait();
   mutex.lock();
   --waiting_faults;
@@ -290,7 +296,7 @@ Indices Cluster::members() const {
   return which;
 }
 
-std::vector<NodeName> Cluster::primaries() const {
+std::vector<NodeName> Cluster::primaries() {
   if (!options.leads || !network) return {};
   Indices running;
   for (const std::size_t node : members()) {
@@ -307,7 +313,10 @@ std::vector<NodeName> Cluster::primaries() const {
     if (!claims.empty()) return claims;
   }
   std::vector<char> leads(nodes.size(), 0);
-  visit(running, [&](std::size_t node) { leads[node] = options.leads(places[node], options.attempt_limit) ? 1 : 0; });
+  const auto ask = [&, known = places](std::size_t node) {
+    leads[node] = options.leads(known[node], options.attempt_limit) ? 1 : 0;
+  };
+  wait_unlocked([&] { visit(running, ask); }, /*lets_next_begin=*/false);
   std::vector<NodeName> names;
   for (const std::size_t node : running) {
     if (leads[node] != 0) names.push_back(places[node].name);
@@ -398,8 +407,23 @@ Result<void> Cluster::wait_for_node(const NodePlace& place, Steady::time_point u
       node, "not ready within " + to_text(options.ready_limit) + "; last answer: " + last + where_it_listens(node));
 }
 
-Result<void> Cluster::wait_until_ready(const Indices& which) {
+Result<bool> Cluster::wait_unless_disturbed(std::size_t node) {
+  constexpr Duration between_looks = std::chrono::seconds(3);
+  const auto disturbs = [](const auto& other) { return !other->is_procedure() && other->fault().kind != "load"; };
   const auto until = Steady::now() + options.ready_limit;
+  for (;;) {
+    await_starts({node});
+    const auto ready = wait_until_ready({node}, std::min(between_looks, options.ready_limit));
+    if (ready) return true;
+    const bool is_down = nodes[node].state() == State::down;
+    if (stopping || (is_down && nodes[node].daemon->ended_unasked())) return ready.error();
+    if (is_down || std::ranges::any_of(active, disturbs)) return false;
+    if (Steady::now() >= until) return ready.error();
+  }
+}
+
+Result<void> Cluster::wait_until_ready(const Indices& which, Duration limit) {
+  const auto until = Steady::now() + limit;
   std::vector<Result<void>> outcomes(nodes.size(), Error::environment("cannot enter the client network"));
   wait_unlocked([&, known = places] {
     visit(which, [&](std::size_t node) { outcomes[node] = wait_for_node(known[node], until); });

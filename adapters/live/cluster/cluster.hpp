@@ -8,6 +8,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <mutex>
+#include <set>
 
 #include <faultline/live/local_cluster.hpp>
 
@@ -44,7 +45,8 @@ struct ClusterNode {
   bool has_forgotten = false;                         // a power loss took something
   bool is_leaving = false;                            // its removal was asked for, and it still has its data
   bool is_joining = false;                            // it was added and started, and is not known to have a vote
-  bool is_restarting = false;                         // the fault `restart` or `upgrade` keeps it down
+  bool is_preparing = false;                          // the commands before its start are running
+  std::set<const FaultHandler*> kept_down_by = {};    // see FaultHandler::keep_down()
   unsigned starts_awaited = 0;                        // how many faults wait for it to listen
   bool has_passing_clock_fault = false;               // since everything was last healed
   std::vector<ClockChange> lasting_clock_steps = {};  // of faults that have ended
@@ -75,21 +77,27 @@ struct Cluster {
   [[nodiscard]] bool is_set_up() const { return network && !places.empty() && nodes.size() == places.size(); }
   [[nodiscard]] std::size_t index_of(const NodeName& name) const;
   [[nodiscard]] Indices members() const;
-  [[nodiscard]] std::vector<NodeName> primaries() const;
-  // With the faults that are on the node.
-  Result<void> start_daemon(std::size_t node);
+  // Releases the lock while it asks the nodes.
+  std::vector<NodeName> primaries();
   // Kills them at the same moment. The outcomes are by node.
   std::vector<Result<void>> kill_at_once(const Indices& which);
-  // Those of these members that ended and are not held down by a fault: {"n1":4711}.
+  // The only way to start daemons. It leaves out a node that runs, is being started, is outside the cluster or is kept
+  // down by a fault. Returns those that it started: {"n1":4711}.
   Result<Fields> start_those_down(const Indices& which);
+  // Waits until no command prepares a start of these nodes. A fault calls it before it touches their files.
+  void await_starts(const Indices& which);
   // By SIGTERM, and SIGKILL after the grace.
   Result<void> stop_daemon(std::size_t node, Duration grace);
-  Result<void> wait_until_ready(const Indices& which);
+  Result<void> wait_until_ready(const Indices& which) { return wait_until_ready(which, options.ready_limit); }
+  // For a procedure. Returns false after a few seconds if another fault may be what keeps the node from being ready:
+  // that fault's end may be waiting for the procedure.
+  Result<bool> wait_unless_disturbed(std::size_t node);
   // Runs the work for each of these nodes at once, in threads that are in the client network, and waits for all.
   void visit(const Indices& which, const std::function<void(std::size_t)>& work) const;
   // Runs the wait without the lock if a fault has called it, so that other faults can begin and end meanwhile. The wait
-  // may use daemons, the network's enter() and the callbacks of `options`, with copies of places.
-  void wait_unlocked(const std::function<void()>& wait);
+  // may use daemons, the network's enter() and the callbacks of `options`, with copies of places. Without
+  // `lets_next_begin`, only the faults that have begun continue.
+  void wait_unlocked(const std::function<void()>& wait, bool lets_next_begin = true);
   void sleep_unlocked(Duration time);
   // One request from the client network, without the lock.
   Result<void> ask_unlocked(const std::function<Result<void>()>& request);
@@ -157,6 +165,7 @@ struct Cluster {
   void wait_until_listening(const Indices& which);
   [[nodiscard]] std::string where_it_listens(std::size_t node) const;
   Result<ClusterNode> make_node(const NodePlace& place) const;
+  Result<void> wait_until_ready(const Indices& which, Duration limit);
   Result<void> wait_for_node(const NodePlace& place, Steady::time_point until) const;
   Result<void> ask_members(const MembershipControl::Step& step, std::size_t node, Steady::time_point until);
   Result<void> restore_founders();

@@ -24,13 +24,16 @@ struct Burden {
 class FaultHandler {
  public:
   FaultHandler(Cluster& cluster, Fault fault) : cluster_(cluster), fault_(std::move(fault)) {}
-  virtual ~FaultHandler() = default;
+  virtual ~FaultHandler() { let_nodes_start(); }
 
   // Whether this cluster can take it. Called without the lock, also before the cluster is set up.
   [[nodiscard]] virtual Result<void> check() const { return {}; }
   // What was done. After an error the fault stays in force if it has taken a node.
   virtual Result<Value> apply() = 0;
-  virtual Result<Value> heal() = 0;
+  Result<Value> end() {
+    let_nodes_start();
+    return heal();
+  }
   // Whether only its own heal() ends it; of other faults it is enough to reset network, clocks and daemons.
   [[nodiscard]] virtual bool needs_healing() const { return false; }
   // Whether it changes the members or restarts them in turn. Such faults are applied and healed one at a time.
@@ -48,6 +51,22 @@ class FaultHandler {
   [[nodiscard]] bool holds(std::size_t at) const { return std::find(taken_.begin(), taken_.end(), at) != taken_.end(); }
 
  protected:
+  virtual Result<Value> heal() = 0;
+
+  // Nothing starts the node until this fault ends, or calls let_nodes_start().
+  void keep_down(std::size_t at) {
+    node(at).kept_down_by.insert(this);
+    kept_down_.push_back(at);
+  }
+  void let_nodes_start() {
+    for (const std::size_t at : std::exchange(kept_down_, {})) node(at).kept_down_by.erase(this);
+  }
+  // The fault holds the node, and keeps it down.
+  void take_down(std::size_t at) {
+    taken_.push_back(at);
+    keep_down(at);
+  }
+
   // The nodes that the fault names.
   [[nodiscard]] Indices aimed_at() const {
     Indices all;
@@ -83,6 +102,7 @@ class FaultHandler {
 
  private:
   Fields skipped_;
+  Indices kept_down_;
 };
 
 // Made of a Cluster&, the Fault, and its Action.

@@ -52,7 +52,7 @@ void Cluster::heal_disks(Failures& failures) {
     }
     const std::unique_ptr<FaultHandler> healed = std::move(*at);
     at = active.erase(at);
-    failures.check(healed->heal());
+    failures.check(healed->end());
   }
   for (const std::size_t node : members()) {
     if (nodes[node].disk) failures.check(nodes[node].disk->probe(), places[node].name);
@@ -91,7 +91,7 @@ Fields Cluster::settle_clocks(Failures& failures) {
     const bool waits = Steady::now() + clock.settles_in() <= until;
     while (waits && !stopping && clock.settles_in() > Duration::zero()) std::this_thread::sleep_for(look_again);
     if (clock.settles_in() > Duration::zero()) {
-      if (failures.check(nodes[node].daemon->kill(), name)) failures.check(start_daemon(node), name);
+      if (failures.check(nodes[node].daemon->kill(), name)) failures.check(start_those_down({node}), name);
       settled[name] = Value();
       continue;
     }
@@ -134,7 +134,7 @@ Result<Value> Cluster::heal_all() {
     if (!at.should_run() || at.state() != State::down) continue;
     if (at.daemon->ended_unasked() && !at.is_excused() && at.standing == Standing::member)
       died[places[node].name] = at.daemon->end();
-    failures.check(start_daemon(node));
+    failures.check(start_those_down({node}));
   }
   const Fields clocks = settle_clocks(failures);
   const auto probed = network->probe(probe_limit);

@@ -184,6 +184,7 @@ std::vector<std::string> LocalCluster::unexpected_exits() {
 
 std::vector<NodeName> LocalCluster::primaries() {
   const std::lock_guard lock(cluster_->mutex);
+  const Overlappable scope(*cluster_, /*is_procedure=*/false);
   const LocalClusterOptions& options = cluster_->options;
   return !options.leads && options.inferred_leaders ? options.inferred_leaders() : cluster_->primaries();
 }
@@ -215,7 +216,7 @@ Result<Value> LocalCluster::heal(const Fault& fault) {
   if (found == active.end()) return Value::map({});
   const std::unique_ptr<FaultHandler> healed = std::move(*found);
   active.erase(found);
-  return healed->heal();
+  return healed->end();
 }
 
 Result<Value> LocalCluster::heal_all() {

@@ -56,7 +56,8 @@ Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size
       last = places[contact].name + " says: " + done.error().message;
     }
     // A node that has ended will not catch up, unless a fault has killed it and will start it again.
-    if (&step == &options.membership->promote && nodes[node].state() == State::down && !is_under("kill", node)) break;
+    if (&step == &options.membership->promote && nodes[node].state() == State::down && nodes[node].kept_down_by.empty())
+      break;
     sleep_unlocked(attempt_pause);
   }
   return Error::environment(last);
@@ -72,6 +73,7 @@ Result<Refusal> Cluster::take_out(std::size_t node, Duration limit, bool keeps_r
   const auto removed = ask_members(options.membership->remove, node, Steady::now() + limit);
   if (!removed) return Refusal("it could not be removed: " + removed.error().message);
   if (keeps_running) return Refusal();
+  await_starts({node});
   if (auto killed = at.daemon->kill(); !killed) return killed.error();
   if (auto emptied = empty_data(node); !emptied) return emptied.error();
   at.standing = Standing::outside;
@@ -95,6 +97,7 @@ Refusal Cluster::request_once(std::size_t contact, std::size_t node, bool adds) 
 
 // A node in doubt is taken out first: an attempt before this one may have got half way.
 Result<Refusal> Cluster::bring_in(std::size_t node, Duration limit, bool stays_learner) {
+  if (!nodes[node].kept_down_by.empty()) return Refusal("another fault keeps it down");
   // etcd allows one learner at a time, and every node joins as one.
   if (places.back().is_learner) {
     if (auto out = take_out(places.back().index, limit); !out || out.value()) return out;
@@ -109,14 +112,15 @@ Result<Refusal> Cluster::bring_in(std::size_t node, Duration limit, bool stays_l
   places[node].joins = true;
   places[node].is_learner = stays_learner;
   nodes[node].is_joining = !stays_learner;
-  if (auto started = start_daemon(node); !started) return started.error();
-  if (stays_learner) return wait_until_ready({node}) ? Refusal() : Refusal("it did not start as a learner");
+  if (auto started = start_those_down({node}); !started) return started.error();
+  if (stays_learner) return wait_unless_disturbed(node) ? Refusal() : Refusal("it did not start as a learner");
   if (auto promoted = ask_members(options.membership->promote, node, Steady::now() + step_limit); !promoted)
     return Refusal("it could not be promoted to a voter: " + promoted.error().message);
   nodes[node].standing = Standing::member;
   nodes[node].is_joining = false;
-  return wait_until_ready({node}) ? Refusal()
-                                  : Refusal("not ready within " + to_text(options.ready_limit) + " after it was added");
+  return wait_unless_disturbed(node)
+             ? Refusal()
+             : Refusal("not ready within " + to_text(options.ready_limit) + " after it was added");
 }
 
 // A node that the system will not remove, as some do with their leader, stays the member that it was.

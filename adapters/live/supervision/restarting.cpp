@@ -17,7 +17,7 @@ Result<Indices> Supervisor::start_members_that_are_down() {
     if (auto error = harness_error()) return *error;
     if (nodes_[node].failed_starts >= most_failed_starts) {
       given_up.push_back(node);
-    } else if (auto started = cluster_.start_daemon(node); !started) {
+    } else if (auto started = cluster_.start_those_down({node}); !started) {
       return started.error();
     }
   }

@@ -82,11 +82,12 @@ class Handler<action::Administer> final : public FaultHandler {
     Fields killed;
     if (!action.stops.empty()) {
       const std::size_t fenced = cluster_.index_of(action.stops);
+      cluster_.await_starts({fenced});
       if (node(fenced).state() != State::down) {
         if (auto stopped = node(fenced).daemon->kill(); !stopped) return stopped.error();
         killed[action.stops] = node(fenced).pid();
       }
-      taken_.push_back(fenced);
+      take_down(fenced);
     }
     undo_ = action.undo;
     return applied(true, perform(at, action, std::move(killed)));
@@ -107,8 +108,9 @@ class Handler<action::Administer> final : public FaultHandler {
     if (asked_.interrupt) {
       const auto moment = began + std::chrono::duration_cast<Duration>(usual * *asked_.interrupt);
       cluster_.wait_unlocked([&] { std::this_thread::sleep_until(moment); });
+      cluster_.await_starts({at});
       if (node(at).daemon->kill()) {
-        taken_.push_back(at);
+        take_down(at);
         killed[name(at)] = node(at).pid();
       }
     }

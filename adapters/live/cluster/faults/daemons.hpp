@@ -44,17 +44,18 @@ class Handler<action::Kill> final : public FaultHandler {
 
   Result<Value> kill() {
     Fields killed;
+    cluster_.await_starts(aimed_at());
     const Indices up = victims_that_are_up();
     const auto outcomes = cluster_.kill_at_once(up);
     for (const std::size_t at : aimed_at()) {
       if (std::ranges::count(up, at) == 0) {
         // A second kill of a node that is down by the nemesis keeps it down until both are healed.
-        if (cluster_.is_under("kill", at)) taken_.push_back(at);
+        if (cluster_.is_under("kill", at)) take_down(at);
         skip(at, node(at).why_idle());
       } else if (!outcomes[at]) {
         skip(at, outcomes[at].error().message);
       } else {
-        taken_.push_back(at);
+        take_down(at);
         killed[name(at)] = node(at).pid();
       }
     }
@@ -71,8 +72,9 @@ class Handler<action::Kill> final : public FaultHandler {
     Fields killed;
     Failures failures;
     const auto holds = hold_syncs(failures);
-    // A fault that is recorded as failed must kill nobody.
-    if (!failures.any()) taken_ = aimed_at();  // one that was down is without power, too
+    cluster_.await_starts(aimed_at());
+    // A fault that is recorded as failed must kill nobody. A node that was down is without power, too.
+    for (const std::size_t at : failures.any() ? Indices() : aimed_at()) take_down(at);
     const Indices up = failures.any() ? Indices() : victims_that_are_up();
     const auto outcomes = cluster_.kill_at_once(up);
     for (const std::size_t at : up) {

@@ -48,6 +48,7 @@ class RuleHandler : public FaultHandler {
 
   Result<Value> heal() override {
     Failures failures;
+    cluster_.await_starts(taken_);
     Rng rng = cluster_.draws_of_next_fault();
     for (std::size_t i = 0; i < taken_.size(); ++i) {
       const auto effect = node(taken_[i]).disk->remove(ids_[i]);

@@ -90,6 +90,7 @@ class Handler<action::Wipe> final : public FaultHandler {
   bool is_procedure() const override { return true; }
 
   Result<Value> apply() override {
+    cluster_.await_starts(aimed_at());
     std::size_t configured = 0;
     for (const ClusterNode& each : cluster_.nodes) configured += each.standing != Standing::outside;
     Fields wiped;
@@ -125,7 +126,7 @@ class Handler<action::Wipe> final : public FaultHandler {
   Result<void> wipe(std::size_t at) {
     if (auto killed = node(at).daemon->kill(); !killed) return killed;
     node(at).standing = Standing::in_doubt;
-    taken_.push_back(at);
+    take_down(at);
     if (auto emptied = cluster_.empty_data(at); !emptied) return emptied;
     node(at).has_rotten = node(at).has_suffered = true;  // one more disk that a majority must do without
     return {};

@@ -132,7 +132,7 @@ class ForceNewClusterHandler final : public FaultHandler {
     if (auto stopped = cluster_.stop_daemon(at, std::chrono::seconds(15)); !stopped) return stopped;
     const std::string end = node(at).daemon->end();
     if (end.starts_with(end_by_signal(SIGTERM)) || end == "exited with status 0") return {};
-    if (auto started = cluster_.start_daemon(at); !started) return started;
+    if (auto started = cluster_.start_those_down({at}); !started) return started.error();
     return Error::environment("did not stop cleanly: " + end);
   }
 
@@ -155,10 +155,11 @@ class ForceNewClusterHandler final : public FaultHandler {
 
   Result<void> start_alone(std::size_t at) {
     cluster_.places[at].forces_new_cluster = true;
-    auto started = cluster_.start_daemon(at);
+    const auto started = cluster_.start_those_down({at});
     cluster_.places[at].forces_new_cluster = false;
-    if (started) started = cluster_.wait_until_ready({at});
-    return started ? ask(procedures().forced_new_cluster, at) : started;
+    if (!started) return started.error();
+    const auto ready = cluster_.wait_until_ready({at});
+    return ready ? ask(procedures().forced_new_cluster, at) : ready;
   }
 };
 

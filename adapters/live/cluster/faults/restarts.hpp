@@ -19,19 +19,30 @@ class RoundHandler : public FaultHandler {
   RoundHandler(Cluster& cluster, const Fault& fault, const action::Restart& asked)
       : FaultHandler(cluster, fault), asked_(asked) {}
 
-  // The node is ready when this returns, unless another fault has killed it meanwhile.
-  Result<void> restart(std::size_t at, std::size_t version) {
-    node(at).is_restarting = true;
+  // Returns whether the round may continue: the node is ready, or another fault has taken it down meanwhile.
+  Result<bool> restart(std::size_t at, std::size_t version) {
+    keep_down(at);
     const auto stopped = cluster_.stop_daemon(at, asked_.grace.value_or(cluster_.options.stop_grace));
     if (stopped) cluster_.sleep_unlocked(asked_.down);
-    node(at).is_restarting = false;
-    if (!stopped) return stopped;
+    let_nodes_start();
+    if (!stopped) return stopped.error();
     cluster_.places[at].version = version;
-    if (cluster_.is_under("kill", at)) return {};
-    if (auto started = cluster_.start_daemon(at); !started) return started;
-    const auto ready = cluster_.wait_until_ready({at});
-    const bool was_killed = node(at).state() == State::down && !node(at).daemon->ended_unasked();
-    return was_killed ? Result<void>() : ready;
+    if (auto started = cluster_.start_those_down({at}); !started) return started.error();
+    const auto is_ready = cluster_.wait_unless_disturbed(at);
+    if (!is_ready) return is_ready;
+    return is_ready.value() || node(at).state() == State::down;
+  }
+
+  // Restarts the node unless an earlier one has ended the round. Returns whether it did.
+  Result<bool> take_turn(std::size_t at, std::size_t version) {
+    if (!unready_.empty()) {
+      skip(at, unready_ + " was not ready again while another fault was in force");
+      return false;
+    }
+    const auto continues = restart(at, version);
+    if (!continues) return continues;
+    if (!continues.value()) unready_ = name(at);
+    return true;
   }
 
   // Starts whoever did not come back.
@@ -43,6 +54,7 @@ class RoundHandler : public FaultHandler {
 
  private:
   action::Restart asked_;
+  NodeName unready_;
 };
 
 // {"restarted":{"n1":4811}}.
@@ -56,8 +68,9 @@ class Handler<action::Restart> final : public RoundHandler {
     Fields done;
     for (const std::size_t at : taken_) {
       if (!is_running_member(at)) continue;
-      if (auto back = restart(at, cluster_.places[at].version); !back) return back.error();
-      done[name(at)] = node(at).pid();
+      const auto restarted = take_turn(at, cluster_.places[at].version);
+      if (!restarted) return restarted.error();
+      if (restarted.value()) done[name(at)] = node(at).pid();
     }
     return applied(!done.empty(), {{"restarted", to_value(done)}});
   }
@@ -100,8 +113,9 @@ class Handler<action::Upgrade> final : public RoundHandler {
         skip(at, "already runs this version");
         continue;
       }
-      if (auto back = restart(at, cluster_.version); !back) return back.error();
-      done[name(at)] = cluster_.machines->program_of(*node(at).daemon);
+      const auto restarted = take_turn(at, cluster_.version);
+      if (!restarted) return restarted.error();
+      if (restarted.value()) done[name(at)] = cluster_.machines->program_of(*node(at).daemon);
     }
     return applied(!done.empty(), {{"upgraded", to_value(done)}});
   }

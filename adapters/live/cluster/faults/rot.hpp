@@ -24,7 +24,7 @@ class RotHandler : public FaultHandler {
       if (auto killed = node(at).daemon->kill(); !killed) return killed.error();
       node(at).has_suffered = node(at).has_rotten = true;
       auto edits = node(at).files->rot(rot_, *file, rng);
-      if (auto started = cluster_.start_daemon(at); !started) return started.error();
+      if (auto started = cluster_.start_those_down({at}); !started) return started.error();
       if (!edits) return cluster_.node_error(at, edits.error().message);
       for (const FileEdit& edit : edits.value()) add_count(value, counter_, rot_.cuts ? edit.before.size() : 1);
       files[name(at)] = edits.value().front().name;
@@ -41,6 +41,7 @@ class RotHandler : public FaultHandler {
     std::vector<Value> restored, rejoined, kept;
     for (std::size_t i = 0; i < taken_.size(); ++i) {
       const std::size_t at = taken_[i];
+      cluster_.await_starts({at});
       if (node(at).standing != Standing::member) continue;
       if (auto killed = node(at).daemon->kill(); !killed) return killed.error();
       bool whole = true;

@@ -6,7 +6,7 @@
 //
 // Thread rules: every public call may come from any thread and is serialised by one lock, which guards all state of the cluster (a paused node
 // may be killed; a node that is down cannot be paused). A fault releases it while it waits for the system: for the reply to an action or a
-// member change, or for a daemon to stop or to start. Every call is bounded by the limits of the options; stop_waiting()
+// member change, for a user's command, or for a daemon to stop or to start. Every call is bounded by the limits of the options; stop_waiting()
 // ends waits early. The callbacks run in threads of the cluster's own that have entered the client network, several at once for
 // different nodes, and must keep to the limit they are given.
 #pragma once
