@@ -42,6 +42,7 @@ struct ClusterNode {
   bool is_new = true;                                 // no daemon has run on its data directory
   bool has_suffered = false;                          // its disk fails
   bool has_rotten = false;                            // what was durable has changed
+  bool has_dropped_pages = false;                     // a failed sync has lost what was written
   bool has_forgotten = false;                         // a power loss took something
   bool is_leaving = false;                            // its removal was asked for, and it still has its data
   bool is_joining = false;                            // it was added and started, and is not known to have a vote

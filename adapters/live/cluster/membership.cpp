@@ -26,7 +26,7 @@ Result<void> Cluster::empty_data(std::size_t node) {
   nodes[node].is_new = true;
   places[node].is_learner = false;
   nodes[node].is_leaving = nodes[node].is_joining = false;
-  nodes[node].has_suffered = nodes[node].has_rotten = nodes[node].has_forgotten = false;
+  nodes[node].has_suffered = nodes[node].has_rotten = nodes[node].has_forgotten = nodes[node].has_dropped_pages = false;
   return {};
 }
 

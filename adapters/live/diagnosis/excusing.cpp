@@ -1,4 +1,5 @@
-// When a Supervisor excuses the failure of a node: only for harm that a disk fault has really done to it.
+// When a Supervisor excuses the failure of a node: for a call that failed in that very process, or for files that a
+// fault has damaged.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -10,6 +11,22 @@
 
 namespace faultline::live {
 
+namespace {
+
+// The reports of glibc's allocator, of tcmalloc and of AddressSanitizer.
+bool shows_heap_corruption(const LogExcerpt& words) {
+  static const LinePattern report(
+      R"(\b(?:free|malloc|realloc|munmap_chunk|mremap_chunk|malloc_consolidate|tcache_thread_shutdown)\(\): )"
+      R"((?:double|invalid|corrupted|unaligned|unsorted|mismatching|memory corruption|too many|smallbin|largebin)|)"
+      R"(double free or corruption|corrupted (?:size vs\. prev_size|double-linked list)|malloc\.c:\d+.*[Aa]ssertion|)"
+      R"(malloc assertion failure|\*\*\* (?:stack smashing|buffer overflow) detected|Attempt to free invalid pointer|)"
+      R"(AddressSanitizer: (?:heap-|attempting ))");
+  const auto is_report = [](const std::string& line) { return report.matches(line); };
+  return is_report(words.line) || std::ranges::any_of(words.lines, is_report);
+}
+
+}  // namespace
+
 bool is_memory_error(const std::string& end, const LogExcerpt& words) {
   // A shell or a container's runtime passes a signal on as a status above 128.
   const auto ended_by = [&](int signal) {
@@ -20,7 +37,8 @@ bool is_memory_error(const std::string& end, const LogExcerpt& words) {
       R"(\[signal SIG(?:SEGV|BUS)|^# +SIG(?:SEGV|BUS) |runtime error: invalid memory address|)"
       R"((?:ERROR|WARNING): \w+Sanitizer: |\S:\d+:\d+: runtime error: )");
   const auto is_report = [](const std::string& line) { return report.matches(line); };
-  return ended_by(SIGSEGV) || ended_by(SIGBUS) || is_report(words.line) || std::ranges::any_of(words.lines, is_report);
+  return ended_by(SIGSEGV) || ended_by(SIGBUS) || is_report(words.line) ||
+         std::ranges::any_of(words.lines, is_report) || shows_heap_corruption(words);
 }
 
 void Supervisor::note_disk_faults(std::size_t node) const {
@@ -28,23 +46,34 @@ void Supervisor::note_disk_faults(std::size_t node) const {
   const bool is_sound = !at.has_suffered && !at.has_rotten;
   const std::uint64_t failed_calls = is_sound && at.disk ? at.disk->failed_calls() : 0;
   const std::lock_guard lock(mutex_);
-  if (is_sound) harm_[node] = {.earlier_failed_calls = failed_calls};
+  if (is_sound)
+    harm_[node] = {.failed_calls_at_healing = failed_calls, .failed_calls_at_start = harm_[node].failed_calls_at_start};
   // A daemon may have read a damaged file before it was restored.
   if (at.has_rotten) harm_[node].was_damaged = true;
+  harm_[node].has_dropped_pages = !is_sound && at.has_dropped_pages;
 }
 
-bool Supervisor::has_outlived_failed_call(std::size_t node) const {
-  DiskControl* const disk = cluster_.nodes[node].disk.get();
-  return disk != nullptr && disk->failed_calls() > nodes_[node].failed_calls_at_start;
-}
-
-std::string Supervisor::noted_excuse_of(std::size_t node) const {
-  // The disk is asked each time, because a daemon fails right after its call does.
+// The disk is asked each time, because a daemon fails right after its call does.
+Supervisor::DiskHarm Supervisor::harm_to(std::size_t node) const {
   DiskControl* const disk = cluster_.nodes[node].disk.get();
   const std::uint64_t failed_calls = disk != nullptr ? disk->failed_calls() : 0;
   const std::lock_guard lock(mutex_);
-  if (harm_[node].was_damaged) return "its files were corrupted";
-  return failed_calls > harm_[node].earlier_failed_calls ? "its disk was made to fail" : "";
+  DiskHarm harm = harm_[node];
+  harm.failed_calls = failed_calls;
+  return harm;
+}
+
+void Supervisor::note_new_process(std::size_t node) {
+  const std::uint64_t failed_calls = harm_to(node).failed_calls;
+  const std::lock_guard lock(mutex_);
+  harm_[node].failed_calls_at_start = failed_calls;
+}
+
+std::string Supervisor::noted_excuse_of(std::size_t node) const {
+  const DiskHarm harm = harm_to(node);
+  if (harm.was_damaged) return "its files were corrupted";
+  const bool is_harmed = harm.has_failed_in_this_process() || harm.has_dropped_pages;
+  return is_harmed && harm.has_failed_since_healing() ? failing_disk_excuse : "";
 }
 
 std::string Supervisor::excuse_of(std::size_t node) const {
@@ -52,11 +81,12 @@ std::string Supervisor::excuse_of(std::size_t node) const {
   return noted_excuse_of(node);
 }
 
-// A system may stop when a call fails, but an error path that corrupts memory is a bug.
+// A system may stop when a call fails, but an error path that corrupts memory is a bug. Only a damaged file may cause a
+// segmentation fault, since it can be mapped.
 std::string Supervisor::excuse_for(std::size_t node, const std::string& end, const LogExcerpt& words) const {
-  std::string excuse = excuse_of(node);
-  const std::lock_guard lock(mutex_);
-  return harm_[node].was_damaged || !is_memory_error(end, words) ? excuse : "";
+  const std::string excuse = excuse_of(node);
+  const bool is_bug = harm_to(node).was_damaged ? shows_heap_corruption(words) : is_memory_error(end, words);
+  return is_bug ? "" : excuse;
 }
 
 }  // namespace faultline::live

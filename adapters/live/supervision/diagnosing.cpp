@@ -102,7 +102,7 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
     const NodeName& name = cluster_.places[node].name;
     if (asks_for_leader) evidence.leads[name] = std::ranges::count(leaders, name) > 0;
     const bool is_stuck = stall.whole_cluster || std::ranges::count(stall.nodes, name) > 0;
-    follows_failed_call = follows_failed_call || (is_stuck && has_outlived_failed_call(node));
+    follows_failed_call = follows_failed_call || (is_stuck && harm_to(node).has_failed_in_this_process());
     // Its peers would say only that they cannot reach it.
     if (!is_stuck && stall.kind == SystemEvent::Kind::restart_failed) continue;
     const NodeDaemon& daemon = *cluster_.nodes[node].daemon;

@@ -83,15 +83,17 @@ Result<void> LinePattern::check(const std::string& pattern) {
 
 struct LogPatterns::Compiled {
   std::vector<std::pair<std::string_view, boost::regex>> defaults;
-  std::vector<boost::regex> fatal, harmless;
+  std::vector<boost::regex> fatal, harmless, turned_off;
   boost::regex error{R"(error|fatal|panic|exception|fail|cannot|unable to|corrupt)", boost::regex::icase};
 };
 
-LogPatterns::LogPatterns(const std::vector<std::string>& fatal, const std::vector<std::string>& harmless) {
+LogPatterns::LogPatterns(const std::vector<std::string>& fatal, const std::vector<std::string>& harmless,
+                         const std::vector<std::string>& turned_off) {
   auto compiled = std::make_shared<Compiled>();
   for (const auto& [word, form] : default_fatal_forms) compiled->defaults.emplace_back(word, boost::regex(form));
   for (const std::string& pattern : fatal) compiled->fatal.emplace_back(pattern);
   for (const std::string& pattern : harmless) compiled->harmless.emplace_back(pattern);
+  for (const std::string& pattern : turned_off) compiled->turned_off.emplace_back(pattern);
   compiled_ = std::move(compiled);
 }
 
@@ -105,9 +107,12 @@ bool LogPatterns::is_fatal(std::string_view line) const {
   const auto has_form = [line](const auto& form) {
     return line.find(form.first) != std::string_view::npos && search(form.second, line);
   };
-  return (std::ranges::any_of(compiled_->defaults, has_form) || search_any(compiled_->fatal, line)) &&
+  return (std::ranges::any_of(compiled_->defaults, has_form) || search_any(compiled_->fatal, line) ||
+          awaits_restart(line)) &&
          !search_any(compiled_->harmless, line);
 }
+
+bool LogPatterns::awaits_restart(std::string_view line) const { return search_any(compiled_->turned_off, line); }
 
 bool LogPatterns::reads_like_an_error(std::string_view line) const { return search(compiled_->error, line); }
 

@@ -31,6 +31,10 @@ Result<Indices> Supervisor::bring_back_members() {
   healed_at_ = steady_now();
   // Starts that failed under faults do not count, and what was ready before them is asked again.
   for (const std::size_t node : members) nodes_[node].failed_starts = nodes_[node].exits_since_healing = 0;
+  for (const std::size_t node : members) {
+    if (cluster_.nodes[node].has_suffered) observe(node);
+    stop_if_turned_off(node);
+  }
   std::vector<unsigned> ready_start(nodes_.size(), 0);
   std::vector<std::string> answers(nodes_.size());
   Indices given_up, unready;

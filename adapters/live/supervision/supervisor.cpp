@@ -80,6 +80,7 @@ void Supervisor::look_after(std::size_t node) {
   record_fatal_lines(node, steady_now() - time_for_a_stack_trace);
   tell_status_watch(node);
   read_assertions(node, /*has_ended=*/false);
+  if (watched.restarts < most_restarts) stop_if_turned_off(node);
   if (watched.restart_at != no_time && steady_now() >= watched.restart_at) {
     watched.restart_at = no_time;
     ++watched.restarts;
@@ -124,13 +125,15 @@ void Supervisor::before_start(std::size_t node) {
   nodes_[node].log->with_scanner([](LogScanner& scanner) { scanner.restart(); });
   for (std::size_t other = 0; other < nodes_.size(); ++other) tell_status_watch(other);
   status_->restart(node, cluster_.nodes[node].is_new);
-  if (const auto& disk = cluster_.nodes[node].disk) nodes_[node].failed_calls_at_start = disk->failed_calls();
+  note_new_process(node);
   tell_status_watch(node);
 }
 
 void Supervisor::tell_status_watch(std::size_t node) {
   status_->set_running(node, cluster_.nodes[node].state() != State::down);
-  const std::string excuse = excuse_of(node);
+  std::string excuse = excuse_of(node);
+  // An earlier process may have reported a term that it then failed to store.
+  if (excuse.empty() && harm_to(node).has_failed_since_healing()) excuse = failing_disk_excuse;
   if (!excuse.empty() || cluster_.is_under("slow_disk", node))
     status_->excuse(node, excuse.empty() ? "its disk was made slow" : excuse);
 }
@@ -138,7 +141,7 @@ void Supervisor::tell_status_watch(std::size_t node) {
 void Supervisor::started(std::size_t node) {
   Watched& watched = nodes_[node];
   ++watched.starts;
-  watched.is_ready = watched.has_exited = false;
+  watched.is_ready = watched.has_exited = watched.awaits_restart = false;
   watched.is_dismissed = cluster_.nodes[node].is_leaving;
   watched.has_joined = watched.has_joined && !cluster_.nodes[node].is_new;
   watched.restart_at = no_time;
@@ -164,6 +167,7 @@ void Supervisor::record_fatal_lines(std::size_t node, Instant until) {
   for (LogExcerpt& fatal : nodes_[node].log->with_scanner(take)) {
     if (nodes_[node].is_dismissed) continue;
     if (auto cause = excuse_of(node).empty() ? harness_cause(node, fatal) : std::nullopt) return blame_harness(*cause);
+    if (cluster_.options.log_patterns.awaits_restart(fatal.line)) nodes_[node].awaits_restart = true;
     SystemEvent event{.kind = SystemEvent::Kind::logged,
                       .nodes = {cluster_.places[node].name},
                       .time = fatal.arrived,
@@ -172,6 +176,22 @@ void Supervisor::record_fatal_lines(std::size_t node, Instant until) {
                       .excuse = excuse_for(node, "", fatal)};
     record(with_diagnosis(std::move(event), std::move(fatal.evidence)));
   }
+}
+
+bool Supervisor::has_failing_disk(std::size_t node) const {
+  const auto is_under = [&](const char* kind) { return cluster_.is_under(kind, node); };
+  return std::ranges::any_of(std::array{"io_error", "fsync_error", "enospc"}, is_under);
+}
+
+// As its operator would, once the disk works again.
+void Supervisor::stop_if_turned_off(std::size_t node) {
+  Watched& watched = nodes_[node];
+  if (!watched.awaits_restart || watched.is_dismissed || has_failing_disk(node) ||
+      cluster_.nodes[node].state() != State::running)
+    return;
+  dismiss(node);
+  if (auto killed = cluster_.nodes[node].daemon->kill(); !killed) return blame_harness(killed.error());
+  watched.restart_at = steady_now();
 }
 
 void Supervisor::record_exit(std::size_t node) {
@@ -192,9 +212,8 @@ void Supervisor::record_exit(std::size_t node) {
                            "free memory, or run fewer tests at once");
   if (cause) return blame_harness(*cause);
   // Healing a failing disk starts its node again, but a daemon may take a moment longer to end.
-  const auto is_under = [&](const char* kind) { return cluster_.is_under(kind, node); };
-  const bool has_outlived_fault = cluster_.nodes[node].has_suffered && !cluster_.nodes[node].has_rotten &&
-                                  std::ranges::none_of(std::array{"io_error", "fsync_error", "enospc"}, is_under);
+  const bool has_outlived_fault =
+      cluster_.nodes[node].has_suffered && !cluster_.nodes[node].has_rotten && !has_failing_disk(node);
   if ((excuse.empty() || has_outlived_fault) && watched.restarts < most_restarts &&
       watched.failed_starts < most_failed_starts)
     watched.restart_at = steady_now() + restart_delay;

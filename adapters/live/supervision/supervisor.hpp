@@ -19,7 +19,7 @@
 
 namespace faultline::live {
 
-// Whether a daemon's end or its last words show a segmentation fault, or a sanitizer's report.
+// Whether a daemon's end or its last words show a segmentation fault, a corrupted heap, or a sanitizer's report.
 bool is_memory_error(const std::string& end, const LogExcerpt& words);
 
 class Supervisor {
@@ -83,6 +83,7 @@ class Supervisor {
 
  private:
   static constexpr unsigned most_failed_starts = 2;  // in a row
+  static constexpr const char* failing_disk_excuse = "its disk was made to fail";
 
   struct Watched {
     std::unique_ptr<LogFollower> log;
@@ -96,18 +97,22 @@ class Supervisor {
     Instant seen_running = {};
     SystemEvent last_exit = {};
     unsigned exits_since_healing = 0;
-    std::uint64_t failed_calls_at_start = 0;  // of its disk
+    bool awaits_restart = false;  // it has logged that it has turned itself off
   };
 
   // What disk faults have done to a node since it was last healed.
   struct DiskHarm {
-    bool was_damaged = false;
-    std::uint64_t earlier_failed_calls = 0;  // those from before it was healed
+    bool was_damaged = false, has_dropped_pages = false;
+    std::uint64_t failed_calls = 0, failed_calls_at_healing = 0, failed_calls_at_start = 0;
+
+    [[nodiscard]] bool has_failed_since_healing() const { return failed_calls > failed_calls_at_healing; }
+    [[nodiscard]] bool has_failed_in_this_process() const { return failed_calls > failed_calls_at_start; }
   };
 
   void watch(const std::stop_token& stop);
   void look_after(std::size_t node);
   void record_fatal_lines(std::size_t node, Instant until);
+  void stop_if_turned_off(std::size_t node);
   void record_exit(std::size_t node);
   void read_assertions(std::size_t node, bool has_ended);
   void record_assertion(std::size_t node, std::string_view line);  // every line of a log or of assertions; any thread
@@ -118,12 +123,13 @@ class Supervisor {
   [[nodiscard]] bool are_local() const { return cluster_.machines->can(Ability::open_logs, {}).ok(); }
   void record(SystemEvent event);
   void blame_harness(Error error);
-  // Not empty: a call of the node has really failed, or a file of it was damaged.
+  // Not empty: a call of its current process has really failed, or a file of it was damaged.
   [[nodiscard]] std::string excuse_of(std::size_t node) const;
   // The same by what was last noted of the cluster, for the threads of the logs.
   [[nodiscard]] std::string noted_excuse_of(std::size_t node) const;
-  // Whether a call has failed for the daemon that runs now.
-  [[nodiscard]] bool has_outlived_failed_call(std::size_t node) const;
+  [[nodiscard]] DiskHarm harm_to(std::size_t node) const;
+  void note_new_process(std::size_t node);
+  [[nodiscard]] bool has_failing_disk(std::size_t node) const;
   void note_disk_faults(std::size_t node) const;
   // The excuse for an exit or a fatal line. `end` is how the daemon ended, or empty.
   [[nodiscard]] std::string excuse_for(std::size_t node, const std::string& end, const LogExcerpt& words) const;

@@ -263,6 +263,7 @@ class DescriptionReader {
     read_probes(section);
     node.fatal = section.patterns("fatal");
     node.harmless = section.patterns("harmless");
+    node.awaits_restart = section.patterns("awaits-restart");
     node.stacks = located(section.words("stacks", with(of_cluster_, {"pid"})));
     node.files = section.words("files");
     node.user = section.text("user");

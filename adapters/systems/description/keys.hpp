@@ -70,6 +70,9 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[node]", "leader", "A probe that only the leader passes. It only lets faults aim at the leader"},
     {"[node]", "fatal", "Regular expressions for log lines that are findings, in addition to the default patterns"},
     {"[node]", "harmless", "Regular expressions for log lines that are not findings"},
+    {"[node]", "awaits-restart",
+     "Regular expressions for log lines with which a node turns itself off but stays up. Such a line counts as an exit "
+     "does, and the node is restarted once its disk works"},
     {"[node]", "stacks",
      "A command that prints the stacks of a stuck node, or makes it log them. `{pid}` is its server's process. "
      "Default: SIGQUIT for Go and the JVM, and otherwise `eu-stack` or `gdb`"},

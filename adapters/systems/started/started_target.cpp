@@ -313,7 +313,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     cluster.listens = [this](const NodePlace& node) {
       return prober_.ask({}, node, std::chrono::milliseconds(100)).ok();
     };
-    cluster.log_patterns = live::LogPatterns(described.fatal, described.harmless);
+    cluster.log_patterns = live::LogPatterns(described.fatal, described.harmless, described.awaits_restart);
     cluster.serves = [this] { return serves(); };
     cluster.fetches_assertions = !described.versions.empty();
     cluster.final_checks = std::bind_front(&StartedTarget::run_checks, this);

@@ -83,7 +83,10 @@ class RuleHandler : public FaultHandler {
   // Counts what the rule did to the node, and tries whether its disk works again.
   virtual Result<void> removed(std::size_t at, const DiskRuleEffect& effect, Rng&) {
     add_count(did_, traits_.counter, effect.count);
-    if (effect.pages > 0) add_count(did_, "dropped_pages", effect.pages);
+    if (effect.pages > 0) {
+      add_count(did_, "dropped_pages", effect.pages);
+      node(at).has_dropped_pages = true;
+    }
     if (cluster_.is_under(fault_.kind, at)) return {};
     const auto probed = node(at).disk->probe();
     return probed ? probed : cluster_.node_error(at, probed.error().message);

@@ -35,12 +35,15 @@ class LinePattern {
 
 class LogPatterns {
  public:
-  // `fatal` adds to the defaults; a line that matches one of `harmless` is never fatal. REQUIRES: each passes check().
-  explicit LogPatterns(const std::vector<std::string>& fatal = {}, const std::vector<std::string>& harmless = {});
+  // `fatal` adds to the defaults; a line that matches one of `harmless` is never fatal. `turned_off` are the fatal
+  // lines after which a daemon stays up and serves nothing. REQUIRES: each passes check().
+  explicit LogPatterns(const std::vector<std::string>& fatal = {}, const std::vector<std::string>& harmless = {},
+                       const std::vector<std::string>& turned_off = {});
   // Bad input: the pattern is malformed, or matches every line.
   static Result<void> check(const std::string& pattern);
 
   [[nodiscard]] bool is_fatal(std::string_view line) const;
+  [[nodiscard]] bool awaits_restart(std::string_view line) const;
   // Whether the line speaks of an error. Good enough to choose what to quote, not to report a finding.
   [[nodiscard]] bool reads_like_an_error(std::string_view line) const;
 

@@ -102,9 +102,10 @@ struct NodeDescription : Launch {
 
   Command stacks;  // prints the stacks of a stuck daemon
 
-  std::optional<Duration> failover_limit = {};  // fails-over-within
-  std::size_t first_index = 1;                  // the {index} of n1
-  Texts lists = {};                             // further lists like {peers}: the template of an entry, by name
+  std::optional<Duration> failover_limit = {};   // fails-over-within
+  std::size_t first_index = 1;                   // the {index} of n1
+  Texts lists = {};                              // further lists like {peers}: the template of an entry, by name
+  std::vector<std::string> awaits_restart = {};  // patterns of log lines
 
   [[nodiscard]] const Launch& launch_of(std::size_t number) const {
     return roles.contains(number) ? roles.at(number) : *this;
