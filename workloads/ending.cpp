@@ -58,6 +58,9 @@ SystemEvent explain_failed_recovery(Loop& loop, const std::vector<std::string>& 
                 "check that the client reconnects, or raise recovers-within.",
                 to_text(recovery.limit))};
   }
+  if (probe.awaits_a_client())
+    return {.kind = EventKind::inconclusive,
+            .what = "The recovery was not checked, because a client program did not start in time."};
   SystemEvent stall = probe.stall(recovery.before);
   stall.waited = recovery.limit;
   return stall;

@@ -94,6 +94,7 @@ std::optional<Invocation> ServiceProbe::next(Worker worker, Instant now) {
 void ServiceProbe::completed(Worker worker, const Event& completion, Instant now) {
   Node& node = nodes_.at(static_cast<std::size_t>(worker));
   if (std::exchange(node.release, std::nullopt)) return;  // if it failed, the lease ends the lock
+  node.awaits_client = completion.extra.get(silent_client_field) == Value(client_is_starting);
   Attempts& attempts = node.is_writing ? node.writes : node.reads;
   attempts.succeeded = completion.type == EventType::ok;
   if (attempts.succeeded) {
@@ -128,6 +129,8 @@ bool ServiceProbe::shows(const Availability& wanted) const {
 bool ServiceProbe::holds_a_lock() const {
   return std::ranges::any_of(nodes_, [](const Node& node) { return node.release.has_value(); });
 }
+
+bool ServiceProbe::awaits_a_client() const { return std::ranges::any_of(nodes_, &Node::awaits_client); }
 
 SystemEvent ServiceProbe::stall(const Availability& wanted) const {
   const Availability now = seen();

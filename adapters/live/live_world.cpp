@@ -160,8 +160,9 @@ Client& LiveWorld::Impl::client_of(Process process, Slot& slot) {
 }
 
 void LiveWorld::Impl::prepare_clients() {
-  const auto waiting = std::make_shared<std::size_t>(options.concurrency);
-  for (std::size_t worker = 0; worker < options.concurrency; ++worker) {
+  const std::size_t workers = std::min(options.concurrency, options.most_prepared);
+  const auto waiting = std::make_shared<std::size_t>(workers);
+  for (std::size_t worker = 0; worker < workers; ++worker) {
     client_of(static_cast<Process>(worker), slots[worker]);
     asio::co_spawn(context, prepare(slots[worker].client), [waiting](const std::exception_ptr&) { --*waiting; });
   }

@@ -64,7 +64,7 @@ class LiveRun {
       is_given_up_ = on_unseen_writes(seen.error().message);
       if (is_given_up_) return seen.error();
     }
-    auto world = open_world(plan_.events, config_.system.is_described);
+    auto world = open_world(plan_.events, config_.concurrency);
     if (!world) return world.error();
     if (auto noted = write_run_clock(directory_.path(), run_clock(world.value()->now())); !noted) return noted.error();
     auto journal = Journal::open(directory_.file("history.jsonl").string());
@@ -98,21 +98,22 @@ class LiveRun {
   [[nodiscard]] bool is_given_up() const { return is_given_up_; }
 
  private:
-  Result<std::unique_ptr<live::LiveWorld>> open_world(std::shared_ptr<live::EventBoard> events, bool prepares_clients) {
+  Result<std::unique_ptr<live::LiveWorld>> open_world(std::shared_ptr<live::EventBoard> events, std::size_t workers) {
     std::function<bool()> stops_preparing;
-    if (prepares_clients) stops_preparing = [this] { return interrupts() > 0 || target_.lost(); };
+    if (config_.system.is_described) stops_preparing = [this] { return interrupts() > 0 || target_.lost(); };
     return live::LiveWorld::open(target_, {.concurrency = config_.concurrency,
                                            .seed = config_.seed,
                                            .operation_limit = config_.operation_timeout * 3,
                                            .events = std::move(events),
                                            .nemesis_limit = std::chrono::seconds(1),
                                            .stops_preparing = std::move(stops_preparing),
-                                           .burst_write = std::bind_front(burst_write, config_.workload)});
+                                           .burst_write = std::bind_front(burst_write, config_.workload),
+                                           .most_prepared = workers});
   }
 
   // Probes the cluster before the run's clock starts, in a world of its own.
   Result<RecoveryPlan> plan_recovery() {
-    auto world = open_world(nullptr, false);
+    auto world = open_world(nullptr, target_.nodes().size());
     if (!world) return world.error();
     RecoveryPlan recovery{.workload = config_.workload,
                           .nodes = target_.nodes(),

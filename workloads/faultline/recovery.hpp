@@ -15,6 +15,10 @@
 
 namespace faultline {
 
+// A completion has this field if its client program gave no answer, so that its error says nothing about the node.
+inline constexpr const char* silent_client_field = "client_silence";
+inline constexpr const char* client_is_starting = "starting";  // a value of that field
+
 // Through how many of the probed nodes a kind of operation succeeded.
 struct Availability {
   enum class Level : std::uint8_t { nowhere, somewhere, everywhere };
@@ -52,6 +56,8 @@ class ServiceProbe {
   // Whether at least this much was seen.
   [[nodiscard]] bool shows(const Availability& wanted) const;
   [[nodiscard]] bool holds_a_lock() const;
+  // Whether the last probe of some node was not sent, because its client program was still starting.
+  [[nodiscard]] bool awaits_a_client() const;
   // The most that this workload's probes can show: a lock cannot be read.
   [[nodiscard]] Availability most() const;
   // What is missing of `wanted`. REQUIRES: something is.
@@ -65,7 +71,7 @@ class ServiceProbe {
   struct Node {
     std::string name;
     Attempts reads = {}, writes = {};
-    bool is_writing = false;
+    bool is_writing = false, awaits_client = false;
     Instant rests_until = {};
     std::optional<Invocation> release = {};
   };

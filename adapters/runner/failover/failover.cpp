@@ -1,6 +1,7 @@
 #include "failover.hpp"
 
 #include <faultline/fault_record.hpp>
+#include <faultline/recovery.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -136,7 +137,8 @@ Writes writes_of(const History& history) {
     const Instant completed = history.time(history.completed(o));
     if (history.outcome(o) == Outcome::ok || error == Value("precondition-failed") || error == Value("conflict")) {
       writes.served.push_back(completed);
-    } else if (history.functions()[history.operation_function(o)] != "cas") {
+    } else if (history.functions()[history.operation_function(o)] != "cas" &&
+               history.operation_extra(o, silent_client_field).is_null()) {
       writes.unserved.push_back({history.time(history.invoked(o)), completed, o});
     }
   }

@@ -113,6 +113,8 @@ class Clients {
 
  private:
   class Worker;
+  // The clients of one worker, the last used at the end. There are several once one was replaced while it hung.
+  using Pool = std::vector<std::shared_ptr<Worker>>;
   [[nodiscard]] Site completed(Site site, std::size_t worker, Duration limit) const;
   struct Inquiry {
     std::function<Question()> next;
@@ -146,7 +148,8 @@ class Clients {
   const Description& system_;
   const ClientsOptions options_;
   const Deadline origin_ = std::chrono::steady_clock::now();
-  std::map<std::size_t, std::weak_ptr<Worker>> workers_;
+  std::map<std::size_t, std::weak_ptr<Pool>> pools_;
+  Deadline last_start_;                         // when a program last began or finished starting, before the run
   std::map<std::size_t, WorkerRoutes> routes_;  // by worker; they outlast its programs
   std::map<NodeName, std::pair<live::Endpoint, std::set<std::string>>> aliases_;  // each while its route leads there
   VisitingWrites visits_{options_.concurrency};

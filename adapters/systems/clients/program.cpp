@@ -4,6 +4,7 @@
 
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/ioctl.h>
 #include <sys/wait.h>
 
 #include <faultline/live/leftovers.hpp>
@@ -39,10 +40,16 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
       if (error && error != asio::error::operation_aborted) co_return ended();
       auto answer = hear({chunk_.data(), bytes}, question);
       if (!answer) continue;
+      has_started_ = true;
       mask_own_log();
       answer->error = live::mask_error(std::move(answer->error));
       co_return std::move(*answer);
     }
+    if (!has_started_ && take_back(line))
+      co_return Answer{.type = EventType::fail,
+                       .error = "the client did not answer in time: it has not begun to read",
+                       .is_starting = true};
+    has_started_ = true;
     unanswered_.insert(id_);
     if (!system_.client.reconnects) end();
     co_return Answer{.error = "the client did not answer in time"};
@@ -51,7 +58,21 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
  private:
   void mask_own_log() { masked_bytes_ = live::mask_log(log_, masked_bytes_); }
 
+  // Takes the request out of the pipe if the program has not touched it. Such a program is still starting, and another
+  // in its place would take as long.
+  bool take_back(const std::string& line) {
+    int unread = 0;
+    if (::ioctl(input_.get(), FIONREAD, &unread) != 0 || unread != std::ssize(line)) return false;
+    const Descriptor pipe(
+        ::open(("/proc/self/fd/" + std::to_string(input_.get())).c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+    std::string taken(line.size(), '\0');
+    const ssize_t bytes = pipe ? ::read(pipe.get(), taken.data(), taken.size()) : 0;
+    if (bytes > 0 && bytes < std::ssize(line)) end();  // it has just read a part of the line
+    return bytes == std::ssize(line);
+  }
+
   Result<void> start() {
+    has_started_ = false;
     std::array<int, 2> in{-1, -1}, out{-1, -1};
     const bool piped = ::pipe2(in.data(), O_CLOEXEC) == 0 && ::pipe2(out.data(), O_CLOEXEC) == 0;
     Descriptor its_input(in[0]), input(in[1]), output(out[0]), its_output(out[1]);
@@ -152,6 +173,7 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
   asio::steady_timer timer_;
   Deadline deadline_;
   bool is_watched_ = false;
+  bool has_started_ = false;  // it has read a request
   std::int64_t id_ = 0;
   std::set<std::int64_t> unanswered_;  // in time
   std::array<char, 16 << 10> chunk_;

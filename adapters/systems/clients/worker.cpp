@@ -1,6 +1,8 @@
 // One worker of a run: it routes each operation to a node, and turns the answer into a completion.
 #include <boost/asio/steady_timer.hpp>
 
+#include <faultline/recovery.hpp>
+
 #include "clients.hpp"
 #include "relay.hpp"
 #include "workloads/proposed.hpp"
@@ -11,10 +13,12 @@ namespace faultline::systems {
 class Clients::Worker {
  public:
   struct Handle final : live::Client {
-    explicit Handle(std::shared_ptr<Worker> its) : worker(std::move(its)) {}
+    explicit Handle(std::shared_ptr<Worker> its, std::shared_ptr<Pool> its_pool = {})
+        : worker(std::move(its)), pool(std::move(its_pool)) {}
     asio::awaitable<void> prepare() override { return worker->prepare(); }
     asio::awaitable<Event> perform(Event invocation) override { return worker->perform(std::move(invocation)); }
     std::shared_ptr<Worker> worker;
+    std::shared_ptr<Pool> pool;  // it lives as long as the world has a client of this worker
   };
 
   Worker(Clients& all, const asio::any_io_executor& executor, std::size_t number, const NodeName& node)
@@ -32,10 +36,10 @@ class Clients::Worker {
     const std::set<NodeName> nodes{next_node(/*is_read=*/true), next_node(/*is_read=*/false)};
     is_busy_ = true;
     for (const NodeName& node : nodes) {
-      const Answer answer = co_await ask(node, all_.first_question());
+      const Answer answer = co_await start_program(node);
       // The program for the leader would otherwise start within the run, and take the CPU from its first seconds.
       const auto hint = all_.node_named(answer.redirect);
-      if (hint && !links_.contains(*hint)) co_await ask(*hint, all_.first_question());
+      if (hint && !links_.contains(*hint)) co_await start_program(*hint);
     }
     is_busy_ = false;
   }
@@ -63,6 +67,8 @@ class Clients::Worker {
     const bool is_elsewhere = server && server != node;
     answer.extra.emplace_back("node", is_elsewhere ? *server : answering_node(node));
     if (is_elsewhere && !answer.is_served()) answer.extra.emplace_back("via", node);
+    if (!answer.is_own && !all_.system_.client.run.empty())
+      answer.extra.emplace_back(silent_client_field, answer.is_starting ? client_is_starting : "no answer");
     if (answer.type == EventType::info || !answer.is_own) {
       timer_.expires_after(rest_after_trouble);
       co_await timer_.async_wait(awaited);
@@ -84,6 +90,21 @@ class Clients::Worker {
     NodeName node;  // the last that was asked
     Answer answer;
   };
+
+  // Programs that start together share the CPU, so the limit counts from the last one that has answered.
+  asio::awaitable<Answer> start_program(NodeName node) {
+    const Duration limit = all_.system_.node.ready_limit;
+    all_.last_start_ = Steady::now();
+    Answer answer = co_await ask(node, all_.first_question());
+    while (answer.is_starting && Steady::now() < all_.last_start_ + limit)
+      answer = co_await ask(node, all_.first_question());
+    if (!answer.is_starting) all_.last_start_ = Steady::now();
+    if (answer.is_starting && !all_.mistake_) {
+      all_.mistake_ = all_.failure("a client program did not read its first request within " + to_text(limit), number_,
+                                   "raise [node] ready.within, or lower --concurrency");
+    }
+    co_return answer;
+  }
 
   [[nodiscard]] bool needs_leader(bool is_read) const {
     return is_read ? all_.system_.client.reads_at_leader : all_.system_.client.writes_at_leader;
@@ -228,9 +249,18 @@ class Clients::Worker {
 
 std::unique_ptr<live::Client> Clients::open(asio::any_io_executor executor, Process process, const NodeName& node) {
   const std::size_t number = static_cast<std::size_t>(process) % options_.concurrency;
-  auto worker = system_.client.reconnects ? workers_[number].lock() : nullptr;
-  if (!worker || worker->is_busy()) workers_[number] = worker = std::make_shared<Worker>(*this, executor, number, node);
-  return std::make_unique<Worker::Handle>(std::move(worker));
+  // Connections are cheap, but programs are kept: one that has to start would soon be replaced in its turn.
+  const bool keeps_clients = system_.client.reconnects || !system_.client.run.empty();
+  auto pool = keeps_clients ? pools_[number].lock() : nullptr;
+  if (!pool) pools_[number] = pool = std::make_shared<Pool>();
+  // If the last one is not busy, its process has retired after trouble, and needs new connections.
+  const auto is_free = [](const auto& worker) { return !worker->is_busy(); };
+  if (!system_.client.reconnects && !pool->empty() && is_free(pool->back())) std::erase_if(*pool, is_free);
+  const auto free = std::find_if(pool->rbegin(), pool->rend(), is_free);
+  const auto worker = free == pool->rend() ? std::make_shared<Worker>(*this, executor, number, node) : *free;
+  std::erase(*pool, worker);
+  pool->push_back(worker);
+  return std::make_unique<Worker::Handle>(worker, std::move(pool));
 }
 
 std::unique_ptr<live::Client> Clients::open_extra(asio::any_io_executor executor, Process process,

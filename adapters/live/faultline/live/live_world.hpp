@@ -35,6 +35,7 @@ struct LiveWorldOptions {
   std::function<bool()> stops_preparing = {};
   // The nth write of the run's bursts, with a value of about this size. Empty: a burst sends nothing.
   std::function<Invocation(std::int64_t nth, std::size_t bytes)> burst_write = {};
+  std::size_t most_prepared = SIZE_MAX;  // only so many workers will be used
 };
 
 class LiveWorld final : public World {
