@@ -98,6 +98,28 @@ WorkerSet check_recovery(Loop& loop, const RecoveryPlan& recovery, const RunOpti
   return readers;
 }
 
+// One replica may have lost a key that the workload has long stopped using.
+void read_through_every_node(Loop& loop, const RecoveryPlan& recovery, const WorkerSet& readers,
+                             const RunOptions& options) {
+  WorkerSet one_for_each_node;
+  for (Worker worker = 0; worker < std::ssize(recovery.nodes); ++worker) {
+    if (readers.contains(worker)) one_for_each_node.insert(worker);
+  }
+  UnreadKeys all = unread_keys(recovery.workload, loop.history(), static_cast<EventIndex>(loop.history().size()));
+  loop.generate(on_workers(one_for_each_node, each_worker(operations(std::move(all.reads)))),
+                later(loop.now(), options.final_limit), Stop::finish);
+  loop.drain(loop.all(), options.drain_limit);
+}
+
+void await_convergence(Loop& loop, const RecoveryPlan& recovery, const WorkerSet& readers, const RunOptions& options) {
+  const Instant deadline = later(loop.now(), recovery.limit);
+  for (Duration rest = std::chrono::seconds(1); may_continue(loop) && loop.now() < deadline; rest += rest / 2) {
+    if (recovery.has_converged(loop.history())) return;
+    loop.generate(sleep(rest), deadline, Stop::finish);
+    read_through_every_node(loop, recovery, readers, options);
+  }
+}
+
 // Repeats the reads of keys that have no final read yet, as long as some succeed within the limit of the final reads.
 void read_remaining_keys(Loop& loop, const RecoveryPlan& recovery, const WorkerSet& readers, EventIndex since,
                          const RunOptions& options) {
@@ -155,7 +177,9 @@ void detail::end_with_recovery(Loop& loop, const Plan& plan, const RunOptions& o
   const auto since = static_cast<EventIndex>(loop.history().size());
   read_finally(loop, plan, options);
   if (!plan.final || readers.empty()) return;
+  if (plan.recovery->nodes.size() > 1) read_through_every_node(loop, *plan.recovery, readers, options);
   read_remaining_keys(loop, *plan.recovery, readers, since, options);
+  if (plan.recovery->has_converged) await_convergence(loop, *plan.recovery, readers, options);
   look_for_lost_appends(loop, *plan.recovery, readers, options);
 }
 

@@ -119,10 +119,21 @@ class LiveRun {
                           .nodes = target_.nodes(),
                           .limit = config_.system.recovery_limit,
                           .is_durable = !config_.system.description || config_.system.description->is_durable};
+    if (config_.check.consistency == "eventual")
+      recovery.has_converged = std::bind_front(&LiveRun::has_converged, this);
     const auto stop = [this] { return interrupts() > 0 || target_.lost() ? Stop::abandon : Stop::no; };
     recovery.before = probe_service(recovery, *world.value(),
                                     {.concurrency = static_cast<Worker>(config_.concurrency), .stop = stop});
     return recovery;
+  }
+
+  // Only a violation is worth the wait: a history that is undecided now would stay so.
+  [[nodiscard]] bool has_converged(const History& history) const {
+    CheckOptions options{.consistency = config_.check.consistency};
+    options.explain = false;
+    options.cancelled = [] { return interrupts() > 0; };
+    const auto verdict = check(history, config_.workload.model, options);
+    return !verdict || verdict.value().kind != VerdictKind::invalid;
   }
 
   // What the target has observed since the last call, as notes.

@@ -28,6 +28,8 @@ struct RecoveryPlan {
   Availability before;             // from probe_service()
   Duration limit = std::chrono::seconds(30);
   bool is_durable = true;  // false: lost appends are excused
+  // For an eventually consistent store: the final reads are repeated until this holds, or `limit` has passed.
+  std::function<bool(const History&)> has_converged = {};
 };
 
 struct Plan {
