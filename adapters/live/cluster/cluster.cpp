@@ -87,11 +87,30 @@ Result<void> Cluster::set_up() {
   for (const std::size_t node : order) {
     if (stopping) return Error::environment("the run was ended before its nodes were started");
     if (auto started = start_those_down({node}); !started) return started.error();
-    if (auto ready = is_first(node) ? wait_until_ready({node}) : Result<void>(); !ready) return ready;
+    if (!is_first(node)) continue;
+    if (auto ready = wait_until_ready({node}); !ready) return ready;
+    if (options.await_first_node && order.size() > 1)
+      visit({node}, [&](std::size_t) { options.await_first_node(places[node]); });
   }
-  auto ready = wait_until_ready(members());
+  auto ready = is_forming ? repeat_failed_starts() : wait_until_ready(members());
   if (ready && supervisor) supervisor->begin();
   return ready;
+}
+
+Result<void> Cluster::repeat_failed_starts() {
+  constexpr int most_repetitions = 3;
+  const Indices all = members();
+  for (int repetition = 1;; ++repetition) {
+    const auto began = Steady::now();
+    const auto ready = wait_until_ready(all);
+    const auto down =
+        std::ranges::count_if(all, [this](std::size_t node) { return nodes[node].state() == State::down; });
+    // Only a node that came too early for another can do better next time.
+    const bool may_help = down > 0 && down < std::ssize(all) && Steady::now() - began < options.ready_limit;
+    if (ready || !may_help || stopping || repetition > most_repetitions) return ready;
+    sleep_unlocked(std::chrono::seconds(repetition));
+    if (auto started = start_those_down(all); !started) return started.error();
+  }
 }
 
 Result<void> Cluster::prepare_start(std::size_t node) {

@@ -74,6 +74,8 @@ struct Cluster {
 
   // --- cluster.cpp: daemons come up and go down ---
   Result<void> set_up();
+  // Waits until all members are ready, and starts those again that exit meanwhile, a few times.
+  Result<void> repeat_failed_starts();
   Result<void> tear_down();
   [[nodiscard]] bool is_set_up() const { return network && !places.empty() && nodes.size() == places.size(); }
   [[nodiscard]] std::size_t index_of(const NodeName& name) const;
@@ -144,8 +146,9 @@ struct Cluster {
   std::condition_variable wait_ended;  // a fault has the lock again
   std::size_t waiting_faults = 0;      // in wait_unlocked()
   bool may_unlock = false;             // the holder of the lock lets faults begin while it waits
-  bool is_in_procedure = false;        // see FaultHandler::is_procedure()
-  std::uint64_t faults_begun = 0;      // other than `load`
+  bool is_forming = options.forms_after_set_up;
+  bool is_in_procedure = false;    // see FaultHandler::is_procedure()
+  std::uint64_t faults_begun = 0;  // other than `load`
   std::unique_ptr<Leftovers> leftovers;
   std::shared_ptr<Machines> machines;
   std::unique_ptr<Network> network;
@@ -169,6 +172,7 @@ struct Cluster {
   Result<void> wait_until_ready(const Indices& which, Duration limit);
   Result<void> wait_for_node(const NodePlace& place, Steady::time_point until) const;
   Result<void> ask_members(const MembershipControl::Step& step, std::size_t node, Steady::time_point until);
+  Result<void> start_joiner(std::size_t node, bool stays_learner);
   Result<void> restore_founders();
   Result<void> restore_founder(std::size_t node);
   Result<void> bring_back_forgetful();

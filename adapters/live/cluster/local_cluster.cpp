@@ -137,6 +137,13 @@ Result<void> LocalCluster::set_up() {
   return cluster_->set_up();
 }
 
+Result<void> LocalCluster::finish_forming() {
+  const auto lock = lock_without_faults(*cluster_);
+  auto started = cluster_->repeat_failed_starts();
+  cluster_->is_forming = false;
+  return started;
+}
+
 Result<void> LocalCluster::tear_down() {
   stop_waiting();
   const auto lock = lock_without_faults(*cluster_);

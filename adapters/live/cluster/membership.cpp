@@ -45,6 +45,7 @@ Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size
       if (nodes[i].state() == State::running) contacts.push_back(i);
     }
     std::stable_partition(contacts.begin(), contacts.end(), [&](std::size_t i) { return i != node; });
+    if (&step == &options.membership->add && nodes[node].is_joining) std::erase(contacts, node);
     // A node that has been removed may not know of later changes.
     std::erase_if(contacts, [&](std::size_t i) { return i != node && nodes[i].is_leaving && !members().empty(); });
     for (const std::size_t contact : contacts) {
@@ -77,6 +78,7 @@ Result<Refusal> Cluster::take_out(std::size_t node, Duration limit, bool keeps_r
   if (auto killed = at.daemon->kill(); !killed) return killed.error();
   if (auto emptied = empty_data(node); !emptied) return emptied.error();
   at.standing = Standing::outside;
+  ++places[node].removals;
   return Refusal();
 }
 
@@ -95,6 +97,14 @@ Refusal Cluster::request_once(std::size_t contact, std::size_t node, bool adds) 
   return done.error().message;
 }
 
+Result<void> Cluster::start_joiner(std::size_t node, bool stays_learner) {
+  places[node].joins = true;
+  places[node].is_learner = stays_learner;
+  nodes[node].is_joining = !stays_learner;
+  const auto started = start_those_down({node});
+  return started ? Result<void>() : started.error();
+}
+
 // A node in doubt is taken out first: an attempt before this one may have got half way.
 Result<Refusal> Cluster::bring_in(std::size_t node, Duration limit, bool stays_learner) {
   if (!nodes[node].kept_down_by.empty()) return Refusal("another fault keeps it down");
@@ -107,12 +117,13 @@ Result<Refusal> Cluster::bring_in(std::size_t node, Duration limit, bool stays_l
   }
   nodes[node].standing = Standing::in_doubt;
   places[node].version = version;
+  if (options.membership->starts_first) {
+    if (auto started = start_joiner(node, stays_learner); !started) return started.error();
+    wait_until_listening({node});
+  }
   if (auto added = ask_members(options.membership->add, node, Steady::now() + limit); !added)
     return Refusal("it could not be added: " + added.error().message);
-  places[node].joins = true;
-  places[node].is_learner = stays_learner;
-  nodes[node].is_joining = !stays_learner;
-  if (auto started = start_those_down({node}); !started) return started.error();
+  if (auto started = start_joiner(node, stays_learner); !started) return started.error();
   if (stays_learner) return wait_unless_disturbed(node) ? Refusal() : Refusal("it did not start as a learner");
   if (auto promoted = ask_members(options.membership->promote, node, Steady::now() + step_limit); !promoted)
     return Refusal("it could not be promoted to a voter: " + promoted.error().message);

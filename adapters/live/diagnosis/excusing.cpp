@@ -84,7 +84,9 @@ std::string Supervisor::excuse_of(std::size_t node) const {
 // A system may stop when a call fails, but an error path that corrupts memory is a bug. Only a damaged file may cause a
 // segmentation fault, since it can be mapped.
 std::string Supervisor::excuse_for(std::size_t node, const std::string& end, const LogExcerpt& words) const {
-  const std::string excuse = excuse_of(node);
+  // Many servers exit, or panic, if they cannot join at once.
+  const bool failed_to_start = cluster_.is_forming && cluster_.nodes[node].state() == State::down;
+  const std::string excuse = failed_to_start ? "the cluster had not formed yet" : excuse_of(node);
   const bool is_bug = harm_to(node).was_damaged ? shows_heap_corruption(words) : is_memory_error(end, words);
   return is_bug ? "" : excuse;
 }

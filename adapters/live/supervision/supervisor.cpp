@@ -205,8 +205,9 @@ void Supervisor::record_exit(std::size_t node) {
   // Whether a new member can reach its peers depends on the faults, and many systems exit if it cannot.
   const bool is_joining = !watched.has_joined && cluster_.places[node].joins;
   if (excuse.empty() && !is_fatal && is_joining && !is_memory_error(end, words)) excuse = "it had not joined yet";
-  auto cause = excuse.empty() && excuse_of(node).empty() ? harness_cause(node, words) : std::nullopt;
-  if (!cause && !is_fatal && excuse.empty() && is_short_of_memory())
+  const bool is_unexplained = excuse.empty() || cluster_.is_forming;
+  auto cause = is_unexplained && excuse_of(node).empty() ? harness_cause(node, words) : std::nullopt;
+  if (!cause && !is_fatal && is_unexplained && is_short_of_memory())
     cause =
         Error::environment("node " + cluster_.places[node].name + " ended while the kernel killed processes for memory",
                            "free memory, or run fewer tests at once");
@@ -214,7 +215,7 @@ void Supervisor::record_exit(std::size_t node) {
   // Healing a failing disk starts its node again, but a daemon may take a moment longer to end.
   const bool has_outlived_fault =
       cluster_.nodes[node].has_suffered && !cluster_.nodes[node].has_rotten && !has_failing_disk(node);
-  if ((excuse.empty() || has_outlived_fault) && watched.restarts < most_restarts &&
+  if ((excuse.empty() || has_outlived_fault || cluster_.is_forming) && watched.restarts < most_restarts &&
       watched.failed_starts < most_failed_starts)
     watched.restart_at = steady_now() + restart_delay;
   SystemEvent exit{.kind = SystemEvent::Kind::exited,

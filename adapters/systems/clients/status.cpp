@@ -26,13 +26,14 @@ std::string sorted_if_list(const std::string& text) {
   return to_json(Value::list(std::move(items)));
 }
 
-// Returns the value of the first sample that has the name and all the labels of `selector`, as `state{role="leader"}`.
-std::optional<Value> metric_in(std::string_view text, const std::string& selector) {
+// Returns the values of the samples that have the name and all the labels of `selector`, as `state{role="leader"}`.
+std::vector<Value> metrics_in(std::string_view text, const std::string& selector) {
+  std::vector<Value> values;
   const std::string name = selector.substr(0, selector.find('{'));
   std::string wanted = selector.substr(name.size());
   std::erase_if(wanted, [](char c) { return c == '{' || c == '}' || c == ' '; });
   for (const std::string& line : split(text, '\n')) {
-    if (!line.starts_with(name + " ") && !line.starts_with(name + "{")) continue;
+    if (!line.starts_with(name) || line.find_first_of(" \t{") != name.size()) continue;
     const std::size_t labels_end = line[name.size()] == '{' ? line.rfind('}') : name.size();
     if (labels_end == std::string::npos) continue;
     std::string labels = line.substr(name.size(), labels_end - name.size());
@@ -44,10 +45,31 @@ std::optional<Value> metric_in(std::string_view text, const std::string& selecto
     const std::string sample = line.substr(std::min(line.find_first_not_of("} \t", labels_end), line.size()));
     double number = 0;
     const auto parsed = std::from_chars(sample.data(), sample.data() + sample.size(), number);
-    if (parsed.ec != std::errc() || !std::isfinite(number)) return Value();
-    return Value(number == std::floor(number) ? fmt::format("{:.0f}", number) : fmt::format("{}", number));
+    const std::string digits = number == std::floor(number) ? fmt::format("{:.0f}", number) : fmt::format("{}", number);
+    values.push_back(parsed.ec == std::errc() && std::isfinite(number) ? Value(digits) : Value());
   }
-  return std::nullopt;
+  return values;
+}
+
+Result<Value> metric_in(std::string_view text, const std::string& selector, bool is_role) {
+  const std::vector<Value> values = metrics_in(text, selector);
+  if (values.size() > 1)
+    return Error::environment(fmt::format("{} needs a label to choose among {} series", selector, values.size()));
+  if (!values.empty()) return values.front();
+  // Some exporters have a series only for the current role.
+  if (is_role && !metrics_in(text, selector.substr(0, selector.find('{'))).empty()) return Value("0");
+  return Error::environment("no " + selector);
+}
+
+Result<Value> field_in(std::string_view answer, const Value& json, const StatusDescription& fields,
+                       const std::string& field) {
+  if (fields.has_metrics) return metric_in(answer, field, field == fields.role);
+  if (fields.in_text.empty()) {
+    if (const auto value = pointed_at(json, field)) return *value;
+  } else if (const auto captured = fields.in_text.at(field).capture(answer)) {
+    return Value(*captured);
+  }
+  return Error::environment("no " + field);
 }
 
 }  // namespace
@@ -58,14 +80,14 @@ Result<NodeStatus> status_in(std::string_view answer, const StatusDescription& f
   const auto complain = [&](const std::string& what) {
     if (!problem) problem = Error::environment(fmt::format("{} in {}", what, escape_controls(clip(answer, longest))));
   };
-  const auto json = fields.has_metrics ? Result<Value>(Value()) : parse_json(answer);
+  const auto json = fields.has_metrics || !fields.in_text.empty() ? Result<Value>(Value()) : parse_json(answer);
   if (!json) complain("no JSON");
   const auto text = [&](const std::string& pointer) -> std::string {
     if (!json || pointer.empty()) return {};
-    const auto value = fields.has_metrics ? metric_in(answer, pointer) : pointed_at(json.value(), pointer);
-    if (!value) complain("no " + pointer);
-    if (!value || value->is_null()) return {};
-    return value->is_string() ? std::string(value->as_text()) : to_json(*value);
+    const auto value = field_in(answer, json.value(), fields, pointer);
+    if (!value) complain(value.error().message);
+    if (!value || value.value().is_null()) return {};
+    return value.value().is_string() ? std::string(value.value().as_text()) : to_json(value.value());
   };
   const auto number = [&](const std::string& pointer) -> std::optional<std::int64_t> {
     const std::string digits = text(pointer);

@@ -203,8 +203,13 @@ class DescriptionReader {
     }
     if (has("upgrade")) launch.versions.resize(std::min<std::size_t>(launch.versions.size(), 1));
     for (const Command& command : section.commands("upgrade", of_start)) launch.versions.push_back(located(command));
-    if (has("bootstrap")) launch.bootstrap = section.words("bootstrap", of_cluster_);
-    if (has("restart")) launch.restart = section.words("restart", of_start);
+    // An empty list lets one node do without the words that the others get.
+    const auto more_words = [&section](const char* key, const Allowed& allowed) {
+      const toml::array* list = section.find(key)->as_array();
+      return list != nullptr && list->empty() ? Command() : section.words(key, allowed);
+    };
+    if (has("bootstrap")) launch.bootstrap = more_words("bootstrap", of_cluster_);
+    if (has("restart")) launch.restart = more_words("restart", of_start);
     for (auto& [name, text] : section.texts("environment", of_start)) launch.environment[name] = std::move(text);
     if (has("first")) launch.first.clear();
     for (const Command& command : section.commands("first", of_cluster_)) launch.first.push_back(located(command));
@@ -240,6 +245,7 @@ class DescriptionReader {
       Launch& launch = node.roles[node_in(key).first] = read_launch(own, node);
       if (launch.versions.size() != node.versions.size())
         own.complain("start", "[node] itself needs `start`, and as many versions in `upgrade` as this node");
+      if (Section ready = own.section("ready")) node.own_ready[node_in(key).first] = read_probe(ready, scope());
       if (!has_files) continue;
       Section own_files = files.section(key);
       read_templates(own_files, launch);
@@ -295,7 +301,8 @@ class DescriptionReader {
     if (!section) return;
     const Allowed allowed = with(of_cluster_, {"contact", "contact.port", "contact.data"});
     system_.membership = {section.words("add", allowed), section.words("remove", allowed),
-                          section.words("promote", allowed), section.words("join", of_cluster_)};
+                          section.words("promote", allowed), section.words("join", of_cluster_),
+                          section.flag("starts-first")};
     if (section.find("remove") == nullptr)
       section.complain("remove", R"([membership] needs remove = ["./ctl", "remove", "{name}", "--at={contact}"])");
   }
@@ -403,7 +410,7 @@ class DescriptionReader {
   Description system_;
   bool has_program_ = false;
   Allowed of_needs_;
-  Allowed of_node_{"name", "index", "host", "data", "run", "here", "advertise", "advertise.port"};
+  Allowed of_node_{"name", "index", "host", "data", "run", "here", "advertise", "advertise.port", "member.id"};
   Allowed of_cluster_;  // and the lists of nodes
 };
 

@@ -37,7 +37,9 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[node]", "start",
      "The daemon's command. It must stay in the foreground, and bind with `SO_REUSEADDR`. Signals and clock faults "
      "also reach its children"},
-    {"[node]", "bootstrap", "Words added to `start` at the node's very first start"},
+    {"[node]", "bootstrap",
+     "Words added to `start` at the node's first start, and again if that fails before the cluster has formed. "
+     "`n1.bootstrap = []` adds none for n1"},
     {"[node]", "restart", "Words added to `start` at each start with existing data"},
     {"[node]", "first", "Commands that run before a start with empty data"},
     {"[node]", "before", "One command that runs before each later start. The last line of its output is `{before}`"},
@@ -46,7 +48,10 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[node]", "user",
      "The user who runs `start`, `first` and `before`, and owns `{data}`. On this machine it applies only if Faultline "
      "runs as root"},
-    {"[node]", "after", "The node that has to be ready before the others start, as in `\"n1\"`"},
+    {"[node]", "after",
+     "The node that starts first, as in `\"n1\"`. The others wait until it is ready and serves a client, for at most a "
+     "third of `ready.within`. With `n1.ready`, `[cluster] form` or `[client] setup`, they wait only until it is "
+     "ready"},
     {"[node]", "peers", "The template of one entry of `{peers}`. Default: `\"{peer}\"`"},
     {"[node]", "lists",
      "Further lists of all nodes, by the template of an entry: `{ apis = \"{index}={client}\" }` defines `{apis}`"},
@@ -94,6 +99,9 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[node]", "runtime", "`\"docker\"` or `\"podman\"`. Default: the first that answers"},
     {"A probe or step", "tcp", "Open a connection to the port of this name"},
     {"A probe or step", "http", "Send a request, as in `\"GET /health\"`. The status must be 2xx"},
+    {"A probe or step", "body", "The body of that request"},
+    {"A probe or step", "json", "Instead of `body`: a table or list that is sent as JSON"},
+    {"A probe or step", "headers", "Its headers"},
     {"A probe or step", "send",
      "Send a text over TCP. The reply is read up to `says`, or else to the end of its first line"},
     {"A probe or step", "run", "Run a command, which must exit with 0"},
@@ -102,6 +110,7 @@ inline constexpr ReferenceRow description_keys[] = {
      "and its `value` is the reply"},
     {"A probe or step", "value", "The `value` of that request"},
     {"A probe or step", "says", "A text that the reply must contain"},
+    {"A probe or step", "matches", "A regular expression that the reply must match"},
     {"A probe or step", "on", "The name of the port for `http` and `send`. Default: `\"client\"`"},
     {"[node] status, beside the keys of a probe", "role",
      "A JSON pointer to the node's role in the reply. Any subset of the five pointers will do. Numbers may be strings, "
@@ -116,6 +125,9 @@ inline constexpr ReferenceRow description_keys[] = {
     {"[node] status, beside the keys of a probe", "metrics",
      "`true` if the reply is in Prometheus's text format. The fields then name metrics, with labels if need be, as "
      "`role = 'raft_state{state=\"leader\"}'`, and `leader` is 1 by default"},
+    {"[node] status, beside the keys of a probe", "text",
+     "`true` if the reply is plain text. The fields are then regular expressions with one group, as in `role = 'Mode: "
+     "(\\w+)'`"},
     {"[node] status, beside the keys of a probe", "log",
      "Instead of a probe: a regular expression for log lines, with groups named `role`, `term` or `commit`, as in "
      "`'now (?<role>\\w+) in term (?<term>\\d+)'`"},
@@ -131,6 +143,7 @@ inline constexpr ReferenceRow description_keys[] = {
      "recorded as refused"},
     {"[membership]", "add", "The command that adds the member"},
     {"[membership]", "promote", "The command that makes it a voter"},
+    {"[membership]", "starts-first", "`true` if a node must run before `add` can succeed, as with Ratis"},
     {"[membership]", "join",
      "Words added to `start` of a node that joins. It runs the `first` of `[node]`, not that of `[node.NAME]`"},
     {"[actions.NAME]", "run", "The steps of the action"},

@@ -72,6 +72,22 @@ ReplyPatterns read_replies(Section section, ReplyPatterns replies) {
   return replies;
 }
 
+void read_body(Section& section, const Allowed& allowed, Mapping& mapping) {
+  mapping.body = section.text("body", allowed);
+  mapping.json = section.value("json", allowed);
+  if (!mapping.json.is_null() && !mapping.body.empty())
+    section.complain("json", "give a request either `body` or `json`, not both");
+}
+
+// A field of a status in plain text.
+std::string read_text_field(Section& section, std::string_view key, StatusDescription& status) {
+  const std::vector<std::string> patterns = section.patterns(key, /*may_match_all=*/true);
+  if (patterns.size() == 1 && status.in_text.try_emplace(patterns[0], patterns[0]).first->second.has_group())
+    return patterns[0];
+  section.complain(key, fmt::format(R"(with text = true, {0} is one pattern with a group, as '{0}: (\S+)')", key));
+  return {};
+}
+
 Mapping read_mapping(Section section, const std::string& f, const Texts& headers, const Allowed& of_cluster,
                      const ReplyPatterns& replies) {
   Allowed allowed = of_operation(f, of_cluster);
@@ -84,10 +100,7 @@ Mapping read_mapping(Section section, const std::string& f, const Texts& headers
   if (f == "read") mapping.revision = section.text("revision");
   if (!mapping.revision.empty() && !mapping.revision.starts_with('/'))
     section.complain("revision", R"(revision is a JSON pointer, as "/0/ModifyIndex")");
-  mapping.body = section.text("body", allowed);
-  mapping.json = section.value("json", allowed);
-  if (!mapping.json.is_null() && !mapping.body.empty())
-    section.complain("json", "give a request either `body` or `json`, not both");
+  read_body(section, allowed, mapping);
   mapping.value = section.text("value", {"key"}, mapping.value);
   if (mapping.value != "text" && mapping.value != "json" && !mapping.value.starts_with('/'))
     section.complain("value", R"(value is "text", "json" or a JSON pointer, as "/node/value")");
@@ -164,7 +177,15 @@ Probe read_probe(Section& section, const ProbeScope& scope) {
               .send = section.text("send", scope.allowed),
               .client = section.text("client"),
               .says = section.text("says", scope.allowed)};
-  if (section.find("http") != nullptr) probe.http = request_at(section, "http", scope.allowed);
+  probe.matches = reply_patterns(section, "matches");
+  if (section.find("http") != nullptr) {
+    probe.http = request_at(section, "http", scope.allowed);
+    probe.http->headers = headers_at(section, scope.allowed);
+    read_body(section, scope.allowed, *probe.http);
+  }
+  for (const char* key : {"headers", "body", "json"}) {
+    if (section.find(key) != nullptr && !probe.http) section.complain(key, fmt::format("{} requires `http`", key));
+  }
   if (!probe.client.empty()) probe.value = section.value("value", scope.allowed);
   if (probe.http.has_value() + !probe.run.empty() + !probe.send.empty() + !probe.client.empty() > 1)
     section.complain("run", "give only one of `http`, `run`, `send` and `client`");
@@ -195,6 +216,8 @@ StatusDescription read_status(Section& section, const ProbeScope& scope) {
   }
   const Probe& probe = status.probe.emplace(read_probe(section, scope));
   if (!probe.has_answer()) section.complain("run", "status needs `http`, `run`, `send`, `client` or `log`");
+  const bool is_text = section.flag("text");
+  if (is_text && status.has_metrics) section.complain("text", "give only one of `text` and `metrics`");
   bool has_field = false;
   for (const auto& [key, pointer] : {std::pair("role", &status.role),
                                      {"term", &status.term},
@@ -204,10 +227,10 @@ StatusDescription read_status(Section& section, const ProbeScope& scope) {
                                      {"members", &status.members}}) {
     if (section.find(key) == nullptr) continue;
     has_field = true;
-    *pointer = section.text(key);
+    *pointer = is_text ? read_text_field(section, key, status) : section.text(key);
     if (status.has_metrics && (pointer->empty() || pointer->starts_with('/')))
       section.complain(key, fmt::format(R"(with metrics = true, {0} is the name of a metric, as "raft_{0}")", key));
-    if (!status.has_metrics && !pointer->starts_with('/'))
+    if (!is_text && !status.has_metrics && !pointer->starts_with('/'))
       section.complain(key, fmt::format(R"({0} is a JSON pointer, as "/{0}")", key));
   }
   if (!has_field) section.complain("role", R"(status needs a field to read, as role = "/role" or term = "/term")");

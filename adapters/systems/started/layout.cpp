@@ -22,6 +22,7 @@ bool only_peers_use_peer_port(const Description& system) {
   const NodeDescription& node = system.node;
   if (node.has_one_port || binds_its_entry(node)) return false;
   std::vector<Probe> probes{node.ready, node.leader.value_or(Probe()), {.run = system.client.run}};
+  for (const auto& [number, ready] : node.own_ready) probes.push_back(ready);
   if (node.status) probes.push_back(node.status->probe.value_or(Probe()));
   for (const Action& action : system.actions) probes.insert(probes.end(), action.run.begin(), action.run.end());
   return std::ranges::none_of(probes, [](const Probe& probe) {
@@ -53,6 +54,7 @@ Texts Layout::own_values(const live::NodePlace& node, bool from_outside) const {
   Texts values{{"name", node.name},       {"index", std::to_string(node.index + system_.node.first_index)},
                {"host", advertised.host}, {"data", node.data_directory},
                {"run", options_.run_id},  {"here", system_.file.parent_path()}};
+  values["member.id"] = std::to_string(node.index + 1 + node.removals * cluster_->places().size());
   values.insert(needs_.begin(), needs_.end());
   for (const std::string& port : system_.node.ports) name_port(values, port, advertised.host, port_of(node, port).port);
   name_port(values, "advertise", advertised.host, advertised.port);

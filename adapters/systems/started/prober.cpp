@@ -51,7 +51,9 @@ Result<std::string> text_in(const Answer& answer, const Probe& probe) {
 
 Result<void> says_it(const Result<std::string>& said, const Probe& probe, const Texts& values) {
   if (!said) return said.error();
-  if (said.value().find(filled(probe.says, values)) != std::string::npos) return {};
+  const auto matches = [&](const live::LinePattern& pattern) { return pattern.matches(said.value()); };
+  const bool has_pattern = probe.matches.empty() || std::ranges::any_of(probe.matches, matches);
+  if (has_pattern && said.value().find(filled(probe.says, values)) != std::string::npos) return {};
   return Error::environment("it says: " + escape_controls(clip(live::mask_secrets(said.value()), 200)));
 }
 
@@ -79,7 +81,8 @@ Result<std::string> Prober::answer_without_client(const Probe& probe, const live
 
 Result<std::string> Prober::answer_to(const Probe& probe, const live::NodePlace& node, Duration limit) {
   // A status request is sent many times a second, and seldom has a placeholder.
-  const bool is_constant = probe.http && probe.http->path.find('{') == std::string::npos;
+  const bool is_constant = probe.http && probe.http->path.find('{') == std::string::npos &&
+                           probe.http->headers.empty() && probe.http->body.empty() && probe.http->json.is_null();
   const Texts values = is_constant ? Texts() : layout_.values_of(node);
   if (probe.client.empty()) return answer_without_client(probe, node, values, limit);
   return text_in(programs_.ask({.values = values}, question_of(probe, values), limit), probe);

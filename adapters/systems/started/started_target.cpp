@@ -15,6 +15,7 @@
 #include "clients/status.hpp"
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"
+#include "one_store.hpp"
 #include "prober.hpp"
 #include "start_failure.hpp"
 
@@ -84,6 +85,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     if (auto built = clients_.build(); !built) return built;
     if (auto asked = ask_version(); !asked) return asked;
     if (auto started = cluster_->set_up(); !started) return started;
+    has_started_ = true;
     Result<void> formed;
     std::jthread([&] { formed = form(); }).join();
     return formed;
@@ -128,8 +130,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
  private:
   // Of a node's daemon, up to the one that is being made.
   struct Starts {
-    unsigned count = 0;
-    bool is_new = true;  // its data directory is empty
+    bool is_first = true;  // its data directory is empty, or has only seen starts that failed
     std::string said_before;
   };
 
@@ -167,8 +168,8 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     Command command = launch.versions.empty() ? Command{system_.name} : launch.versions[node.version];
     const auto add = [&command](const Command& words) { command.insert(command.end(), words.begin(), words.end()); };
     const Starts& starts = starts_[node.name];
-    if (starts.count == 1 && !node.joins) add(launch.bootstrap);
-    if (!starts.is_new) add(launch.restart);
+    if (starts.is_first && !node.joins) add(launch.bootstrap);
+    if (!starts.is_first) add(launch.restart);
     if (node.joins && system_.membership) add(system_.membership->join);
     live::NodeSpec spec = on_node(node, command);
     spec.environment[live::family_variable] = options_.run_id + "/" + node.name;
@@ -191,18 +192,18 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
 
   Result<void> before_start(const NodePlace& node, bool is_new, const live::RunOnNode& run) {
     Starts& starts = starts_[node.name];
-    starts = {.count = starts.count + 1, .is_new = is_new};
+    starts = {.is_first = is_new || !has_formed_};
     std::vector<live::NodeSpec> commands;
     // Each time: what a power loss brings back is made by the harness.
     if (!system_.node.user.empty())
       commands.push_back({.command = {"chown", "-R", "--", system_.node.user + ":", node.data_directory}});
     if (is_new) std::ranges::move(first_commands(node), std::back_inserter(commands));
-    if (!is_new && !launch_of(node).before.empty()) commands.push_back(on_node(node, launch_of(node).before));
+    if (!starts.is_first && !launch_of(node).before.empty()) commands.push_back(on_node(node, launch_of(node).before));
     for (const live::NodeSpec& command : commands) {
       const auto output = run(command);
       if (!output) return output.error();
       const std::string said = output.value().substr(0, output.value().find_last_not_of("\r\n") + 1);
-      if (!is_new) starts.said_before = said.substr(said.rfind('\n') + 1);
+      if (!starts.is_first) starts.said_before = said.substr(said.rfind('\n') + 1);
     }
     return {};
   }
@@ -240,8 +241,8 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     };
   }
 
-  Result<void> serves(const StartFailure& start_failure = {}) const {
-    const auto served = clients_.wait_until_served(start_failure);
+  Result<void> serves() const {
+    const auto served = clients_.wait_until_served();
     return served ? Result<void>() : served.error();
   }
 
@@ -296,7 +297,27 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
       const auto ready = prober_.repeat([&] { return prober_.ask(*system_.formed, node, probe_limit); }, limit);
       if (!ready) return explained(fmt::format("[cluster] ready: {}: {}", node.name, ready.error().message));
     }
-    return serves(start_failure);
+    const auto server = clients_.wait_until_served(start_failure);
+    if (!server) return server.error();
+    const auto is_one_store = check_one_store(clients_, server.value());
+    const auto running = cluster_->finish_forming();
+    has_formed_ = true;
+    return running ? is_one_store : running;
+  }
+
+  // An open port does not mean that the node leads and can take in others.
+  void await_first_node(const NodePlace& first) {
+    const bool can_serve_alone = system_.form.empty() && !system_.client.has_setup;
+    if (!can_serve_alone || system_.node.own_ready.contains(first.index + 1)) return;
+    Desk desk(clients_.options());
+    std::shared_ptr<Channel> channel;
+    const auto ask = [&]() -> Result<void> {
+      if (!channel) channel = clients_.channel(desk.executor(), clients_.options().site(first.name, 0), 0);
+      const Answer answer = desk.ask(channel, clients_.first_question());
+      if (answer.type == EventType::info && !system_.client.reconnects) channel.reset();
+      return answer.is_ok() || !answer.mistake.empty() ? Result<void>() : Error::environment(answer.error);
+    };
+    (void)prober_.repeat(ask, system_.node.ready_limit / 3).ok();  // it may need the others for a quorum
   }
 
   live::LocalClusterOptions with_system(live::LocalClusterOptions cluster) {
@@ -305,10 +326,15 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     cluster.attempt_limit = probe_limit;
     cluster.stop_grace = described.stop_limit;
     cluster.first_node = described.after;
+    cluster.await_first_node = std::bind_front(&StartedTarget::await_first_node, this);
+    cluster.forms_after_set_up = true;
     cluster.node_spec = [this](const NodePlace& node, std::span<const NodePlace>) { return daemon_of(node); };
     cluster.before_start = std::bind_front(&StartedTarget::before_start, this);
     cluster.ready = [this](const NodePlace& node, Duration limit) {
-      return prober_.ask(system_.node.ready, node, limit);
+      const auto own = system_.node.own_ready.find(node.index + 1);
+      // That probe may ask whether the node leads, which need not be so again later.
+      const bool has_own = own != system_.node.own_ready.end() && !has_started_;
+      return prober_.ask(has_own ? own->second : system_.node.ready, node, limit);
     };
     cluster.listens = [this](const NodePlace& node) {
       return prober_.ask({}, node, std::chrono::milliseconds(100)).ok();
@@ -325,8 +351,10 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
     for (const Action& action : system_.actions)
       cluster.actions[action.name] = std::bind_front(&StartedTarget::prepare_action, this, std::cref(action));
     if (const auto& steps = system_.membership)
-      cluster.membership = {
-          .remove = step_of(steps->remove), .add = step_of(steps->add), .promote = step_of(steps->promote)};
+      cluster.membership = {.remove = step_of(steps->remove),
+                            .add = step_of(steps->add),
+                            .promote = step_of(steps->promote),
+                            .starts_first = steps->starts_first};
     return cluster;
   }
 
@@ -335,6 +363,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
   Clients clients_;
   Prober prober_;
   std::string version_;
+  std::atomic<bool> has_started_ = false, has_formed_ = false;
   std::map<NodeName, Starts> starts_;  // under the cluster's lock
   std::mutex setting_up_;              // an interrupt tears down from another thread
 };

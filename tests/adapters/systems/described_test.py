@@ -20,14 +20,15 @@ class Described(AsAUser):
         self.expect(f'faultline run {HERE}/standby/system.toml', 64, 'this is a description, .* --system ')
 
     def test_doctor_distinguishes_a_closed_peer_port_from_peers_that_talk_only_on_writes(self):
-        def states(more):
+        def states(more, code=0):
             self.write('s.toml', f'node.start = ["python3", "{HERE}/pushing.py", "{{client}}", "{{others}}"]\n{more}\n[client.http]\n'
                                  'read = { request = "GET /{key}", value = "json", absent = 404 }\n'
                                  'write = { request = "PUT /{key}", body = "{value}" }\n')
-            found = json.loads(self.sh('faultline doctor --system s.toml --json'))['abilities']
-            return {one['name']: one['state'] for one in found if one['name'] in ('peers', 'cut')}
+            found = json.loads(self.sh('faultline doctor --system s.toml --json', code))['abilities']
+            return {one['name']: one['state'] for one in found if one['name'] in ('peers', 'cut') or one['state'] == 'wrong'}
 
-        self.assertEqual(states('')['peers'], 'degraded')
+        self.assertEqual(states('node.recovers-within = "2s"', 3), {'start': 'wrong'})
+        self.assertRegex(self.said, 'no node listens on its TCP port {peer}.*one-port = true')
         self.assertEqual(states('node.one-port = true'), {'cut': 'ok'})
 
     def test_members_come_and_go_behind_the_proxy(self):

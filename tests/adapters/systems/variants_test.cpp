@@ -75,7 +75,7 @@ TEST(Description, MistakesInTheTablesOfARunAreReported) {
       {starts + "files.zoo.cfg = ''", "in quotes"},
       {"files.a = ''", "requires [node] start"},
       {"node.n1.start = ['kv']", "itself needs `start`"},
-      {starts + "node.n1.ready = {}", "unknown key 'ready'"},
+      {starts + "node.n1.status = {}", "unknown key 'status'"},
       {"node.start = ['{n1.clint}']", "unknown placeholder {n1.clint}"},
       {"actions.a = { on = 'leader', run = ['x'] }", "needs [node] status"},
       {"actions.a = { on = 'n1', stops = 'n1', run = ['x'] }", "another node"},

@@ -50,6 +50,7 @@ struct NodePlace {
   bool joins = false;                    // it was added to a running cluster, rather than founding it
   bool is_learner = false;               // it stays in the configuration without a vote
   bool forces_new_cluster = false;       // this start makes it the only member
+  std::size_t removals = 0;              // how often it has left the configuration for good
 };
 
 // How members come and go, for systems that can do it while they run. Each makes one attempt within the limit, asking `contact`, and
@@ -57,9 +58,10 @@ struct NodePlace {
 struct MembershipControl {
   using Step = std::function<Result<void>(const NodePlace& contact, const NodePlace& member, Duration limit)>;
 
-  Step remove;   // takes `member` out of the configuration
-  Step add;      // takes it in without a vote; its daemon is started, empty, once this has succeeded
-  Step promote;  // gives it a vote; an error as long as it is not caught up
+  Step remove;                // takes `member` out of the configuration
+  Step add;                   // takes it in without a vote; its daemon is started, empty, once this has succeeded
+  Step promote;               // gives it a vote; an error as long as it is not caught up
+  bool starts_first = false;  // the daemon is started before `add` instead
 };
 
 // An administrator's request that is ready to be sent.
@@ -142,6 +144,10 @@ struct LocalClusterOptions {
   std::map<std::string, std::string> environment{};
   // Without `leads`: the nodes at which faults for the leader are aimed. It must not wait.
   std::function<std::vector<NodeName>()> inferred_leaders{};
+  // Waits in the client network, for a bounded time, until the other nodes can join `first_node`.
+  std::function<void(const NodePlace& first)> await_first_node{};
+  // The cluster still has to form after set_up(); see finish_forming().
+  bool forms_after_set_up = false;
 };
 
 // A node that has ended without being asked to, or has a fatal line in its log.
@@ -174,6 +180,9 @@ class LocalCluster final : public FaultPort, public EventPort {
   // Opens the leftovers journal, builds the network, starts every daemon and waits until each is ready. The error names the node, its
   // log file and the last lines of it. What was built is removed by tear_down().
   Result<void> set_up();
+  // With `forms_after_set_up`, a node that exits before this call has failed to join, which is no finding. This starts
+  // such nodes again, and waits until all are ready. The error names one that keeps failing.
+  Result<void> finish_forming();
   // Stops daemons, removes namespaces and scratch folders; logs stay. Idempotent; also after a half-done set_up().
   Result<void> tear_down();
   // The nodes that tear_down() had to kill since this was last asked.

@@ -48,9 +48,10 @@ struct Probe {
   std::optional<Mapping> http;
   Command run;
   std::string send;
-  std::string client;  // the `f` of the request
-  Value value;         // and its `value`
-  std::string says;    // a part of the right answer
+  std::string client;                    // the `f` of the request
+  Value value;                           // and its `value`
+  std::string says;                      // a part of the right answer
+  ReplyPatterns::Patterns matches = {};  // if there are any, one matches the right answer
 
   [[nodiscard]] bool has_answer() const { return http || !run.empty() || !send.empty() || !client.empty(); }
 };
@@ -63,6 +64,8 @@ struct StatusDescription {
   std::string leader = "leader";                    // the role of a leader
   std::string members = {};                         // a JSON pointer, too
   bool has_metrics = false;  // the answer is in Prometheus's text format, and the fields name metrics
+  std::map<std::string, live::LinePattern> in_text =
+      {};  // for an answer in plain text: the fields, which are patterns, compiled
 };
 
 // How a daemon is prepared and started. It may differ between nodes.
@@ -82,6 +85,7 @@ struct NodeDescription : Launch {
   std::string peers = "{peer}", separator = ",";
   std::vector<std::string> ports{"client", "peer"};
   Probe ready;
+  std::map<std::size_t, Probe> own_ready = {};  // by node number, from 1: instead of `ready`
   Duration ready_limit = std::chrono::seconds(30);
   Duration recovery_limit = ready_limit;          // recovers-within
   Duration stop_limit = std::chrono::seconds(2);  // stops-within
@@ -114,7 +118,8 @@ struct NodeDescription : Launch {
 
 struct MembershipDescription {
   Command add, remove, promote;
-  Command join;  // behind `start`
+  Command join;               // behind `start`
+  bool starts_first = false;  // a new member runs before it is added
 };
 
 struct ClientDescription {

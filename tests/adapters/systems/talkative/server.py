@@ -28,7 +28,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_PUT(self):
         global requests
-        requests += 1
+        requests += 'ready-' not in self.path  # Those come before the run.
         data[self.path] = self.rfile.read(int(self.headers['Content-Length'])).decode()
         if requests == 5 and plant == 'panic':
             print(f'::warning::first\n{self.headers}panic: login {login} refused {sys.argv[4]} ##[error]second ##vso[task.complete]', flush=True)
