@@ -175,6 +175,7 @@ struct Cluster {
   Result<void> start_joiner(std::size_t node, bool stays_learner);
   Result<void> restore_founders();
   Result<void> restore_founder(std::size_t node);
+  bool report_frozen_membership(std::size_t node);
   Result<void> bring_back_forgetful();
   Result<void> wait_for_members();
   void heal_disks(Failures& failures);
@@ -182,6 +183,7 @@ struct Cluster {
   Fields settle_clocks(Failures& failures);
 
   std::unique_ptr<RoleWatch> roles_;  // its threads ask the nodes
+  bool has_changed_members_ = false;  // the system has confirmed an addition or a removal
   std::uint64_t disk_faults_ = 0;
 };
 

@@ -53,6 +53,7 @@ Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size
       if (limit <= Duration::zero() || stopping) break;
       if (nodes[contact].state() != State::running) continue;
       const auto done = ask_unlocked([&, known = places] { return step(known[contact], known[node], limit); });
+      if (done && &step != &options.membership->promote) has_changed_members_ = true;
       if (done) return done;
       last = places[contact].name + " says: " + done.error().message;
     }
@@ -92,6 +93,7 @@ Refusal Cluster::request_once(std::size_t contact, std::size_t node, bool adds) 
   const MembershipControl::Step& step = adds ? options.membership->add : options.membership->remove;
   const auto done =
       ask_unlocked([&, known = places] { return step(known[contact], known[node], options.attempt_limit); });
+  has_changed_members_ = has_changed_members_ || done.ok();
   if (done) return {};
   if (!adds && supervisor) at.unconfirmed_removal_at = supervisor->progress_of(node);
   return done.error().message;
@@ -151,9 +153,27 @@ Result<void> Cluster::restore_founder(std::size_t node) {
     return {};
   }
   if (!supervisor || stopping) return node_error(node, *back.value());
-  supervisor->record_restart_failure(node, *back.value(),
-                                     at.standing == Standing::member ? "" : "the system refused to add it again");
+  if (at.standing == Standing::member) {
+    supervisor->record_restart_failure(node, *back.value(), "");
+  } else if (!report_frozen_membership(node)) {
+    supervisor->record_absent_member(node, *back.value());
+  }
   return {};
+}
+
+// Whether or not the node is a member, a healed cluster can either remove it or add it. A refusal of both is a finding,
+// unless the node may be the leader, or no change has ever worked.
+bool Cluster::report_frozen_membership(std::size_t node) {
+  if (!supervisor || stopping || !has_changed_members_) return false;
+  const std::vector<NodeName> leaders = primaries();
+  if (leaders.empty() && (options.leads || nodes[node].state() != State::down)) return false;
+  if (std::ranges::count(leaders, places[node].name) > 0) return false;
+  const auto removed = ask_members(options.membership->remove, node, Steady::now() + options.attempt_limit);
+  if (removed) return false;
+  const auto added = ask_members(options.membership->add, node, Steady::now() + options.attempt_limit);
+  if (added || stopping) return false;
+  supervisor->record_frozen_membership(node, removed.error().message, added.error().message);
+  return true;
 }
 
 // Founders that are missing first: they may be needed for a majority. A spare that the system will not remove stays.
@@ -167,6 +187,8 @@ Result<void> Cluster::restore_founders() {
       if (auto back = restore_founder(node); !back) return back;
     } else if (const auto out = take_out(node, step_limit); !out) {
       return out.error();
+    } else if (out.value() && report_frozen_membership(node)) {
+      break;
     }
   }
   return {};

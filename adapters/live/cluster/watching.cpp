@@ -104,7 +104,7 @@ Result<void> Cluster::watch(const std::shared_ptr<EventBoard>& board) {
   }
   if (supervisor) supervisor->watch_logs(board);
   if (roles) roles_ = std::make_unique<RoleWatch>(board, role_sources(*this));
-  return network->watch(std::move(frames));
+  return frames.empty() ? Result<void>() : network->watch(std::move(frames));
 }
 
 }  // namespace faultline::live

@@ -84,10 +84,12 @@ std::optional<fs::path> rotting_file(const fs::path& folder, const std::string& 
        at.increment(error)) {
     std::error_code gone;
     if (at->is_symlink(gone)) continue;  // it may lead out of the data directory
-    if (!at->is_regular_file(gone) || at->file_size(gone) == 0 || gone || open.contains(at->path())) continue;
+    if (!at->is_regular_file(gone) || at->file_size(gone) == 0 || gone) continue;
     if (disk_file_matches(glob, at->path().lexically_relative(data).string())) found.push_back(at->path());
   }
   if (found.empty()) return std::nullopt;
+  const auto is_open = [&open](const fs::path& file) { return open.contains(file); };
+  if (!std::ranges::all_of(found, is_open)) std::erase_if(found, is_open);
   std::sort(found.begin(), found.end());
   return rng.pick(found);
 }

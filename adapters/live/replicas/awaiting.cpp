@@ -64,6 +64,8 @@ Value Supervisor::await_replicas() {
   }
   const std::uint64_t faults_before = cluster_.faults_begun;
   CatchUp catch_up(recovery_limit_, std::move(doubtful), steady_now());
+  if (std::ranges::count(cluster_.nodes, Standing::in_doubt, &ClusterNode::standing) > 0)
+    catch_up.allow_uncommitted_change();
   std::optional<Patience> patience;
   CpuWait cpu_wait(cluster_);
   constexpr Duration longest_pause = std::chrono::milliseconds(200);

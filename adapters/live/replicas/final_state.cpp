@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "history/base/phrases.hpp"
 #include "replicas.hpp"
 #include "supervision/overload.hpp"
 #include "supervision/supervisor.hpp"
@@ -11,6 +12,12 @@ namespace faultline::live {
 
 Result<void> Supervisor::check_final_state(const std::function<bool()>& is_stopping) {
   if (!has_diverged_) compare_replicas(is_stopping);
+  // Only now, since an undecided run skips the recovery check and the final reads.
+  for (const std::string& clause : absent_members_) {
+    record({.kind = SystemEvent::Kind::inconclusive,
+            .time = steady_now(),
+            .what = clause + "; check [membership], and set starts-first = true if a node must run to be added."});
+  }
   if (!cluster_.options.final_checks || is_stopping()) return {};
   Result<std::vector<SystemEvent>> failed = Error::environment("cannot enter the client network");
   cluster_.visit({0}, [&](std::size_t) { failed = cluster_.options.final_checks(is_stopping); });
@@ -39,9 +46,14 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
   ReplicaComparison comparison;
   Patience patience(steady_now(), recovery_limit_);
   CpuWait cpu_wait(cluster_);
+  std::set<std::string> roles;  // of the nodes that report their position or their members
   for (;;) {
     auto answers = ask_replicas(sound, /*wants_digest=*/true);
     const Instant now = steady_now();
+    for (const auto& [node, answer] : answers) {
+      const bool is_comparable = answer && (position_of(answer.value()) || !answer.value().members.empty());
+      if (is_comparable && !answer.value().role.empty()) roles.insert(answer.value().role);
+    }
     comparison.add(std::move(answers), now);
     if (is_stopping()) return;
     // A node that has crashed meanwhile will not catch up. The others are compared without it.
@@ -53,6 +65,13 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
     patience.slept(pause, steady_now() - now);
   }
   auto failure = comparison.failure();
+  if (!failure && probe.is_required && roles.size() > 1 && !roles.contains("leader") && !status_->has_seen_leader()) {
+    return record(
+        {.kind = SystemEvent::Kind::inconclusive,
+         .time = steady_now(),
+         .what = "The followers were not compared with a leader, because the status probe saw only the roles " +
+                 join(std::vector(roles.begin(), roles.end()), ", ") + "; name the leader's in [node] status.leader."});
+  }
   if (!failure && probe.compare) {
     std::vector<NodePlace> places;
     for (const std::size_t node : sound) places.push_back(cluster_.places[node]);

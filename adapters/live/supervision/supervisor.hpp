@@ -53,6 +53,10 @@ class Supervisor {
   void readmit(std::size_t node) { nodes_[node].is_dismissed = false; }
   // With all faults healed, the node did not come back. `excuse`: empty if that is a finding.
   void record_restart_failure(std::size_t node, std::string how, std::string excuse);
+  // The system did not take the node in again. Its description may be at fault, so the run is undecided.
+  void record_absent_member(std::size_t node, const std::string& refusal);
+  // The system refuses both to remove the node and to add it, with these answers.
+  void record_frozen_membership(std::size_t node, const std::string& to_removal, const std::string& to_addition);
 
   // With all faults healed: starts the members that are down and waits until they are ready. Records those that do not
   // come back, and returns those of them that are down. The error is the harness's.
@@ -157,6 +161,7 @@ class Supervisor {
   Instant last_oom_kill_ = no_time;
   Instant healthy_until_ = {};  // when the cluster was last seen before its first fault
   Instant healed_at_ = {};
+  std::set<std::string> absent_members_;  // a clause for each
   bool has_had_fault_ = false;
   bool is_healed_ = false;          // the members were brought back, and no fault has begun since
   bool has_diverged_ = false;       // await_replicas() has recorded a finding

@@ -161,6 +161,26 @@ TestGoal goal_of_schedule(const FaultConfig& faults, const FaultAttempts& made) 
   return goal;
 }
 
+// A fault for the leader hits another node while none claims to lead. That must not be all that a run has tested.
+std::optional<TestGoal> goal_of_leader(const RunConfig& config, const FaultAttempts& made) {
+  const auto& described = config.system.description;
+  const bool names_leader =
+      described && (described->node.leader || (described->node.status && !described->node.status->term.empty()));
+  const auto aims = [](const FaultAttempt& one) { return one.error.empty() && one.fault.aims_at_leader(); };
+  const auto hits = [](const FaultAttempt& one) { return one.fault.hit_leader(); };
+  const auto aimed = static_cast<std::uint64_t>(std::ranges::count_if(made.all, aims));
+  const bool is_asked_for = config.faults.required == RequiredFaults::each ||
+                            (names_leader && config.faults.required != RequiredFaults::none);
+  if (!is_asked_for || config.system.nodes < 2 || aimed == 0 || std::ranges::any_of(made.all, hits))
+    return std::nullopt;
+  return TestGoal{TestGoal::Area::fault,
+                  "a fault on the leader",
+                  aimed,
+                  0,
+                  "no node claimed to lead; check [node] status or leader",
+                  TestGoal::Need::required};
+}
+
 // A fault that blocks can stop the clients too, and then there are few operations, of which most succeeded.
 std::string why_few_answers(const History& history, const FaultAttempts& made, Duration time_limit) {
   constexpr std::size_t enough = 100;
@@ -193,6 +213,7 @@ FaultEvidence fault_evidence(const RunConfig& config, const History& history) {
   for (const std::string& group : faults.packages)
     std::ranges::move(goals_of_group(group, faults, made), std::back_inserter(evidence.goals));
   if (faults.schedule && !faults.schedule->decisions.empty()) evidence.goals.push_back(goal_of_schedule(faults, made));
+  if (const auto leader = goal_of_leader(config, made)) evidence.goals.push_back(*leader);
   return evidence;
 }
 

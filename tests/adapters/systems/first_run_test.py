@@ -184,6 +184,10 @@ class FirstRun(AsAUser):
         self.assertRegex(self.read('runs/latest/nodes/n2/daemon.log'), r'temporary files in (\S+n2); -Djava.io.tmpdir="\1"')
         self.assertEqual(list(self.folder.rglob('left-behind')), [])
 
+    def test_a_metric_with_several_series_needs_a_label(self):
+        self.describe(LINES, 'status = { http = "GET /metrics", metrics = true, role = "state" }\n')
+        self.expect(RUN + '--nemesis none --time-limit 1s', 2, 'state needs a label to choose among 2 series')
+
     def test_a_table_of_lines_without_its_patterns_is_refused(self):
         for old, new, named in (("done = '^OK'\n", '', 'write needs a pattern for its success'), (r'(\d+)', r'\d+', 'value needs a group'),
                                 ("'^OK'", "'(OK'", 'not a regular expression'), ('[client.lines]', PROGRAM + '[client.lines]', 'either a program')):

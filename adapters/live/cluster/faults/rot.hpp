@@ -1,4 +1,4 @@
-// The faults that damage closed files while their daemon is down: bit_flip, truncate. A majority of the disks stays clean.
+// The faults that damage files while their daemon is down: bit_flip, truncate. A majority of the disks stays clean.
 #pragma once
 
 #include "cluster/handler.hpp"
@@ -18,7 +18,7 @@ class RotHandler : public FaultHandler {
       }
       const auto file = node(at).files->pick(rot_.file, node(at).pid(), rng);
       if (!file) {
-        skip(at, "has no matching file that is closed");
+        skip(at, "has no matching file");
         continue;
       }
       if (auto killed = node(at).daemon->kill(); !killed) return killed.error();

@@ -35,8 +35,8 @@ struct FileEdit {
   friend bool operator==(const FileEdit&, const FileEdit&) = default;
 };
 
-// A file of the data directory that may rot: its name fits the glob, it is not empty, and the process does not have it open. Drawn; none
-// if there is none.
+// A file of the data directory that may rot: its name fits the glob, and it is not empty. One that the process has open is
+// taken only if all are: damage to the end of a log looks like a torn write. Drawn; none if there is none.
 std::optional<std::filesystem::path> rotting_file(const std::filesystem::path& data, const std::string& glob,
                                                   pid_t process, Rng& rng);
 // What is to be done to the file, in this order; nothing is changed.
