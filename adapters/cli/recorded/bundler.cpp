@@ -4,12 +4,12 @@
 
 #include <fmt/format.h>
 
+#include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/model/command.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/runner/run_config.hpp"
 #include "adapters/systems/description/globs.hpp"
-#include "secret_search.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -79,12 +79,7 @@ std::vector<fs::path> logs_of(const fs::path& run) {
 
 }  // namespace
 
-std::string Bundler::masked(const std::string& text) const {
-  std::string shown = everywhere_.masked(text);
-  for (const std::string_view secret : find_secrets_in(text, TextKind::log))
-    shown.replace(static_cast<std::size_t>(secret.data() - text.data()), secret.size(), secret.size(), '*');
-  return shown;
-}
+std::string Bundler::masked(const std::string& text) const { return live::mask_logged_secrets(text, everywhere_); }
 
 std::string Bundler::masked_json(std::string text) const {
   const std::string all = masked(text);
@@ -124,6 +119,14 @@ Result<void> Bundler::copy() {
   return write_file(out_ / "run.toml", in_files_.masked(recorded_.to_toml()));
 }
 
+// In the system's own files, a plain word or a number may well mean something else.
+void Bundler::add_secret(const std::string& secret) {
+  everywhere_.add(secret);
+  const bool is_plain_word = secret.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == std::string::npos;
+  const bool is_number = secret.find_first_not_of("0123456789") == std::string::npos;
+  if (!is_plain_word && !is_number) in_files_.add(secret);
+}
+
 // A log may repeat a secret without the name that gave it away. One that has ever new ones would make masking slow.
 void Bundler::find_logged_secrets() {
   constexpr std::size_t most_secrets = 50;
@@ -133,37 +136,32 @@ void Bundler::find_logged_secrets() {
     if (log.extension() != ".log" || !fs::is_regular_file(fs::symlink_status(log, ignored))) continue;
     const auto text = read_file(log);
     if (!text) continue;
-    for (const std::string_view secret : find_secrets_in(text.value(), TextKind::log)) {
+    for (const std::string_view secret : live::find_secrets_in(text.value(), live::TextKind::log)) {
       if (logged.size() < most_secrets) logged.emplace(secret);
     }
   }
-  for (const std::string& secret : logged) everywhere_.add(secret);
+  for (const std::string& secret : logged) add_secret(secret);
 }
 
 Result<void> Bundler::find_secrets(const systems::Description* system) {
   const fs::path directory = system != nullptr ? system->file.parent_path() : run_;
-  const auto search = [&](const std::string& text, TextKind kind) {
-    for (const std::string& secret : secrets_of_file(text, kind, directory)) in_files_.add(secret);
+  const auto search = [&](const std::string& text, live::TextKind kind) {
+    for (const std::string& secret : live::secrets_of_file(text, kind, directory)) in_files_.add(secret);
   };
   for (const char* name : {"run.toml", systems::record_file}) {
-    if (const auto text = read_file(run_ / name)) search(text.value(), TextKind::configuration);
+    if (const auto text = read_file(run_ / name)) search(text.value(), live::TextKind::configuration);
   }
-  std::vector<std::string> of_variables = secrets_of_environment();
+  std::vector<std::string> of_variables = live::secrets_of_environment();
   if (system != nullptr) {
     for (const fs::path& file : files_of(*system, recorded_))
-      search(text_to_copy(*system, file).value_or(""), kind_of_file(file));
+      search(text_to_copy(*system, file).value_or(""), live::kind_of_file(file));
     for (const systems::Parameter& parameter : system->parameters) {
       if (const char* value = parameter.variable.empty() ? nullptr : std::getenv(parameter.variable.c_str()))
         of_variables.emplace_back(value);
     }
   }
   everywhere_ = in_files_;
-  for (const std::string& secret : of_variables) {
-    everywhere_.add(secret);
-    const bool is_plain_word = secret.find_first_not_of("abcdefghijklmnopqrstuvwxyz") == std::string::npos;
-    const bool is_number = secret.find_first_not_of("0123456789") == std::string::npos;
-    if (!is_plain_word && !is_number) in_files_.add(secret);
-  }
+  for (const std::string& secret : of_variables) add_secret(secret);
   find_logged_secrets();
   if (!recorded_.given("password-file")) return {};
   const auto password = read_file(recorded_.text("password-file"));

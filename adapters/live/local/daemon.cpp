@@ -218,7 +218,8 @@ Result<void> Daemon::start(const Launch& launch) {
                  .errors = log.value().get(),
                  .name_space = space.get(),
                  .before_exec = spec_.before_exec,
-                 .before_exec_descriptor = spec_.before_exec_descriptor};
+                 .before_exec_descriptor = spec_.before_exec_descriptor,
+                 .inherits_ci_credentials = false};
   if (leftovers_ != nullptr) plan.environment[std::string(run_variable)] = leftovers_->run_id();
   run_ = std::make_shared<Run>();
   run_->leftovers = leftovers_;

@@ -107,14 +107,25 @@ void mark_close_on_exec() {
   give_up(plan, Step::exec);
 }
 
-std::vector<std::string> merged_environment(const std::map<std::string, std::string>& extra) {
+// The credentials that GitLab, GitHub, Azure, Buildkite, CircleCI, Bitbucket and SLURM give to a job.
+bool is_ci_credential(std::string_view name) {
+  constexpr std::array systems{"CI_",           "GITLAB_",    "GITHUB_", "GH_",        "ACTIONS_",
+                               "SYSTEM_ACCESS", "BUILDKITE_", "CIRCLE_", "BITBUCKET_", "SLURM_"};
+  constexpr std::array kinds{"TOKEN", "PASSWORD", "JWT", "REPOSITORY_URL"};
+  return std::ranges::any_of(systems, [name](const char* prefix) { return name.starts_with(prefix); }) &&
+         std::ranges::any_of(kinds, [name](const char* part) { return name.find(part) != name.npos; });
+}
+
+std::vector<std::string> merged_environment(const SpawnSpec& spec) {
   std::map<std::string, std::string> all;
   for (char** entry = environ; *entry != nullptr; ++entry) {
     const std::string_view text = *entry;
     const auto equals = text.find('=');
     if (equals != std::string_view::npos) all[std::string(text.substr(0, equals))] = text.substr(equals + 1);
   }
-  for (const auto& [name, value] : extra) all[name] = value;
+  if (!spec.inherits_ci_credentials)
+    std::erase_if(all, [](const auto& variable) { return is_ci_credential(variable.first); });
+  for (const auto& [name, value] : spec.environment) all[name] = value;
   std::vector<std::string> flat;
   for (const auto& [name, value] : all) flat.push_back(name + "=" + value);
   return flat;
@@ -191,7 +202,7 @@ Result<GatedChild> spawn(const SpawnSpec& plan) {
   if (!nothing) return Error::environment("cannot open /dev/null: " + errno_text(errno));
 
   std::vector<std::string> arguments = plan.command;
-  std::vector<std::string> environment = merged_environment(plan.environment);
+  std::vector<std::string> environment = merged_environment(plan);
   const auto argument_pointers = pointers(arguments);
   const auto environment_pointers = pointers(environment);
   const auto or_nothing = [&](int descriptor) { return descriptor >= 0 ? descriptor : nothing.get(); };

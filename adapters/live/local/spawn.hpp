@@ -30,6 +30,7 @@ struct SpawnSpec {
   // descriptor, which the command does not inherit.
   int (*before_exec)(int descriptor) = nullptr;
   int before_exec_descriptor = -1;
+  bool inherits_ci_credentials = true;  // a daemon does not: its log becomes an artifact of the job
 };
 
 // A child at the gate. Dropping it without release() makes the child exit (it still has to be reaped).

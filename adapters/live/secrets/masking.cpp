@@ -8,6 +8,7 @@
 #include <array>
 
 #include "history/base/descriptor.hpp"
+#include "secret_search.hpp"
 
 namespace faultline::live {
 
@@ -56,7 +57,7 @@ std::string mask_error(std::string error) {
 SystemEvent mask_event(SystemEvent event) {
   using Kind = SystemEvent::Kind;
   const auto secrets = declared_secrets();
-  const auto mask = [&secrets](std::string& text) { text = secrets->masked(std::move(text)); };
+  const auto mask = [&secrets](std::string& text) { text = mask_logged_secrets(text, *secrets); };
   if (event.kind == Kind::asserted || event.kind == Kind::declared || event.kind == Kind::reached) mask(event.what);
   mask(event.line);
   mask(event.cause);

@@ -1,6 +1,7 @@
 #include "secrets.hpp"
 
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <cctype>
@@ -15,6 +16,35 @@ namespace faultline::live {
 namespace {
 
 constexpr std::size_t shortest_secret = 4;
+constexpr std::size_t longest_escape = 8;  // of one byte
+
+bool is_alphanumeric(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; }
+
+// Where the secret ends if it begins at `at`. Letters and digits stand as they are, though a line may break between them; any other byte may have become a
+// few others.
+std::size_t end_of_escaped(std::string_view text, std::size_t at, std::string_view secret) {
+  while (!secret.empty()) {
+    const auto signs = static_cast<std::size_t>(std::ranges::find_if(secret, is_alphanumeric) - secret.begin());
+    secret.remove_prefix(signs);
+    if (signs > 0) {
+      const std::string_view word(secret.begin(), std::ranges::find_if_not(secret, is_alphanumeric));
+      const std::size_t gap = text.substr(at, signs * longest_escape + word.size()).find(word);
+      if (gap == std::string_view::npos) return std::string_view::npos;
+      at += gap;
+      continue;
+    }
+    at = text.find_first_not_of("\\\r\n\t ", at);
+    if (at == std::string_view::npos || text[at++] != secret[0]) return std::string_view::npos;
+    secret.remove_prefix(1);
+  }
+  return at;
+}
+
+void find_escaped(std::string_view text, std::string_view secret, Secrets::Places& places) {
+  for (std::size_t at = text.find(secret.front()); at != text.npos; at = text.find(secret.front(), at + 1)) {
+    if (const std::size_t end = end_of_escaped(text, at, secret); end != text.npos) places.emplace(at, end);
+  }
+}
 
 std::string with_percent_escapes(std::string_view secret, std::string_view kept, bool in_upper_case) {
   std::string encoded;
@@ -81,38 +111,57 @@ void Secrets::add(std::string_view secret) {
       add_form(with_percent_escapes(secret, kept, in_upper_case), shortest_secret);
   }
   for (std::size_t offset = 0; offset < 3; ++offset) add_form(base64_digits_of(secret, offset), shortest_base64);
+  const std::string in_ascii = nlohmann::json(secret).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
+  add_form(in_ascii.substr(1, in_ascii.size() - 2), shortest_secret);
+  // With fewer letters and digits than this, ordinary text would match.
+  if (std::ranges::count_if(secret, is_alphanumeric) >= 6)
+    escapable_.emplace(std::ranges::find_if(secret, is_alphanumeric), secret.end());
 }
 
 void Secrets::allow_those_in(std::string_view text) {
   std::erase_if(forms_, [text](const std::string& form) { return text.find(form) != std::string_view::npos; });
+  std::erase_if(escapable_, [text](const std::string& secret) {
+    Places places;
+    find_escaped(text, secret, places);
+    return !places.empty();
+  });
 }
 
 void Secrets::allow_those_made_of(std::string_view characters) {
   std::erase_if(forms_, [&](const std::string& form) { return form.find_first_not_of(characters) == form.npos; });
+  const auto can_match = [&](char c) { return !is_alphanumeric(c) || characters.find(c) != characters.npos; };
+  std::erase_if(escapable_, [&](const std::string& secret) { return std::ranges::all_of(secret, can_match); });
 }
 
 std::size_t Secrets::longest() const {
   std::size_t size = 0;
   for (const std::string& form : forms_) size = std::max(size, form.size());
+  for (const std::string& secret : escapable_) size = std::max(size, longest_escape * secret.size());
   return size;
 }
 
 // One secret may be a part of another, so all are looked for in the original.
-std::string Secrets::masked(std::string text) const {
+Secrets::Places Secrets::places_in(std::string_view text) const {
   constexpr std::string_view clip_mark = "… (";
-  if (forms_.empty()) return text;
-  std::vector<std::pair<std::size_t, std::size_t>> places;
+  Places places;
+  if (empty()) return places;
+  for (const std::string& secret : escapable_) find_escaped(text, secret, places);
   for (const std::string& form : forms_) {
     for (std::size_t at = text.find(form); at != std::string::npos; at = text.find(form, at + 1))
-      places.emplace_back(at, form.size());
+      places.emplace(at, at + form.size());
   }
   for (std::size_t cut = text.find(clip_mark); cut != std::string::npos; cut = text.find(clip_mark, cut + 1)) {
     for (const std::string& form : forms_) {
-      if (const std::size_t size = cut_form_at_end(std::string_view(text).substr(0, cut), form); size > 0)
-        places.emplace_back(cut - size, size);
+      if (const std::size_t size = cut_form_at_end(text.substr(0, cut), form); size > 0)
+        places.emplace(cut - size, cut);
     }
   }
-  for (const auto& [at, size] : places) text.replace(at, size, size, '*');
+  return places;
+}
+
+std::string Secrets::masked(std::string text) const {
+  for (const auto& [begin, end] : places_in(text))
+    std::replace_if(text.data() + begin, text.data() + end, [](char c) { return c != '\n'; }, '*');
   return text;
 }
 

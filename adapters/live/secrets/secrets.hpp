@@ -14,8 +14,10 @@ namespace faultline::live {
 
 class Secrets {
  public:
-  // Also adds its escaped, percent-encoded and Base64 forms. A text of fewer than four bytes is ignored, because it
-  // would be found everywhere.
+  using Places = std::set<std::pair<std::size_t, std::size_t>>;  // where each begins and ends; they may overlap
+
+  // It is also found in Base64, and under any escaping that keeps letters and digits. A text of fewer than four
+  // bytes is ignored, because it would be found everywhere.
   void add(std::string_view secret);
   // Stops masking the forms that occur in this text.
   void allow_those_in(std::string_view text);
@@ -27,11 +29,13 @@ class Secrets {
   // Each secret becomes as many asterisks, so that offsets into the text stay true. So does the beginning of one that
   // clip() has cut.
   [[nodiscard]] std::string masked(std::string text) const;
+  [[nodiscard]] Places places_in(std::string_view text) const;
 
  private:
   void add_form(std::string form, std::size_t least_bytes);
 
   std::set<std::string> forms_;
+  std::set<std::string> escapable_;  // secrets from their first letter or digit on
 };
 
 void declare_secret(std::string_view secret);

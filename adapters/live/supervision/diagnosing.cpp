@@ -9,6 +9,7 @@
 #include "diagnosis/repeated_line.hpp"
 #include "diagnosis/thread_dump.hpp"
 #include "local/procfs.hpp"
+#include "secrets/secret_search.hpp"
 #include "supervisor.hpp"
 
 namespace faultline::live {
@@ -63,6 +64,7 @@ NodeDaemon::Launch Supervisor::with_core_dumps(std::size_t node, NodeDaemon::Lau
 
 SystemEvent Supervisor::with_diagnosis(SystemEvent event, CrashEvidence evidence) const {
   evidence.node_names = node_names();
+  for (std::string& line : evidence.log) line = mask_logged_secrets(line, *declared_secrets());
   CrashDiagnosis diagnosis = diagnose_crash(evidence);
   event.cause = std::move(diagnosis.cause);
   event.stack = std::move(diagnosis.stack);
@@ -124,7 +126,7 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
     const auto role = evidence.leads.find(repeated->node);
     const bool is_of_other_follower = is_lag(stall) && role != evidence.leads.end() && !role->second;
     if (is_of_stuck_node || (!is_of_other_follower && (!follows_failed_call || reports_trouble(repeated->line))))
-      evidence.repeated_line = repeated->line;
+      evidence.repeated_line = mask_logged_secrets(repeated->line, *declared_secrets());
     stall.detail =
         fmt::format("Meanwhile {} logged {} times: {}", repeated->node, repeated->count, clip(repeated->line, 300));
   }

@@ -6,7 +6,7 @@
 #include <cctype>
 #include <initializer_list>
 
-namespace faultline::cli {
+namespace faultline::live {
 namespace {
 
 using Spellings = std::initializer_list<std::string_view>;
@@ -39,11 +39,13 @@ bool names_a_secret(const std::string& name) {
   };
   const bool is_a_setting = is_among(last, {"file", "path", "dir", "ttl", "timeout", "length", "type", "tokens"});
   if (is_a_setting || has_any({"--no-", "--skip-"})) return false;
-  if (is_among(last, {"pass", "pwd", "pw"}) || (last == "auth" && name.find_first_not_of('-') + 4 < name.size()))
+  if (is_among(last, {"pass", "pwd", "pw", "encrypt"}) ||
+      (last == "auth" && name.find_first_not_of('-') + 4 < name.size()))
     return true;
-  return has_any({"password", "passwd", "passphrase", "secret", "token", "credential", "authorization", "cookie",
-                  "requirepass", "masterauth", "apikey", "api-key", "access-key", "private-key", "master-key",
-                  "signing-key", "encryption-key", "auth-key", "license-key"});
+  return has_any({"password",    "passwd",         "passphrase", "secret",      "token",
+                  "credential",  "authorization",  "cookie",     "requirepass", "masterauth",
+                  "apikey",      "api-key",        "access-key", "private-key", "master-key",
+                  "signing-key", "encryption-key", "auth-key",   "license-key", "key-data"});
 }
 
 // Placeholders, variables, switches and the names of files stand where a secret could.
@@ -118,6 +120,7 @@ class SecretSearch {
       begin = end;
     }
     find_in_urls();
+    find_in_data_source_names();
     find_private_keys();
     return std::move(found_);
   }
@@ -141,7 +144,8 @@ class SecretSearch {
 
   void read_behind(std::string_view word) {
     const std::string name = normal_name(word);
-    if (is_among(word, {"Bearer", "BY"}) || is_among(word, {"-u", "--user"})) return read_credentials(word);
+    if (is_among(word, {"Bearer", "BY"}) || is_among(word, {"-u", "--user", "ETCDCTL_USER"}))
+      return read_credentials(word);
     if (!names_a_secret(name)) return;
     const Assignment next = assignment_in(behind(word));
     if (!is_assigned(word, name, next)) return;
@@ -160,7 +164,9 @@ class SecretSearch {
       constexpr std::size_t shortest_logged_token = 16;
       if (name.ends_with("authorization")) return next.has_operator();
       if (name.find("token") != not_found && next.value.size() < shortest_logged_token) return false;
-      return next.has_operator() && (next.is_quoted || next.gap == "=");
+      const bool is_word = next.value.find_first_not_of("abcdefghijklmnopqrstuvwxyz.", 1) == not_found;
+      const bool is_field = next.gap == ":" || (next.ends_its_line && !is_word);  // of a Go struct, or of YAML
+      return next.has_operator() && (next.is_quoted || next.gap == "=" || (is_field && word.find('.') == not_found));
     }
     if (next.has_operator() || next.is_next_item()) return true;
     const bool is_directive = begins_a_line(word) && next.ends_its_line;
@@ -188,6 +194,15 @@ class SecretSearch {
       const std::string_view authority = up_to(text_.substr(at + 3), "/ \"'\n");
       const std::size_t colon = authority.find(':'), host = authority.rfind('@');
       if (host != not_found && colon < host) add(authority.substr(colon + 1, host - colon - 1));
+    }
+  }
+
+  // Go's MySQL driver takes `user:password@tcp(host)/database`.
+  void find_in_data_source_names() {
+    for (std::size_t at = text_.find("@tcp("); at != not_found; at = text_.find("@tcp(", at + 1)) {
+      const std::size_t begin = text_.find_last_of(" \t\n\"'(", at) + 1;
+      const std::string_view login = text_.substr(begin, at - begin);
+      if (const std::size_t colon = login.rfind(':'); colon != not_found) add(login.substr(colon + 1));
     }
   }
 
@@ -247,6 +262,13 @@ std::vector<std::string> secrets_of_file(std::string_view text, TextKind kind, c
   return secrets;
 }
 
+std::string mask_logged_secrets(const std::string& text, const Secrets& known) {
+  std::string shown = known.masked(text);
+  for (const std::string_view secret : find_secrets_in(text, TextKind::log))
+    shown.replace(static_cast<std::size_t>(secret.data() - text.data()), secret.size(), secret.size(), '*');
+  return shown;
+}
+
 std::vector<std::string> secrets_of_environment() {
   std::vector<std::string> secrets;
   for (char** variable = environ; *variable != nullptr; ++variable) {
@@ -259,4 +281,4 @@ std::vector<std::string> secrets_of_environment() {
   return secrets;
 }
 
-}  // namespace faultline::cli
+}  // namespace faultline::live

@@ -10,7 +10,9 @@
 #include <string_view>
 #include <vector>
 
-namespace faultline::cli {
+#include "secrets.hpp"
+
+namespace faultline::live {
 
 enum class TextKind : std::uint8_t { configuration, source_code, log };
 // Source code or configuration, by the file's extension.
@@ -23,5 +25,7 @@ std::vector<std::string_view> find_secrets_in(std::string_view text, TextKind ki
 std::vector<std::string> secrets_of_file(std::string_view text, TextKind kind, const std::filesystem::path& directory);
 // Those of this process's variables.
 std::vector<std::string> secrets_of_environment();
+// The text of a log without the known secrets, and without those that can be found in it.
+std::string mask_logged_secrets(const std::string& text, const Secrets& known);
 
-}  // namespace faultline::cli
+}  // namespace faultline::live
