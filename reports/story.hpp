@@ -32,6 +32,8 @@ std::string evidence_title(const Finding& finding);
 std::string history_words(const ReportInput& input);
 // A sentence for each excused failure: which node ended or did not restart, why that is no finding, and its fatal line.
 std::vector<std::string> excused_failures(const History& history);
+// Their causes, each once and with its excuse. They name no node, so the runs of a campaign can be compared.
+std::vector<std::string> excused_causes(const History& history);
 // Why a violation may be no bug; else empty.
 std::string caveat(const ReportInput& input);
 // How often the run reached situations that some bugs need, zeros included. Empty for most models.

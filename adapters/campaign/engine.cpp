@@ -194,7 +194,9 @@ void CampaignEngine::keep(Job& job) {
   const bool expected = job.spec->canary != none || tally_.is_known(job.record);
   const std::uint64_t bytes = folder_bytes(base);
   const std::uint64_t most = expected ? matrix_.budget.disk / 2 : matrix_.budget.disk;
-  const bool whole = (failed || job.record.measured.attempts > 1) && kept_bytes_ + bytes <= most && room();
+  const bool has_new_excuse = add_excused_causes(excused_causes_, job.record);
+  const bool whole =
+      (failed || job.record.measured.attempts > 1 || has_new_excuse) && kept_bytes_ + bytes <= most && room();
   if (whole) {
     kept_bytes_ += bytes;
     const fs::path kept = job.directory.empty() ? job.folder : fs::path(job.directory);

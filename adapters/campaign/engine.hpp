@@ -132,8 +132,9 @@ class CampaignEngine {
   Pace pace_;
   std::uint64_t kept_bytes_ = 0, working_bytes_ = 0;
   FindingTally tally_;
-  std::set<std::string> told_;  // the ids of the findings that were printed
-  bool has_news_ = false;       // that are not on the page
+  std::set<std::string> excused_causes_;  // of the runs that were kept
+  std::set<std::string> told_;            // the ids of the findings that were printed
+  bool has_news_ = false;                 // that are not on the page
   Duration page_written_{}, next_page_{};
   std::string out_of_time_;  // says so, once the total budget has run out
   JobPool pool_;

@@ -393,6 +393,8 @@ std::string render_campaign_html(const CampaignReport& report) {
   html.open("p", {{"class", "sentence"}}).text(campaign_sentence(report)).close("p").line_break();
   for (const std::string& gap : campaign_gaps(report))
     html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
+  for (const std::string& excuse : campaign_excuses(report))
+    html.value_element("p", {{"class", "caveat"}}, "Excused: " + excuse);
   if (report.hunt) write_findings_overview(html, report);
   write_facts(html, report);
   write_campaign_findings(html, report, false);

@@ -98,6 +98,7 @@ std::string findings_text(const CampaignReport& report) {
 std::string render_campaign_markdown(const CampaignReport& report) {
   std::string text = "## " + as_prose(campaign_headline(report)) + "\n\n" + as_prose(campaign_sentence(report)) + "\n";
   for (const std::string& gap : campaign_gaps(report)) text += "\nNot tested: " + as_prose(gap) + "\n";
+  for (const std::string& excuse : campaign_excuses(report)) text += "\nExcused: " + as_prose(excuse) + "\n";
   text += findings_text(report);
   std::vector<std::string> parts;
   if (!report.canaries.empty()) {
@@ -218,6 +219,7 @@ std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
                           outside(c.expected), c.otherwise.empty() ? "" : "; instead: " + outside(c.otherwise));
   }
   if (campaign_counts(report).canaries_missed > 0) text += std::string(advice_on_planted_bugs) + "\n";
+  for (const std::string& excuse : campaign_excuses(report)) text += "excused: " + excuse + "\n";
   for (std::size_t i = 0; i < std::min(report.broken.size(), most_blocks); ++i)
     text += fmt::format("broken  {}  {}\n", outside(report.broken[i].run), spoken(report.broken[i].text));
   return utf8 ? text : to_ascii(text);

@@ -135,6 +135,20 @@ std::vector<std::string> campaign_gaps(const CampaignReport& report) {
   return lines;
 }
 
+std::vector<std::string> campaign_excuses(const CampaignReport& report) {
+  constexpr std::size_t most_excuses = 10;
+  std::vector<std::string> lines;
+  for (const auto& [cause, seen] : report.excused) {
+    if (lines.size() == most_excuses) {
+      lines.push_back(fmt::format("and {} more, in campaign.json", report.excused.size() - most_excuses));
+      break;
+    }
+    const std::string example = seen.example.empty() ? "" : ", such as " + outside(seen.example, 300);
+    lines.push_back(fmt::format("{} ({}{})", outside(cause, 300), counted(seen.runs, "run"), example));
+  }
+  return lines;
+}
+
 std::string_view verdict_tone(const CampaignReport& report) {
   const std::string verdict = campaign_verdict(report);
   return verdict == "violated" ? "bad" : verdict == "broken" ? "broken" : verdict == "clean" ? "good" : "unknown";

@@ -22,6 +22,8 @@ std::string_view cell_tone(const CampaignCell& cell);
 std::vector<std::string> required_gaps(const CampaignReport& report);
 // The lines under the verdict: those, and then the other goals that no run has met.
 std::vector<std::string> campaign_gaps(const CampaignReport& report);
+// A line for each cause that was excused, with its count and an example.
+std::vector<std::string> campaign_excuses(const CampaignReport& report);
 std::string_view verdict_tone(const CampaignReport& report);  // good, bad, unknown, broken
 
 // "new", "still failing since 2026-11-01"

@@ -159,6 +159,12 @@ struct CampaignReport {
   std::string folder = {};                           // the whole path of the page's folder, as commands name it
   std::optional<HuntSummary> hunt = {};
   std::vector<CampaignGoals> tested = {};
+  // Failures of nodes that are no findings, by cause. An excuse can hide a bug, so one run of each is kept.
+  struct Excused {
+    std::size_t runs = 0;
+    std::string example;  // the directory of a run, relative to the campaign's; empty if none was kept
+  };
+  std::map<std::string, Excused> excused = {};
 };
 
 struct CampaignCounts {

@@ -2,7 +2,10 @@
 #include <fmt/format.h>
 
 #include <map>
+#include <set>
 #include <tuple>
+
+#include <faultline/node_cause.hpp>
 
 #include "story.hpp"
 #include "words.hpp"
@@ -27,6 +30,14 @@ std::string fatal_line_of(const SystemEvent& event) {
 }
 
 }  // namespace
+
+std::vector<std::string> excused_causes(const History& history) {
+  std::set<std::string> causes;
+  for (const SystemEvent& event : system_events(history)) {
+    if (!event.excuse.empty()) causes.insert(cause_of(event) + "; " + event.excuse);
+  }
+  return {causes.begin(), causes.end()};
+}
 
 std::vector<std::string> excused_failures(const History& history) {
   constexpr std::size_t most = 20;

@@ -25,6 +25,7 @@
 //                   them makes `verdict` invalid.
 //   history_verdict what the check of the history alone says; null if there was none
 //   excused         sentences on nodes that ended or did not restart, and why that is no finding
+//   excused_causes  their causes, each with its excuse
 //
 // What the check during a run saw (`run --online`):
 //   online          {violations, [stopped], keys, keys_relaxed, keys_given_up, [reason]}
@@ -331,6 +332,7 @@ void write_findings(JsonWriter& json, const ReportInput& input) {
   json.close();
   if (const std::string hint = probe_hint(input); !hint.empty()) json.key("hint").string(hint);
   if (const auto excused = excused_failures(*input.history); !excused.empty()) write_texts("excused", excused);
+  if (const auto causes = excused_causes(*input.history); !causes.empty()) write_texts("excused_causes", causes);
 }
 
 // The assertions of the system that should hold at some time, and whether they did.

@@ -118,10 +118,11 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
   planner_.learn(planned, record, landmarks);
 }
 
-// The first runs of each finding, and some that broke, were retried or are undecided.
+// The first runs of each finding and of each excuse, and some that broke, were retried or are undecided.
 bool HuntEngine::is_worth_keeping(const Record& record) {
   const auto needs_examples = [&](const Sighting& seen) { return tally_.runs_with(seen.id) < examples_of_a_finding; };
-  if (std::ranges::any_of(tally_.identify(record), needs_examples)) return kept_bytes_ < matrix_.budget.disk;
+  if (std::ranges::any_of(tally_.identify(record), needs_examples) || add_excused_causes(excused_causes_, record))
+    return kept_bytes_ < matrix_.budget.disk;
   const bool is_undecided = record.outcome == Outcome::unknown && !record.vacuous;
   const bool broke = record.outcome == Outcome::broken || record.measured.attempts > 1;
   return (is_undecided || broke) && kept_bytes_ < matrix_.budget.disk / 2 && undecided_kept_++ < most_undecided_kept;

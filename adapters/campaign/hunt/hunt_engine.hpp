@@ -53,6 +53,7 @@ class HuntEngine {
   Progress& console_;
   const std::function<void()> publish_;
   FindingTally tally_;
+  std::set<std::string> excused_causes_;  // of the runs that were kept
   HuntPlanner planner_;
   const std::size_t most_at_once_;
   const Duration spent_before_;

@@ -187,6 +187,7 @@ void read_live(Record& record, const Json& object, std::string_view printed, boo
   record.under_fault = number_in(coverage, "under_fault");
   record.leader_changes = number_in(object, "leader_changes");
   record.goals = read_goals(printed);
+  record.excused_causes = texts_in(object, "excused_causes");
   const auto lacks_more_than_faults = [](const TestGoal& goal) {
     return goal.makes_unknown() && goal.area != TestGoal::Area::fault;
   };
@@ -256,6 +257,12 @@ bool shows(const Record& record, const Canary& canary) {
   return std::ranges::find_first_of(record.findings, canary.expect, is_expected) != record.findings.end();
 }
 
+bool add_excused_causes(std::set<std::string>& seen, const Record& record) {
+  const std::size_t before = seen.size();
+  seen.insert(record.excused_causes.begin(), record.excused_causes.end());
+  return seen.size() > before;
+}
+
 std::string to_line(const Record& record, bool with_measured) {
   Json object{{"index", record.index}, {"run", record.run}, {"outcome", to_string(record.outcome)}};
   if (!record.findings.empty()) object["classes"] = record.classes();
@@ -278,6 +285,7 @@ std::string to_line(const Record& record, bool with_measured) {
   for (const FaultSeen& fault : record.faults)
     object["faults"].push_back({{"kind", fault.kind}, {"count", fault.count}, {"bit", fault.bit}});
   for (const TestGoal& goal : record.goals) object["tested"].push_back(goal_json(goal));
+  if (!record.excused_causes.empty()) object["excused_causes"] = record.excused_causes;
   if (!record.probes.empty()) object["probes"] = record.probes;
   if (!record.hash.empty()) object["hash"] = record.hash;
   if (!record.shape.empty()) object["shape"] = record.shape;
@@ -307,6 +315,7 @@ Result<Record> record_from(std::string_view line) {
                       options_in(planned, "sampled")};
   record.vacuous = flag_in(object, "vacuous");
   if (object.contains("tested")) record.goals = read_goals(line);
+  record.excused_causes = texts_in(object, "excused_causes");
   record.operations = number_in(object, "operations");
   record.ok = number_in(object, "ok");
   record.info = number_in(object, "info");

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -67,10 +68,11 @@ struct Record {
   std::string shape, shrunk, story;             // of a failure
   std::string first_failing;                    // version
   Measured measured;
-  std::string version;                  // of a live system, as it says itself
-  std::optional<Planned> planned = {};  // of a hunt
-  bool printed_nothing = false;         // of a broken run; not stored
-  std::vector<TestGoal> goals = {};     // of a live run
+  std::string version;                           // of a live system, as it says itself
+  std::optional<Planned> planned = {};           // of a hunt
+  bool printed_nothing = false;                  // of a broken run; not stored
+  std::vector<TestGoal> goals = {};              // of a live run
+  std::vector<std::string> excused_causes = {};  // of failures of nodes that are no findings
 
   // The classes of its findings, each once.
   [[nodiscard]] std::vector<std::string> classes() const;
@@ -78,6 +80,9 @@ struct Record {
 
 // Whether the run has one of the classes that the canary expects.
 bool shows(const Record& record, const Canary& canary);
+
+// Adds the run's excused causes to those that were seen, and returns whether one is new.
+bool add_excused_causes(std::set<std::string>& seen, const Record& record);
 
 // One line, with its end. Without `measured` the line of a simulated run is reproducible.
 std::string to_line(const Record& record, bool with_measured);

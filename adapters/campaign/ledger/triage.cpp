@@ -84,6 +84,11 @@ void Triage::add(const Record& record) {
   add_slow(record);
   tally_.add(record);
   goals_.add(record);
+  for (const std::string& cause : record.excused_causes) {
+    CampaignReport::Excused& excused = report_.excused[cause];
+    ++excused.runs;
+    if (excused.example.empty()) excused.example = record.measured.directory;
+  }
   if (!record.version.empty()) report_.versions[cell.target] = record.version;
   if (record.measured.attempts > 1) add_note(report_.retried, record, record.measured.earlier);
   switch (record.outcome) {
@@ -203,6 +208,8 @@ std::string result_json(const Matrix& matrix, const CampaignReport& report, cons
       if (!cell.empty()) object["tested"].back()["cell"] = cell;
     }
   }
+  for (const auto& [cause, seen] : report.excused)
+    object["excused"].push_back({{"cause", cause}, {"runs", seen.runs}, {"example", seen.example}});
   std::string text = object.dump(1, ' ', false, Json::error_handler_t::replace);
   // The lines are JSON already: they are put in their place as they are.
   text.resize(text.rfind('\n'));
