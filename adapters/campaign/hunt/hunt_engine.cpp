@@ -7,6 +7,7 @@
 #include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/read_file.hpp"
+#include "history/base/phrases.hpp"
 #include "run_facts.hpp"
 
 namespace faultline::campaign {
@@ -34,7 +35,10 @@ HuntEngine::HuntEngine(Matrix& matrix, const std::vector<Record>& done, HuntStat
       most_at_once_(offer.most_at_once),
       spent_before_(from_seconds(state.seconds)),
       kept_bytes_(folder_bytes(folder.path() / "runs")) {
-  for (const Record& record : done) tally_.add(record);
+  for (const Record& record : done) {
+    tally_.add(record);
+    planner_.start_settings().add_run(record);
+  }
   state_.workloads = offer.workloads;
 }
 
@@ -103,6 +107,11 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
   const Value landmarks = json_or_null(read_file(directory / "landmarks.json"));
   Record& record = ended.record;
   record.planned = {spec.seed, planned.stage, spec.options, sampled_settings_in(directory, spec.options)};
+  if (const auto blamed = planner_.start_settings().add_run(record); !blamed.empty()) {
+    record.sentence = fmt::format("The cluster does not start with the sampled {}, which later runs leave out: {}",
+                                  join(blamed, " or "), record.sentence);
+    broken_in_a_row_ = 0;
+  }
   add_planned_run(matrix_, record);
   if (adopt_findings(record, directory, landmarks) || is_worth_keeping(record)) {
     kept_bytes_ += folder_bytes(all_attempts);

@@ -52,8 +52,12 @@ HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTa
     return given.contains(option) && std::ranges::count(split(given.at(option), ','), group) > 0;
   };
   const auto allows = [&](const std::string& group) {
-    return (!given.contains("nemesis") || names("nemesis", group)) && !names("without", group);
+    const bool is_usual = !given.contains("nemesis") && std::ranges::count(offer_.avoided_groups, group) == 0;
+    return (is_usual || names("nemesis", group)) && !names("without", group);
   };
+  if (given.contains("nemesis"))
+    std::ranges::copy_if(split(given.at("nemesis"), ','), std::back_inserter(owed_groups_), allows);
+  if (owed_groups_.size() == 1) owed_groups_.clear();  // every run has it alone
   for (const auto& [name, options] : offer_.regressions) first_runs_.emplace_back("regression " + name, options);
   first_runs_.emplace_back("no faults", fixed_run(matrix, main, {{"nemesis", "none"}}));
   // The workload mvcc samples its own election timeout.
@@ -143,14 +147,28 @@ Options HuntPlanner::next_sampled(Rng& rng) const {
   if (const Recipe recipe = state_.episodes.propose(rng); !recipe.empty() && rng.chance(0.75))
     options.emplace("episode", to_text(recipe));
   avoid_frequent_findings(options, rng);
+  start_settings_.steer(options, rng);
   return options;
+}
+
+bool HuntPlanner::has_explored() const {
+  return state_.seconds * 4 >= std::chrono::duration<double>(matrix_.budget.total).count();
 }
 
 // A single node has no composed episodes, so more of its runs are aimed.
 bool HuntPlanner::is_time_to_aim(std::uint64_t run_number) const {
-  const bool has_explored = state_.seconds * 4 >= std::chrono::duration<double>(matrix_.budget.total).count();
   const std::uint64_t every = state_.episodes.main_pairs().possible > 0 ? 6 : 2;
-  return has_explored && run_number % every == 0;
+  return has_explored() && run_number % every == 0;
+}
+
+// A group that the user has named, and that sampling has missed for a quarter of the budget. Empty if there is none.
+std::string HuntPlanner::take_owed_group() {
+  std::erase_if(owed_groups_,
+                [this](const std::string& group) { return state_.coverage.injected_groups().contains(group); });
+  if (owed_groups_.empty() || !has_explored()) return {};
+  std::string group = std::move(owed_groups_.back());
+  owed_groups_.pop_back();
+  return group;
 }
 
 PlannedRun HuntPlanner::next() {
@@ -160,6 +178,10 @@ PlannedRun HuntPlanner::next() {
   if (!first_runs_.empty()) {
     std::tie(run.stage, run.spec.options) = std::move(first_runs_.front());
     first_runs_.pop_front();
+  } else if (const std::string group = take_owed_group(); !group.empty()) {
+    run.stage = "only " + group;
+    run.spec.options =
+        fixed_run(matrix_, offer_.workloads.front(), {{"nemesis", group}, {"nemesis." + group + ".interval", "1s"}});
   } else if (is_time_to_aim(number)) {
     run.aimed = state_.coverage.take_next(state_.recovery_time > Duration() ? state_.recovery_time : seconds(1), rng);
   }

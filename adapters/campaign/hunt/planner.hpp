@@ -8,6 +8,7 @@
 #include "failure_rates.hpp"
 #include "hunt_state.hpp"
 #include "ledger/record.hpp"
+#include "start_settings.hpp"
 
 namespace faultline::campaign {
 
@@ -21,6 +22,8 @@ struct HuntOffer {
   std::vector<std::pair<std::string, Options>> regressions = {};  // the name and options of each run of a saved finding
   // The time that a majority has to serve again when its leader is cut off. Nothing: there can be no such cut.
   std::optional<Duration> failover_limit = {};
+  std::vector<std::string> avoided_groups = {};  // by the description
+  SampledValues sampled_values = {};             // of the parameters that the user has not set
 };
 
 struct PlannedRun {
@@ -38,13 +41,17 @@ class HuntPlanner {
   // `landmarks`: the run's landmarks.json, or null.
   void learn(const PlannedRun& run, const Record& record, const Value& landmarks);
 
+  StartSettings& start_settings() { return start_settings_; }
+
   // The options of a run with the preset, before anything is known.
   static Options sampled_options(const Matrix& matrix, const std::string& workload);
 
  private:
   [[nodiscard]] std::string sample_workload(Rng& rng) const;
   [[nodiscard]] Options next_sampled(Rng& rng) const;
+  [[nodiscard]] bool has_explored() const;
   [[nodiscard]] bool is_time_to_aim(std::uint64_t run_number) const;
+  [[nodiscard]] std::string take_owed_group();
   void avoid_frequent_findings(Options& options, Rng& rng) const;
 
   const Matrix& matrix_;
@@ -53,6 +60,8 @@ class HuntPlanner {
   const HuntOffer offer_;
   std::deque<std::pair<std::string, Options>> first_runs_;  // by stage; those that are not begun
   FailureRates failure_rates_;                              // of the sampled runs since the hunt began or resumed
+  StartSettings start_settings_{offer_.sampled_values};
+  std::vector<std::string> owed_groups_;  // the user has named them, and no run has had them alone
 };
 
 }  // namespace faultline::campaign

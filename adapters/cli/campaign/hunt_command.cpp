@@ -126,8 +126,15 @@ Result<campaign::HuntOffer> offer_of(const campaign::Matrix& matrix, Console& co
   campaign::HuntOffer offer{matrix.hunt->workloads.empty() ? workloads_of(config.value()) : matrix.hunt->workloads,
                             actions_of(config.value())};
   const auto& described = system.description;
-  const bool can_cut = !described || (can_cut_links(settings.value(), *described) &&
-                                      std::ranges::count(described->untolerated, "partition") == 0);
+  if (described) {
+    offer.avoided_groups = described->untolerated;
+    for (const systems::Parameter& parameter : described->parameters) {
+      if (parameter.sampled.empty() || target.options.contains("parameters." + parameter.name)) continue;
+      std::vector<std::string>& values = offer.sampled_values[parameter.name] = parameter.sampled;
+      values.insert(values.begin(), parameter.usual);
+    }
+  }
+  const bool can_cut = !described || can_cut_links(settings.value(), *described);
   if (system.nodes >= 3 && can_cut) offer.failover_limit = system.failover_limit.value_or(runner::notable_outage);
   // A level of consistency belongs to one model.
   if (matrix.hunt->workloads.empty() && target.options.contains("consistency"))

@@ -45,9 +45,15 @@ std::vector<CampaignGoals> GoalSums::sums(bool is_whole) const {
       const Cell& cell = matrix_.cells[index];
       sum.cell = matrix_.targets[cell.target].name + " × " + cell.workload + " × " + cell.nemesis;
     }
+    // A hunt samples among the groups, so no run need have had a goal for one of them.
+    for (const std::string& group : matrix_.hunt ? own.named_groups : std::vector<std::string>()) {
+      if (group != "none" && std::ranges::count(sum.goals, group, &TestGoal::name) == 0)
+        sum.goals.push_back({.area = TestGoal::Area::fault, .name = group, .reason = "the budget ended first"});
+    }
     for (TestGoal& goal : sum.goals) {
       const bool is_named = goal.area == TestGoal::Area::fault && std::ranges::count(own.named_groups, goal.name) > 0;
-      if (is_named && goal.attempts >= TestGoal::faults_beyond_chance) goal.need = TestGoal::Need::required;
+      if (is_named && (matrix_.hunt || goal.attempts >= TestGoal::faults_beyond_chance))
+        goal.need = TestGoal::Need::required;
       if (!is_whole) goal.need = std::min(goal.need, TestGoal::Need::noted);
     }
   }
