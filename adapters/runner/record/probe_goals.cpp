@@ -2,6 +2,7 @@
 
 #include <faultline/analyses.hpp>
 #include <faultline/system_event.hpp>
+#include <faultline/systems/target.hpp>
 
 #include <algorithm>
 
@@ -23,6 +24,17 @@ bool has_status_probe(const SystemConfig& system) {
   return system.description ? system.description->node.status.has_value() : !system.row->facts.is_one_server;
 }
 
+std::optional<TestGoal> goal_of_redirects(const History& history) {
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const Value& location = history.operation_extra(o, systems::pathless_location_field);
+    if (!location.is_string()) continue;
+    return goal_with_count(TestGoal::Area::probe, "redirects as other clients follow them", 0,
+                           "the Location " + std::string(location.as_text()) +
+                               " has no path, so they would ask for /; this run kept the path");
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 std::vector<TestGoal> probe_goals(const RunConfig& config, const History& history, const ProbeRecord& record) {
@@ -41,6 +53,8 @@ std::vector<TestGoal> probe_goals(const RunConfig& config, const History& histor
     const std::size_t checks = record.has_checked_final_state ? system.description->checks.size() : 0;
     goals.push_back(goal_with_count(probe, "check commands", checks, "the cluster had not recovered"));
   }
+  if (const auto redirects = system.description ? goal_of_redirects(history) : std::nullopt)
+    goals.push_back(*redirects);
   if (record.failover) goals.push_back(*record.failover);
   for (const Analysis one : analyses_of(config.workload, config.check.consistency)) {
     switch (one) {

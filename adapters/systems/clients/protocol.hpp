@@ -36,7 +36,8 @@ struct Answer {
   bool is_fatal = false;            // asking again would not help, as after a refused login
   bool was_redirected = false;      // `served_by` was reached by following an HTTP redirection
   std::string location = {};        // the "host:port" of an HTTP redirection that leads to no node's client port
-  bool is_starting = false;         // the client program has not read any request yet, and will never get this one
+  std::string pathless_location = {};  // of an HTTP redirection without a path, which was followed with the old one
+  bool is_starting = false;            // the client program has not read any request yet, and will never get this one
 
   [[nodiscard]] bool is_ok() const { return type == EventType::ok; }
   // Whether the node has dealt with the operation, if only by refusing it on its merits.

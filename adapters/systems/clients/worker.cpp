@@ -2,6 +2,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include <faultline/recovery.hpp>
+#include <faultline/systems/target.hpp>
 
 #include "clients.hpp"
 #include "relay.hpp"
@@ -63,6 +64,7 @@ class Clients::Worker {
       node = std::move(outcome.node);
     }
     const Deadline answered = Steady::now();
+    if (!answer.pathless_location.empty()) answer.extra.emplace_back(pathless_location_field, answer.pathless_location);
     const auto server = all_.node_named(answer.served_by);
     const bool is_elsewhere = server && server != node;
     answer.extra.emplace_back("node", is_elsewhere ? *server : answering_node(node));

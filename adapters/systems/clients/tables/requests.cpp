@@ -64,6 +64,7 @@ class Requests final : public Channel {
     HttpRequest request = request_of(mapping->second, question, site_.values);
     auto connection = connection_to(site_);
     std::string served_by;  // empty until a redirection leads to another node
+    std::string pathless;
     for (int redirections = 0;; ++redirections) {
       std::string bytes = request.bytes(http::host_header(connection->server()));
       const http::Exchange exchange = co_await http::Connection::exchange(connection, std::move(bytes), deadline);
@@ -83,6 +84,7 @@ class Requests final : public Channel {
         Answer answer = answer_of(exchange, question, mapping->second);
         answer.was_redirected = !served_by.empty();
         answer.served_by = std::move(served_by);
+        answer.pathless_location = std::move(pathless);
         if (moves && !next) answer.location = authority;
         co_return answer;
       }
@@ -92,6 +94,7 @@ class Requests final : public Channel {
         co_return unsent;
       }
       request.path = path;
+      if (!authority.empty() && exchange.location.ends_with("//" + authority)) pathless = exchange.location;
       if (!next) continue;
       connection = connection_to(*next);
       served_by = next->node;

@@ -9,6 +9,9 @@
 
 namespace faultline::systems {
 
+// A completion has this field if its request was redirected to a URL without a path, and kept its own.
+inline constexpr const char* pathless_location_field = "pathless_location";
+
 // What the command line knows of every described system.
 inline constexpr live::TargetRow row{.facts = {.name = "described", .password_variable = "FAULTLINE_PASSWORD"},
                                      .start = nullptr};
