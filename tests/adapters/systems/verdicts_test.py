@@ -1,0 +1,156 @@
+"""A live run is red only for the system's own faults, and green only if what was asked for has happened."""
+import json
+import shutil
+from pathlib import Path
+
+from as_a_user import AsAUser
+
+RUN = 'faultline run --system . --seed 1'
+HUNT = 'faultline hunt --system . --seed 1 --out hunt --time-limit 3s'
+STATUS = r"""status = { http = "GET /status", text = true, role = 'Mode: (\w+)', applied = 'applied (\d+)', leader = "primary" }"""
+
+
+def fault(kind, *nodes, **parameters):
+    return {'kind': kind, **({'nodes': nodes} if nodes else {}), **({'parameters': parameters} if parameters else {})}
+
+
+FAILED_WRITES = fault('io_error', 'n2', call='write')
+
+
+class Verdicts(AsAUser):
+    def setUp(self):
+        super().setUp()
+        shutil.copytree(Path(__file__).with_name('flawed'), self.folder, dirs_exist_ok=True)
+
+    def add(self, table, line):
+        self.edit('system.toml', f'[{table}]', f'[{table}]\n{line}')
+
+    def in_turn(self, *faults):
+        """Each fault lasts two seconds, and begins when the one before has ended."""
+        decisions = [{'id': n, 'for': '2s', 'fault': one, **({'on': {'heal': n - 1}} if n > 1 else {'at': '200ms'})}
+                     for n, one in enumerate(faults, 1)]
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': decisions}))
+        return f'--schedule faults.json --time-limit {4 * len(faults)}s'
+
+    def stored(self, key):
+        latest = max(self.folder.glob('*.store'), key=lambda path: path.stat().st_mtime)
+        return [entry['value'] for entry in map(json.loads, latest.read_text().splitlines()) if entry['key'] == key]
+
+    def use_sets(self):
+        self.edit('system.toml', '/read/', '/elements/')
+        self.edit('system.toml', 'write =', 'add =')
+        return f'{RUN} --nemesis none --workload set --consistency eventual'
+
+    def use_program(self, seconds_to_start):
+        self.write('system.toml', self.read('system.toml').partition('[client.http]')[0] + f"""[client]
+            run = ["/usr/bin/python3", "-S", "client.py", "{{client}}", "{seconds_to_start}"]
+            reconnects = true""")
+
+    def test_a_failed_write_excuses_an_exit_but_not_a_corrupted_heap(self):
+        self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)}', 0, 'excused: n2 exited')
+        self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)} --set flaw=double-free', 1, 'Aborted')
+
+    def test_a_failed_write_excuses_no_later_process(self):
+        self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)} --set flaw=gap', 1, 'the journal has a gap')
+        self.expect(f'{RUN} {self.in_turn(FAILED_WRITES, fault("pause", "n2"))} --set flaw=panics-after-pause', 1, 'panic: cannot reach')
+
+    def test_a_node_that_turns_itself_off_is_restarted(self):
+        self.add('node', 'awaits-restart = ["^storage is off"]')
+        self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)} --set flaw=turns-off', 0, 'excused: n2 .* storage is off')
+        self.assertEqual(self.stored('started').count('n2'), 2)
+
+    def test_the_others_start_once_the_first_node_serves(self):
+        self.add('node', 'after = "n1"')
+        for ready in ('', '''n1.ready = { http = "POST /", body = "status", matches = 'Mode: p\\w+' }'''):
+            self.add('node', ready)
+            self.sh(f'{RUN} --nemesis none --set flaw=late-founder; ! grep panic runs/latest/nodes/*/daemon.log')
+
+    def test_a_failed_first_start_is_repeated_with_bootstrap(self):
+        self.expect(f'{RUN} --nemesis none --set flaw=first-join-fails', 0, 'excused: n2 exited .* had not formed yet')
+
+    def test_nodes_that_form_no_cluster_are_no_finding(self):
+        self.add('node', 'recovers-within = "1s"')
+        for command in (RUN, 'faultline doctor --system .'):
+            self.expect(f'{command} --set flaw=alone', 3, 'have not formed one cluster: a write through n1 did not reach n2, n3')
+
+    def test_requests_without_the_key_are_no_finding(self):
+        self.edit('system.toml', '{key}', 'only')
+        self.expect(RUN, 3, r'two keys are one object.*\{key\}')
+
+    def test_a_redirect_without_a_path_is_named(self):
+        self.expect(f'{RUN} --nemesis none --set flaw=pathless', 0, r'not tested: redirects.* has no path')
+
+    def test_an_element_that_one_replica_lacks_is_found_in_a_retired_key(self):
+        self.add('node', 'recovers-within = "2s"')
+        self.expect(f'{self.use_sets()} --operations-per-key 10 --set flaw=hole', 1, 's0')
+
+    def test_slow_replicas_have_the_recovery_limit_to_converge(self):
+        self.sh(f'{self.use_sets()} --set flaw=slow')
+
+    def test_a_leader_that_is_never_recognised_leaves_the_run_undecided(self):
+        pause = f'{RUN} {self.in_turn(fault("pause", target="primaries"))}'
+        self.expect(pause, 2, 'a fault on the leader')
+        self.add('node', STATUS)
+        self.sh(pause)
+        self.edit('system.toml', ', leader = "primary"', '')
+        self.expect(f'{RUN} --nemesis none', 2, 'saw only the roles backup, primary')
+
+    def test_a_file_is_corrupted_although_it_is_open(self):
+        self.sh(f'{RUN} {self.in_turn(fault("pause", "n1"), fault("bit_flip", "n2"))}; grep flipped_bits runs/latest/history.jsonl')
+
+    def test_a_trigger_on_a_role_works_behind_the_fault_proxy(self):
+        self.add('node', STATUS + '\nenvironment = { PEERS = "{peer} {peers}" }')
+        decision = {'id': 1, 'on': {'role': 'leader'}, 'for': '200ms', 'fault': fault('pause', 'n1')}
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': [decision]}))
+        self.sh(f'{RUN} --network proxy --schedule faults.json')
+
+    def test_no_secret_reaches_a_cause_and_no_token_a_daemon(self):
+        self.edit('system.toml', 'nodes = 3', 'parameters.password.environment = "SECRET"')
+        self.add('node', 'environment = { PASSWORD = "{password}" }')
+        self.sh(f'SECRET="maple&otter" CI_JOB_TOKEN=Jt83 {RUN} {self.in_turn(fault("pause", "n2"))} --set flaw=panics-after-pause', 1)
+        self.assertIn('job None ' + '*' * 16, self.read('runs/latest/nodes/n2/daemon.log'))
+        self.assertRegex(self.read('runs/latest/verdict.json'), '"cause": "panic: cannot reach')
+        self.sh('! grep Xk29vmq runs/latest/{verdict.json,history.jsonl}')
+
+    def test_slow_clients_may_take_longer_to_start_than_an_operation(self):
+        self.use_program(3)
+        self.sh(f'{RUN} --nemesis none --nodes 3 --operation-timeout 2s')
+        self.assertFalse([event for event in self.history() if event.get('client_silence') == 'starting'])
+
+    def test_slow_clients_are_not_replaced_without_end(self):
+        self.use_program(1)
+        self.sh(f'{RUN} {self.in_turn(fault("pause", target="all")).replace("4s", "10s")} --replace-after 300ms')
+        # The probe before the run, the worker itself, and its three replacements.
+        self.assertLessEqual(self.read('runs/latest/clients/1.log').count('starting'), 5)
+
+    def test_slow_a_member_that_cannot_rejoin_leaves_the_run_undecided_until_it_starts_first(self):
+        command = f'{RUN} {self.in_turn(fault("membership", "n3", change="shrink"))} --set flaw=adds-running-nodes'
+        self.expect(command, 2, 'n3 did not rejoin.* starts-first')
+        self.add('membership', 'starts-first = true')
+        self.sh(command)
+        self.assertEqual(self.stored('members'), ['remove-member 3', 'add-member 7'])
+
+    def test_slow_a_cluster_that_refuses_every_further_member_change_is_a_finding(self):
+        self.add('node', STATUS)
+        self.expect(f'{RUN} {self.in_turn(fault("membership", change="grow"))} --set flaw=one-change', 1, 'member changes')
+
+    def test_slow_a_hunt_avoids_in_every_stage_what_the_description_avoids(self):
+        self.edit('system.toml', 'nodes = 3', 'nodes = 3\nhunt.avoid = ["kill", "power", "slow-sync", "membership", "wipe"]')
+        self.sh(f'{HUNT} --budget 15s; ! grep -w kill hunt/results.jsonl')
+
+    def test_slow_a_hunt_is_not_clean_without_each_named_fault(self):
+        self.expect(f'{HUNT} --nemesis pause,rolling --budget 2s --parallel 1', 2, 'pause.*rolling')
+
+    def test_slow_a_hunt_names_a_setting_that_prevents_the_start_once(self):
+        self.edit('system.toml', '"none"', '{ default = "none", sample = ["unusable"] }')
+        self.add('node', 'ready.within = "5s"')
+        self.expect(f'{HUNT} --nemesis pause --budget 50s --parallel 1', 3, 'does not start with the sampled flaw=unusable')
+        outcomes = [json.loads(line)['outcome'] for line in self.read('hunt/results.jsonl').splitlines()]
+        self.assertEqual((outcomes.index('broken'), outcomes.count('broken')), (1, 1))
+        self.assertGreater(len(outcomes), 2)
+
+    def test_slow_a_hunt_tallies_excuses_and_keeps_a_run_of_each(self):
+        self.expect(f'{HUNT} --nemesis pause --budget 2s --parallel 1 --set flaw=first-join-fails', None, 'excused: panic: the founder is busy')
+        [excused] = json.loads(self.read('hunt/campaign.json'))['excused']
+        self.assertEqual(excused['runs'], 1)
+        self.assertIn('the founder is busy', self.read(f'hunt/{excused["example"]}/nodes/n2/daemon.log'))
