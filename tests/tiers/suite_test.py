@@ -19,6 +19,8 @@ TABLE = '''
 common = ["support"]
 only-tests-read = ["docs", "tests"]
 any-change = ["quick.one"]
+main-paths = ["quick.one"]
+checks.live = { tests = ["quick.o*"] }
 checks.lint = { tests = ["lint.*"], packages = ["lint"] }
 sanitized = { tests = ["quick.two", "remote.two"], paths = ["support"], packages = ["sanitizers"] }
 slow.remote = { tests = ["remote.*"], paths = ["live/remote"], packages = ["ssh"] }

@@ -1,4 +1,5 @@
 """Reads tiers.toml, which says what each tier of the tests holds."""
+import fnmatch
 import re
 import tomllib
 from dataclasses import dataclass, field
@@ -9,8 +10,8 @@ TABLE = 'tests/tiers/tiers.toml'
 
 
 def matcher(patterns: list[str]) -> re.Pattern[str]:
-    """Matches a whole test name; `*` stands for any text."""
-    return re.compile('|'.join('^' + '.*'.join(map(re.escape, pattern.split('*'))) + '$' for pattern in patterns) or '(?!)', re.M)
+    """Matches a whole test name."""
+    return re.compile('|'.join(map(fnmatch.translate, patterns)) or '(?!)')
 
 
 @dataclass
@@ -33,6 +34,7 @@ class Table:
         self.common: list[str] = table['common']
         self.only_tests_read: list[str] = table['only-tests-read']
         self.any_change = Group(table['any-change'])
+        self.main_paths = Group(table['main-paths'])
         self.checks = {name: Group(**group) for name, group in table['checks'].items()}
         self.sanitized = Group(**table['sanitized'])
         self.slow = {name: Group(**group) for name, group in table['slow'].items()}
@@ -43,11 +45,10 @@ class Table:
         return any(name in group for group in self.slow.values())
 
     def is_check(self, name: str) -> bool:
-        return any(name in group for group in self.checks.values()) and not self.is_slow(name)
+        return any(name in group for group in self.checks.values()) and not self.is_slow(name) and name not in self.main_paths
 
     def stale_entries(self, names: list[str]) -> list[str]:
         """Patterns that match none of these tests, and paths that do not exist: a tier would miss what was renamed."""
-        lines = '\n'.join(names)
-        groups = [self.any_change, self.sanitized, *self.groups]
-        return [*(pattern for group in groups for pattern in group.tests if not matcher([pattern]).search(lines)),
+        groups = [self.any_change, self.main_paths, self.sanitized, *self.groups]
+        return [*(pattern for group in groups for pattern in group.tests if not fnmatch.filter(names, pattern)),
                 *(path for group in groups for path in group.paths if not (ROOT / path).exists())]

@@ -214,10 +214,11 @@ TEST(MvccTwin, AgreesWithLeasesAndCompaction) {
   }
 }
 
+// With fewer cases, a single undecided one would exceed the share that compare() allows.
 TEST(MvccTwin, AgreesWhereMostWritesAreIndeterminate) {
-  const Tally tally =
-      compare({.operations = 8, .clients = 2, .keys = 2, .indeterminate = 0.7, .has_witness = false}, twin_seeds() / 2);
-  EXPECT_GT(tally.by_search, scaled(50));
+  const Tally tally = compare({.operations = 8, .clients = 2, .keys = 2, .indeterminate = 0.7, .has_witness = false},
+                              std::max<std::uint64_t>(twin_seeds() / 2, 2000));
+  EXPECT_GT(tally.by_search, 50);
 }
 
 TEST(MvccTwin, AgreesWhereOtherClientsWrite) {
