@@ -18,3 +18,9 @@ add_executable(live_no_mount no_mount/no_mount.cpp)
 target_link_libraries(live_no_mount PRIVATE faultline_flags)
 target_include_directories(live_no_mount PRIVATE "${PROJECT_SOURCE_DIR}")
 faultline_user_tests(live confined ENVIRONMENT NO_MOUNT=${CMAKE_CURRENT_BINARY_DIR}/live_no_mount)
+
+# ThreadSanitizer cannot share a program with AddressSanitizer, so this test has a build of its own.
+add_test(NAME live.fault_pairs_have_no_data_race WORKING_DIRECTORY ${PROJECT_SOURCE_DIR}
+         COMMAND sh -ec "cmake --preset threads; ninja -C build/threads -j $(.ci/jobs) live_test
+                         ctest --test-dir build/threads -R FaultPairs --output-on-failure --no-tests=error")
+set_tests_properties(live.fault_pairs_have_no_data_race PROPERTIES RUN_SERIAL ON TIMEOUT 3600)

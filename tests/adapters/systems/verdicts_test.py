@@ -82,7 +82,7 @@ class Verdicts(AsAUser):
 
     def test_an_element_that_one_replica_lacks_is_found_in_a_retired_key(self):
         self.add('node', 'recovers-within = "2s"')
-        self.expect(f'{self.use_sets()} --operations-per-key 10 --set flaw=hole', 1, 's0')
+        self.expect(f'{self.use_sets()} --keys 1 --rate 200/s --set flaw=hole', 1, 's0')
 
     def test_slow_replicas_have_the_recovery_limit_to_converge(self):
         self.sh(f'{self.use_sets()} --set flaw=slow')
