@@ -113,12 +113,10 @@ std::vector<TestGoal> goals_of_group(const std::string& group, const FaultConfig
     if (belongs_to(attempt, group, faults)) attempts.push_back(&attempt);
   }
   TestGoal goal = goal_of_attempts(group, attempts);
-  bool is_beyond_chance =
+  const bool is_beyond_chance =
       std::ranges::none_of(attempts, was_injected) || goal.attempts >= TestGoal::faults_beyond_chance;
-  if (attempts.empty()) {
-    is_beyond_chance = !made.blockage.empty();
-    goal.reason = "it was never injected: " + (is_beyond_chance ? made.blockage : "the run ended first");
-  }
+  if (attempts.empty())
+    goal.reason = "it was never injected: " + (made.blockage.empty() ? "the run ended first" : made.blockage);
   if (faults.required != RequiredFaults::none && (is_beyond_chance || goal.is_met()))
     goal.need = TestGoal::Need::required;
   std::vector<TestGoal> goals = goals_within_group(group, attempts);
@@ -181,6 +179,35 @@ std::optional<TestGoal> goal_of_leader(const RunConfig& config, const FaultAttem
                   TestGoal::Need::required};
 }
 
+// Faults test little on data that does not change. This counts the faults that began after a second without any, and
+// those of them with a successful write since the one before.
+std::optional<TestGoal> goal_of_writes(const History& history, const FaultAttempts& made) {
+  TestGoal goal{.area = TestGoal::Area::operation, .name = "writes between faults", .need = TestGoal::Need::required};
+  std::vector<EventIndex> writes;
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const std::string& f = history.functions()[history.operation_function(o)];
+    if (history.outcome(o) == Outcome::ok && shows_recovery(f)) writes.push_back(history.invoked(o));
+  }
+  EventIndex previous = none, in_force_until = 0;
+  for (const FaultAttempt& attempt : made.all) {
+    const FaultRecord& fault = attempt.fault;
+    if (!fault.was_injected()) continue;
+    const bool follows_pause = previous != none && fault.start.invoked > in_force_until &&
+                               fault.start.invoked_at - history.time(in_force_until) >= std::chrono::seconds(1);
+    if (follows_pause) {
+      ++goal.attempts;
+      if (std::ranges::upper_bound(writes, previous) != std::ranges::upper_bound(writes, fault.start.invoked))
+        ++goal.count;
+    }
+    if (follows_pause || previous == none) previous = fault.start.completed;
+    in_force_until = std::max(in_force_until, fault.stop.completed);
+  }
+  if (writes.empty() || goal.attempts < 2 || 4 * goal.count >= goal.attempts) return std::nullopt;
+  goal.reason = fmt::format("a write succeeded in {} of {} pauses; give the system more time between faults",
+                            goal.count, goal.attempts);
+  return goal;
+}
+
 // A fault that blocks can stop the clients too, and then there are few operations, of which most succeeded.
 std::string why_few_answers(const History& history, const FaultAttempts& made, Duration time_limit) {
   constexpr std::size_t enough = 100;
@@ -214,6 +241,7 @@ FaultEvidence fault_evidence(const RunConfig& config, const History& history) {
     std::ranges::move(goals_of_group(group, faults, made), std::back_inserter(evidence.goals));
   if (faults.schedule && !faults.schedule->decisions.empty()) evidence.goals.push_back(goal_of_schedule(faults, made));
   if (const auto leader = goal_of_leader(config, made)) evidence.goals.push_back(*leader);
+  if (const auto writes = goal_of_writes(history, made)) evidence.goals.push_back(*writes);
   return evidence;
 }
 

@@ -55,6 +55,8 @@ std::vector<TestGoal> probe_goals(const RunConfig& config, const History& histor
   }
   if (const auto redirects = system.description ? goal_of_redirects(history) : std::nullopt)
     goals.push_back(*redirects);
+  if (!system.is_running() && config.concurrency < system.nodes)
+    goals.push_back(goal_with_count(probe, "final reads through every node", 0, "there are fewer clients than nodes"));
   if (record.failover) goals.push_back(*record.failover);
   for (const Analysis one : analyses_of(config.workload, config.check.consistency)) {
     switch (one) {

@@ -143,7 +143,8 @@ class Excuses(WithStore):
 
 @on_x86
 class Mechanism(WithStore):
-    POWER = f'{RUN} --nemesis power,kill --set nemesis.power.interval=400ms --set nemesis.kill.interval=400ms'
+    # Both named faults must have their turn, also where a restart takes seconds.
+    POWER = RUN.replace('3s', '12s') + ' --nemesis power,kill --set nemesis.power.interval=400ms --set nemesis.kill.interval=400ms'
     HUNT = 'faultline hunt --system s.toml --workload register --recovery-time 100ms --time-limit 3s --parallel 2 --seed 1 --out h'
 
     def setUp(self):
@@ -184,7 +185,7 @@ class Mechanism(WithStore):
 
     def test_a_campaign_is_unknown_if_no_run_of_a_cell_could_inject_a_fault(self):
         self.without_images()
-        self.write('night.toml', 'name = "night"\n[targets.store]\nsystem = "s.toml"\ntime-limit = "3s"\n'
+        self.write('night.toml', 'name = "night"\n[targets.store]\nsystem = "s.toml"\ntime-limit = "12s"\n'
                    '[matrix]\ntarget = ["store"]\nworkload = ["register"]\nnemesis = [["kill", "power"]]\nseeds = "1..1"\n')
         self.expect('faultline campaign night.toml --out broken-night', 2, r'not tested: power \(.*mapped shared.*\) in store × register × kill,power')
         self.environment['PLANT'] = ''

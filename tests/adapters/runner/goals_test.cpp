@@ -233,11 +233,11 @@ TEST(Goals, AFaultGroupThatNeverWorksLeavesNoPlainPass) {
   }
 }
 
-TEST(Goals, AShortRunKeepsItsExitCodeAndNamesWhatItMissed) {
+TEST(Goals, AShortRunNamesWhatItMissedAndPassesOnlyIfItInjectedEachGroup) {
   for (const Package& package : packages()) {
     const std::string group(package.name);
     SCOPED_TRACE(group);
-    expect_gap(run_with(group, Mechanism::works, 0).conclude(), 0, group, "the run ended first");
+    expect_gap(run_with(group, Mechanism::works, 0).conclude(), 2, group, "the run ended first");
     expect_gap(run_with(group, Mechanism::does_nothing, 1).conclude(), 0, group, "it had no effect");
   }
 }
@@ -295,7 +295,9 @@ TEST(Goals, AFaultThatBlocksForMostOfTheRunMakesItUnknown) {
     run.operate("read", true, 100);
     return run;
   };
-  EXPECT_EQ(exit_code(run_of(1s, 20).conclude()), 0);
+  RecordedRun unblocked = run_of(1s, 20);
+  unblocked.inject("pause", Mechanism::works, 1);
+  EXPECT_EQ(exit_code(unblocked.conclude()), 0);
   expect_gap(run_of(38s, 20).conclude(), 2, "enough answers", "and only 20 operations succeeded");
   expect_gap(run_of(38s, 200).conclude(), 2, "clock", "the clock fault blocked for 38");
   expect_gap(run_of(38s, 200).conclude(), 2, "pause", "never injected");

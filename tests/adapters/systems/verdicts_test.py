@@ -95,6 +95,14 @@ class Verdicts(AsAUser):
         self.edit('system.toml', ', leader = "primary"', '')
         self.expect(f'{RUN} --nemesis none', 2, 'saw only the roles backup, primary')
 
+    def test_faults_without_writes_between_them_leave_the_run_undecided(self):
+        pauses = [{'id': n, 'for': '200ms', 'fault': fault('pause', 'n1'), **({'on': {'heal': n - 1, 'after': '1200ms'}} if n > 1 else {'at': '1s'})}
+                  for n in (1, 2, 3)]
+        self.write('faults.json', json.dumps({'version': 1, 'seed': 1, 'decisions': pauses}))
+        command = f'{RUN} --nodes 1 --schedule faults.json --time-limit 8s'
+        self.sh(command)
+        self.expect(f'{command} --set flaw=slow-recovery', 2, 'writes between faults')
+
     def test_a_file_is_corrupted_although_it_is_open(self):
         self.sh(f'{RUN} {self.in_turn(fault("pause", "n1"), fault("bit_flip", "n2"))}; grep flipped_bits runs/latest/history.jsonl')
 
@@ -105,7 +113,7 @@ class Verdicts(AsAUser):
         self.sh(f'{RUN} --network proxy --schedule faults.json')
 
     def test_no_secret_reaches_a_cause_and_no_token_a_daemon(self):
-        self.edit('system.toml', 'nodes = 3', 'parameters.password.environment = "SECRET"')
+        self.edit('system.toml', '[node]', 'parameters.password.environment = "SECRET"\n[node]')
         self.add('node', 'environment = { PASSWORD = "{password}" }')
         self.sh(f'SECRET="maple&otter" CI_JOB_TOKEN=Jt83 {RUN} {self.in_turn(fault("pause", "n2"))} --set flaw=panics-after-pause', 1)
         self.assertIn('job None ' + '*' * 16, self.read('runs/latest/nodes/n2/daemon.log'))
@@ -114,7 +122,7 @@ class Verdicts(AsAUser):
 
     def test_slow_clients_may_take_longer_to_start_than_an_operation(self):
         self.use_program(3)
-        self.sh(f'{RUN} --nemesis none --nodes 3 --operation-timeout 2s')
+        self.sh(f'{RUN} --nemesis none --operation-timeout 2s')
         self.assertFalse([event for event in self.history() if event.get('client_silence') == 'starting'])
 
     def test_slow_clients_are_not_replaced_without_end(self):
@@ -135,7 +143,7 @@ class Verdicts(AsAUser):
         self.expect(f'{RUN} {self.in_turn(fault("membership", change="grow"))} --set flaw=one-change', 1, 'member changes')
 
     def test_slow_a_hunt_avoids_in_every_stage_what_the_description_avoids(self):
-        self.edit('system.toml', 'nodes = 3', 'nodes = 3\nhunt.avoid = ["kill", "power", "slow-sync", "membership", "wipe"]')
+        self.edit('system.toml', '[node]', 'hunt.avoid = ["kill", "power", "slow-sync", "membership", "wipe"]\n[node]')
         self.sh(f'{HUNT} --budget 15s; ! grep -w kill hunt/results.jsonl')
 
     def test_slow_a_hunt_is_not_clean_without_each_named_fault(self):
@@ -145,7 +153,7 @@ class Verdicts(AsAUser):
         self.edit('system.toml', '"none"', '{ default = "none", sample = ["unusable"] }')
         self.add('node', 'ready.within = "5s"')
         self.expect(f'{HUNT} --nemesis pause --budget 50s --parallel 1', 3, 'does not start with the sampled flaw=unusable')
-        outcomes = [json.loads(line)['outcome'] for line in self.read('hunt/results.jsonl').splitlines()]
+        outcomes = [run['outcome'] for run in json.loads(self.read('hunt/campaign.json'))['results']]
         self.assertEqual((outcomes.index('broken'), outcomes.count('broken')), (1, 1))
         self.assertGreater(len(outcomes), 2)
 

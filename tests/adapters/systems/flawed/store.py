@@ -72,6 +72,8 @@ def answer(verb, key='', value='null'):
         return 503, 'a change is in progress'
     if verb.endswith('-member'):
         return 200, append('members', f'{verb} {key}')
+    if verb == 'write' and FLAW == 'slow-recovery' and len(entries('resumed')) in (1, 2):
+        return 503, 'recovering'
     if verb == 'write':
         persist()
         return (200, append(key, json.loads(value))) if storage_is_on else (503, 'off')
@@ -116,4 +118,6 @@ append('started', NAME)
 assert not entries('gap ' + NAME), 'the journal has a gap'
 if FLAW == 'panics-after-pause':
     signal.signal(signal.SIGCONT, panic)
+if FLAW == 'slow-recovery':
+    signal.signal(signal.SIGCONT, lambda *_: append('resumed', NAME))
 Server((ADDRESS.split(':')[0], int(ADDRESS.split(':')[1])), Handler).serve_forever()
