@@ -183,7 +183,7 @@ struct Cluster {
   Fields settle_clocks(Failures& failures);
 
   std::unique_ptr<RoleWatch> roles_;  // its threads ask the nodes
-  bool has_changed_members_ = false;  // the system has confirmed an addition or a removal
+  bool has_added_member_ = false;     // the system has confirmed an addition
   std::uint64_t disk_faults_ = 0;
 };
 

@@ -53,7 +53,7 @@ Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size
       if (limit <= Duration::zero() || stopping) break;
       if (nodes[contact].state() != State::running) continue;
       const auto done = ask_unlocked([&, known = places] { return step(known[contact], known[node], limit); });
-      if (done && &step != &options.membership->promote) has_changed_members_ = true;
+      if (done && &step == &options.membership->add) has_added_member_ = true;
       if (done) return done;
       last = places[contact].name + " says: " + done.error().message;
     }
@@ -93,7 +93,7 @@ Refusal Cluster::request_once(std::size_t contact, std::size_t node, bool adds) 
   const MembershipControl::Step& step = adds ? options.membership->add : options.membership->remove;
   const auto done =
       ask_unlocked([&, known = places] { return step(known[contact], known[node], options.attempt_limit); });
-  has_changed_members_ = has_changed_members_ || done.ok();
+  if (done && adds) has_added_member_ = true;
   if (done) return {};
   if (!adds && supervisor) at.unconfirmed_removal_at = supervisor->progress_of(node);
   return done.error().message;
@@ -155,22 +155,27 @@ Result<void> Cluster::restore_founder(std::size_t node) {
   if (!supervisor || stopping) return node_error(node, *back.value());
   if (at.standing == Standing::member) {
     supervisor->record_restart_failure(node, *back.value(), "");
-  } else if (!report_frozen_membership(node)) {
+  } else {
+    report_frozen_membership(node);
     supervisor->record_absent_member(node, *back.value());
   }
   return {};
 }
 
 // Whether or not the node is a member, a healed cluster can either remove it or add it. A refusal of both is a finding,
-// unless the node may be the leader, or no change has ever worked.
+// unless the node may be the leader, a majority may be missing, or no addition has ever worked.
 bool Cluster::report_frozen_membership(std::size_t node) {
-  if (!supervisor || stopping || !has_changed_members_) return false;
+  if (!supervisor || stopping || !has_added_member_) return false;
+  const auto is_down = [this](std::size_t member) { return nodes[member].state() == State::down; };
+  const auto configured = std::ssize(nodes) - std::ranges::count(nodes, Standing::outside, &ClusterNode::standing);
+  if (std::ranges::any_of(members(), is_down) || 2 * std::ssize(members()) <= configured) return false;
   const std::vector<NodeName> leaders = primaries();
   if (leaders.empty() && (options.leads || nodes[node].state() != State::down)) return false;
   if (std::ranges::count(leaders, places[node].name) > 0) return false;
   const auto removed = ask_members(options.membership->remove, node, Steady::now() + options.attempt_limit);
   if (removed) return false;
   const auto added = ask_members(options.membership->add, node, Steady::now() + options.attempt_limit);
+  if (added) (void)ask_members(options.membership->remove, node, Steady::now() + step_limit).ok();  // it is not started
   if (added || stopping) return false;
   supervisor->record_frozen_membership(node, removed.error().message, added.error().message);
   return true;

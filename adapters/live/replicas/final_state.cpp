@@ -12,12 +12,8 @@ namespace faultline::live {
 
 Result<void> Supervisor::check_final_state(const std::function<bool()>& is_stopping) {
   if (!has_diverged_) compare_replicas(is_stopping);
-  // Only now, since an undecided run skips the recovery check and the final reads.
-  for (const std::string& clause : absent_members_) {
-    record({.kind = SystemEvent::Kind::inconclusive,
-            .time = steady_now(),
-            .what = clause + "; check [membership], and set starts-first = true if a node must run to be added."});
-  }
+  // Earlier, they would have prevented the recovery check, and hidden a cluster that serves nothing at all.
+  for (SystemEvent& event : std::exchange(of_members_, {})) record(std::move(event));
   if (!cluster_.options.final_checks || is_stopping()) return {};
   Result<std::vector<SystemEvent>> failed = Error::environment("cannot enter the client network");
   cluster_.visit({0}, [&](std::size_t) { failed = cluster_.options.final_checks(is_stopping); });

@@ -106,22 +106,25 @@ void Supervisor::record_restart_failure(std::size_t node, std::string how, std::
 
 void Supervisor::record_absent_member(std::size_t node, const std::string& refusal) {
   record_restart_failure(node, refusal, "the system refused to add it again");
-  absent_members_.insert(cluster_.places[node].name +
-                         " did not rejoin after healing: " + refusal.substr(0, refusal.find('\n')));
+  of_members_.push_back({.kind = SystemEvent::Kind::inconclusive,
+                         .time = steady_now(),
+                         .what = cluster_.places[node].name +
+                                 " did not rejoin after healing: " + refusal.substr(0, refusal.find('\n')) +
+                                 "; check [membership], and set starts-first = true if a node must run to be added."});
 }
 
 void Supervisor::record_frozen_membership(std::size_t node, const std::string& to_removal,
                                           const std::string& to_addition) {
   const NodeName& name = cluster_.places[node].name;
-  record({.kind = SystemEvent::Kind::stalled,
-          .nodes = cluster_.options.nodes,
-          .time = steady_now(),
-          .what = "member changes",
-          .line = to_removal,
-          .log = {name + " remove: " + to_removal, name + " add: " + to_addition},
-          .whole_cluster = true,
-          .waited = steady_now() - healed_at_,
-          .cause = "the cluster refuses every member change"});
+  of_members_.push_back({.kind = SystemEvent::Kind::stalled,
+                         .nodes = cluster_.options.nodes,
+                         .time = steady_now(),
+                         .what = "member changes",
+                         .line = to_removal,
+                         .log = {name + " remove: " + to_removal, name + " add: " + to_addition},
+                         .whole_cluster = true,
+                         .waited = steady_now() - healed_at_,
+                         .cause = "the cluster refuses every member change"});
 }
 
 // A node that has not been ready since its start, beside others that are, has failed to restart. Otherwise it is the

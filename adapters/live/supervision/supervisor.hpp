@@ -161,7 +161,7 @@ class Supervisor {
   Instant last_oom_kill_ = no_time;
   Instant healthy_until_ = {};  // when the cluster was last seen before its first fault
   Instant healed_at_ = {};
-  std::set<std::string> absent_members_;  // a clause for each
+  std::vector<SystemEvent> of_members_;  // found while healing, and recorded by check_final_state()
   bool has_had_fault_ = false;
   bool is_healed_ = false;          // the members were brought back, and no fault has begun since
   bool has_diverged_ = false;       // await_replicas() has recorded a finding
