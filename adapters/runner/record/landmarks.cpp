@@ -70,22 +70,14 @@ void add_log_lines(Sightings& all, const RunInfo& run, const Returns& returns, D
   }
 }
 
-std::optional<Duration> longest_recovery(const History& history) {
-  std::optional<Duration> longest;
-  Instant since = never;
-  EventIndex killed = 0;
-  for (EventIndex i = 0; i < history.size(); ++i) {
-    const std::string& f = history.functions()[history.function(i)];
-    if (history.type(i) == EventType::invoke) continue;
-    if (f == "start-kill" || (f == "stop-kill" && since != never)) {
-      since = history.time(i);
-      killed = i;
-    } else if (since != never && history.type(i) == EventType::ok && shows_recovery(f) &&
-               history.invoked(history.operation_of(i)) > killed) {
-      longest = std::max(longest.value_or(Duration()), history.time(i) - std::exchange(since, never));
-    }
+// When the first write completed that was invoked after the event and succeeded.
+std::optional<Instant> next_write(const History& history, EventIndex after) {
+  for (EventIndex i = after; i < history.size(); ++i) {
+    if (history.type(i) == EventType::ok && shows_recovery(history.functions()[history.function(i)]) &&
+        history.invoked(history.operation_of(i)) > after)
+      return history.time(i);
   }
-  return longest;
+  return std::nullopt;
 }
 
 // The times from the loss of a leader until another node says that it leads, while that fault lasts.
@@ -145,6 +137,19 @@ std::string pattern_of_template(std::string_view masked) {
   return letters < 8 ? "" : join(phrases, ".*?");
 }
 
+std::optional<Duration> longest_recovery(const History& history, std::size_t nodes) {
+  std::optional<Duration> longest;
+  for (const FaultRecord& kill : fault_records(history)) {
+    if (kill.kind != FaultKind::kill || !kill.was_injected()) continue;
+    const auto written = next_write(history, kill.start.completed);
+    if (!written) continue;
+    const bool needed_restart =
+        2 * kill.victims.size() >= nodes && kill.stop.is_complete() && kill.stop.completed_at < *written;
+    longest = std::max(longest.value_or(Duration()), *written - (needed_restart ? kill.stop : kill.start).completed_at);
+  }
+  return longest;
+}
+
 Value landmarks_of(const RunConfig& config, const History& history, const RunInfo& run, const Observed& observed) {
   Sightings all;
   add_log_lines(all, run, returns_in(history, run.nodes), config.time_limit);
@@ -193,7 +198,7 @@ Value landmarks_of(const RunConfig& config, const History& history, const RunInf
   fields.insert(fields.end(), {{"episodes", Value::list(std::move(episodes))},
                                {"parts", space_value(config.faults.recipe_space)},
                                {"elections_ms", Value::list(election_milliseconds(history))}});
-  if (const auto recovery = longest_recovery(history))
+  if (const auto recovery = longest_recovery(history, run.nodes))
     fields.emplace_back("recovery_ms", std::chrono::duration_cast<std::chrono::milliseconds>(*recovery).count());
   return Value::map(std::move(fields));
 }

@@ -4,9 +4,8 @@
 //    "nodes":3,"groups":["kill"],"aimed":1,"recovery_ms":1400}
 //
 // `times` is the mean for one node. `groups` are those of the injected faults, and `aimed` counts the aimed ones among them.
-// `recovery_ms` is the longest time from a kill, or from the restart if that came first, to a successful write; it is
-// absent without such a write. `elections_ms` are the times from the loss of a leader to the next one. `episodes` are the
-// recipes of a preset, as far as they took effect, and `parts` the words that it could have sampled. Pure.
+// `recovery_ms` is longest_recovery(). `elections_ms` are the times from the loss of a leader to the next one. `episodes`
+// are the recipes of a preset, as far as they took effect, and `parts` the words that it could have sampled. Pure.
 #pragma once
 
 #include <faultline/report.hpp>
@@ -21,6 +20,9 @@ struct Observed {
 };
 
 Value landmarks_of(const RunConfig& config, const History& history, const RunInfo& run, const Observed& observed);
+
+// The longest time from a kill to a successful write. If the kill left no majority, the time counts from the restart.
+std::optional<Duration> longest_recovery(const History& history, std::size_t nodes);
 
 // A regular expression for the lines that have this log_template(); empty if it has too few words to tell them apart.
 std::string pattern_of_template(std::string_view masked);

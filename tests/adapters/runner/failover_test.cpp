@@ -1,6 +1,10 @@
 #include "adapters/runner/failover/failover.hpp"
 
+#include <faultline/recovery.hpp>
+
 #include <gtest/gtest.h>
+
+#include "adapters/runner/record/landmarks.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -17,13 +21,15 @@ class Failover : public testing::Test {
   }
   void start(const Fault& fault) { note("start-" + fault.kind, fault); }
   void stop(const Fault& fault) { note("stop-" + fault.kind, fault); }
-  void ask(const std::vector<NodeName>& nodes, int duration, EventType outcome = EventType::fail) {
+  void ask(const std::vector<NodeName>& nodes, int duration, EventType outcome = EventType::fail,
+           const Value& silence = {}) {
     for (int second = 0; second < duration; ++second) {
       now_ += seconds(1);
       for (const NodeName& node : nodes) {
         const Event write{.f = "write", .key = "r", .value = 1, .time = now_};
         Event completion = write.with("node", node);
         completion.type = outcome;
+        if (!silence.is_null()) completion = completion.with(silent_client_field, silence);
         ASSERT_TRUE(history_.append(write) && history_.append(completion));
       }
     }
@@ -32,6 +38,7 @@ class Failover : public testing::Test {
     note("heal-all", {});
     return check_failover(history_, {"n1", "n2", "n3"}, seconds(3));
   }
+  [[nodiscard]] std::optional<Duration> recovery() const { return longest_recovery(history_, 3); }
 
   static Fault cut() { return {.kind = "partition", .grudge = {{"n1", {"n2", "n3"}}, {"n2", {"n1"}}, {"n3", {"n1"}}}}; }
 
@@ -55,6 +62,24 @@ TEST_F(Failover, AWriteWithinTheLimitIsEvidence) {
   const FailoverRecord record = check();
   EXPECT_FALSE(record.outage);
   EXPECT_EQ(record.served, 1U);
+}
+
+TEST_F(Failover, AClientsSilenceIsNoAnswerOfANode) {
+  start(cut());
+  ask({"n2", "n3"}, 6, EventType::fail, client_is_starting);
+  EXPECT_FALSE(check().outage);
+}
+
+TEST_F(Failover, TheRecoveryTimeCountsFromTheKillOnlyIfAMajorityWasLeft) {
+  const auto recovery_after = [&](const Fault& kill) {
+    start(kill);
+    ask({"n3"}, 5);
+    stop(kill);
+    ask({"n3"}, 1, EventType::ok);
+    return recovery();
+  };
+  EXPECT_EQ(recovery_after({.kind = "kill", .nodes = {"n1", "n2"}}), seconds(1));
+  EXPECT_EQ(recovery_after({.kind = "kill", .nodes = {"n1"}}), seconds(6));
 }
 
 TEST_F(Failover, ANodeThatWasNotAskedMayBeTheNewLeader) {
