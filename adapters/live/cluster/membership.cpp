@@ -62,6 +62,7 @@ Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size
       break;
     sleep_unlocked(attempt_pause);
   }
+  if (supervisor) supervisor->note_unconfirmed_change();
   return Error::environment(last);
 }
 
@@ -95,6 +96,7 @@ Refusal Cluster::request_once(std::size_t contact, std::size_t node, bool adds) 
       ask_unlocked([&, known = places] { return step(known[contact], known[node], options.attempt_limit); });
   if (done && adds) has_added_member_ = true;
   if (done) return {};
+  if (supervisor) supervisor->note_unconfirmed_change();
   if (!adds && supervisor) at.unconfirmed_removal_at = supervisor->progress_of(node);
   return done.error().message;
 }

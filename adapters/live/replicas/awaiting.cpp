@@ -28,6 +28,8 @@ Result<NodeStatus> ask_replica(const StatusProbe& probe, const NodePlace& node, 
 
 std::optional<std::int64_t> Supervisor::progress_of(std::size_t node) const { return status_->progress(node); }
 
+void Supervisor::note_unconfirmed_change() { status_->count_progress_from_now(); }
+
 ReplicaComparison::Answers Supervisor::ask_replicas(const Indices& which, bool wants_digest) {
   ReplicaComparison::Answers answers;
   for (const std::size_t node : which)
@@ -64,8 +66,6 @@ Value Supervisor::await_replicas() {
   }
   const std::uint64_t faults_before = cluster_.faults_begun;
   CatchUp catch_up(recovery_limit_, std::move(doubtful), steady_now());
-  if (std::ranges::count(cluster_.nodes, Standing::in_doubt, &ClusterNode::standing) > 0)
-    catch_up.allow_uncommitted_change();
   std::optional<Patience> patience;
   CpuWait cpu_wait(cluster_);
   constexpr Duration longest_pause = std::chrono::milliseconds(200);

@@ -80,14 +80,6 @@ void CatchUp::compare(const std::string& node, const NodeStatus& status) {
 
 bool CatchUp::has_lasting_difference() const { return !differing_.empty() && now_ - differs_since_ >= grace_; }
 
-bool CatchUp::is_difference_allowed() const {
-  if (difference_ != "members") return false;
-  const auto agrees = [this](const std::string& node) {
-    return answers_.at(node).value().members == answers_.at(differing_).value().members;
-  };
-  return is_leader_idle_ || (may_have_uncommitted_change_ && std::ranges::all_of(caught_up_, agrees));
-}
-
 bool CatchUp::stands_still() const {
   constexpr std::size_t many_answers = 50;
   const auto is_still = [&](const std::string& node) { return standstills_.at(node).answers >= many_answers; };

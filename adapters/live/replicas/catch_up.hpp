@@ -20,8 +20,6 @@ class CatchUp {
   // if it has got further since, and is never blamed for staying behind.
   CatchUp(Duration recovery_limit, std::map<std::string, std::int64_t> doubtful, Instant now);
 
-  // A member change was not confirmed. A leader uses it at once, so it may then be the only node that has it.
-  void allow_uncommitted_change() { may_have_uncommitted_change_ = true; }
   // One answer of every node that runs. `idle`: the nodes that have committed nothing in their present role and term.
   void add(ReplicaComparison::Answers answers, Instant now, const std::set<std::string>& idle = {});
   // Whether more rounds are useless, although the recovery limit has not passed.
@@ -37,7 +35,7 @@ class CatchUp {
  private:
   void compare(const std::string& node, const NodeStatus& status);
   [[nodiscard]] bool has_lasting_difference() const;
-  [[nodiscard]] bool is_difference_allowed() const;
+  [[nodiscard]] bool is_difference_allowed() const { return is_leader_idle_ && difference_ == "members"; }
 
   const Duration grace_;  // for an election, for a difference, and for a doubtful node
   const std::map<std::string, std::int64_t> doubtful_;
@@ -50,7 +48,6 @@ class CatchUp {
     std::size_t answers = 0;
   };
   std::map<std::string, Standstill> standstills_;  // by node that is behind
-  bool may_have_uncommitted_change_ = false;
   // The rest is of the last round.
   ReplicaComparison::Answers answers_;
   std::string leader_;

@@ -146,11 +146,20 @@ std::optional<std::int64_t> StatusWatch::progress(std::size_t node) const {
   return nodes_[node].last ? progress_of(nodes_[node].last->status) : std::nullopt;
 }
 
+void StatusWatch::count_progress_from_now() {
+  const std::lock_guard lock(mutex_);
+  for (Node& node : nodes_) {
+    node.first_progress.reset();
+    node.has_advanced = false;
+  }
+}
+
 std::set<NodeName> StatusWatch::idle_nodes() const {
   const std::lock_guard lock(mutex_);
   std::set<NodeName> idle;
   for (const Node& node : nodes_) {
-    if (node.first_progress && !node.has_advanced) idle.insert(node.place.name);
+    const bool has_index = node.first_progress || (node.last && progress_of(node.last->status));
+    if (has_index && !node.has_advanced) idle.insert(node.place.name);
   }
   return idle;
 }

@@ -38,6 +38,8 @@ class StatusWatch {
   [[nodiscard]] std::optional<std::int64_t> progress(std::size_t node) const;
   // The nodes that name such an index, and have not raised it in their present role and term.
   [[nodiscard]] std::set<NodeName> idle_nodes() const;
+  // Makes those nodes idle too that have raised it already, until they raise it again.
+  void count_progress_from_now();
   // Whether `ask` has ever named a leader.
   [[nodiscard]] bool has_seen_leader() const;
   // Whether any node has given a status yet.

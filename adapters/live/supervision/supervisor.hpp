@@ -68,6 +68,8 @@ class Supervisor {
   [[nodiscard]] const std::string& last_end(std::size_t node) const { return nodes_[node].last_exit.what; }
   // By its last status sample.
   [[nodiscard]] std::optional<std::int64_t> progress_of(std::size_t node) const;
+  // A leader may use a member change before it is committed. So members may differ until it commits a later entry.
+  void note_unconfirmed_change();
 
   // See Target::check_final_state().
   Result<void> check_final_state(const std::function<bool()>& is_stopping);

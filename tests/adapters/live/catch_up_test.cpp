@@ -92,20 +92,6 @@ TEST(CatchUp, OtherMembersCountOnlyOnceTheLeaderHasCommittedInItsTerm) {
   EXPECT_EQ(outcome({other, other, other, same}, {}, 2), "3: none");
 }
 
-TEST(CatchUp, OnlyTheLeaderMayHaveAChangeThatWasNotConfirmed) {
-  const auto differ = [](const char* members_of_n3) {
-    CatchUp catch_up(seconds(10), {}, Instant());
-    catch_up.allow_uncommitted_change();
-    for (int round = 0; round < 3; ++round) {
-      catch_up.add({{"n1", leader(9)}, {"n2", follower(9, "b")}, {"n3", follower(9, members_of_n3)}},
-                   Instant(seconds(round)));
-    }
-    return catch_up.failure().has_value();
-  };
-  EXPECT_FALSE(differ("b"));
-  EXPECT_TRUE(differ("a"));
-}
-
 TEST(CatchUp, MembersThatMayDifferHideNoOtherFailure) {
   const auto with_digest = [](NodeStatus status, const char* digest) { return status.digest = digest, status; };
   EXPECT_EQ(outcome({{{"n1", with_digest(leader(9), "x")}, {"n2", with_digest(follower(9, "b"), "y")}}}, {}, 99),

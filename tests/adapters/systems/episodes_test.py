@@ -90,6 +90,10 @@ class Episodes(AsAUser):
         self.assertEqual(self.causes('', change), [])
         self.assertEqual([self.read(f'runs/latest/nodes/{node}/daemon.log').count('POST /add') for node in ('n1', 'n2', 'n3')], [1, 0, 0])
 
+    def test_slow_a_member_change_that_the_leader_cannot_commit_is_no_divergence(self):
+        change = {'at': '2s', 'for': '100ms', 'fault': fault('membership', change='grow', once=True, target='primaries')}
+        self.assertEqual(self.causes('stalls-in-change', change), [])
+
     def test_a_non_voter_is_started_never_promoted_and_stays(self):
         accepting = DESCRIPTION.replace(REQUEST % 'add', '["true"]').replace(', members = "/members"', '')
         self.write('s.toml', accepting.replace('promote = ["true"]', 'promote = ["touch", "promoted"]'))

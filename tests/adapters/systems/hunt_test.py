@@ -97,7 +97,8 @@ check = ["sh", "-c", """echo '{"id": 1, "f": "clock"}' | python3 store.py client
     def test_slow_a_membership_change_that_is_refused_is_an_outcome(self):
         self.edit('system.toml', 'nodes = 1', 'nodes = 3')
         self.edit('system.toml', '[actions]', '[membership]\nremove = ["test", "-e", "allowed"]\n[actions]')
-        # Only n1 has a client, so the servers need not replicate.
+        # Only n1 is asked, so the servers need not replicate.
+        self.edit('system.toml', '"client", "{client}"', '"client", "{n1.client}"')
         for keeps_running in (False, True):
             removal = {'kind': 'membership', 'nodes': ['n2'], 'parameters': {'change': 'shrink', 'keeps_running': keeps_running}}
             schedule = self.decisions({'at': '0s', 'for': '1s', 'fault': {'kind': 'pause', 'nodes': ['n3']}},

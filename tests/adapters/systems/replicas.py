@@ -48,11 +48,15 @@ class Handler(http.server.BaseHTTPRequestHandler):
         value = self.rfile.read(int(self.headers.get('Content-Length', 0))).decode()
         print(self.command, self.path, file=sys.stderr, flush=True)
         if self.path == '/add':
-            members.extend(['n4'] if PLANT == 'keeps-refused-member' else [])
+            members.extend(['n4'] if PLANT in ('keeps-refused-member', 'stalls-in-change') else [])
+            (SHARED / 'changing').touch()
             return 500, ''
         if self.path == '/remove':
             del members[3:]
+            (SHARED / 'changing').unlink(missing_ok=True)
             return 200, ''
+        if PLANT == 'stalls-in-change' and (SHARED / 'changing').exists():
+            return 500, ''
         if self.command == 'PUT':
             query('replace into kv values (?, ?)', self.path, value)
         elif PLANT != 'keeps-deleted-keys':
