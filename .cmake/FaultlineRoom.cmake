@@ -192,7 +192,7 @@ if(NOT faultline_ZSTD)
 endif()
 include(\"\${CMAKE_CURRENT_LIST_DIR}/faultline.cmake\")
 ")
-  write_basic_package_version_file("${CMAKE_BINARY_DIR}/faultlineConfigVersion.cmake" COMPATIBILITY SameMinorVersion)
+  write_basic_package_version_file("${CMAKE_BINARY_DIR}/faultlineConfigVersion.cmake" COMPATIBILITY SameMajorVersion)
   install(FILES "${CMAKE_BINARY_DIR}/faultlineConfig.cmake" "${CMAKE_BINARY_DIR}/faultlineConfigVersion.cmake"
           DESTINATION "${CMAKE_INSTALL_LIBDIR}/cmake/faultline")
 endfunction()

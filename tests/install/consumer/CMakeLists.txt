@@ -5,7 +5,7 @@ if(FROM_GIT)
   FetchContent_Declare(faultline GIT_REPOSITORY ${FROM_GIT} GIT_TAG main)
   FetchContent_MakeAvailable(faultline)
 else()
-  find_package(faultline REQUIRED)
+  find_package(faultline 0.2 REQUIRED)  # a later version satisfies it
 endif()
 add_executable(consumer main.cpp)
 target_link_libraries(consumer PRIVATE faultline::checker)
