@@ -83,7 +83,6 @@ class Confirmer {
       has_new_finding = has_new_finding || is_new;
       if (!result_.others.contains(finding.cause)) result_.others[finding.cause] = {keep(trial, finding.cause), is_new};
     }
-    if (trial.stopped_at_another_finding()) reproducer_.run.is_online = false;
     if (trial.kind == Trial::Kind::recurred) {
       if (result_.recurred++ == 0) result_.kept = keep(trial, reproducer_.findings.front().cause);
       result_.after.add_later(true);
@@ -100,7 +99,7 @@ class Confirmer {
   }
 
   ConfirmRequest request_;
-  Reproducer& reproducer_ = request_.reproducer;
+  const Reproducer& reproducer_ = request_.reproducer;
   Progress& console_;
   std::size_t started_ = 0;
   Confirmation result_;

@@ -32,8 +32,6 @@ class NoProgress final : public Progress {
   void error(std::string_view) override {}
 };
 
-}  // namespace
-
 Trial judge_trial(const Reproducer& reproducer, RunOutcome outcome) {
   Trial trial{.outcome = std::move(outcome)};
   const RunOutcome& seen = trial.outcome;
@@ -55,30 +53,45 @@ Trial judge_trial(const Reproducer& reproducer, RunOutcome outcome) {
   return trial;
 }
 
-Trials::~Trials() { (void)live::remove_tree(scratch_).ok(); }
+}  // namespace
 
-void Trials::start(const Reproducer& reproducer, std::function<void(const Trial&)> then) {
+Trials::~Trials() {
+  if (!watched_) (void)live::remove_tree(scratch_).ok();
+}
+
+void Trials::start(Reproducer reproducer, std::function<void(const Trial&)> then) {
+  if (keeps_going_ && reproducer.run.is_online) reproducer.run.keeps_going = true;
+  const auto report = [this, reproducer, then = std::move(then)](const RunOutcome& outcome) {
+    const Trial trial = judge_trial(reproducer, outcome);
+    has_reported_ = true;
+    keeps_going_ = keeps_going_ || trial.stopped_at_another_finding();
+    const bool was_cut_short = trial.kind == Trial::Kind::broken && (is_cancelling_ || has_stopped());
+    if (!was_cut_short) then(trial);
+  };
+  watched_ ? watched_(reproducer, report) : start_process(reproducer, report);
+}
+
+void Trials::start_process(const Reproducer& reproducer, ReportOutcome report) {
   const fs::path directory = scratch_ / std::to_string(++started_);
   if (auto written = write_trial_files(reproducer, directory); !written) return pool_.fail_with(written.error());
   // A run bounds its own waits, so this limit only ends one that hangs.
   const Duration limit = reproducer.run.time_limit * 4 + std::chrono::minutes(15);
   pool_.start(campaign::own_command({"run", (directory / "run.toml").string()}), directory, limit,
-              [this, reproducer, directory, then = std::move(then)](const campaign::EndedJob& ended) {
-                const Trial trial = judge_trial(reproducer, read_outcome(ended.child.printed()));
-                const bool was_cut_short = trial.kind == Trial::Kind::broken && (is_cancelling_ || has_stopped());
-                if (!was_cut_short) then(trial);
+              [directory, report = std::move(report)](const campaign::EndedJob& ended) {
+                report(read_outcome(ended.child.printed()));
                 (void)live::remove_tree(directory).ok();
               });
 }
 
 void Trials::finish(const std::function<bool()>& is_enough, const std::function<void()>& start_more) {
   do {
+    has_reported_ = false;
     if (!is_cancelling_ && is_enough()) {
       is_cancelling_ = true;
       if (!has_stopped()) pool_.cancel_running();
     }
     if (start_more && !is_cancelling_ && !has_stopped()) start_more();
-  } while (pool_.wait());
+  } while (pool_.wait() || has_reported_);
   is_cancelling_ = false;
 }
 

@@ -1,7 +1,7 @@
-// Trials: runs of Reproducers, side by side and each in a process of its own, for shrinking and for confirming a fix.
+// Trials: the loop that runs Reproducers, for replaying, shrinking and confirming a fix.
 //
-// A run that was refused, broke or tested nothing is no evidence that a finding is absent, and is reported as such. Run
-// directories are deleted unless the caller keeps them. One thread.
+// A run that was refused, broke or tested nothing is no evidence that a finding is absent, and is reported as such. Once
+// a run has stopped at another finding, the later ones go to their end. One thread.
 #pragma once
 
 #include <faultline/outcome.hpp>
@@ -25,19 +25,23 @@ struct Trial {
   [[nodiscard]] bool stopped_at_another_finding() const { return kind == Kind::undecided && !outcome.findings.empty(); }
 };
 
-// What a run of the reproducer with this outcome says about its findings.
-Trial judge_trial(const Reproducer& reproducer, RunOutcome outcome);
+// Performs a run in this process, where the user sees it and can answer its questions. It reports the outcome, unless
+// the run is interrupted or breaks.
+using ReportOutcome = std::function<void(const RunOutcome&)>;
+using WatchedRun = std::function<void(const Reproducer&, const ReportOutcome&)>;
 
 class Trials {
  public:
-  // `scratch` is created, and removed in the end.
+  // Side by side, each in a process of its own. `scratch` is created, and removed in the end with the run directories.
   explicit Trials(std::filesystem::path scratch) : scratch_(std::move(scratch)) {}
+  // One after the other, until one reports no outcome.
+  explicit Trials(WatchedRun watched) : watched_(std::move(watched)) {}
   ~Trials();
   Trials(const Trials&) = delete;
   Trials& operator=(const Trials&) = delete;
 
   // `then` is not called for a run that was cancelled or interrupted before it found anything.
-  void start(const Reproducer& reproducer, std::function<void(const Trial&)> then);
+  void start(Reproducer reproducer, std::function<void(const Trial&)> then);
   // Waits for all runs, and cancels them as soon as `is_enough` says so. `start_more` is called between the waits.
   void finish(const std::function<bool()>& is_enough, const std::function<void()>& start_more = {});
 
@@ -46,9 +50,12 @@ class Trials {
   [[nodiscard]] const std::optional<Error>& failure() const { return pool_.end().failure; }
 
  private:
+  void start_process(const Reproducer& reproducer, ReportOutcome report);
+
   std::filesystem::path scratch_;
+  WatchedRun watched_;
   std::size_t started_ = 0;
-  bool is_cancelling_ = false;
+  bool is_cancelling_ = false, keeps_going_ = false, has_reported_ = false;
   campaign::JobPool pool_;
 };
 

@@ -107,15 +107,12 @@ Result<Settings> live_settings(const SimRun& run) {
 // The tries are counted in the reproducer's rate.
 int replay_live(Reproducer& reproducer, const Settings& asked, Console& console) {
   triage::Replay replay(reproducer, asked.given("tries") ? asked.number("tries") : 1);
-  bool goes_on = true;
   std::string failed_try;  // the verdict.json of the last try that had only other findings
-  const auto judge = [&](const ReportInput& input) -> std::optional<std::string> {
-    // A try that is interrupted or breaks is the last.
+  const auto judge = [&](const triage::ReportOutcome& report, const ReportInput& input) -> std::optional<std::string> {
     if (input.ending != Ending::judged) return "";
     const RunOutcome found = outcome_of(input);
-    replay.add(found);
-    goes_on = replay.needs_try();
-    if (!goes_on && (!found.findings.empty() || failed_try.empty())) {
+    report(found);
+    if (!replay.needs_try() && (!found.findings.empty() || failed_try.empty())) {
       failed_try.clear();
       return replay.summary();
     }
@@ -126,11 +123,11 @@ int replay_live(Reproducer& reproducer, const Settings& asked, Console& console)
   };
 
   int code = 0;
-  while (std::exchange(goes_on, false)) {
-    code = run_schedule(to_settings(replay.reproducer().run.fitted_to(reproducer.episode)), reproducer.schedule(),
-                        console, judge);
-  }
-  reproducer.rate = replay.reproducer().rate;
+  replay.run([&](const Reproducer& next, const triage::ReportOutcome& report) {
+    code = run_schedule(to_settings(next.run.fitted_to(next.episode)), next.schedule(), console,
+                        std::bind_front(judge, report));
+  });
+  reproducer.rate = replay.rate();
   if (failed_try.empty() || code == interrupted_exit) return code;
   if (!console.json()) console.result("again:  " + replay.summary() + "\n");
   if (console.json() && (code == 0 || code == unknown_exit)) console.result(failed_try + "\n");

@@ -1,0 +1,49 @@
+#include "adapters/triage/replay.hpp"
+
+#include <gtest/gtest.h>
+
+namespace faultline::triage {
+namespace {
+
+RunOutcome run_with_crash(const std::string& cause) {
+  Finding crash{.detector = "crashed", .sentence = cause, .signature = cause};
+  crash.cause = cause;
+  return {.findings = {crash}, .directory = "run"};
+}
+
+class WatchedReplay : public testing::Test {
+ protected:
+  // A try after the last of `outcomes` breaks.
+  Replay replay(const std::vector<RunOutcome>& outcomes, std::size_t most_tries) {
+    Replay result({.run = {.is_online = true}, .findings = recurred.findings}, most_tries);
+    result.run([&](const Reproducer& next, const ReportOutcome& report) {
+      kept_going.push_back(next.run.keeps_going);
+      if (kept_going.size() <= outcomes.size()) report(outcomes[kept_going.size() - 1]);
+    });
+    return result;
+  }
+
+  const RunOutcome missed{.directory = "run"}, recurred = run_with_crash("a hole in the log");
+  std::vector<bool> kept_going;  // for each try
+};
+
+TEST_F(WatchedReplay, EndsWhenTheFindingRecurs) {
+  const Recurrence rate = replay({missed, missed, recurred, recurred}, 9).rate();
+  EXPECT_EQ(rate.replays, 3U);
+  EXPECT_EQ(rate.recurred, 1U);
+}
+
+TEST_F(WatchedReplay, EndsWhenItsTriesAreUsed) { EXPECT_EQ(replay({missed, missed, recurred}, 2).tries(), 2U); }
+
+TEST_F(WatchedReplay, EndsAtATryThatBreaks) {
+  EXPECT_EQ(replay({missed}, 9).tries(), 1U);
+  EXPECT_EQ(kept_going.size(), 2U);
+}
+
+TEST_F(WatchedReplay, ATryThatStoppedAtAnotherFindingIsNoMissAndTheNextGoesToItsEnd) {
+  EXPECT_EQ(replay({run_with_crash("double free"), recurred}, 9).rate().replays, 1U);
+  EXPECT_EQ(kept_going, (std::vector{false, true}));
+}
+
+}  // namespace
+}  // namespace faultline::triage
