@@ -10,8 +10,8 @@ RATIS = 'ratis-3.2.2'
 
 @needs_root
 class SlowSystems(Rows):
-    def shows(self, command, symptom, tries=4):
-        for _ in range(tries):
+    def shows(self, command, symptom):
+        for _ in range(4):
             self.sh(command, None)
             if re.search(symptom, self.said):
                 return
@@ -26,7 +26,7 @@ class SlowSystems(Rows):
     def test_ratis_does_not_restart_after_a_power_loss_behind_a_received_snapshot(self):
         self.sh(f'ln -s {self.directory_of(RATIS)} ratis')
         command = re.search(r'^faultline run .*\n.*', (ROOT / 'docs/ratis-snapshot-sync.md').read_text(), flags=re.M)[0]
-        self.shows(command, 'damaged snapshot', tries=8)
+        self.shows(command, 'damaged snapshot')
         self.sh(command + ' --set sync-received=true')
 
     def deposes_leaders(self, parts, options):
