@@ -41,6 +41,17 @@ TEST(Clues, AreTheFirstNewExceptionAndTheLinesThatPassingEpisodesLack) {
   EXPECT_EQ(clue_lines(false, {{.cause = "x"}}, logs), Lines{"n1 at 6 s: IllegalStateException: gap"});
 }
 
+TEST(Clues, ABrokenConnectionDoesNotHideALaterExceptionOfAnotherType) {
+  const std::vector<NodeLog> logs{{"n1",
+                                   "",
+                                   {{4s, "WARN append: io.RpcException: closed"},
+                                    {5s, "WARN vote: io.RpcException: refused"},
+                                    {6s, "raft.LogException: entry not found"}}}};
+  EXPECT_EQ(clue_lines(false, {{.cause = "x"}}, logs),
+            (Lines{"n1 at 4 s: WARN append: io.RpcException: closed", "n1 at 6 s: raft.LogException: entry not found",
+                   "n1 at 5 s: WARN vote: io.RpcException: refused"}));
+}
+
 TEST(Clues, NameAKeyThatDiffersOnlyIfAReadShowedOne) {
   const Finding diverged{.nodes = {"n1", "n2"}, .origin = Origin::nodes, .cause = "diverged: different digests"};
   const Finding read{.sentence = "It is stale.", .key = 7, .nodes = {"n2"}, .cause = "follower"};

@@ -51,9 +51,32 @@ std::vector<NewLine> new_log_lines(const std::vector<NodeLog>& logs, Instant beg
   return firsts;
 }
 
-bool names_exception(std::string_view line) {
-  return std::ranges::any_of(std::array{"Exception", "Error:", "panic"},
-                             [&](const char* word) { return line.find(word) != line.npos; });
+// "java.io.IOException"; empty if the line names none.
+std::string_view exception_type(std::string_view line) {
+  for (const std::string_view ending : {"Exception", "Error:", "panic"}) {
+    if (const std::size_t at = line.find(ending); at != line.npos) {
+      const std::size_t begin = line.find_last_of(" \t=\"[(", at) + 1;
+      return line.substr(begin, at + ending.size() - begin);
+    }
+  }
+  return {};
+}
+
+// The very first exception is often only the broken connection that a fault causes.
+Clue take_first_exceptions(std::vector<NewLine>& lines, std::size_t most) {
+  Clue clue{"The first new exception of each type, on any node", {}};
+  std::set<std::string> types;
+  std::vector<NewLine> others;
+  for (NewLine& line : lines) {
+    const std::string_view type = exception_type(line.text);
+    if (!type.empty() && types.size() < most && types.emplace(type).second) {
+      clue.lines.push_back(line.to_string());
+    } else {
+      others.push_back(std::move(line));
+    }
+  }
+  lines = std::move(others);
+  return clue;
 }
 
 std::vector<Clue> clues_in_logs(const History& history, const std::vector<NodeLog>& logs, const Finding& finding,
@@ -66,11 +89,7 @@ std::vector<Clue> clues_in_logs(const History& history, const std::vector<NodeLo
   std::erase_if(lines, [&](const NewLine& line) {
     return line.text == finding.key_line || std::ranges::count(finding.stack, line.text) > 0;
   });
-  std::vector<Clue> clues;
-  if (const auto first = std::ranges::find_if(lines, names_exception, &NewLine::text); first != lines.end()) {
-    clues.push_back({"The first new exception on any node", {first->to_string()}});
-    lines.erase(first);
-  }
+  std::vector<Clue> clues{take_first_exceptions(lines, most_shown)};
   const auto passed = std::ranges::count_if(composed::episode_records(history), [&](const auto& episode) {
     return episode.ended != no_time && episode.ended <= begin;
   });
