@@ -1,6 +1,7 @@
 #include "confirm.hpp"
 
 #include <faultline/formats.hpp>
+#include <faultline/outcome.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
