@@ -81,6 +81,13 @@ class Lint(unittest.TestCase):
         self.assertEqual(done.returncode, 1)
         self.assertIn('-Werror=shadow', done.stdout)
 
+    def test_an_include_that_only_another_directory_supplies_is_a_finding(self):
+        self.write('build/quick/batches/history.cxx', '#include "history/a.cpp"\n#include "history/sub/b.cpp"\n')
+        self.write('history/a.hpp', '#pragma once\nint one();\n')
+        for include, code in (('', 1), ('#include "history/a.hpp"\n', 0)):
+            self.write('history/sub/b.cpp', include + 'int two() { return one() + 1; }\n')
+            self.assertEqual(self.lint('cpp').returncode, code)
+
     def test_files_that_the_build_does_not_compile_are_checked(self):
         for name in ('tests/bench/speed.cpp', 'history/unused.hpp', 'adapters/starter.cc'):
             for text, code in (('int one() { return 1; }\n', 0), (HALF, 1), ('#include "missing.hpp"\n', 1)):
