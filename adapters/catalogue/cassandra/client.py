@@ -34,17 +34,15 @@ def perform(session: Any, f: str, key: str, value: Any, is_set: bool) -> dict[st
     def run(text: str, *values: str | None, level: int = WRITE) -> Any:
         return session.execute(SimpleStatement(text, consistency_level=level), values).one()
 
-    if f == 'setup':
-        # A node that is not up yet would miss the schema.
+    # On a busy machine a node can miss the schema for minutes, so each one creates what it lacks, once it sees the others.
+    if f in ('setup', 'ready'):
         run("SELECT status FROM system_distributed.view_build_status WHERE keyspace_name = 'a' AND view_name = 'a'", level=ConsistencyLevel.THREE)
         run(f"CREATE KEYSPACE IF NOT EXISTS {KEYSPACE} WITH replication = {{'class': 'SimpleStrategy', 'replication_factor': 3}}")
-        # A slow setup is repeated on the next node, which must not make a second table.
+        # With a fixed id, all nodes create the same table.
         run(f'CREATE TABLE IF NOT EXISTS {TABLE} (k text PRIMARY KEY, v text, s set<text>, unused int) '
             f'WITH id = {uuid.uuid5(uuid.NAMESPACE_OID, TABLE)}')
     elif f == 'teardown':
         run(f'DROP KEYSPACE IF EXISTS {KEYSPACE}')
-    elif f == 'ready':
-        run(f"SELECT v FROM {TABLE} WHERE k = 'ready'", level=ConsistencyLevel.THREE)
     elif f == 'read':
         register, elements = run(f'SELECT v, s FROM {TABLE} WHERE k = %s', key, level=READ) or (None, None)
         return {'type': 'ok', 'value': [json.loads(one) for one in elements or []] if is_set else json.loads(register or 'null')}
