@@ -135,6 +135,7 @@ Result<std::string> Runtime::compose_up(const std::filesystem::path& file, const
 }
 
 // Not `compose down -v`: that also removes volumes with a `name` of their own, which the user's project shares.
+// Two runs that built the same image may each remove only their name, so an image without a name is removed too.
 std::vector<std::string> Runtime::removal(const std::string& project) const {
   constexpr const char* script = R"sh(set -e
 ids=$("$0" ps -aq --filter "label=$2=$1")
@@ -144,7 +145,11 @@ for id in $("$0" ps -aq --filter "label=$2=$1"); do "$0" rm -f -v "$id"; done
 for kind in pod volume network; do
   for name in $("$0" $kind ls --format '{{.Name}}' | grep -E "^(pod_$1|$1_.*)$"); do "$0" $kind rm "$name"; done
 done
-for image in $("$0" images --format '{{.Repository}}' | grep -E "^(localhost/)?$1_[0-9]+$"); do "$0" rmi "$image"; done)sh";
+for image in $("$0" images --format '{{.Repository}}' | grep -E "^(localhost/)?$1_[0-9]+$"); do
+  id=$("$0" image inspect --format '{{.Id}}' "$image")
+  "$0" rmi "$image"
+  if [ "$("$0" image inspect --format '{{len .RepoTags}}' "$id" 2>/dev/null)" = 0 ]; then "$0" rmi "$id" || true; fi
+done)sh";
   return {"/bin/sh", "-c", script, program_, project, project_label};
 }
 
