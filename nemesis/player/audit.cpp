@@ -13,7 +13,7 @@ void Player::audit() {
   };
   script_.await([this, answers] { return std::ranges::all_of(members(), answers); }, options_.recovery_limit,
                 [this](bool do_all_answer) {
-                  if (!do_all_answer) script_.abandon();
+                  if (!do_all_answer) end_without_answer();
                 });
   if (sees_roles_) await_leader(elections(10));
   script_.then([this] {
@@ -68,7 +68,7 @@ void Player::require_service(Request::Kind kind, const std::vector<std::uint64_t
     if (is_read && has_voter_) clients_.send({kind, key, options_.spares.front(), Request::Effort::once});
   }
   await_clients(std::max(options_.recovery_limit / 3, elections(8)), [this](bool is_served) {
-    if (!is_served) script_.abandon();
+    if (!is_served) end_without_answer();
   });
 }
 

@@ -45,7 +45,6 @@ void Player::preload_batch(std::uint64_t batches_left, std::uint64_t rollovers) 
       [=, this, before = new_files()] { preload_batch(batches_left - 1, rollovers + (new_files() > before ? 1 : 0)); });
 }
 
-// A node may refuse its damaged files. The episodes end then, since one more fault would take the majority.
 void Player::corrupt_victim() {
   const bool is_minority_used_up = 2 * (damaged_.size() + 1) >= options_.nodes.size();
   if (is_minority_used_up && !damaged_.empty()) at_.victim = faults_.chance("damaged").pick(damaged_);
@@ -60,11 +59,15 @@ void Player::corrupt_victim() {
   script_.then([this] { clients_.send({Request::Kind::append, at_.keys[appended]}); });
   await_clients(options_.recovery_limit);
   script_.await([this] { return !is_down(at_.victim); }, elections(2),
-                [this](bool is_up) {
-                  if (is_up) return audit();
-                  notes_.push_back(episode_end_note());
-                  script_.abandon();
-                });
+                [this](bool is_up) { is_up ? audit() : end_without_answer(); });
+}
+
+// A node may refuse its damaged files, also after it has run for a while. That completes the episode, but no other
+// follows, since one more fault would take the majority.
+void Player::end_without_answer() {
+  if (episode_.corrupts() && std::ranges::count(damaged_, at_.victim) > 0 && is_down(at_.victim))
+    notes_.push_back(episode_end_note());
+  script_.abandon();
 }
 
 }  // namespace faultline::composed

@@ -135,6 +135,7 @@ class Player {
   void preload();
   void preload_batch(std::uint64_t batches_left, std::uint64_t rollovers);
   void corrupt_victim();
+  void end_without_answer();
 
   // --- audit.cpp ---
   void audit();

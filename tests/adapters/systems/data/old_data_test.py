@@ -45,6 +45,9 @@ class OldData(AsAUser):
     def test_slow_a_node_may_refuse_its_damaged_files(self):
         self.expect(CORRUPT + ' --set manner=refuses', 0, 'excused.*corrupted')
 
+    def test_slow_a_node_may_stop_when_it_reads_its_damaged_files(self):
+        self.expect(CORRUPT + ' --set manner=stops', 0, 'excused.*corrupted')
+
     def test_slow_a_hunt_without_leaders_speaks_of_none_and_corrupts_nothing_unasked(self):
         self.sh('faultline hunt --system sets.toml --episodes 6 --nemesis pause,partition --out hunt', None)
         self.assertIn(self.code, (0, 2), self.said)

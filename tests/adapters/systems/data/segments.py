@@ -1,11 +1,12 @@
 """segments.py HOST PORT MANNER PEER…: sets over HTTP, without a leader. Each node logs every element, in files of 64 KiB.
 
-A node finds a damaged line by its checksum when it starts. It then skips the line, or refuses to start.
+A node finds a damaged line by its checksum when it starts. It then skips the line, refuses to start, or stops at a read.
 """
 import collections
 import http.client
 import http.server
 import json
+import os
 import pathlib
 import sys
 import threading
@@ -14,12 +15,15 @@ import zlib
 HOST, PORT, MANNER, *PEERS = sys.argv[1:]
 sets, lock = collections.defaultdict(list), threading.Lock()
 segments = sorted(pathlib.Path().glob('*.log'))
+stops_at_read = False
 for segment in segments:
     for line in segment.read_bytes().splitlines():
         if line[:8] == b'%08x' % zlib.crc32(line[8:]):
             sets[json.loads(line[8:])[0]].append(json.loads(line[8:])[1])
         elif MANNER == 'refuses':
             sys.exit(f'{segment} is damaged')
+        else:
+            stops_at_read = MANNER == 'stops'
 
 
 def store(key, element):
@@ -43,6 +47,9 @@ def replicate(peer, key, element):
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
+        if stops_at_read and self.command == 'GET':
+            print('the log is damaged', flush=True)
+            os._exit(1)
         if element := self.rfile.read(int(self.headers.get('Content-Length', 0))).decode():
             store(self.path, element)
         for peer in PEERS if self.command == 'POST' else []:
