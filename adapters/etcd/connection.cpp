@@ -122,17 +122,21 @@ Result<Reply> call(const Gateway& gateway, const Request& request, Duration limi
   if (!gateway.protocol || gateway.protocol->is_settled() || request.writes)
     return http::reply_of(gateway, ask_once(gateway, request, deadline));
   const bool prefers_grpc = gateway.is_grpc();
-  std::optional<Exchange> first;
-  for (const bool grpc : {prefers_grpc, !prefers_grpc}) {
-    Exchange exchange = ask_once(gateway.speaking(grpc), request, deadline);
-    if (is_answer_of_etcd(exchange)) {
-      gateway.protocol->settle(grpc);
-      return std::move(exchange.reply);
-    }
+  Exchange preferred = ask_once(gateway.speaking(prefers_grpc), request, deadline);
+  if (!is_answer_of_etcd(preferred)) {
+    Exchange other = ask_once(gateway.speaking(!prefers_grpc), request, deadline);
     // If the port speaks only gRPC, the second error is the useful one.
-    if (!first || first->remedy == gateway.grpc_remedy) first = std::move(exchange);
+    if (!is_answer_of_etcd(other))
+      return http::reply_of(gateway, std::move(preferred.remedy == gateway.grpc_remedy ? other : preferred));
+    // The server may have started between the two requests.
+    preferred = ask_once(gateway.speaking(prefers_grpc), request, deadline);
+    if (!is_answer_of_etcd(preferred)) {
+      gateway.protocol->settle(!prefers_grpc);
+      return std::move(other.reply);
+    }
   }
-  return http::reply_of(gateway, std::move(*first));
+  gateway.protocol->settle(prefers_grpc);
+  return std::move(preferred.reply);
 }
 
 }  // namespace faultline::etcd

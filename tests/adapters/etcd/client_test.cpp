@@ -8,6 +8,7 @@
 #include <optional>
 
 #include <faultline/etcd/client.hpp>
+#include <faultline/etcd/probe.hpp>
 
 #include <gtest/gtest.h>
 
@@ -514,6 +515,33 @@ TEST(Client, TheLoopMayBeDestroyedWithAnOperationUnderWay) {
     client.reset();
   }
   server.wait_until_served(1);
+}
+
+// The frames SETTINGS and HEADERS of HTTP/2, which end the first call with an error of etcd.
+std::string grpc_refusal() {
+  const auto header = [](const std::string& name, const std::string& value) {
+    return std::string{0, static_cast<char>(name.size())} + name + static_cast<char>(value.size()) + value;
+  };
+  const std::string headers = header(":status", "200") + header("content-type", "application/grpc") +
+                              header("grpc-status", "14") + header("grpc-message", "etcdserver: no leader");
+  return std::string{0, 0, 0, 4, 0, 0, 0, 0, 0} +
+         std::string{0, 0, static_cast<char>(headers.size()), 1, 5, 0, 0, 0, 1} + headers;
+}
+
+TEST(ProtocolChoice, AServerThatStartsAfterTheFirstRequestStillGetsThePreferredProtocol) {
+  for (const bool speaks_grpc : {true, false}) {
+    const ScriptedServer server([&](Peer& peer, int number) {
+      const bool is_grpc = peer.request().starts_with("PRI");
+      if (number == 0 || (is_grpc && !speaks_grpc)) return;
+      peer.send(is_grpc ? grpc_refusal() : done);
+      peer.wait_for_close();
+    });
+    Gateway gateway(server.endpoint());
+    gateway.protocol = std::make_shared<ProtocolChoice>(live::Protocol::automatic, Objects::revisions);
+    EXPECT_TRUE(ask(gateway, {.path = "/v3/kv/range", .body = "{}", .writes = false}, 20s).ok());
+    EXPECT_TRUE(gateway.protocol->is_settled());
+    EXPECT_EQ(gateway.is_grpc(), speaks_grpc);
+  }
 }
 
 }  // namespace
