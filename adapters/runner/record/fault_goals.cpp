@@ -108,6 +108,18 @@ std::vector<TestGoal> goals_within_group(const std::string& group, const Attempt
   return goals;
 }
 
+bool waits_for_trigger(const std::string& group, const FaultConfig& faults) {
+  return faults.schedule && std::ranges::any_of(faults.schedule->decisions, [&](const Decision& decision) {
+           return std::holds_alternative<EventTrigger>(decision.when) &&
+                  std::ranges::count(packages_of({.decisions = {decision}}), group) > 0;
+         });
+}
+
+std::string never_injected(bool has_trigger, const FaultAttempts& made) {
+  const char* const usual = has_trigger ? "its trigger did not occur" : "the run ended first";
+  return "was never injected: " + (made.blockage.empty() ? usual : made.blockage);
+}
+
 std::vector<TestGoal> goals_of_group(const std::string& group, const FaultConfig& faults, const FaultAttempts& made) {
   Attempts attempts;
   for (const FaultAttempt& attempt : made.all) {
@@ -116,8 +128,7 @@ std::vector<TestGoal> goals_of_group(const std::string& group, const FaultConfig
   TestGoal goal = goal_of_attempts(group, attempts);
   const bool is_beyond_chance =
       std::ranges::none_of(attempts, was_injected) || goal.attempts >= TestGoal::faults_beyond_chance;
-  if (attempts.empty())
-    goal.reason = "it was never injected: " + (made.blockage.empty() ? "the run ended first" : made.blockage);
+  if (attempts.empty()) goal.reason = "it " + never_injected(waits_for_trigger(group, faults), made);
   if (faults.required != RequiredFaults::none && (is_beyond_chance || goal.is_met()))
     goal.need = TestGoal::Need::required;
   std::vector<TestGoal> goals = goals_within_group(group, attempts);
@@ -129,11 +140,7 @@ std::vector<TestGoal> goals_of_group(const std::string& group, const FaultConfig
 std::string why_missing(const Decision& decision, const FaultAttempts& made) {
   const auto attempt =
       std::ranges::find(made.all, decision.id, [](const FaultAttempt& one) { return one.fault.decision; });
-  if (attempt == made.all.end()) {
-    if (!made.blockage.empty()) return "was never injected: " + made.blockage;
-    const bool has_trigger = std::holds_alternative<EventTrigger>(decision.when);
-    return has_trigger ? "was never injected: its trigger did not occur" : "was never injected: the run ended first";
-  }
+  if (attempt == made.all.end()) return never_injected(std::holds_alternative<EventTrigger>(decision.when), made);
   if (!attempt->error.empty()) return "could not be injected: " + attempt->error;
   if (attempt->fault.missed_by > Duration())
     return fmt::format("came {} after its trigger", to_text(attempt->fault.missed_by));

@@ -304,6 +304,17 @@ TEST(Goals, AFaultThatBlocksForMostOfTheRunMakesItUnknown) {
   expect_gap(run_of(38s, 200).conclude(), 2, "pause", "never injected");
 }
 
+TEST(Goals, AGroupThatWaitedForItsTriggerSaysSo) {
+  const Fault kill{.kind = "kill", .nodes = {"n1"}}, pause{.kind = "pause", .nodes = {"n1"}};
+  RecordedRun run({"kill", "pause"});
+  run.config.faults.schedule =
+      Schedule{.decisions = {{.id = 1, .when = 1s, .fault = kill},
+                             {.id = 2, .when = EventTrigger{LogTrigger{"never"}}, .fault = pause}}};
+  run.inject(kill, Mechanism::works, 1ms, 1);
+  run.operate("read", true, 200);
+  expect_gap(run.conclude(), 2, "pause", "it was never injected: its trigger did not occur");
+}
+
 TEST(Goals, OnlyAScheduleOfTheUsersRequiresEachOfItsFaults) {
   const Fault kill{.kind = "kill", .nodes = {"n1"}};
   RecordedRun run({"kill"});
