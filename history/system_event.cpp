@@ -7,10 +7,20 @@ namespace faultline {
 namespace {
 
 // The `f` of the notes, by SystemEvent::Kind.
-constexpr std::array<std::string_view, 13> system_event_names{
-    "node-exited", "node-logged",        "restart-failed",   "recovery-failed",    "run-inconclusive",
-    "writes-lost", "replicas-diverged",  "invariant-broken", "revisions-conflict", "assertion-failed",
-    "node-status", "assertion-declared", "assertion-reached"};
+constexpr std::array<std::string_view, 14> system_event_names{
+    "node-exited", "node-logged",        "restart-failed",    "recovery-failed",    "run-inconclusive",
+    "writes-lost", "replicas-diverged",  "invariant-broken",  "revisions-conflict", "assertion-failed",
+    "node-status", "assertion-declared", "assertion-reached", "expectation"};
+
+// By WaitResult.
+constexpr std::array<std::string_view, 6> wait_result_names{"waiting",        "met",      "broken", "not-owed",
+                                                            "not-observable", "undecided"};
+
+WaitResult wait_result_named(std::string_view name) {
+  const auto* const found = std::ranges::find(wait_result_names, name);
+  return found == wait_result_names.end() ? WaitResult::waiting
+                                          : static_cast<WaitResult>(found - wait_result_names.begin());
+}
 
 std::string text_or_empty(const Value& value) { return value.is_string() ? std::string(value.as_text()) : ""; }
 
@@ -54,7 +64,10 @@ std::vector<SystemEvent> events_of_kinds(const History& history, SystemEvent::Ki
                       .wipes = integer_or_none(fields.get("wipes")).value_or(0),
                       .cause = text_or_empty(fields.get("cause")),
                       .detail = text_or_empty(fields.get("detail")),
-                      .stack = texts_of_list(fields.get("stack"))});
+                      .stack = texts_of_list(fields.get("stack")),
+                      .outlier = text_or_empty(fields.get("outlier")),
+                      .result = wait_result_named(text_or_empty(fields.get("result"))),
+                      .limit = Duration(integer_or_none(fields.get("limit")).value_or(0))});
   }
   return events;
 }
@@ -97,6 +110,10 @@ Event to_note(const SystemEvent& event) {
   if (!event.detail.empty()) fields.emplace_back("detail", event.detail);
   if (!event.stack.empty())
     fields.emplace_back("stack", Value::list(std::vector<Value>(event.stack.begin(), event.stack.end())));
+  if (!event.outlier.empty()) fields.emplace_back("outlier", event.outlier);
+  if (event.result != WaitResult::waiting)
+    fields.emplace_back("result", wait_result_names.at(static_cast<std::size_t>(event.result)));
+  if (event.limit > Duration::zero()) fields.emplace_back("limit", event.limit.count());
   return {.type = EventType::info,
           .process = nemesis_process,
           .f = std::string(system_event_names.at(static_cast<std::size_t>(event.kind))),

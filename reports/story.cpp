@@ -12,6 +12,7 @@
 #include <set>
 
 #include "isolation.hpp"
+#include "properties/property_list.hpp"
 #include "run/experience.hpp"
 #include "run/faults.hpp"
 #include "run/goal_list.hpp"
@@ -84,6 +85,11 @@ std::string invalid_sentence(const ReportInput& input) {
 std::string judged_sentence(const ReportInput& input) {
   if (is_wrong(input)) return invalid_sentence(input);
   if (std::string unmet = unmet_sentence(input); !unmet.empty()) return unmet;
+  if (const auto open = undecided_properties(input); !open.empty() && input.verdict->kind == VerdictKind::valid) {
+    const Property& first = open.front();
+    return fmt::format("No violation was found, but “{}” was not shown: {}.", outside(first.claim),
+                       without_full_stop(spoken(first.doubt.empty() ? first.lack : first.doubt)));
+  }
   return input.verdict->kind == VerdictKind::valid ? valid_sentence(input) : unknown_sentence(input);
 }
 
@@ -140,7 +146,7 @@ VerdictKind effective_verdict(const ReportInput& input) {
   if (input.ending == Ending::not_checked_yet || !input.verdict) return VerdictKind::unknown;
   if (is_wrong(input)) return VerdictKind::invalid;
   // Of an interrupted run the rest is missing: what was recorded may be in order, the run is not.
-  const bool is_proved = input.ending == Ending::judged && unmet_requirements(input).empty();
+  const bool is_proved = input.ending == Ending::judged && undecided_properties(input).empty();
   return is_proved ? VerdictKind::valid : VerdictKind::unknown;
 }
 
@@ -201,6 +207,13 @@ std::string history_words(const ReportInput& input) {
   std::string words = promise(input, input.verdict->kind == VerdictKind::valid);
   words[0] = static_cast<char>(words[0] - 'A' + 'a');
   return words;
+}
+
+std::string consistency_claim(const ReportInput& input) {
+  std::string words = promise(input, true);
+  if (input.verdict->mvcc || input.verdict->model.starts_with("bank-total")) return words;
+  words[0] = static_cast<char>(words[0] - 'A' + 'a');
+  return (isolation_of(input) != nullptr ? "Transactions meet the level " : "Operations are ") + words;
 }
 
 std::string caveat(const ReportInput& input) {

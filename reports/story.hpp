@@ -30,6 +30,8 @@ std::string headline_of(const ReportInput& input, const Finding& finding);
 std::string evidence_title(const Finding& finding);
 // What the check of the history alone says: "linearizable", "undecided".
 std::string history_words(const ReportInput& input);
+// "Operations are linearizable". REQUIRES: the input has a verdict.
+std::string consistency_claim(const ReportInput& input);
 // A sentence for each excused failure: which node ended or did not restart, why that is no finding, and its fatal line.
 std::vector<std::string> excused_failures(const History& history);
 // Their causes, each once and with its excuse. They name no node, so the runs of a campaign can be compared.

@@ -27,6 +27,16 @@ struct NodeStatus {
   friend bool operator==(const NodeStatus&, const NodeStatus&) = default;
 };
 
+// How a wait for the system stands, or how it has ended.
+enum class [[nodiscard]] WaitResult : std::uint8_t {
+  waiting,
+  met,
+  broken,
+  not_owed,        // a fault excuses it, or the system does not promise it
+  not_observable,  // it was cut short before its limit
+  undecided,       // it was not met within its limit, but the system may not be to blame
+};
+
 struct SystemEvent {
   enum class Kind : std::uint8_t {
     exited,          // a daemon ended without being asked to
@@ -43,6 +53,9 @@ struct SystemEvent {
     status,    // a sample of the status probe
     declared,  // the system has an assertion that should hold at some time
     reached,   // and it did
+    // A wait has ended. `what` is the id of its property, `line` says what was awaited, `time` since when, and `detail`
+    // why it was not met.
+    expectation,
   };
 
   Kind kind = Kind::exited;
@@ -63,6 +76,9 @@ struct SystemEvent {
   std::string cause = {};               // see Finding::cause; empty if the other fields are all that is known
   std::string detail = {};              // a further sentence for the report, such as why there is no stack
   std::vector<std::string> stack = {};  // of the crash, or of the stalled nodes, line by line
+  std::string outlier = {};             // diverged: the one node that differs, if all others agree
+  WaitResult result = WaitResult::waiting;  // expectation
+  Duration limit = {};                      // expectation
 
   [[nodiscard]] bool is_observation() const { return kind >= Kind::status; }
   [[nodiscard]] bool is_finding() const { return excuse.empty() && kind != Kind::inconclusive && !is_observation(); }

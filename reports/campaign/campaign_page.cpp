@@ -9,6 +9,7 @@
 #include "campaign_words.hpp"
 #include "html/html_parts.hpp"
 #include "html/style_sheet.hpp"
+#include "properties/property_list.hpp"
 #include "shell.hpp"
 #include "words.hpp"
 
@@ -388,11 +389,8 @@ std::string render_campaign_html(const CampaignReport& report) {
       .line_break()
       .open("main", {{"data-folder", outside(report.folder, 1000)}});
   html.open("p", {{"class", "sentence"}}).text(campaign_sentence(report)).close("p").line_break();
-  for (const std::string& gap : campaign_gaps(report))
-    html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
-  for (const std::string& excuse : campaign_excuses(report))
-    html.value_element("p", {{"class", "caveat"}}, "Excused: " + excuse);
   if (report.hunt) write_findings_overview(html, report);
+  write_properties(html, campaign_properties(report));
   write_facts(html, report);
   write_campaign_findings(html, report, false);
   if (report.hunt) write_situations(html, *report.hunt);

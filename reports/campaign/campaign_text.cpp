@@ -7,6 +7,7 @@
 #include <string>
 
 #include "campaign_words.hpp"
+#include "properties/property_list.hpp"
 #include "text/escapes.hpp"
 #include "words.hpp"
 
@@ -97,8 +98,7 @@ std::string findings_text(const CampaignReport& report) {
 
 std::string render_campaign_markdown(const CampaignReport& report) {
   std::string text = "## " + as_prose(campaign_headline(report)) + "\n\n" + as_prose(campaign_sentence(report)) + "\n";
-  for (const std::string& gap : campaign_gaps(report)) text += "\nNot tested: " + as_prose(gap) + "\n";
-  for (const std::string& excuse : campaign_excuses(report)) text += "\nExcused: " + as_prose(excuse) + "\n";
+  text += "\n" + properties_for_markdown(campaign_properties(report));
   text += findings_text(report);
   std::vector<std::string> parts;
   if (report.hunt && !report.hunt->situations.empty()) {
@@ -174,9 +174,9 @@ std::string render_campaign_junit(const CampaignReport& report) {
                                          tests, failures, errors, skipped, report.seconds);
   return fmt::format(
       "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"faultline\" {}>\n  <testsuite name=\"{}\" "
-      "{}>\n{}  "
+      "{}>\n    <properties>\n{}    </properties>\n{}  "
       "</testsuite>\n</testsuites>\n",
-      counts, as_xml(report.name), counts, cases);
+      counts, as_xml(report.name), counts, properties_for_junit(campaign_properties(report)), cases);
 }
 
 std::string render_campaign_annotations(const CampaignReport& report) {
@@ -223,13 +223,12 @@ std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
                           outside(c.expected), c.otherwise.empty() ? "" : "; instead: " + outside(c.otherwise));
   }
   if (campaign_counts(report).canaries_missed > 0) text += std::string(advice_on_planted_bugs) + "\n";
+  text += properties_for_terminal(campaign_properties(report));
   if (report.hunt && !report.hunt->situations.empty()) {
     text += "seen in " + counted(report.hunt->episodes, "episode") + ":\n";
     for (const HuntSituation& one : report.hunt->situations)
       text += fmt::format("  {:<48} {}\n", one.text, frequency_text(one));
   }
-  for (const std::string& gap : campaign_gaps(report)) text += "not tested: " + gap + "\n";
-  for (const std::string& excuse : campaign_excuses(report)) text += "excused: " + excuse + "\n";
   for (std::size_t i = 0; i < std::min(report.broken.size(), most_blocks); ++i)
     text += fmt::format("broken  {}  {}\n", outside(report.broken[i].run), spoken(report.broken[i].text));
   return utf8 ? text : to_ascii(text);

@@ -94,32 +94,15 @@ std::string_view cell_tone(const CampaignCell& cell) {
   return cell.known > 0 ? "known" : cell.canary ? "planted" : "good";
 }
 
-namespace {
-
-std::vector<std::string> gaps_with_need(const CampaignReport& report, TestGoal::Need need) {
-  std::vector<std::string> lines;
-  for (const auto& [cell, goals] : report.tested) {
-    for (const TestGoal& goal : goals) {
-      if (!goal.is_met() && goal.need == need)
-        lines.push_back(gap_text(goal) + (cell.empty() ? "" : " in " + outside(cell)));
-    }
-  }
-  return lines;
-}
-
-}  // namespace
-
 std::vector<std::string> required_gaps(const CampaignReport& report) {
-  return gaps_with_need(report, TestGoal::Need::required);
-}
-
-std::vector<std::string> campaign_gaps(const CampaignReport& report) {
-  constexpr std::size_t most_gaps = 15;
-  std::vector<std::string> lines = required_gaps(report);
-  std::ranges::move(gaps_with_need(report, TestGoal::Need::noted), std::back_inserter(lines));
-  if (const std::size_t all = lines.size(); all > most_gaps) {
-    lines.resize(most_gaps - 1);
-    lines.push_back(fmt::format("and {} more, in campaign.json", all - lines.size()));
+  std::vector<std::string> lines;
+  for (const Property& property : campaign_properties(report)) {
+    // The cells already say which runs were not decided.
+    if (!property.makes_unknown() || property.id == "runs") continue;
+    if (std::ranges::none_of(property.gaps, &TestGoal::makes_unknown)) lines.push_back(outside(property.claim));
+    for (const TestGoal& gap : property.gaps) {
+      if (gap.makes_unknown()) lines.push_back(gap_text(gap));
+    }
   }
   return lines;
 }
@@ -184,18 +167,11 @@ CampaignCounts campaign_counts(const CampaignReport& report) {
 
 int campaign_exit_code(const CampaignReport& report) {
   const CampaignCounts counts = campaign_counts(report);
-  // A shard may be left without a run; a whole campaign without one has shown nothing.
-  const bool is_empty = counts.done == 0 && report.shard.empty();
-  const auto took_effect = [](const auto& fault) { return fault.second.bit > 0; };
-  const bool has_hunted = counts.valid + counts.known > counts.unknown + counts.idle &&
-                          std::ranges::any_of(report.coverage.faults, took_effect);
-  const bool is_cut_short = report.going_on || !report.stopped.empty();
-  const bool lacks_runs =
-      report.hunt ? !has_hunted || is_cut_short : counts.unknown > 0 || counts.not_run > 0 || is_empty;
-  return exit_code(OutcomeFlags{.is_interrupted = report.interrupted,
-                                .has_finding = counts.violated > 0,
-                                .has_harness_error = counts.broken > 0 || counts.canaries_missed > 0,
-                                .is_undecided = lacks_runs || !required_gaps(report).empty()});
+  return exit_code(
+      OutcomeFlags{.is_interrupted = report.interrupted,
+                   .has_finding = counts.violated > 0,
+                   .has_harness_error = counts.broken > 0 || counts.canaries_missed > 0,
+                   .is_undecided = std::ranges::any_of(campaign_properties(report), &Property::makes_unknown)});
 }
 
 std::string campaign_verdict(const CampaignReport& report) {

@@ -20,8 +20,6 @@ std::string cell_text(const CampaignCell& cell);
 std::string_view cell_tone(const CampaignCell& cell);
 // A line for each goal that makes the campaign undecided.
 std::vector<std::string> required_gaps(const CampaignReport& report);
-// The lines under the verdict: those, and then the other goals that no run has met.
-std::vector<std::string> campaign_gaps(const CampaignReport& report);
 // A line for each cause that was excused, with its count and an example.
 std::vector<std::string> campaign_excuses(const CampaignReport& report);
 // "31 times; struck at 9 of its 9 file calls", "never: the description has no [membership]"

@@ -6,8 +6,8 @@
 //
 // The verdict of a campaign, the worst that holds: a violation that is not a known one (exit code 1); a canary that was not found, or a run
 // that the harness could not finish (3); a run that is undecided or was not done (2); else clean (0). A hunt's faults are so dense
-// that some runs are undecided: it is clean if most runs were decided and a fault took effect. A required goal that no run
-// has met makes either of them undecided.
+// that some runs are undecided: it is clean if most runs were decided and a fault took effect. A required property that no run
+// has tested, or one that a run has left in doubt, makes either of them undecided.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +18,7 @@
 #include <vector>
 
 #include <faultline/goals.hpp>
+#include <faultline/properties.hpp>
 
 namespace faultline {
 
@@ -176,6 +177,7 @@ struct CampaignReport {
     std::string example;  // the directory of a run, relative to the campaign's; empty if none was kept
   };
   std::map<std::string, Excused> excused = {};
+  std::vector<Property> properties = {};  // the sum over its live runs
 };
 
 struct CampaignCounts {
@@ -183,6 +185,8 @@ struct CampaignCounts {
   std::size_t canaries_missed = 0, fresh = 0;
 };
 CampaignCounts campaign_counts(const CampaignReport& report);
+// The sum of its runs' properties, with its findings, goals and excuses, and whether enough runs were decided.
+std::vector<Property> campaign_properties(const CampaignReport& report);
 // 0, 1, 2 or 3 as above; 130 if it was interrupted.
 int campaign_exit_code(const CampaignReport& report);
 std::string campaign_verdict(const CampaignReport& report);   // violated, broken, unknown, clean, interrupted

@@ -46,6 +46,7 @@ struct Finding {
   std::vector<std::string> consequences = {};  // a sentence for each failure that followed from this one
   // The cause of another finding of the same episode and node, under which hunts and campaigns file this one.
   std::string symptom_of = {};
+  std::string outlier = {};  // the one node that differs, if all others agree
 
   // Programs written for version 0.1 mark such a finding by its signature alone.
   [[nodiscard]] bool is_of_nodes() const { return origin == Origin::nodes || !signature.empty(); }

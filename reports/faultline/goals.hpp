@@ -1,7 +1,7 @@
 // TestGoal: one thing that a run set out to test, with its evidence. Pure.
 //
-// A result is valid because each required goal has evidence, not because nothing complained. The verdict, the headline
-// and every report format derive from this one list, and campaigns add up the lists of their runs.
+// A goal that is not met is a gap in one of the properties of properties.hpp, which decide the verdict. Campaigns add up
+// the goals of their runs.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +33,7 @@ struct TestGoal {
   std::string reason = {};     // why it is not met; empty if it is
   Need need = Need::noted;
   std::string sentence = {};  // the report's words if this goal decides the verdict; empty: its name and reason
+  std::string scope = {};     // the cell of a campaign that it belongs to
 
   [[nodiscard]] bool is_met() const { return reason.empty(); }
   [[nodiscard]] bool makes_unknown() const { return !is_met() && need == Need::required; }

@@ -19,6 +19,7 @@
 #include <faultline/finding.hpp>
 #include <faultline/goals.hpp>
 #include <faultline/history.hpp>
+#include <faultline/properties.hpp>
 #include <faultline/verdict.hpp>
 
 namespace faultline {
@@ -189,6 +190,8 @@ struct ReportInput {
   std::vector<TestGoal> goals = {};
   FindingAccount account = {};              // of the leading finding of a live run
   std::vector<std::string> unchecked = {};  // what a pass of a file rests on
+  // The properties of a live run, with its evidence. The reports add the verdict on the history, the findings and the goals.
+  std::vector<Property> properties = {};
 };
 
 // Gives the verdict's anomalies their causes, and calls lost what is proved to be lost. Call it once for a verdict. The

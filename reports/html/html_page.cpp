@@ -15,6 +15,7 @@
 #include "isolation.hpp"
 #include "page_data/page_data.hpp"
 #include "palette.hpp"
+#include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "shell.hpp"
 #include "story.hpp"
@@ -47,7 +48,11 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   html.open("main", {{"data-folder", outside(run_folder(input), 1000)}});
   write_sentence(html, input);
   if (!caveat(input).empty()) html.element("p", {{"class", "caveat"}}, caveat(input));
-  for (const std::string& gap : gap_lines(input)) html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
+  for (const std::string& gap : gap_lines_without_properties(input))
+    html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
+  // The evidence of a finding must fit the first screen.
+  const bool has_finding = t == Tone::bad;
+  if (!has_finding) write_properties(html, run_properties(input));
   if (!invalid) write_account(html, input);
   write_facts(html, input);
   if (invalid) {
@@ -59,6 +64,7 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   }
   if (invalid) write_account(html, input);
   write_node_evidence(html, input);
+  if (has_finding) write_properties(html, run_properties(input));
   write_reproduce(html, input);
   write_node_findings(html, input);
   if (input.account.steps.size() < 2) write_story(html, input);

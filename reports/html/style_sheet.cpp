@@ -82,6 +82,11 @@ details pre{background:var(--panel);border:1px solid var(--line);border-radius:6
 .word{white-space:nowrap}.word.valid{color:var(--good)}.word.invalid{color:var(--bad);font-weight:650}.word.undecided{color:var(--unknown)}
 .remarks{color:var(--soft);padding-left:1.2em;margin:0}
 .excerpt{margin:10px 0}.excerpt pre{background:var(--panel);border:1px solid var(--line);border-radius:6px;padding:9px 12px;margin:4px 0 0;font-size:12px;line-height:1.35;white-space:pre-wrap;overflow-wrap:anywhere}.excerpt strong{color:var(--bad)}
+.properties{list-style:none;margin:14px 0;padding:0}
+.properties li{display:grid;grid-template-columns:22px minmax(0,24em) minmax(0,1fr);padding:3px 0;border-bottom:1px solid var(--line)}
+.properties b{color:var(--tone)}.untested{--tone:var(--soft)}
+.properties li>div{color:var(--soft);overflow-wrap:break-word}
+@media (max-width:700px){.properties li{grid-template-columns:22px minmax(0,1fr)}.properties li>div{grid-column:2}}
 .caveat{border-left:3px solid var(--unknown);padding-left:10px;margin-bottom:10px}
 .story{padding-left:2em}.story li{margin:3px 0}
 .verdict>*,h2,h3,li{overflow-wrap:anywhere}

@@ -144,6 +144,10 @@ std::vector<std::string> gap_lines(const ReportInput& input) {
   return lines;
 }
 
+std::vector<std::string> gap_lines_without_properties(const ReportInput& input) {
+  return input.properties.empty() ? gap_lines(input) : std::vector<std::string>();
+}
+
 void write_goals(JsonWriter& json, const ReportInput& input) {
   json.key("tested").open_list();
   for (const TestGoal& goal : test_goals(input)) {

@@ -15,6 +15,8 @@ std::vector<TestGoal> unmet_requirements(const ReportInput& input);
 std::string unmet_sentence(const ReportInput& input);
 // The lines under a verdict without findings: a gap_text() for each goal that is not met and not in its sentence.
 std::vector<std::string> gap_lines(const ReportInput& input);
+// The same for a check or a simulated run. A live run has them in its list of properties instead.
+std::vector<std::string> gap_lines_without_properties(const ReportInput& input);
 
 // The field `tested` of verdict.json.
 void write_goals(JsonWriter& json, const ReportInput& input);

@@ -65,7 +65,8 @@ std::string_view to_string(TestGoal::Area area) { return goal_area_words.at(stat
 std::string_view to_string(TestGoal::Need need) { return goal_need_words.at(static_cast<std::size_t>(need)); }
 
 std::string gap_text(const TestGoal& goal) {
-  return fmt::format("{} ({})", reports::outside(goal.name, 120), reports::outside(goal.reason, 500));
+  const std::string scope = goal.scope.empty() ? "" : " in " + reports::outside(goal.scope);
+  return fmt::format("{} ({}){}", reports::outside(goal.name, 120), reports::outside(goal.reason, 500), scope);
 }
 
 std::vector<TestGoal> operation_goals(const History& history, const Verdict& verdict) {

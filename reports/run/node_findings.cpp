@@ -122,7 +122,8 @@ Finding finding_of(const SystemEvent& event) {
     case EventKind::inconclusive:
     case EventKind::status:
     case EventKind::declared:
-    case EventKind::reached: break;
+    case EventKind::reached:
+    case EventKind::expectation: break;
   }
   FL_ASSERT(false && "no finding");
 }

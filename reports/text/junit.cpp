@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "escapes.hpp"
+#include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -114,6 +115,7 @@ std::string render_junit(const ReportInput& input) {
   }
   add_property("operations", outcomes_text(*input.history));
   for (const std::string& gap : gap_lines(input)) add_property("not tested", xml(gap));
+  text += properties_for_junit(run_properties(input));
   text += "    </properties>\n";
   text += fmt::format("    <testcase classname=\"{}\" name=\"{}\" time=\"{:.3f}\">\n", xml(class_name(input)),
                       property(input), time);

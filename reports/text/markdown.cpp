@@ -9,6 +9,7 @@
 
 #include "escapes.hpp"
 #include "facts.hpp"
+#include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -132,8 +133,8 @@ std::string render_markdown(const ReportInput& input) {
   const std::vector<Finding> found = findings(input);
   std::string text = "## " + prose(headline(input)) + "\n\n" + prose(contradiction(input)) + "\n\n" +
                      (caveat(input).empty() ? "" : prose(caveat(input)) + "\n\n");
-  for (const std::string& gap : gap_lines(input)) text += "Not tested: " + prose(gap) + "\n\n";
-  text += facts_table(input);
+  for (const std::string& gap : gap_lines_without_properties(input)) text += "Not tested: " + prose(gap) + "\n\n";
+  text += properties_for_markdown(run_properties(input)) + facts_table(input);
   std::string commands_text;
   for (const Command& command : commands(input))
     commands_text += command.line + (command.note.empty() ? "" : "  # " + command.note) + "\n";

@@ -8,6 +8,7 @@
 #include <faultline/tested.hpp>
 
 #include "isolation.hpp"
+#include "properties/property_list.hpp"
 #include "run/experience.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
@@ -89,7 +90,9 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
       effective_verdict(input) == VerdictKind::invalid ? findings(input) : std::vector<Finding>();
   std::string text = paint.bold(headline(input)) + (found.empty() ? about(input) : about(found.front(), input)) + "\n";
   text += contradiction(input) + "\n";
-  for (const std::string& gap : gap_lines(input)) text += paint.dim("not tested:") + " " + gap + "\n";
+  const std::vector<Property> properties = run_properties(input);
+  for (const std::string& gap : gap_lines_without_properties(input))
+    text += paint.dim("not tested:") + " " + gap + "\n";
   for (const std::string& part : input.unchecked) text += paint.dim("not checked:") + " " + part + "\n";
   if (!found.empty()) text += cause_lines(found.front(), paint);
   for (std::size_t i = 1; i < std::min(found.size(), max_blocks); ++i) {
@@ -97,6 +100,7 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
             cause_lines(found[i], paint);
   }
   if (found.size() > max_blocks) text += fmt::format("and {} more\n", found.size() - max_blocks);
+  text += properties_for_terminal(properties);
   if (const Isolation* isolation = isolation_of(input); isolation != nullptr && !untested(*input.verdict)) {
     for (const std::string state : {"holds", "broken", "undecided"}) {
       const std::string names = levels_text(*isolation, state);
@@ -116,8 +120,10 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
           paint.dim("when:") + " " + when + (finding->fault_before.empty() ? "" : ", " + finding->fault_before) + "\n";
     text += paint.dim("history:") + " " + history_words(input) + "\n";
   }
-  for (const std::string& sentence : excused_failures(*input.history))
-    text += paint.dim("excused:") + " " + sentence + "\n";
+  if (properties.empty()) {
+    for (const std::string& sentence : excused_failures(*input.history))
+      text += paint.dim("excused:") + " " + sentence + "\n";
+  }
   if (input.run && input.run->versions.contains("effect"))
     text += paint.dim("effect:") + " " + outside(input.run->versions.at("effect"), 1000) + "\n";
   text += paint.dim("operations:") + " " + outcomes_text(*input.history) + "\n";

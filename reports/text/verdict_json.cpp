@@ -15,6 +15,7 @@
 // What the clients were answered, whatever the verdict makes of it:
 //   succeeded, failed, open    operations; open: info, or never completed
 //   untested        no answer could have been a violation, or hardly any operation succeeded: the verdict is unknown
+//   properties      of a live run: {id, claim, state, details, …} for each property; see properties.hpp
 //   tested          {area, name, attempts, count, need, [reason]} for each thing that it set out to test; see goals.hpp
 //   exercised       of the model mvcc: counts by name, such as "snapshots sent", zeros included
 //   unwritten       files that were asked for and could not be written, with the reason
@@ -42,6 +43,7 @@
 
 #include "isolation.hpp"
 #include "json_writer.hpp"
+#include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
 #include "words.hpp"
@@ -395,6 +397,8 @@ std::string render_verdict_json(const ReportInput& input) {
   write_totals(json, input);
   if (const Isolation* isolation = isolation_of(input)) write_isolation(json, *isolation);
   write_consistency(json, input);
+  if (const auto properties = run_properties(input); !properties.empty())
+    write_properties(json.key("properties"), properties);
   write_goals(json, input);
   write_findings(json, input);
   write_assertions(json, *input.history);

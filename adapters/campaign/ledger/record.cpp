@@ -198,13 +198,16 @@ void read_live(Record& record, const Json& object, std::string_view printed, boo
   record.under_fault = number_in(coverage, "under_fault");
   record.leader_changes = number_in(object, "leader_changes");
   record.goals = read_goals(printed);
+  record.properties = read_properties(printed);
   record.excused_causes = texts_in(object, "excused_causes");
   const auto lacks_more_than_faults = [](const TestGoal& goal) {
     return goal.makes_unknown() && goal.area != TestGoal::Area::fault;
   };
   const bool lacks_a_fault = flag_in(object, "vacuous") || std::ranges::any_of(record.goals, &TestGoal::makes_unknown);
+  const auto is_in_doubt = [](const Property& property) { return !property.doubt.empty(); };
   record.vacuous = lacks_a_fault && std::ranges::none_of(record.goals, lacks_more_than_faults) &&
-                   !flag_in(object, "untested") && number_in(object, "keys_unknown") == 0;
+                   std::ranges::none_of(record.properties, is_in_doubt) && !flag_in(object, "untested") &&
+                   number_in(object, "keys_unknown") == 0;
   record.measured.seconds_check = real_in(object, "seconds_check");
   record.measured.peak_rss_bytes = number_in(object, "peak_rss_bytes");
   for (const Json& fault : list_in(object, "faults"))
@@ -297,6 +300,7 @@ std::string to_line(const Record& record, bool with_measured) {
   for (const FaultSeen& fault : record.faults)
     object["faults"].push_back({{"kind", fault.kind}, {"count", fault.count}, {"bit", fault.bit}});
   for (const TestGoal& goal : record.goals) object["tested"].push_back(goal_json(goal));
+  if (!record.properties.empty()) object["properties"] = evidence_json(record.properties);
   if (!record.excused_causes.empty()) object["excused_causes"] = record.excused_causes;
   if (!record.probes.empty()) object["probes"] = record.probes;
   if (!record.hash.empty()) object["hash"] = record.hash;
@@ -327,6 +331,7 @@ Result<Record> record_from(std::string_view line) {
                       options_in(planned, "sampled")};
   record.vacuous = flag_in(object, "vacuous");
   if (object.contains("tested")) record.goals = read_goals(line);
+  if (object.contains("properties")) record.properties = read_properties(line);
   record.excused_causes = texts_in(object, "excused_causes");
   record.operations = number_in(object, "operations");
   record.ok = number_in(object, "ok");

@@ -10,6 +10,7 @@
 
 #include <faultline/finding.hpp>
 #include <faultline/goals.hpp>
+#include <faultline/properties.hpp>
 #include <faultline/result.hpp>
 #include <faultline/time.hpp>
 
@@ -68,10 +69,11 @@ struct Record {
   std::string shape, shrunk, story;             // of a failure
   std::string first_failing;                    // version
   Measured measured;
-  std::string version;                           // of a live system, as it says itself
-  std::optional<Planned> planned = {};           // of a hunt
-  bool printed_nothing = false;                  // of a broken run; not stored
-  std::vector<TestGoal> goals = {};              // of a live run
+  std::string version;                  // of a live system, as it says itself
+  std::optional<Planned> planned = {};  // of a hunt
+  bool printed_nothing = false;         // of a broken run; not stored
+  std::vector<TestGoal> goals = {};     // of a live run
+  std::vector<Property> properties = {};
   std::vector<std::string> excused_causes = {};  // of failures of nodes that are no findings
 
   // The classes of its findings, each once.

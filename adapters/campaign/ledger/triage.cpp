@@ -133,6 +133,7 @@ CampaignReport Triage::report() const {
   }
   report.findings = tally_.findings();
   report.tested = goals_.sums(shard_whole_);
+  report.properties = goals_.properties(shard_whole_);
   for (const KnownFinding& known : matrix_.known) {
     if (!tally_.was_matched(known))
       report.known_unseen.push_back({known.scope.target, known.scope.workload, known.names(), known.until, known.why});
@@ -202,6 +203,7 @@ std::string result_json(const Matrix& matrix, const CampaignReport& report, cons
   object["coverage"] = {
       {"operations", c.operations},         {"ok", c.ok},           {"info", c.info},   {"under_fault", c.under_fault},
       {"leader_changes", c.leader_changes}, {"vacuous", c.vacuous}, {"faults", faults}, {"probes", c.probes}};
+  object["properties"] = nlohmann::ordered_json::parse(properties_json(campaign_properties(report)));
   for (const auto& [cell, goals] : report.tested) {
     for (const TestGoal& goal : goals) {
       object["tested"].push_back(goal_json(goal));

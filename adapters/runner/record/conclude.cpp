@@ -30,6 +30,7 @@ struct Remembered {
   bool cut_short = false;
   std::optional<OnlineInfo> online;
   std::vector<TestGoal> goals = {};
+  std::vector<Property> properties = {};
 };
 
 std::string text_in(const Value& object, std::string_view field) {
@@ -79,6 +80,7 @@ Remembered remembered(const RunDirectory& directory) {
   if (text_in(verdict, "ending") == "harness-failure") found.failure = outcome.harness_error;
   found.online = online_in(verdict);
   found.goals = read_goals(text.value());
+  found.properties = read_properties(text.value());
   if (const Value& versions = verdict.get("versions"); versions.is_map()) {
     for (const auto& [name, version] : versions.as_map()) {
       if (name.is_string() && version.is_string())
@@ -206,6 +208,7 @@ Result<FinishedRun> conclude_recorded(const RunConfig& config, const RunDirector
   }
   input.online = past.online;
   input.goals = past.goals;
+  input.properties = past.properties;
   if (past.cut_short) input.ending = Ending::interrupted;
   if (!past.failure.empty()) {
     input.ending = Ending::harness_failure;

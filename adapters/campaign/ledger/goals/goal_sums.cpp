@@ -18,6 +18,12 @@ std::vector<std::string> groups_required_by(const Options& given) {
 void GoalSums::add(const Record& record) {
   const RunSpec& run = matrix_.runs[record.index];
   if (run.canary != none || record.goals.empty()) return;
+  for (Property property : record.properties) {
+    // A finding explains why its run did not get to the end.
+    if (record.outcome == Outcome::invalid) property.doubt.clear();
+    if (!property.doubt.empty()) property.doubt += " (run " + run.id + ")";
+    add_property(properties_, property);
+  }
   Sum& sum = by_cell_[matrix_.hunt ? 0 : run.cell];
   sum.named_groups = groups_required_by(matrix_.hunt ? matrix_.targets[matrix_.hunt->target].options : run.options);
   for (TestGoal goal : record.goals) {
@@ -35,6 +41,16 @@ void GoalSums::add(const Record& record) {
     }
     add_goal(sum.goals, goal);
   }
+}
+
+std::vector<Property> GoalSums::properties(bool is_whole) const {
+  std::vector<Property> all = properties_;
+  for (Property& property : all) {
+    // One run may be too short for what it attempts, but a whole hunt must have seen it succeed.
+    const bool was_attempted = matrix_.hunt && property.attempts > 0;
+    property.is_required = is_whole && (property.is_required || was_attempted);
+  }
+  return all;
 }
 
 std::vector<CampaignGoals> GoalSums::sums(bool is_whole) const {

@@ -20,6 +20,8 @@ class GoalSums {
   void add(const Record& record);
   // A shard requires nothing, since another shard may make up for it.
   [[nodiscard]] std::vector<CampaignGoals> sums(bool is_whole) const;
+  // The properties of all cells together. No run makes up for the doubt of another.
+  [[nodiscard]] std::vector<Property> properties(bool is_whole) const;
 
  private:
   struct Sum {
@@ -29,6 +31,7 @@ class GoalSums {
 
   const Matrix& matrix_;
   std::map<std::size_t, Sum> by_cell_;  // a hunt has only the first
+  std::vector<Property> properties_;
 };
 
 }  // namespace faultline::campaign

@@ -1,0 +1,113 @@
+// The list of properties on a terminal, in Markdown, in JUnit and on a page.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+
+#include "property_list.hpp"
+#include "text/escapes.hpp"
+#include "words.hpp"
+
+namespace faultline::reports {
+namespace {
+
+struct PropertyMark {
+  std::string_view glyph, tone;
+};
+
+PropertyMark mark_of(const Property& property) {
+  if (property.state() == Property::State::broken) return {"✗", "bad"};
+  if (property.state() == Property::State::held) return {"✓", "good"};
+  return property.makes_unknown() ? PropertyMark{"?", "unknown"} : PropertyMark{"–", "untested"};
+}
+
+// "92 of 93 times; slowest 900 ms"
+std::string property_evidence(const Property& property) {
+  std::string text;
+  if (!property.unit.empty()) {
+    text = counted(std::max(property.count, property.attempts), outside(property.unit));
+    if (property.attempts > 0) text = grouped(property.count) + " of " + text;
+  }
+  if (!property.evidence.empty()) text += (text.empty() ? "" : " ") + spoken(property.evidence);
+  if (property.slowest > Duration()) text += "; slowest " + to_text(property.slowest);
+  return text;
+}
+
+std::vector<std::string> property_gaps(std::vector<TestGoal> gaps) {
+  constexpr std::size_t most_gaps = 12;
+  std::ranges::stable_partition(gaps, &TestGoal::makes_unknown);
+  std::vector<std::string> lines;
+  for (const TestGoal& gap : std::span(gaps).first(std::min(gaps.size(), most_gaps)))
+    lines.push_back("not tested: " + gap_text(gap));
+  if (gaps.size() > most_gaps)
+    lines.push_back(fmt::format("and {} more, under `tested` in the JSON", gaps.size() - most_gaps));
+  return lines;
+}
+
+}  // namespace
+
+std::vector<std::string> property_details(const Property& property) {
+  std::vector<std::string> lines;
+  if (!property.findings.empty()) {
+    const std::set<std::string> distinct(property.findings.begin(), property.findings.end());
+    lines.push_back("broken: " + outside(fmt::to_string(fmt::join(distinct, ", ")), 500));
+  } else if (!property.doubt.empty()) {
+    lines.push_back("undecided: " + spoken(property.doubt));
+  } else if (property.count > 0) {
+    lines.push_back(property_evidence(property));
+  } else if (!property.lack.empty() && property.gaps.empty()) {
+    lines.push_back("not tested: " + spoken(property.lack));
+  }
+  if (property.doubt.empty()) std::ranges::move(property_gaps(property.gaps), std::back_inserter(lines));
+  for (const std::string& excuse : property.excused) lines.push_back("excused: " + excuse);
+  return lines;
+}
+
+std::string properties_for_terminal(const std::vector<Property>& properties) {
+  std::size_t widest = 0;
+  for (const Property& property : properties) widest = std::max(widest, columns(outside(property.claim)));
+  const std::string next_line = "\n" + std::string(widest + 6, ' ');
+  std::string text;
+  for (const Property& property : properties) {
+    text += fmt::format("  {} {:<{}}  {}\n", mark_of(property).glyph, outside(property.claim), widest,
+                        fmt::join(property_details(property), next_line));
+  }
+  return text;
+}
+
+std::string properties_for_markdown(const std::vector<Property>& properties) {
+  if (properties.empty()) return {};
+  std::string table = "| | property | evidence |\n|---|---|---|\n";
+  for (const Property& property : properties) {
+    const std::string details = fmt::to_string(fmt::join(property_details(property), " · "));
+    table += fmt::format("| {} | {} | {} |\n", mark_of(property).glyph, prose(outside(property.claim)),
+                         prose(cut(details, 2000)));
+  }
+  return table + "\n";
+}
+
+std::string properties_for_junit(const std::vector<Property>& properties) {
+  std::string elements;
+  for (const Property& property : properties) {
+    const char* const held = property.state() == Property::State::held ? "held: " : "";
+    const std::string value = fmt::format("{}{}", held, fmt::join(property_details(property), "; "));
+    elements += fmt::format("      <property name=\"{}\" value=\"{}\"/>\n", xml(outside(property.claim)), xml(value));
+  }
+  return elements;
+}
+
+void write_properties(HtmlWriter& html, const std::vector<Property>& properties) {
+  if (properties.empty()) return;
+  html.open("ul", {{"class", "properties"}, {"aria-label", "Properties"}}).line_break();
+  for (const Property& property : properties) {
+    const PropertyMark mark = mark_of(property);
+    html.open("li", {{"class", std::string(mark.tone)}}).element("b", {}, mark.glyph);
+    html.element("span", {}, outside(property.claim)).open("div");
+    for (const std::string& line : property_details(property)) html.value_element("div", {}, line);
+    html.close("div").close("li").line_break();
+  }
+  html.close("ul").line_break();
+}
+
+}  // namespace faultline::reports

@@ -1,0 +1,147 @@
+// Completes the properties that a run has stated with its goals, findings and excuses.
+#include "property_list.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "campaign/campaign_words.hpp"
+#include "run/goal_list.hpp"
+#include "story.hpp"
+#include "words.hpp"
+
+namespace faultline {
+namespace reports {
+namespace {
+
+Property& property_in(std::vector<Property>& list, std::string_view id) {
+  const auto found = std::ranges::find(list, id, &Property::id);
+  return found == list.end() ? list.emplace_back(usual_property(id)) : *found;
+}
+
+// A hunt adds " in WORKLOAD" to the names of some goals.
+std::string_view property_of_goal(const TestGoal& goal) {
+  constexpr std::pair<std::string_view, std::string_view> by_name[] = {
+      {"model", "consistency"},     {"recovery", "recovery"},         {"final state", "recovery"},
+      {"durability", "durability"}, {"failover", "failover"},         {"episodes", "episodes"},
+      {"status", "raft"},           {"check commands", "assertions"}, {"member comparison", "replicas"}};
+  if (goal.area == TestGoal::Area::operation) return "operations";
+  for (const auto& [name, id] : by_name) {
+    if (goal.name.substr(0, goal.name.find(" in ")) == name) return id;
+  }
+  return goal.area == TestGoal::Area::fault ? "faults" : "observation";
+}
+
+void add_gaps(std::vector<Property>& list, const std::vector<TestGoal>& goals) {
+  for (const TestGoal& goal : goals) {
+    if (goal.is_shown()) property_in(list, property_of_goal(goal)).gaps.push_back(goal);
+  }
+}
+
+// A write that the checker has proved lost is also an anomaly of the history.
+void add_finding(std::vector<Property>& list, const Finding& finding, const std::string& text) {
+  Property& broken = property_in(list, property_of(finding));
+  broken.findings.push_back(text);
+  if (!finding.is_of_nodes() && broken.id == "durability") property_in(list, "consistency").findings.push_back(text);
+}
+
+// `report` checks a history again, so the stored verdict on it does not count.
+void add_history_verdict(std::vector<Property>& list, const ReportInput& input) {
+  const bool is_valid = input.verdict->kind == VerdictKind::valid;
+  property_in(list, "consistency") = {.id = "consistency",
+                                      .claim = consistency_claim(input),
+                                      .count = is_valid ? input.history->operation_count() : 0,
+                                      .unit = "operation"};
+  const auto durability = std::ranges::find(list, "durability", &Property::id);
+  if (durability == list.end() || is_valid) return;
+  durability->count = 0;
+  durability->lack = "only a consistent history can show that";
+}
+
+Property decided_runs(const CampaignReport& report) {
+  const CampaignCounts counts = campaign_counts(report);
+  Property runs = usual_property("runs");
+  runs.count = counts.valid + counts.violated + counts.known;
+  runs.attempts = runs.count + counts.unknown + counts.idle + counts.broken + counts.not_run;
+  runs.unit = "run";
+  runs.lack = "no run was meant to pass";
+  const auto took_effect = [](const auto& fault) { return fault.second.bit > 0; };
+  const bool has_hunted =
+      runs.count > counts.unknown + counts.idle && std::ranges::any_of(report.coverage.faults, took_effect);
+  if (report.hunt && (report.going_on || !report.stopped.empty())) {
+    runs.doubt = "the hunt has not used its budget";
+  } else if (report.hunt && !has_hunted) {
+    runs.doubt = "too few runs with faults were decided; read the reasons in index.html";
+  } else if (!report.hunt && counts.unknown + counts.not_run > 0) {
+    runs.doubt =
+        fmt::format("{} undecided, {} not done; read the reasons in index.html", counts.unknown, counts.not_run);
+  } else if (counts.done == 0 && report.shard.empty()) {
+    // A shard may be left without a run; a whole campaign without one has shown nothing.
+    runs.doubt = "nothing was run";
+  }
+  return runs;
+}
+
+// Runs of several workloads make several claims of consistency, and a finding does not say which of them it breaks.
+void merge_consistency_claims(std::vector<Property>& list) {
+  if (std::ranges::count(list, "consistency", &Property::id) < 2) return;
+  std::vector<Property> merged;
+  for (Property property : list) {
+    if (property.id == "consistency") property.claim = "Each workload's operations are consistent";
+    add_property(merged, property);
+  }
+  list = std::move(merged);
+}
+
+// Stored lists also have the rows that only a gap or a finding had added.
+void drop_empty_rows(std::vector<Property>& list) {
+  std::erase_if(
+      list, [](const Property& one) { return !one.is_required && one.count == 0 && property_details(one).empty(); });
+}
+
+}  // namespace
+
+std::vector<Property> run_properties(const ReportInput& input) {
+  if (input.properties.empty() || !input.verdict) return {};
+  std::vector<Property> list = input.properties;
+  add_history_verdict(list, input);
+  const std::vector<Finding> found = findings(input);
+  for (const Finding& finding : found) add_finding(list, finding, outside(finding.detector));
+  // A run that has its finding may have stopped before the rest was tried.
+  if (found.empty()) add_gaps(list, test_goals(input));
+  if (auto excused = excused_failures(*input.history); !excused.empty())
+    property_in(list, "crashes").excused = std::move(excused);
+  drop_empty_rows(list);
+  return list;
+}
+
+std::vector<Property> undecided_properties(const ReportInput& input) {
+  std::vector<Property> list = input.properties;
+  add_gaps(list, unmet_requirements(input));
+  std::erase_if(list, [](const Property& one) { return !one.makes_unknown(); });
+  return list;
+}
+
+}  // namespace reports
+
+std::vector<Property> campaign_properties(const CampaignReport& report) {
+  using namespace reports;
+  std::vector<Property> list = report.properties;
+  merge_consistency_claims(list);
+  for (const CampaignFinding& one : report.findings) {
+    const Finding finding{.detector = one.anomaly, .sentence = {}, .signature = one.is_of_nodes ? one.shape : ""};
+    const char* const known = one.state == FindingState::known ? ", known" : "";
+    add_finding(list, finding, fmt::format("{} ({}{})", class_text(one.anomaly), outside(one.id), known));
+  }
+  for (auto [cell, goals] : report.tested) {
+    for (TestGoal& goal : goals) goal.scope = cell;
+    add_gaps(list, goals);
+  }
+  if (!report.excused.empty()) property_in(list, "crashes").excused = campaign_excuses(report);
+  drop_empty_rows(list);
+  list.push_back(decided_runs(report));
+  return list;
+}
+
+}  // namespace faultline
