@@ -44,27 +44,38 @@ std::vector<std::string> nodes_to_probe(const History& history, const RecoveryPl
   return has_majority && has_client ? nodes : std::vector<std::string>();
 }
 
-// Why the run's clients were not served. The cluster is blamed only if it does not serve new clients either.
-SystemEvent explain_failed_recovery(Loop& loop, const std::vector<std::string>& nodes, const RecoveryPlan& recovery,
-                                    const RunOptions& options) {
+// The cluster is blamed only if it does not serve new clients either. Returns nothing if it does.
+std::optional<SystemEvent> failure_with_new_clients(Loop& loop, const std::vector<std::string>& nodes,
+                                                    const RecoveryPlan& recovery, const RunOptions& options) {
   loop.drain(loop.all(), options.drain_limit);
   loop.retire_processes();
+  const Availability wanted = loop.watch().availability();
   ServiceProbe probe(recovery.workload, nodes, 2 * first_value_after_faults);
-  Patience patience(loop.now(), std::min(recovery.limit, time_for_new_clients));
-  loop.probe(probe, patience, [&] { return probe.shows(recovery.before); });
-  if (probe.shows(recovery.before)) {
-    return {.kind = EventKind::inconclusive,
-            .what = fmt::format(
-                "The cluster did not serve the run's clients within {} after healing, and then served new ones; "
-                "check that the client reconnects, or raise recovers-within.",
-                to_text(recovery.limit))};
-  }
+  const service::StepWait step{"recovery", "answers to new clients", std::min(recovery.limit, time_for_new_clients)};
+  if (loop.probe(probe, step, [&] { return probe.shows(wanted); }) == WaitResult::met || probe.shows(wanted))
+    return std::nullopt;
   if (probe.awaits_a_client())
-    return {.kind = EventKind::inconclusive,
-            .what = "The recovery was not checked, because a client program did not start in time."};
-  SystemEvent stall = probe.stall(recovery.before);
+    return SystemEvent{.kind = EventKind::inconclusive,
+                       .what = "The recovery was not checked, because a client program did not start in time."};
+  SystemEvent stall = probe.stall(wanted);
   stall.waited = recovery.limit;
   return stall;
+}
+
+// Why the run's clients were not served after healing.
+SystemEvent explain_failed_recovery(Loop& loop, const std::vector<std::string>& nodes, const RecoveryPlan& recovery,
+                                    const RunOptions& options) {
+  if (!loop.watch().has_stalled() && loop.watch().was_step_starved())
+    return {.kind = EventKind::inconclusive,
+            .what = "The cluster did not recover, but this machine was starved of CPU time."};
+  const auto failure = failure_with_new_clients(loop, nodes, recovery, options);
+  if (failure) return *failure;
+  loop.watch().withdraw_stall();
+  return {.kind = EventKind::inconclusive,
+          .what = fmt::format(
+              "The cluster did not serve the run's clients within {} after healing, and then served new ones; "
+              "check that the client reconnects, or raise recovers-within.",
+              to_text(recovery.limit))};
 }
 
 // Such a node has its finding, and waiting for it would only use up the limit.
@@ -90,36 +101,45 @@ WorkerSet check_recovery(Loop& loop, const RecoveryPlan& recovery, const RunOpti
   loop.enter(Phase::recovery);
   ServiceProbe probe(recovery.workload, nodes, first_value_after_faults);
   const Instant began = loop.now();
-  Patience patience(began - (recovery.waited ? recovery.waited() : Duration()), recovery.limit);
+  service::ServiceWatch& watch = loop.watch();
+  const Availability wanted = watch.availability();
+  const bool had_stalled = watch.has_stalled();
+  const service::StepWait step{"recovery", "reads and writes after the final healing", recovery.limit,
+                               recovery.waited ? recovery.waited() : Duration()};
   const auto have_all_departed = [&] { return std::ranges::count(nodes, "") == std::ssize(nodes); };
-  loop.probe(probe, patience, [&] {
+  const WaitResult result = loop.probe(probe, step, [&] {
     for (const std::string& name : recovery.departed ? recovery.departed() : std::vector<std::string>()) {
       const auto node = std::ranges::find(nodes, name);
       if (node == nodes.end()) continue;
       node->clear();
       probe.dismiss(static_cast<Worker>(node - nodes.begin()));
     }
-    return probe.shows(recovery.before) || has_dead_node(loop.history()) || have_all_departed();
+    return probe.shows(wanted) || watch.has_stalled() || has_dead_node(loop.history()) || have_all_departed();
   });
   if (have_all_departed()) {
     loop.note({.kind = EventKind::inconclusive,
                .what = "All members that had clients were removed, so nothing was read at the end."});
     return {};
   }
-  bool has_recovered = probe.shows(recovery.before);
+  bool has_recovered = probe.shows(wanted);
+  // A probe that never worked shows nothing.
+  if (has_recovered && result == WaitResult::met && wanted.writes != Availability::Level::nowhere)
+    watch.end_step(result);
+  std::optional<SystemEvent> failure;
   if (!has_recovered && may_continue(loop) && !has_dead_node(loop.history())) {
-    SystemEvent event =
-        patience.is_starved()
-            ? SystemEvent{.kind = EventKind::inconclusive,
-                          .what = "The cluster did not recover, but this machine was starved of CPU time."}
-            : explain_failed_recovery(loop, nodes, recovery, options);
-    event.time = began;
-    if (is_refusal_of_damaged_nodes(event, loop.history())) {
-      event.excuse = "its files were corrupted";
-      for (const std::string& node : event.nodes) std::ranges::replace(nodes, node, std::string());
+    // A stall of the main phase is a finding of the watch, even if it has ended since.
+    failure = had_stalled ? failure_with_new_clients(loop, nodes, recovery, options)
+                          : explain_failed_recovery(loop, nodes, recovery, options);
+    has_recovered = !failure;
+  }
+  if (failure) {
+    failure->time = watch.stalled_since().value_or(began);
+    if (is_refusal_of_damaged_nodes(*failure, loop.history())) {
+      failure->excuse = "its files were corrupted";
+      for (const std::string& node : failure->nodes) std::ranges::replace(nodes, node, std::string());
       has_recovered = true;
     }
-    if (may_continue(loop)) loop.note(std::move(event));
+    if (may_continue(loop)) loop.note(std::move(*failure));
   }
   loop.drain(loop.all(), options.drain_limit);
   WorkerSet readers;
@@ -142,6 +162,31 @@ void read_through_every_node(Loop& loop, const RecoveryPlan& recovery, const Wor
   loop.drain(loop.all(), options.drain_limit);
 }
 
+// Where every node serves, a key that one of them has failed to read is asked for until it is served or the limit is broken.
+void repeat_failed_reads(Loop& loop, const RecoveryPlan& recovery, const WorkerSet& readers,
+                         const RunOptions& options) {
+  // More keys that hang would leave pauses between the requests for each.
+  constexpr std::size_t keys_at_once = 2;
+  const Instant deadline = later(loop.now(), 2 * (recovery.limit + service::time_for_proof));
+  std::vector<Value> previous;
+  while (may_continue(loop) && !loop.watch().has_stalled() && loop.now() < deadline) {
+    std::vector<Generator> reads;
+    std::vector<Value> asked;
+    for (Worker worker = 0; worker < std::ssize(recovery.nodes); ++worker) {
+      std::vector<Value> keys = loop.watch().keys_unread_at(recovery.nodes[static_cast<std::size_t>(worker)]);
+      if (keys.empty() || !readers.contains(worker)) continue;
+      keys.resize(std::min(keys.size(), keys_at_once));
+      std::ranges::copy(keys, std::back_inserter(asked));
+      reads.push_back(on_workers(WorkerSet::of(worker), operations(reads_of_keys(recovery.workload, keys))));
+    }
+    if (reads.empty()) return;
+    if (std::exchange(previous, asked) == asked)
+      loop.generate(sleep(std::chrono::milliseconds(100)), deadline, Stop::finish);
+    loop.generate(any(std::move(reads)), deadline, Stop::finish);
+    loop.drain(loop.all(), options.drain_limit);
+  }
+}
+
 void await_convergence(Loop& loop, const RecoveryPlan& recovery, const WorkerSet& readers, const RunOptions& options) {
   const Instant deadline = later(loop.now(), recovery.limit);
   for (Duration rest = std::chrono::seconds(1); may_continue(loop) && loop.now() < deadline; rest += rest / 2) {
@@ -156,19 +201,21 @@ void read_remaining_keys(Loop& loop, const RecoveryPlan& recovery, const WorkerS
                          const RunOptions& options) {
   constexpr Duration rest = std::chrono::milliseconds(100);
   UnreadKeys unread = unread_keys(recovery.workload, loop.history(), since);
-  Instant deadline = later(loop.now(), options.final_limit);
-  while (unread.count > 0 && may_continue(loop) && loop.now() < deadline) {
+  // A key that no node serves is a finding once it has outlasted the limit of the recovery.
+  const Duration patience = std::max(options.final_limit, recovery.limit + recovery.limit / 5);
+  Instant deadline = later(loop.now(), patience);
+  while (unread.count > 0 && may_continue(loop) && !loop.watch().has_stalled() && loop.now() < deadline) {
     loop.generate(on_workers(readers, operations(std::move(unread.reads))), deadline, Stop::finish);
     loop.drain(loop.all(), options.drain_limit);
     const std::size_t before = unread.count;
     unread = unread_keys(recovery.workload, loop.history(), since);
     if (unread.count < before) {
-      deadline = later(loop.now(), options.final_limit);
+      deadline = later(loop.now(), patience);
     } else {
       loop.generate(sleep(rest), deadline, Stop::finish);
     }
   }
-  if (unread.count == 0 || !may_continue(loop)) return;
+  if (unread.count == 0 || loop.watch().has_stalled() || !may_continue(loop)) return;
   loop.note(
       {.kind = EventKind::inconclusive,
        .what = fmt::format("{} of {} written keys could not be read at the end, although the cluster serves; check "
@@ -195,6 +242,12 @@ void look_for_lost_appends(Loop& loop, const RecoveryPlan& recovery, const Worke
 
 }  // namespace
 
+std::shared_ptr<service::ServiceWatch> detail::watch_for(const RecoveryPlan& recovery) {
+  if (recovery.watch) return recovery.watch;
+  return std::make_shared<service::ServiceWatch>(
+      service::WatchOptions{.nodes = recovery.nodes, .before = recovery.before, .blindness = "the run has no watch"});
+}
+
 void detail::read_finally(Loop& loop, const Plan& plan, const RunOptions& options) {
   if (!may_continue(loop) || !plan.final) return;
   loop.enter(Phase::final_reads);
@@ -209,6 +262,7 @@ void detail::end_with_recovery(Loop& loop, const Plan& plan, const RunOptions& o
   read_finally(loop, plan, options);
   if (!plan.final || readers.empty()) return;
   if (plan.recovery->nodes.size() > 1) read_through_every_node(loop, *plan.recovery, readers, options);
+  repeat_failed_reads(loop, *plan.recovery, readers, options);
   read_remaining_keys(loop, *plan.recovery, readers, since, options);
   if (plan.recovery->has_converged) await_convergence(loop, *plan.recovery, readers, options);
   look_for_lost_appends(loop, *plan.recovery, readers, options);
@@ -218,11 +272,12 @@ Availability probe_service(const RecoveryPlan& recovery, World& world, const Run
   if (!recovery.workload.only_key.empty()) return {Availability::Level::nowhere, Availability::Level::somewhere};
   // Nodes that have not served this long after the first are taken for followers that refuse clients.
   constexpr Duration wait_for_the_others = std::chrono::seconds(2);
-  Loop loop(world, options);
+  Loop loop(world, options, detail::watch_for(recovery));
   ServiceProbe probe(recovery.workload, nodes_with_clients(recovery, options), 0);
-  Patience patience(loop.now(), std::min(recovery.limit, time_for_new_clients));
+  const service::StepWait step{"recovery", "the first answers", std::min(recovery.limit, time_for_new_clients)};
   Instant enough = never;
-  loop.probe(probe, patience, [&] {
+  // Nothing is owed yet, and what the probe has seen is the answer.
+  std::ignore = loop.probe(probe, step, [&] {
     if (enough == never && probe.seen() != Availability()) enough = loop.now() + wait_for_the_others;
     return probe.shows(probe.most()) || loop.now() >= enough;
   });

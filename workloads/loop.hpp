@@ -9,6 +9,7 @@
 #include <map>
 
 #include "nodes.hpp"
+#include "service/service_watch.hpp"
 
 namespace faultline::detail {
 
@@ -18,8 +19,9 @@ inline constexpr Duration shortest_wait =
 
 class Loop {
  public:
-  Loop(World& world, const RunOptions& options)
+  Loop(World& world, const RunOptions& options, std::shared_ptr<service::ServiceWatch> watch = {})
       : world_(world),
+        watch_(std::move(watch)),
         options_(options),
         rng_(Rng(options.seed).fork("run")),
         rng_of_next_(rng_.fork(std::uint64_t{0})),
@@ -40,17 +42,19 @@ class Loop {
       take_ready();
       if (replace_after > Duration()) replace_hanging(replace_after);
       const Instant now = world_.now();
-      if (failure_ || now >= deadline || must_return(ends_at)) break;
-      const Context asked = context(now);
+      if (failure_ || must_return(ends_at) || (now >= deadline && !works_overtime(now - deadline))) break;
+      const bool holds_nemesis = options_.holds_faults && is_cluster_late();
+      Context asked = context(now);
+      if (holds_nemesis) asked.free.erase(nemesis_worker);
       Step step = generator_.op(asked);
       if (step.is_exhausted()) break;
       generator_ = std::move(*step.next);
       if (step.is_invoke()) {
         invoke(std::move(step.event), asked);
-      } else if (step.until == never && free_ == all_ && faults_in_flight_.empty()) {
+      } else if (step.until == never && free_ == all_ && faults_in_flight_.empty() && !holds_nemesis) {
         fail(Error::environment("the generator waits for an event, but nothing is outstanding that could cause one"));
       } else {
-        wait(std::min(step.until, deadline));
+        wait(now < deadline ? std::min(step.until, deadline) : step.until);
       }
     }
     generator_ = Generator();
@@ -72,23 +76,26 @@ class Loop {
     return false;
   }
 
-  // Performs what the probe asks for, without recording it, until it is done or the run was stopped or has failed.
-  void probe(ServiceProbe& probe, Patience& patience, const std::function<bool()>& is_done) {
+  // Performs what the probe asks for, without recording it, as one step of the watch. It returns `waiting` if the run
+  // was stopped or has failed first. REQUIRES: there is a watch.
+  WaitResult probe(ServiceProbe& probe, service::StepWait step, const std::function<bool()>& is_done) {
+    watch_->advance(now());
+    watch_->begin_step(std::move(step));
+    WaitResult result = WaitResult::waiting;
     probe_ = &probe;
     records_probes_ = probe.is_recorded();
     while (!failure_ && !must_return(Stop::finish)) {
       take_ready();
-      if (patience.is_over(now()) || (is_done() && !probe.holds_a_lock())) break;
+      result = watch_->judge_step(is_done() && !probe.holds_a_lock());
+      if (result != WaitResult::waiting) break;
       for (Worker worker = 0; worker < probe.workers(); ++worker) {
         if (auto invocation = free_.contains(worker) ? probe.next(worker, now()) : std::nullopt)
           invoke_probe(worker, std::move(*invocation));
       }
-      constexpr Duration step = std::chrono::milliseconds(20);
-      const Instant before = now();
-      wait(before + step);
-      patience.slept(step, now() - before);
+      wait(now() + std::chrono::milliseconds(20));
     }
     probe_ = nullptr;
+    return result;
   }
 
   // The free workers continue as new processes, for which a world opens new clients.
@@ -114,7 +121,10 @@ class Loop {
   Event take_last_of_nemesis() { return std::exchange(last_of_nemesis_, Event()); }
   [[nodiscard]] const WorkerSet& all() const { return all_; }
   void fail(Error error) { failure_ = std::move(error); }
-  void enter(Phase phase) const {
+  // REQUIRES: there is one.
+  [[nodiscard]] service::ServiceWatch& watch() const { return *watch_; }
+  void enter(Phase phase) {
+    is_main_phase_ = phase == Phase::main;
     if (options_.on_phase) options_.on_phase(phase);
   }
 
@@ -136,7 +146,27 @@ class Loop {
   // Polls options.stop, which never goes back.
   bool must_return(Stop ends_at) {
     if (options_.stop) stop_ = std::max(stop_, options_.stop());
+    // Further faults could cure it before the nodes are examined.
+    if (watch_ && watch_->has_stalled()) stop_ = std::max(stop_, Stop::settle);
     return stop_ >= ends_at;
+  }
+
+  [[nodiscard]] bool is_cluster_late() const { return is_main_phase_ && watch_ && watch_->is_late(); }
+
+  [[nodiscard]] bool works_overtime(Duration so_far) const {
+    if (!is_cluster_late()) return false;
+    const service::Duty& duty = watch_->duty();
+    const bool may_wait = options_.holds_faults || duty.kind == service::Duty::Kind::recovery;
+    return may_wait && so_far / 2 < duty.limit + service::time_for_proof;
+  }
+
+  void dispatch(const Event& invocation) {
+    if (options_.renews_clients && is_main_phase_ && watch_ && watch_->take_wish_for_new_clients()) renewed_.emplace();
+    if (!renewed_ || invocation.process == nemesis_process) return world_.dispatch(invocation);
+    const Process client = is_addressed(invocation)
+                               ? first_addressed_process + invocation.process % most_addressed_clients
+                               : worker_of(invocation.process, processes_.size());
+    world_.dispatch(renewed_->insert(client).second ? invocation.with(new_client_field, true) : invocation);
   }
 
   // A poll of a watch waits by design, and a second maintenance request would only add to the first.
@@ -173,6 +203,7 @@ class Loop {
   }
 
   void take_ready() {
+    if (watch_) watch_->advance(world_.now());
     if (options_.notes) take_notes();
     while (!failure_) {
       std::optional<Event> completion = world_.next_completion(world_.now());
@@ -202,14 +233,14 @@ class Loop {
     }
     rng_of_next_ = rng_.fork(++dispatched_);
     if (!record(event)) return;
-    world_.dispatch(event);
+    dispatch(event);
     generator_ = generator_.update(context(asked.now), event);
   }
 
   void invoke_addressed(const Event& event) {
     const bool is_free = replaced_.emplace(event.process, event).second;
     FL_ASSERT(is_free);
-    if (record(event)) world_.dispatch(event);
+    if (record(event)) dispatch(event);
   }
 
   void invoke_probe(Worker worker, Invocation invocation) {
@@ -220,7 +251,7 @@ class Loop {
                          .key = std::move(invocation.key),
                          .value = std::move(invocation.value),
                          .time = now()};
-    if (!records_probes_ || record(*slot(worker))) world_.dispatch(*slot(worker));
+    if (record_probe(*slot(worker))) world_.dispatch(*slot(worker));
   }
 
   void complete(Event event) {
@@ -247,7 +278,7 @@ class Loop {
     }
     if (worker != nemesis_worker && is_probing_[static_cast<std::size_t>(worker)]) {
       is_probing_[static_cast<std::size_t>(worker)] = false;
-      if (records_probes_) record(event);
+      record_probe(event);
       if (probe_ != nullptr) probe_->completed(worker, event, now);
       return;
     }
@@ -282,7 +313,17 @@ class Loop {
     return {};
   }
 
+  bool record_probe(const Event& event) {
+    if (records_probes_) return record(event);
+    // Its key must not be read again in the history, which lacks its writes.
+    Event without_key = event;
+    without_key.key = {};
+    watch_->see(without_key);
+    return true;
+  }
+
   bool record(const Event& event) {
+    if (watch_) watch_->see(event);
     last_time_ = event.time;
     // `on_event` writes one line for each event. A report cites that line, as it will when the file is checked again.
     Event numbered = event;
@@ -298,6 +339,7 @@ class Loop {
   }
 
   World& world_;
+  const std::shared_ptr<service::ServiceWatch> watch_;  // it may be null
   const RunOptions& options_;
   Rng rng_;
   Rng rng_of_next_;  // what the generator may draw from for the next operation
@@ -311,7 +353,8 @@ class Loop {
   std::vector<Event> faults_in_flight_;  // invocations of the nemesis, with overlaps_faults
   Instant next_look_for_hanging_{};
   ServiceProbe* probe_ = nullptr;
-  bool records_probes_ = false;
+  bool records_probes_ = false, is_main_phase_ = false;
+  std::optional<std::set<Process>> renewed_;  // the clients that were opened anew since the last wish for that
   std::uint64_t dispatched_ = 0;
   Instant last_time_{};
   Event last_of_nemesis_;
@@ -319,6 +362,8 @@ class Loop {
   std::optional<Error> failure_;
 };
 
+// The watch of the plan, or else one that judges only the steps of the recovery check.
+std::shared_ptr<service::ServiceWatch> watch_for(const RecoveryPlan& recovery);
 // Of run(), in ending.cpp: the recovery check, then the final reads.
 void end_with_recovery(Loop& loop, const Plan& plan, const RunOptions& options);
 // Of run(): the plan's final reads, once.

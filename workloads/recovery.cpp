@@ -101,6 +101,7 @@ void ServiceProbe::completed(Worker worker, const Event& completion, Instant now
   attempts.succeeded =
       completion.type == EventType::ok || (is_recorded() && completion.error() == Value("precondition-failed"));
   if (attempts.succeeded) {
+    was_redirected_ = was_redirected_ || (completion.node().is_string() && completion.node().as_text() != node.name);
     if (completion.f == "acquire" && !is_proposed(workload_))
       node.release = Invocation{"release", completion.value, completion.key};
     return;
@@ -118,7 +119,7 @@ Availability::Level ServiceProbe::level_of(Attempts Node::* kind) const {
   return all ? Availability::Level::everywhere : Availability::Level::somewhere;
 }
 
-Availability ServiceProbe::seen() const { return {level_of(&Node::reads), level_of(&Node::writes)}; }
+Availability ServiceProbe::seen() const { return {level_of(&Node::reads), level_of(&Node::writes), was_redirected_}; }
 
 Availability ServiceProbe::most() const {
   return {workload_.objects == Objects::locks || is_recorded() ? Availability::Level::nowhere

@@ -55,7 +55,7 @@ RunResult run(Plan plan, World& world, const RunOptions& options) {
                                        fmt::format("choose 1 to {}", max_workers));
     return refused;
   }
-  Loop loop(world, options);
+  Loop loop(world, options, plan.recovery ? detail::watch_for(*plan.recovery) : nullptr);
   Instant healed = never;
   bool heal_failed = false;
   loop.enter(Phase::main);

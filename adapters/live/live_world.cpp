@@ -165,14 +165,16 @@ Client& LiveWorld::Impl::client_of(Process process, Slot& slot) {
 }
 
 std::shared_ptr<Client> LiveWorld::Impl::client_for(const Event& invocation) {
+  const bool is_renewed = invocation.extra.get(new_client_field) == Value(true);
   if (!is_addressed(invocation)) {
     Slot& slot = slots[static_cast<std::size_t>(invocation.process) % options.concurrency];
+    if (is_renewed) slot.client.reset();
     client_of(invocation.process, slot);
     return slot.client;
   }
   std::shared_ptr<Client>& client = addressed_clients[addressed_client_of(invocation.process)];
   const NodeName node(invocation.extra.get(addressee_field).as_text());
-  if (!client) client = target.open_extra_client(context.get_executor(), invocation.process, node);
+  if (!client || is_renewed) client = target.open_extra_client(context.get_executor(), invocation.process, node);
   const std::size_t kept = kept_clients_per_node * (nodes.size() + target.faults().spares().size());
   return addressed_client_of(invocation.process) < kept ? client : std::exchange(client, nullptr);
 }

@@ -15,12 +15,12 @@
 #include "deployment/mark_effects.hpp"
 #include "deployment/operator.hpp"
 #include "episodes/playing.hpp"
-#include "failover/failover.hpp"
 #include "history/base/phrases.hpp"
 #include "marks.hpp"
 #include "online_watch.hpp"
 #include "record/node_logs.hpp"
 #include "record/probe_goals.hpp"
+#include "record/run_properties.hpp"
 #include "refusals.hpp"
 #include "targets.hpp"
 
@@ -150,8 +150,6 @@ class LiveRun {
     for (const SystemEvent& stall : system_events(history, SystemEvent::Kind::stalled)) {
       if (const auto explained = operator_->with_log(stall)) events.push_back(*explained);
     }
-    if (const auto outage = deployment.max_outage ? excessive_outage(history, *deployment.max_outage) : std::nullopt)
-      events.push_back(*outage);
     return events;
   }
 
@@ -170,6 +168,8 @@ class LiveRun {
     const auto stop = [this] { return interrupts() > 0 || target_.lost() ? Stop::abandon : Stop::no; };
     recovery.before = probe_service(recovery, *world.value(),
                                     {.concurrency = static_cast<Worker>(config_.concurrency), .stop = stop});
+    service_ = std::make_shared<service::ServiceWatch>(watch_options(config_, recovery.nodes, recovery.before));
+    recovery.watch = service_;
     return recovery;
   }
 
@@ -220,13 +220,16 @@ class LiveRun {
     return checked;
   }
 
-  std::optional<SystemEvent> missing_failover(const History& history) {
-    const auto& limit = config_.system.failover_limit;
-    const bool has_faults = !config_.faults.packages.empty() && target_.nodes().size() >= 3;
-    if (!has_faults || are_held(config_.workload.objects) || config_.proposed) return std::nullopt;
-    const FailoverRecord record = check_failover(history, target_.nodes(), limit.value_or(notable_outage));
-    probes_.failover = failover_goal(record, limit.has_value());
-    return limit ? record.outage : std::nullopt;
+  std::vector<Event> take_waits(Instant now) {
+    if (now >= next_view_) {
+      next_view_ = now + std::chrono::milliseconds(50);
+      show_nodes(*service_, target_.view_nodes(now), now);
+    }
+    std::vector<Event> notes;
+    std::ranges::transform(service_->take_notes(), std::back_inserter(notes), to_note);
+    // The player stops by itself, and says why.
+    has_finding_ = has_finding_ || (service_->has_broken() && !config_.faults.has_episodes());
+    return notes;
   }
 
   // A daemon may have ended since the loop last asked.
@@ -247,24 +250,32 @@ class LiveRun {
         notes.back().time = now;
       }
     }
-    std::vector<SystemEvent> outages = judge_deployment(result.history);
-    if (const auto outage = missing_failover(result.history)) outages.push_back(*outage);
-    for (const SystemEvent& outage : outages) {
-      notes.push_back(to_note(outage));
-      notes.back().time = now;
-    }
+    std::ranges::transform(judge_deployment(result.history), std::back_inserter(notes), to_note);
     if (const auto facts = target_.describe(); config_.system.description && facts.contains("leader"))
       console_.note("the leader was " + facts.at("leader"));
-    for (const Event& note : notes) {
-      if (auto appended = result.history.append(note); !appended) return appended.error();
-      if (auto written = journal.append(note, note.time); !written) return written;
-    }
+    if (auto noted = append_notes(std::move(notes), now, result.history, journal); !noted) return noted;
+    std::vector<Event> waits;
+    for (const SystemEvent& event : service_->finish(result.history)) waits.push_back(to_note(live::mask_event(event)));
+    if (auto noted = append_notes(std::move(waits), now, result.history, journal); !noted) return noted;
     return checked;
+  }
+
+  static Result<void> append_notes(std::vector<Event> notes, Instant now, History& history, Journal& journal) {
+    for (Event& note : notes) {
+      note.time = now;
+      if (auto appended = history.append(note); !appended) return appended.error();
+      if (auto written = journal.append(note, now); !written) return written;
+    }
+    return {};
+  }
+
+  PlayedCluster played_cluster() {
+    return {target_.nodes(), target_.faults().spares(), std::bind_front(&live::Target::view_nodes, &target_)};
   }
 
   Plan plan(const RecoveryPlan& recovery) {
     Plan plan{.main = config_.faults.has_episodes()
-                          ? play_episodes(config_, plan_.workload.clients, target_, recovery.before)
+                          ? play_episodes(config_, plan_.workload.clients, played_cluster(), *service_)
                           : main_generator(config_, plan_)};
     if (!config_.faults.packages.empty()) plan.heal = plan_.faults.heal;
     plan.final = final_reads_for(plan_.workload, config_.check.consistency);
@@ -279,6 +290,9 @@ class LiveRun {
                        .operation_timeout = config_.operation_timeout};
     options.replace_after = config_.replace_after;
     options.overlaps_faults = config_.faults.schedule.has_value();
+    // A schedule that the user has written keeps its times.
+    options.holds_faults = !config_.faults.schedule || config_.faults.is_sampled || config_.faults.has_episodes();
+    options.renews_clients = config_.system.description && !config_.system.description->client.run.empty();
     options.drain_limit = options.operation_timeout * 3 + std::chrono::seconds(1);
     // The target bounds its own wait for the nodes, and reports those that do not come back.
     options.heal_limit = std::chrono::minutes(2) + 4 * config_.system.recovery_limit;
@@ -302,6 +316,7 @@ class LiveRun {
     auto marks = config_.faults.marks.empty() ? std::nullopt : std::optional(Marks(config_.faults.marks));
     options.notes = [this, &world, marks = std::move(marks)]() mutable {
       std::vector<Event> notes = take_events(world.now());
+      std::ranges::move(take_waits(world.now()), std::back_inserter(notes));
       if (operator_) std::ranges::move(operator_->take_notes(console_), std::back_inserter(notes));
       if (marks) std::ranges::move(marks->take(world.now()), std::back_inserter(notes));
       return notes;
@@ -376,10 +391,11 @@ class LiveRun {
   Progress& console_;
   ProgressFile& progress_;
   std::uint64_t completed_ = 0;
-  Instant next_progress_{};
+  Instant next_progress_{}, next_view_{};
   std::vector<Fault> faults_on_;
   std::string faults_text_;
   std::unique_ptr<OnlineWatch> watch_;
+  std::shared_ptr<service::ServiceWatch> service_;
   std::unique_ptr<Operator> operator_;
   RaftInvariants invariants_;
   std::size_t told_ = 0;       // violations of the watch
@@ -397,6 +413,7 @@ LiveRecord run_live(const RunConfig& config, const RunPlan& plan, live::Target& 
   LiveRun live(config, plan, target, directory, console, progress);
   LiveRecord record{.result = live.go(on_unseen_writes), .online = live.online(), .is_given_up = live.is_given_up()};
   if (record.result) record.goals = probe_goals(config, record.result.value().history, live.probes());
+  if (record.result) record.properties = run_properties(config, record.result.value().history, live.probes());
   record.effect = live.probes().effect;
   return record;
 }

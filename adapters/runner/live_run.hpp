@@ -19,6 +19,7 @@ struct LiveRecord {
   std::vector<TestGoal> goals = {};  // of the probes
   bool is_given_up = false;          // see OnUnseenWrites
   std::string effect = {};           // see EffectEvidence
+  std::vector<Property> properties = {};
 };
 
 // Called before the first fault if the run has power losses and the disk supervisor does not see all writes, with the

@@ -84,7 +84,7 @@ Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, c
       "faultline: exiting at once; daemons and namespaces of this run may remain: `faultline doctor --heal` removes "
       "them\n");
   ProgressFile progress(directory.path(), config);
-  auto [ran, online, goals, is_given_up, effect] =
+  auto [ran, online, goals, is_given_up, effect, properties] =
       run_live(config, plan, target, directory, console, progress, on_unseen_writes);
   auto versions = target.describe();
   if (!effect.empty()) versions["effect"] = effect;
@@ -104,6 +104,7 @@ Result<FinishedRun> execute_here(const RunConfig& config, const RunPlan& plan, c
   input.run = run_info(directory.path(), config, *history, versions);
   input.online = std::move(online);
   input.goals = std::move(goals);
+  input.properties = std::move(properties);
   std::ranges::move(dropped_disk_faults(config.faults), std::back_inserter(input.goals));
   if (config.writes_landmarks) {
     const Value landmarks =

@@ -12,12 +12,12 @@ void Player::prepare() {
   if (episode_.command == Parts::Command::voter_leaves) change_voters();
   if (episode_.command == Parts::Command::non_voter && !std::exchange(has_non_voter_, true))
     inject(fault_on({}, "membership", {{"change", "grow"}, {"non_voter", true}}), Duration());
-  await_leader(options_.recovery_limit, [this](bool) {
+  expect_leader(options_.recovery_limit, [this](bool) {
     for (const Key key : {polled, deleted, overwritten}) clients_.send({Request::Kind::put, at_.keys[key]});
     clients_.send({Request::Kind::append, at_.keys[appended]});
   });
-  await_clients(options_.recovery_limit, [this](bool is_served) {
-    if (!is_served) return script_.abandon();
+  require_answers("its first writes");
+  script_.then([this] {
     Nodes candidates = options_.nodes;
     if (candidates.size() > 1) std::erase(candidates, leader_);
     // Without a disruption, the victim is only the node that is struck or restarted.
@@ -200,7 +200,7 @@ void Player::await_successor() {
   const bool is_timed = is_first || episode_.length == Parts::Length::failover;
   if (sees_roles_) end_condition_unless([this] { return !seen_leader().empty(); });
   const Duration timed_limit = std::max(options_.failover_limit, options_.first_election_limit);
-  await_leader(is_timed ? timed_limit : elections(5), [this](bool is_elected) {
+  expect_leader(is_timed ? timed_limit : elections(5), [this](bool is_elected) {
     at_.deposed_term.reset();
     at_.is_serving = at_.was_deposed = is_elected;
     if (!is_elected) return;
@@ -246,26 +246,23 @@ void Player::miss_writes() {
   clients_.send({Request::Kind::remove, at_.keys[deleted]});
   clients_.send({Request::Kind::append, at_.keys[appended]});
   end_condition_unless([this] { return clients_.is_done(); });
-  // If the mere loss of a follower stops the writes, its return must not cure that before it counts as an outage.
-  const bool is_one_way =
-      episode_.disruption == Parts::Disruption::deaf || episode_.disruption == Parts::Disruption::mute;
-  const bool must_serve = episode_.victim == Parts::Victim::follower && !is_one_way && !episode_.changes_members() &&
-                          sees_roles_ && options_.nodes.size() > 2;
-  await_clients(must_serve || episode_.length == Parts::Length::failover
-                    ? std::max(options_.failover_limit, elections(5))
-                    : elections(5),
-                [this](bool are_written) {
-                  at_.is_serving = at_.has_missed_writes = are_written;
-                  if (!are_written) return;
-                  // A deposed leader that still runs gets the time to answer a read by what is on its way to it.
-                  if (at_.was_deposed && episode_.cuts_links()) script_.sleep(faults_.latency() + election_time_ / 5);
-                  if (episode_.length != Parts::Length::snapshot) return;
-                  if (faults_.latency() > election_time_ / 20 || episode_.condition == Parts::Condition::loss)
-                    then(&Player::end_condition);
-                  // Many leaders keep the entries that a follower lacks until it has been silent for a while.
-                  script_.await([this] { return now_ - at_.left_at >= election_time_ * 3 / 2; }, elections(2));
-                  script_.then([this] { force_snapshot(episode_.writes); });
-                });
+  // Even where no failover is promised, the mere loss of a follower should not stop the writes unnoticed.
+  const bool has_lost_follower =
+      episode_.victim == Parts::Victim::follower && sees_roles_ && watch_.duty().kind == service::Duty::Kind::failover;
+  const bool is_timed = has_lost_follower || episode_.length == Parts::Length::failover;
+  expect_answers("the writes that its victim misses",
+                 is_timed ? std::max(options_.failover_limit, elections(5)) : elections(5), [this](bool are_written) {
+                   at_.is_serving = at_.has_missed_writes = are_written;
+                   if (!are_written) return;
+                   // A deposed leader that still runs gets the time to answer a read by what is on its way to it.
+                   if (at_.was_deposed && episode_.cuts_links()) script_.sleep(faults_.latency() + election_time_ / 5);
+                   if (episode_.length != Parts::Length::snapshot) return;
+                   if (faults_.latency() > election_time_ / 20 || episode_.condition == Parts::Condition::loss)
+                     then(&Player::end_condition);
+                   // Many leaders keep the entries that a follower lacks until it has been silent for a while.
+                   script_.await([this] { return now_ - at_.left_at >= election_time_ * 3 / 2; }, elections(2));
+                   script_.then([this] { force_snapshot(episode_.writes); });
+                 });
   script_.then(
       [this, leader, logged] { at_.missed_bytes = disk_of(leader).value_or(DiskActivity()).logged_bytes - logged; });
 }
@@ -305,7 +302,7 @@ void Player::play_sequel() {
       break;
     case Parts::Sequel::leader_restart:
       inject(fault_on({leader_}, "kill"), Duration());
-      await_leader(elections(5));
+      expect_leader(elections(5));
       break;
     case Parts::Sequel::thin_quorum:
       // The followers that have the last write lose power, and the leader is gone before they return.

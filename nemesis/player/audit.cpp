@@ -1,21 +1,30 @@
 // The audits, and the restart between them. The first tests what the nodes have in memory, before anything cures it. The
 // second tests their disks, before the next snapshot repairs those.
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "player.hpp"
 
 namespace faultline::composed {
 
+Nodes Player::silent_members() const {
+  Nodes silent = members();
+  std::erase_if(silent, [this](const NodeName& node) {
+    return node == at_.doubtful || (sees_positions_ ? status_of(node) != nullptr : !is_down(node));
+  });
+  return silent;
+}
+
 void Player::audit() {
   script_.await([this] { return nemesis_.is_idle(); }, Duration::max());
-  const auto answers = [this](const NodeName& node) {
-    return node == at_.doubtful || (sees_positions_ ? status_of(node) != nullptr : !is_down(node));
-  };
-  script_.await([this, answers] { return std::ranges::all_of(members(), answers); }, options_.recovery_limit,
-                [this](bool do_all_answer) {
-                  if (!do_all_answer) end_without_answer();
-                });
-  if (sees_roles_) await_leader(elections(10));
+  expect({.text = "every node to run and to answer the status probe",
+          .holds = [this] { return silent_members().empty(); },
+          .pace = options_.recovery_limit,
+          .is_essential = true,
+          .is_of_processes = true},
+         [](bool) {});
+  if (sees_roles_) expect_leader(elections(10));
   script_.then([this] {
     is_polling_ = false;
     load_ = Parts::Load::silence;
@@ -30,6 +39,7 @@ void Player::audit() {
   script_.then([this] { require_service(Request::Kind::put, {clients_.fresh_key()}); });
   // A node may keep a member change that was never committed until the leader has written again.
   if (episode_.changes_members()) then(&Player::compare_replicas);
+  script_.then([this] { watch_.see_passed_audit(); });
 }
 
 void Player::compare_replicas() {
@@ -41,20 +51,22 @@ void Player::compare_replicas() {
   };
   script_.await([this, is_level] { return std::ranges::all_of(members(), is_level); }, election_time_,
                 [this](bool) {
+                  watch_.begin_step({"episodes", "the replicas to agree", options_.recovery_limit});
                   const Id question = nemesis_.ask(await_replicas_f);
                   await_fault(question);
                   script_.then([this, question] {
                     const Value answer = nemesis_.report(question);
-                    if (!answer.get("behind").is_null() || !answer.get("differing").is_null()) script_.abandon();
+                    if (!answer.get("behind").is_null() && !damaged_.empty()) return stop_for_damage();
+                    if (!answer.get("behind").is_null() || !answer.get("differing").is_null())
+                      stop(WaitResult::broken, fmt::format("the replicas did not agree in episode {}", begun_));
                   });
                 });
 }
 
-// Every node must serve if every node did before the faults.
+// Every node must serve if every node has been seen to. Otherwise each is still read once, since it may answer wrongly.
 void Player::require_service(Request::Kind kind, const std::vector<std::uint64_t>& keys) {
   const bool is_read = kind == Request::Kind::read;
-  const bool must_all_serve =
-      (is_read ? options_.service.reads : options_.service.writes) == Availability::Level::everywhere;
+  const bool must_all_serve = watch_.does_every_node_serve(is_read ? service::Need::reads : service::Need::writes);
   Nodes nodes = options_.nodes;
   std::erase(nodes, at_.doubtful);
   // Clients do not follow a redirect to the spare node.
@@ -64,12 +76,15 @@ void Player::require_service(Request::Kind kind, const std::vector<std::uint64_t
       send_to_nodes(nodes, {kind, key});
     } else {
       clients_.send({kind, key});
+      for (const NodeName& node : is_read ? nodes : Nodes()) {
+        if (node != leader_)
+          clients_.send(
+              {kind, key, node, clients_.ignores_reads(node) ? Request::Effort::if_free : Request::Effort::once});
+      }
     }
     if (is_read && has_voter_) clients_.send({kind, key, options_.spares.front(), Request::Effort::once});
   }
-  await_clients(std::max(options_.recovery_limit / 3, elections(8)), [this](bool is_served) {
-    if (!is_served) end_without_answer();
-  });
+  require_answers(is_read ? "the reads of its audit" : "the write of its audit");
 }
 
 // If the system refuses, its members are in doubt, and only the healing at the end of the run settles them.
@@ -77,12 +92,14 @@ void Player::undo(Id& member_change) {
   if (member_change == 0) return;
   const Id id = std::exchange(member_change, 0);
   load_ = Parts::Load::trickle;
+  watch_.begin_step({"episodes", "a member change to be undone", options_.recovery_limit});
   heal(id);
   script_.then([this, id] {
     if (at_.voter == 0) has_voter_ = false;
     at_.doubtful.clear();
-    if (!nemesis_.report(id).get("refused").is_null()) return script_.abandon();
-    await_leader(elections(10));
+    if (!nemesis_.report(id).get("refused").is_null())
+      return stop(WaitResult::not_owed, "the system may refuse a member change");
+    expect_leader(elections(10));
   });
 }
 

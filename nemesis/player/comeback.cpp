@@ -39,7 +39,7 @@ void Player::come_back() {
   });
   if (at_.second_absence == 0) return;
   script_.then([this] { clients_.send({Request::Kind::append, at_.keys[appended]}); });
-  await_clients(elections(5), [this](bool is_served) {
+  expect_answers("a write with the victim that has returned", elections(5), [this](bool is_served) {
     if (is_served && at_.is_serving && episode_.sequel == Parts::Sequel::thin_quorum) see(Situation::thin_quorum);
     away_.clear();
     heal(at_.second_absence);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <faultline/addressed.hpp>
 #include <faultline/schedule.hpp>
+#include <faultline/text.hpp>
 
 #include "workloads/data/padding.hpp"
 #include "workloads/proposed.hpp"
@@ -50,11 +51,34 @@ void EpisodeClients::give_up() {
     if (is_awaited(flight.request)) flight.request.effort = ClientRequest::Effort::if_free;
   }
   awaited_ = 0;
+  last_error_.clear();
 }
 
 std::size_t EpisodeClients::in_flight(const NodeName& node, ClientRequest::Kind kind) const {
   const auto is_such = [&](const auto& one) { return one.second.node == node && one.second.request.kind == kind; };
   return static_cast<std::size_t>(std::ranges::count_if(flights_, is_such));
+}
+
+std::vector<ClientRequest> EpisodeClients::awaited() const {
+  std::vector<ClientRequest> all(waiting_.begin(), waiting_.end());
+  for (const auto& [client, flight] : flights_) all.push_back(flight.request);
+  std::erase_if(all, [](const ClientRequest& request) { return request.effort != ClientRequest::Effort::until_ok; });
+  return all;
+}
+
+std::optional<ClientRequest> EpisodeClients::lowest_awaited() const {
+  const std::vector<ClientRequest> all = awaited();
+  // One that has not been sent yet may be waiting only for its turn.
+  const auto order = [](const ClientRequest& request) {
+    return std::tuple(request.attempts == 0, request.key, request.node);
+  };
+  return all.empty() ? std::nullopt : std::optional(std::ranges::min(all, {}, order));
+}
+
+Nodes EpisodeClients::awaited_nodes() const {
+  Nodes nodes;
+  std::ranges::transform(awaited(), std::back_inserter(nodes), &ClientRequest::node);
+  return nodes;
 }
 
 // The last client of each node is left to the requests that are awaited.
@@ -86,6 +110,7 @@ std::vector<Event> EpisodeClients::take(Instant now, const NodeName& leader, con
       ++awaited_in_flight;
       continue;
     }
+    if (flight.request.kind == ClientRequest::Kind::read) ignoring_reads_.insert(flight.node);
     conclude(flight.request, /*has_succeeded=*/false, now);
     flight.request.effort = ClientRequest::Effort::if_free;
   }
@@ -138,6 +163,9 @@ void EpisodeClients::complete(const Event& completion) {
   } else if (request.effort == ClientRequest::Effort::backlog) {
     --unanswered_backlog_;
   }
+  if (is_ok && request.kind == ClientRequest::Kind::read) ignoring_reads_.erase(flight.mapped().node);
+  if (!is_ok && request.effort == ClientRequest::Effort::until_ok && completion.error().is_string())
+    last_error_ = clip(completion.error().as_text(), 200);
   if (is_awaited(request)) conclude(request, is_ok, completion.time);
 }
 

@@ -7,6 +7,7 @@
 #include <faultline/grudge.hpp>
 #include <faultline/workload.hpp>
 #include <list>
+#include <set>
 
 namespace faultline::composed {
 
@@ -48,6 +49,14 @@ class EpisodeClients {
   [[nodiscard]] bool needs_workload() const { return !has_operations_ && awaited_ > 0; }
   [[nodiscard]] bool has_operations() const { return has_operations_; }
   [[nodiscard]] std::size_t in_flight(const NodeName& node, ClientRequest::Kind kind) const;
+  // The one of the awaited requests with the lowest key, which stays the same until it succeeds.
+  [[nodiscard]] std::optional<ClientRequest> lowest_awaited() const;
+  // The node of each awaited request; an empty name for one that any node may serve.
+  [[nodiscard]] Nodes awaited_nodes() const;
+  // Of the last request that has failed and is sent again.
+  [[nodiscard]] const std::string& last_error() const { return last_error_; }
+  // Whether the node has left an awaited read without any answer, and has served none since.
+  [[nodiscard]] bool ignores_reads(const NodeName& node) const { return ignoring_reads_.contains(node); }
   [[nodiscard]] std::uint64_t acknowledged_writes() const { return acknowledged_writes_; }
   // How many requests of the backlogs so far were sent, and neither acknowledged nor refused.
   [[nodiscard]] std::int64_t unanswered_backlog() const { return unanswered_backlog_; }
@@ -60,6 +69,7 @@ class EpisodeClients {
   };
 
   [[nodiscard]] std::optional<std::size_t> free_client(const NodeName& node, const ClientRequest& request) const;
+  [[nodiscard]] std::vector<ClientRequest> awaited() const;
   Event invocation_of(const ClientRequest& request);
   void conclude(ClientRequest request, bool has_succeeded, Instant now);
 
@@ -69,6 +79,8 @@ class EpisodeClients {
   std::list<ClientRequest> waiting_;
   std::map<std::size_t, Flight> flights_;       // by client, whose number modulo the nodes says where it sends
   std::map<std::size_t, Process> retirements_;  // by client
+  std::set<NodeName> ignoring_reads_;
+  std::string last_error_;
   std::size_t awaited_ = 0;
   std::uint64_t keys_ = 0, acknowledged_writes_ = 0;
   std::int64_t last_value_ = 0, unanswered_backlog_ = 0;

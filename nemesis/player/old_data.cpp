@@ -16,7 +16,7 @@ void Player::preload() {
       std::exchange(has_preloaded_, true))
     return;
   load_ = Parts::Load::trickle;
-  await_leader(options_.recovery_limit, [this](bool) {
+  expect_leader(options_.recovery_limit, [this](bool) {
     const std::uint64_t batches = most_bytes / writes_of_a_batch / options_.preload_value_size;
     preload_batch(std::min(batches, std::uint64_t{most_batches}), 0);
   });
@@ -37,9 +37,7 @@ void Player::preload_batch(std::uint64_t batches_left, std::uint64_t rollovers) 
   // One at a time, since a check has to try every order of concurrent appends.
   for (std::uint64_t n = 0; n < writes_of_a_batch; ++n) {
     script_.then([this, write] { clients_.send(write); });
-    await_clients(options_.recovery_limit, [this](bool is_served) {
-      if (!is_served) script_.abandon();
-    });
+    require_answers("a write of a large value");
   }
   script_.then(
       [=, this, before = new_files()] { preload_batch(batches_left - 1, rollovers + (new_files() > before ? 1 : 0)); });
@@ -57,17 +55,12 @@ void Player::corrupt_victim() {
     heal(id);
   });
   script_.then([this] { clients_.send({Request::Kind::append, at_.keys[appended]}); });
-  await_clients(options_.recovery_limit);
+  require_answers("a write after the corruption");
   script_.await([this] { return !is_down(at_.victim); }, elections(2),
-                [this](bool is_up) { is_up ? audit() : end_without_answer(); });
-}
-
-// A node may refuse its damaged files, also after it has run for a while. That completes the episode, but no other
-// follows, since one more fault would take the majority.
-void Player::end_without_answer() {
-  if (episode_.corrupts() && std::ranges::count(damaged_, at_.victim) > 0 && is_down(at_.victim))
-    notes_.push_back(episode_end_note());
-  script_.abandon();
+                [this](bool is_up) {
+                  if (is_up || damaged_.empty()) return audit();
+                  stop_for_damage();
+                });
 }
 
 }  // namespace faultline::composed

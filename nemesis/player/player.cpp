@@ -1,5 +1,7 @@
 #include "player.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "drawing/draw.hpp"
@@ -21,9 +23,10 @@ Nodes with_spares(const PlayerOptions& options) {
 
 }  // namespace
 
-Player::Player(const Schedule& schedule, PlayerOptions options)
+Player::Player(const Schedule& schedule, PlayerOptions options, service::ServiceWatch& watch)
     : episodes_(schedule.episodes),
       options_(std::move(options)),
+      watch_(watch),
       clients_(options_.workload, options_.deletes, with_spares(options_), options_.clients_per_node),
       leader_(options_.nodes.front()),
       election_time_(schedule.election_time > Duration() ? schedule.election_time : assumed_election),
@@ -52,7 +55,11 @@ void Player::complete(const Event& completion) {
 
 std::vector<Event> Player::advance(Instant now) {
   now_ = now;
-  script_.advance(now);
+  if (watch_.has_broken() && !script_.is_done())
+    stop(WaitResult::broken, fmt::format("episode {} stopped at a limit that was broken", begun_));
+  // The next step could be a fault, or its end.
+  if (!watch_.is_late()) script_.advance(now);
+  if (is_late() && watch_.duty().is_promised && now >= next_repetition_) repeat_late_request();
   if (is_polling_ && now >= next_poll_) poll_clients();
   std::vector<Event> events = std::exchange(notes_, {});
   std::ranges::move(nemesis_.take(now), std::back_inserter(events));
@@ -61,7 +68,8 @@ std::vector<Event> Player::advance(Instant now) {
 }
 
 std::optional<Duration> Player::workload_interval() const {
-  if (load_ == Parts::Load::steady || clients_.needs_workload()) return Duration();
+  if (load_ == Parts::Load::steady || clients_.needs_workload() || (is_late() && !clients_.has_operations()))
+    return Duration();
   return load_ == Parts::Load::silence ? std::nullopt : std::optional(election_time_ / 4);
 }
 
@@ -70,6 +78,7 @@ void Player::begin_episode() {
   std::ranges::sort(measured_elections_);
   if (!measured_elections_.empty())
     election_time_ = std::max(rounded(measured_elections_[(measured_elections_.size() - 1) / 2]), shortest_election);
+  election_time_ = std::min(election_time_, options_.longest_election);
   episode_ = episodes_[begun_++];
   if (episode_.writes == 0) episode_.writes = snapshot_writes_;
   faults_ = EpisodeFaults(episode_, election_time_, options_.files);
@@ -166,10 +175,9 @@ void Player::heal(Id id) {
   await_fault(id);
 }
 
-void Player::await_leader(Duration limit, const Script::Outcome& next) {
-  if (sees_roles_) return script_.await([this] { return !seen_leader().empty(); }, limit, next);
+void Player::find_leader_by_a_write(Duration pace, const Script::Outcome& next) {
   script_.then([this] { clients_.send({Request::Kind::put, filler_keys_.front()}); });
-  await_clients(limit, [this, next](bool is_served) {
+  expect_answers("a write", pace, [this, next](bool is_served) {
     const Id question = nemesis_.ask(find_leaders_f);
     await_fault(question);
     script_.then([this, next, is_served, question] {
@@ -179,7 +187,7 @@ void Player::await_leader(Duration limit, const Script::Outcome& next) {
         return claims.is_list() && std::ranges::count(claims.as_list(), Value(node)) > 0;
       });
       leader_ = claimed != candidates.end() ? *claimed : faults_.chance("leader").pick(candidates);
-      if (next) next(is_served);
+      next(is_served);
     });
   });
 }

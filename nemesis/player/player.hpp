@@ -1,9 +1,11 @@
 // Player: plays composed episodes on one cluster, one after the other. docs/episodes.md describes the steps.
 //
 // It is a pure state machine. It takes the time, views of the nodes and completions, and returns the next faults,
-// operations and notes. Every wait is bounded, and a situation is noted only if it was seen. The player finds nothing
-// itself: after an audit that fails it stops, before any further fault can cure the cluster, and leaves the verdict to the
-// checks at the end of the run. One thread.
+// operations and notes. Every wait is bounded, and a situation is noted only if it was seen. One thread.
+//
+// The player finds nothing itself. A wait for something that the system may owe goes through expect(), and the run's
+// ServiceWatch decides it. While it is late the faults stay as they are, and if it fails the player stops with a recorded
+// reason. Script::await() and await_clients() only pace the steps.
 //
 // A function for a step does what can be done at once, and adds the rest to the script.
 #pragma once
@@ -18,6 +20,7 @@
 #include "nemesis/episodes/situations.hpp"
 #include "nemesis_calls.hpp"
 #include "script.hpp"
+#include "workloads/service/service_watch.hpp"
 
 namespace faultline::composed {
 
@@ -27,18 +30,19 @@ struct PlayerOptions {
   WorkloadInfo workload = {};
   bool deletes = false;                // the clients and the check know `delete`
   std::size_t clients_per_node = 200;  // at least 2
-  Availability service = {};           // before any fault
   Duration recovery_limit = std::chrono::seconds(30);
   Duration failover_limit = std::chrono::seconds(15);  // for an election whose duration is not known
   std::vector<NamedAction> actions = {};
-  std::vector<std::string> files = {};  // see EpisodeFaults
-  std::size_t preload_value_size = 0;   // zero: the system takes no large values
-  Duration first_election_limit{};      // if it is longer than failover_limit
+  std::vector<std::string> files = {};          // see EpisodeFaults
+  std::size_t preload_value_size = 0;           // zero: the system takes no large values
+  Duration longest_election = Duration::max();  // the user's limit, which caps the measured time
+  Duration first_election_limit{};              // if it is longer than failover_limit
 };
 
 class Player {
  public:
-  Player(const Schedule& schedule, PlayerOptions options);
+  // REQUIRES: the watch outlives it, and sees all events of the run.
+  Player(const Schedule& schedule, PlayerOptions options, service::ServiceWatch& watch);
   Player(const Player&) = delete;
   Player& operator=(const Player&) = delete;
 
@@ -96,7 +100,7 @@ class Player {
   void await_fault(Id id);
   Id inject(const Fault& fault, std::optional<Duration> lasts = {});
   void heal(Id id);
-  void await_leader(Duration limit, const Script::Outcome& next = {});
+  void find_leader_by_a_write(Duration pace, const Script::Outcome& next);
   void await_clients(Duration limit, const Script::Outcome& next = {});
   // Returns a condition: the node has reached the position that the leader is first seen at.
   [[nodiscard]] std::function<bool()> catching_up(const NodeName& node) const;
@@ -104,6 +108,31 @@ class Player {
   void send_to_nodes(const Nodes& nodes, Request request);
   void send_writes(std::uint64_t count, const Request& like);
   [[nodiscard]] Nodes addressees(const std::string& action, const NodeName& preferred) const;
+
+  // --- expecting.cpp ---
+  struct Expected {
+    std::string text;  // "a leader"
+    std::function<bool()> holds;
+    Duration pace{};               // how long it is awaited if it is not owed
+    bool is_essential = false;     // the episode cannot continue without it, even if it is not owed
+    bool is_of_clients = false;    // their awaited requests end with it
+    bool is_of_processes = false;  // no request can show more about it, so `pace` is its limit
+  };
+  // Calls `next` with true if it was met, and with false if it was not owed. Any other result stops the player.
+  void expect(Expected expected, Script::Outcome next);
+  void expect_leader(Duration pace, const Script::Outcome& next);
+  void expect_leader(Duration pace);
+  void expect_answers(std::string text, Duration pace, const Script::Outcome& next);
+  void require_answers(std::string text);
+  [[nodiscard]] Duration longest_step() const;
+  WaitResult judge_expected(const Expected& expected, Duration waited);
+  void conclude_wait(const Expected& expected, WaitResult result, const Script::Outcome& next);
+  [[nodiscard]] bool is_late() const { return is_step_late_ || watch_.is_late(); }
+  void repeat_late_request();
+  [[nodiscard]] bool is_waiting_for_damaged_nodes() const;
+  void stop_for_damage();
+  // The only way to end before the last episode. It records the result for the last step of the watch.
+  void stop(WaitResult result, std::string reason);
 
   // --- absence.cpp: up to the victim's return ---
   void prepare();
@@ -135,10 +164,10 @@ class Player {
   void preload();
   void preload_batch(std::uint64_t batches_left, std::uint64_t rollovers);
   void corrupt_victim();
-  void end_without_answer();
 
   // --- audit.cpp ---
   void audit();
+  [[nodiscard]] Nodes silent_members() const;
   void compare_replicas();
   void require_service(Request::Kind kind, const std::vector<std::uint64_t>& keys);
   void undo(Id& member_change);
@@ -147,6 +176,7 @@ class Player {
 
   const std::vector<ComposedEpisode> episodes_;
   const PlayerOptions options_;
+  service::ServiceWatch& watch_;
   Script script_;
   NemesisCalls nemesis_;
   EpisodeClients clients_;
@@ -171,8 +201,8 @@ class Player {
   EpisodeFaults faults_{{}, {}};
   Progress at_;
   Parts::Load load_ = Parts::Load::steady;
-  bool is_polling_ = false;
-  Instant next_poll_ = {};
+  bool is_polling_ = false, is_step_late_ = false;
+  Instant next_poll_ = {}, next_repetition_ = {};
 };
 
 }  // namespace faultline::composed

@@ -19,7 +19,7 @@ struct PropertyWord {
 constexpr auto usual_claims = std::to_array<PropertyWord>({
     {"consistency", "Operations are consistent"},
     {"durability", "No acknowledged write is lost"},
-    {"failover", "A majority serves writes on its own"},
+    {"failover", "A majority fails over"},
     {"recovery", "The cluster serves again after faults"},
     {"outage", "No outage is too long"},
     {"crashes", "No node crashes"},
@@ -27,7 +27,7 @@ constexpr auto usual_claims = std::to_array<PropertyWord>({
     {"replicas", "Replicas hold the same data"},
     {"raft", "Terms only rise, with one leader each"},
     {"assertions", "The system's own checks pass"},
-    {"episodes", "Every episode passes its audits"},
+    {"episodes", "The episodes pass their audits"},
     {"faults", "The faults take effect"},
     {"operations", "The clients get answers"},
     {"observation", "The whole system is observed"},

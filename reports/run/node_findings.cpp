@@ -12,6 +12,7 @@
 #include <faultline/raft_invariants.hpp>
 #include <faultline/text.hpp>
 
+#include "experience.hpp"
 #include "faults.hpp"
 #include "words.hpp"
 
@@ -252,6 +253,10 @@ class NodeFindingList {
       finding.fault_before = fault_before(history_, bands_, event);
     }
     finding.evidence = first_lines(event.log, most_evidence_lines);
+    if (finding.detector == "outage" && event.log.empty()) {
+      for (const auto& [node, own] : reports::outages_by_node(history_))
+        finding.evidence.push_back(node + ": " + own.front().sentence());
+    }
     finding.key_line = event.line;
     return finding;
   }

@@ -9,6 +9,9 @@ namespace faultline {
 // The extra of such an invocation that has the node's name.
 inline constexpr const char* addressee_field = "to";
 
+// An invocation of any process with this extra is performed by a client that is opened anew.
+inline constexpr const char* new_client_field = "new_client";
+
 // Each client stays with one node and has one operation at a time. Client c begins as process first_addressed_process
 // + c, and after an `info` continues as a process that is higher by most_addressed_clients.
 inline constexpr Process first_addressed_process = 1'000'000, most_addressed_clients = 1000;

@@ -23,6 +23,7 @@ inline constexpr const char* client_is_starting = "starting";  // a value of tha
 struct Availability {
   enum class Level : std::uint8_t { nowhere, somewhere, everywhere };
   Level reads = Level::nowhere, writes = Level::nowhere;
+  bool was_redirected = false;  // another node than the one that was probed has given an answer
 
   friend bool operator==(const Availability&, const Availability&) = default;
 };
@@ -86,6 +87,7 @@ class ServiceProbe {
   WorkloadInfo workload_;
   std::vector<Node> nodes_;
   std::int64_t last_value_;
+  bool was_redirected_ = false;
 };
 
 // The nth write of a run's bursts. Like a probe it is not recorded, and touches no key of the workload. A value that is a

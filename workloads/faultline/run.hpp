@@ -16,10 +16,15 @@
 #include <faultline/world.hpp>
 
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string_view>
 
 namespace faultline {
+
+namespace service {
+class ServiceWatch;  // workloads/service/service_watch.hpp
+}
 
 // See recovery.hpp. What the check finds is recorded as a SystemEvent.
 struct RecoveryPlan {
@@ -34,6 +39,8 @@ struct RecoveryPlan {
   std::function<std::vector<std::string>()> departed = {};
   // How much of `limit` the main phase has already waited in vain.
   std::function<Duration()> waited = {};
+  // It sees all events of the run; the caller records its notes and findings. Null: only the end of the run is judged.
+  std::shared_ptr<service::ServiceWatch> watch = {};
 };
 
 struct Plan {
@@ -82,6 +89,11 @@ struct RunOptions {
   // The nemesis stays free while its operations are in flight, so that a fault can begin inside another one's start or
   // end. REQUIRES: the world can perform several at once, and repeats their extra `decision` in the completions.
   bool overlaps_faults = false;
+  // While the watch of the RecoveryPlan finds the cluster late, the nemesis is not asked, and the time limit is
+  // postponed. Without this, only a cluster without faults is waited for.
+  bool holds_faults = false;
+  // Half way through a stall of the main phase, each client is opened anew. REQUIRES: the world knows new_client_field.
+  bool renews_clients = false;
 };
 
 struct RunResult {

@@ -96,6 +96,7 @@ Value Supervisor::await_replicas() {
   }
   if (!patience) return unchecked("there is no leader");
   auto failure = catch_up.failure();
+  if (!failure) record_agreement("catch-up", catch_up.level_nodes(), catch_up.leader_seen());
   if (!failure) return node_list_as("caught_up", catch_up.caught_up());
   if (is_lag_of_damaged_nodes(*failure)) return node_list_as("behind", failure->nodes);
   if (patience->is_starved() && !catch_up.stands_still()) {

@@ -90,6 +90,13 @@ void CatchUp::compare(const std::string& node, const NodeStatus& status) {
   difference_ = has_other_members && !(is_leader_idle_ && has_other_data) ? "members" : "digests";
 }
 
+std::vector<std::string> CatchUp::level_nodes() const {
+  if (!goal_ || leader_.empty()) return {};
+  std::vector<std::string> nodes = caught_up_;
+  nodes.push_back(leader_);
+  return nodes;
+}
+
 bool CatchUp::has_lasting_difference() const { return !differing_.empty() && now_ - differs_since_ >= grace_; }
 
 bool CatchUp::stands_still() const {

@@ -31,6 +31,8 @@ class CatchUp {
   // When the first leader was seen; no_time if none was.
   [[nodiscard]] Instant leader_seen() const { return leader_seen_; }
   [[nodiscard]] const std::vector<std::string>& caught_up() const { return caught_up_; }
+  // Those and the leader, if the status has positions.
+  [[nodiscard]] std::vector<std::string> level_nodes() const;
 
  private:
   void compare(const std::string& node, const NodeStatus& status);

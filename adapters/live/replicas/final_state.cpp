@@ -25,6 +25,18 @@ Result<void> Supervisor::check_final_state(const std::function<bool()>& is_stopp
   return {};
 }
 
+void Supervisor::record_agreement(const char* property, std::vector<std::string> nodes, Instant since) {
+  if (nodes.size() < 2) return;
+  record({.kind = SystemEvent::Kind::expectation,
+          .nodes = std::move(nodes),
+          .time = since,
+          .what = property,
+          .line = "the replicas to agree",
+          .waited = steady_now() - since,
+          .result = WaitResult::met,
+          .limit = recovery_limit_});
+}
+
 void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
   constexpr Duration pause = std::chrono::milliseconds(100);
   const StatusProbe& probe = cluster_.options.status;
@@ -70,6 +82,10 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
          .time = steady_now(),
          .what = "The followers were not compared with a leader, because the status probe saw only the roles " +
                  join(std::vector(roles.begin(), roles.end()), ", ") + "; name the leader's in [node] status.leader."});
+  }
+  if (!failure) {
+    record_agreement("catch-up", comparison.caught_up(), comparison.began());
+    record_agreement("replicas", comparison.agreeing(), comparison.began());
   }
   if (!failure && probe.compare) {
     std::vector<NodePlace> places;

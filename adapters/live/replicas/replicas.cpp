@@ -43,6 +43,25 @@ std::vector<std::string> ReplicaComparison::behind() const {
   return nodes;
 }
 
+std::vector<std::string> ReplicaComparison::agreeing() const {
+  std::vector<std::string> nodes;
+  for (const auto& [node, answer] : answers_) {
+    const bool is_same = answer && !answer.value().digest.empty() &&
+                         (nodes.empty() || answers_.at(nodes.front()).value().digest == answer.value().digest);
+    if (!is_same) return {};
+    nodes.push_back(node);
+  }
+  return nodes;
+}
+
+std::vector<std::string> ReplicaComparison::caught_up() const {
+  std::vector<std::string> nodes;
+  for (const auto& [node, answer] : answers_) {
+    if (answer && position_of(answer.value()) >= goal_) nodes.push_back(node);
+  }
+  return nodes;
+}
+
 bool ReplicaComparison::is_decided() const {
   constexpr Duration lasting = std::chrono::seconds(2), search_for_one_position = std::chrono::seconds(5);
   constexpr std::size_t least_rounds = 3;

@@ -29,6 +29,10 @@ class ReplicaComparison {
   [[nodiscard]] bool is_decided() const;
   // `diverged`; `inconclusive` if a node gave no status; nothing if they agree. For when it is decided, or the time is over.
   [[nodiscard]] std::optional<SystemEvent> failure() const;
+  // All nodes if they have one digest, and otherwise none.
+  [[nodiscard]] std::vector<std::string> agreeing() const;
+  [[nodiscard]] std::vector<std::string> caught_up() const;
+  [[nodiscard]] Instant began() const { return began_; }
 
  private:
   [[nodiscard]] std::vector<std::string> differing() const;

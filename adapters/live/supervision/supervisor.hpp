@@ -126,6 +126,8 @@ class Supervisor {
   void record_assertion(std::size_t node, std::string_view line);  // every line of a log or of assertions; any thread
   void tell_status_watch(std::size_t node);
   void compare_replicas(const std::function<bool()>& is_stopping);
+  // The evidence for a property of the replicas.
+  void record_agreement(const char* property, std::vector<std::string> nodes, Instant since);
   ReplicaComparison::Answers ask_replicas(const Indices& which, bool wants_digest);
   [[nodiscard]] bool is_lag_of_damaged_nodes(const SystemEvent& failure) const;
   [[nodiscard]] Indices replicas_to_await() const;

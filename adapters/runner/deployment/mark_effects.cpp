@@ -111,19 +111,4 @@ EffectEvidence effect_evidence(const DeploymentConfig& deployment, const std::ve
   return evidence;
 }
 
-std::optional<SystemEvent> excessive_outage(const History& history, Duration limit) {
-  const std::vector<reports::Outage> outages = reports::outages(history, limit);
-  const auto longest = std::ranges::find(outages, false, &reports::Outage::of_reads);
-  if (longest == outages.end() || longest->lasted <= limit) return std::nullopt;
-  SystemEvent event{.kind = SystemEvent::Kind::stalled,
-                    .time = longest->from + longest->lasted,
-                    .what = "outage",
-                    .line = fmt::format("{} The limit is {} (max-outage).", longest->sentence(), to_text(limit)),
-                    .waited = longest->lasted,
-                    .cause = "outage"};
-  for (const auto& [node, own] : reports::outages_by_node(history))
-    event.log.push_back(node + ": " + own.front().sentence());
-  return event;
-}
-
 }  // namespace faultline::runner

@@ -1,4 +1,4 @@
-// What the clients saw of the user's marks, command and actions, and whether an outage was too long. Pure.
+// What the clients saw of the user's marks, command and actions. Pure.
 #pragma once
 
 #include <faultline/goals.hpp>
@@ -23,8 +23,5 @@ struct EffectEvidence {
 // `identity_change` is what the target has seen change among the members during the whole run.
 EffectEvidence effect_evidence(const DeploymentConfig& deployment, const std::vector<MarkEffect>& effects,
                                const std::string& identity_change);
-
-// The longest time without a successful write, if that is above the limit.
-std::optional<SystemEvent> excessive_outage(const History& history, Duration limit);
 
 }  // namespace faultline::runner

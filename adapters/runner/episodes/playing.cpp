@@ -3,7 +3,6 @@
 #include <deque>
 #include <faultline/addressed.hpp>
 
-#include "failover/failover.hpp"
 #include "nemesis/player/player.hpp"
 #include "sampling.hpp"
 
@@ -12,17 +11,17 @@ namespace {
 
 class EpisodeDriver final : public Generator::Node, public std::enable_shared_from_this<EpisodeDriver> {
  public:
-  EpisodeDriver(const RunConfig& config, composed::PlayerOptions options, Generator workload,
-                const live::Target& target)
-      : target_(target),
+  EpisodeDriver(const RunConfig& config, composed::PlayerOptions options, Generator workload, PlayedCluster cluster,
+                service::ServiceWatch& watch)
+      : cluster_(std::move(cluster)),
         can_pace_(takes_load_faults(config.workload)),
-        player_(config.faults.schedule.value_or(Schedule()), std::move(options)),
+        player_(config.faults.schedule.value_or(Schedule()), std::move(options), watch),
         workload_(std::move(workload)) {}
 
   Step op(const Context& context) const override {
     constexpr Duration between_looks = std::chrono::milliseconds(8);
     if (context.now >= next_look_) {
-      player_.observe(target_.view_nodes(context.now));
+      player_.observe(cluster_.view(context.now));
       next_look_ = context.now + between_looks;
       has_news_ = true;
     }
@@ -61,7 +60,7 @@ class EpisodeDriver final : public Generator::Node, public std::enable_shared_fr
     return step;
   }
 
-  const live::Target& target_;
+  const PlayedCluster cluster_;
   const bool can_pace_;
   mutable composed::Player player_;
   mutable Generator workload_;
@@ -73,29 +72,31 @@ class EpisodeDriver final : public Generator::Node, public std::enable_shared_fr
 }  // namespace
 
 Duration longest_failover(const SystemConfig& system) {
-  return system.failover_limit.value_or(notable_outage) + std::chrono::seconds(8);
+  return system.failover_limit.value_or(service::notable_outage) + std::chrono::seconds(8);
 }
 
-Generator play_episodes(const RunConfig& config, Generator workload, live::Target& target, Availability before_faults) {
+Generator play_episodes(const RunConfig& config, Generator workload, PlayedCluster cluster,
+                        service::ServiceWatch& watch) {
   const auto& description = config.system.description;
   const Drawing drawing = drawing_of(config);
   composed::PlayerOptions options{
-      .nodes = target.nodes(),
-      .spares = target.faults().spares(),
+      .nodes = cluster.nodes,
+      .spares = cluster.spares,
       .workload = config.workload,
       .deletes = config.deletes_cold_keys || (description && can_check_deletes(*description, config.check.consistency)),
-      .service = before_faults,
       .recovery_limit = config.system.recovery_limit,
       .failover_limit = longest_failover(config.system),
       .actions = drawing.actions,
       .files = drawing.files,
       .preload_value_size = preload_value_size(config),
+      .longest_election = config.system.failover_limit.value_or(config.system.recovery_limit),
       .first_election_limit = std::min<Duration>(config.system.recovery_limit, config.time_limit / 2)};
   // Each further client would be a program that has to start.
   if (description && !description->client.run.empty()) options.clients_per_node = kept_clients_per_node;
   // The clients of mvcc follow the faults.
   if (!config.mvcc) workload = on_clients(std::move(workload));
-  return Generator(std::make_shared<EpisodeDriver>(config, std::move(options), std::move(workload), target));
+  return Generator(
+      std::make_shared<EpisodeDriver>(config, std::move(options), std::move(workload), std::move(cluster), watch));
 }
 
 }  // namespace faultline::runner

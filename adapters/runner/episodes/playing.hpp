@@ -1,19 +1,25 @@
 // Drives a composed::Player from the run loop of a live run.
 #pragma once
 
-#include <faultline/live/target.hpp>
-#include <faultline/recovery.hpp>
+#include <faultline/node_view.hpp>
 
 #include "adapters/runner/run_config.hpp"
+#include "workloads/service/service_watch.hpp"
 
 namespace faultline::runner {
 
+struct PlayedCluster {
+  std::vector<NodeName> nodes, spares;
+  std::function<std::vector<NodeView>(Instant now)> view;
+};
+
 // The episodes of the run's schedule, with the workload's clients at the pace that each step allows. It is exhausted
 // after the last episode, or after an audit that has failed. REQUIRES: it is the run's whole main generator, because it
-// keeps its state in place and each of its answers must be used. The target outlives it.
-Generator play_episodes(const RunConfig& config, Generator workload, live::Target& target, Availability before_faults);
+// keeps its state in place and each of its answers must be used. The watch outlives it.
+Generator play_episodes(const RunConfig& config, Generator workload, PlayedCluster cluster,
+                        service::ServiceWatch& watch);
 
-// How long an episode keeps the leader away if no other is elected. That is enough to show a missing failover.
+// How long an episode keeps the leader away if no other is elected, and none is owed. That is enough to report it.
 Duration longest_failover(const SystemConfig& system);
 
 }  // namespace faultline::runner

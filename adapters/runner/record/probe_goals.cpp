@@ -4,7 +4,12 @@
 #include <faultline/system_event.hpp>
 #include <faultline/systems/target.hpp>
 
+#include <fmt/format.h>
+
 #include <algorithm>
+
+#include "history/base/phrases.hpp"
+#include "workloads/service/service_watch.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -35,14 +40,35 @@ std::optional<TestGoal> goal_of_redirects(const History& history) {
   return std::nullopt;
 }
 
+// A failover that is not promised is never tested. One that took long gets a line all the same.
+std::optional<TestGoal> goal_of_failover(const RunConfig& config, const History& history) {
+  const SystemConfig& system = config.system;
+  if (config.faults.packages.empty() || system.nodes < 3 || !service::blindness_under(config.workload).empty())
+    return std::nullopt;
+  TestGoal goal{.area = TestGoal::Area::analysis, .name = "failover", .need = TestGoal::Need::listed};
+  for (const SystemEvent& wait : system_events(history, SystemEvent::Kind::expectation)) {
+    if (wait.what != "failover") continue;
+    if (wait.result == WaitResult::not_owed)
+      return goal_with_count(
+          goal.area, "failover", 0,
+          fmt::format(
+              "{} were a connected majority, but served no write for {}; set fails-over-within to make that a finding",
+              join(wait.nodes, ", "), to_text(wait.waited)));
+    if (wait.result == WaitResult::met && system.failover_limit) goal.attempts = ++goal.count;
+  }
+  if (!system.failover_limit && !system.server_flags.empty())
+    return goal_with_count(goal.area, "failover", 0,
+                           "it has no limit with server flags of your own; add --fails-over-within");
+  if (goal.count == 0)
+    goal.reason = system.failover_limit ? "no untouched majority was on its own for long enough" : "it has no limit";
+  return goal;
+}
+
 // etcd ignores its flags beside a configuration file, and only that file can shorten the log of every release.
-std::vector<TestGoal> goals_turned_off_by_flags(const RunConfig& config, const ProbeRecord& record) {
+std::vector<TestGoal> goals_turned_off_by_flags(const RunConfig& config) {
   const SystemConfig& system = config.system;
   if (system.server_flags.empty()) return {};
   std::vector<TestGoal> goals;
-  if (record.failover && !record.failover->is_shown() && !system.failover_limit)
-    goals.push_back(goal_with_count(TestGoal::Area::analysis, "failover", 0,
-                                    "it has no limit with server flags of your own; add --fails-over-within"));
   if (system.row->facts.name != "etcd") return goals;
   if (system.nodes > 1 && (config.mvcc || config.faults.is_sampled))
     goals.push_back(goal_with_count(TestGoal::Area::fault, "snapshots", 0,
@@ -76,10 +102,8 @@ std::vector<TestGoal> probe_goals(const RunConfig& config, const History& histor
   if (!system.is_running() && config.concurrency < system.nodes)
     goals.push_back(goal_with_count(probe, "final reads through every node", 0, "there are fewer clients than nodes"));
   std::ranges::copy(record.of_deployment, std::back_inserter(goals));
-  const std::vector<TestGoal> turned_off = goals_turned_off_by_flags(config, record);
-  std::ranges::copy(turned_off, std::back_inserter(goals));
-  if (record.failover && std::ranges::count(turned_off, "failover", &TestGoal::name) == 0)
-    goals.push_back(*record.failover);
+  if (const auto failover = goal_of_failover(config, history)) goals.push_back(*failover);
+  std::ranges::move(goals_turned_off_by_flags(config), std::back_inserter(goals));
   for (const Analysis one : analyses_of(config.workload, config.check.consistency)) {
     switch (one) {
       case Analysis::model: break;  // The verdict has its evidence.

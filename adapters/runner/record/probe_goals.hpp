@@ -3,7 +3,7 @@
 // A probe that succeeds leaves no note in the history, so only the run itself can make this list. verdict.json keeps it.
 #pragma once
 
-#include <faultline/goals.hpp>
+#include <faultline/properties.hpp>
 #include <faultline/recovery.hpp>
 
 #include "run_config.hpp"
@@ -16,8 +16,8 @@ struct ProbeRecord {
   bool has_probed_recovery = false;
   bool has_checked_final_state = false;
   bool can_compare_members = false, has_compared_members = false;
-  std::optional<TestGoal> failover = {};     // if the run could have shown one
   std::vector<TestGoal> of_deployment = {};  // the command, actions, marks, and members that were not examined
+  std::vector<Property> of_deployment_properties = {};  // they come first, and replace those with their ids
   std::string effect = {};
 };
 

@@ -1,0 +1,196 @@
+#include "run_properties.hpp"
+
+#include <faultline/analyses.hpp>
+#include <faultline/effects.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "nemesis/episodes/situations.hpp"
+#include "workloads/proposed.hpp"
+#include "workloads/service/requests.hpp"
+
+namespace faultline::runner {
+namespace {
+
+Property stated(const char* id, const char* unit, std::string lack) {
+  Property property = usual_property(id);
+  property.unit = unit;
+  property.lack = std::move(lack);
+  return property;
+}
+
+std::string blindness_of(const RunConfig& config) {
+  if (config.system.is_running() || !config.faults.marks.empty())
+    return "faultline does not know which faults are in force";
+  return service::blindness_under(config.workload);
+}
+
+Property stated_failover(const RunConfig& config) {
+  Property property = stated("failover", "time",
+                             "no fault kept the leader away until the others served; add --nemesis kill or partition");
+  if (const auto limit = config.system.failover_limit) {
+    property.claim = "A majority fails over within " + to_text(*limit);
+  } else {
+    property.lack = "it has no limit; set fails-over-within";
+  }
+  if (const std::string blindness = blindness_of(config); !blindness.empty()) property.lack = blindness;
+  return property;
+}
+
+// The properties that only a status probe can show.
+std::vector<Property> stated_by_status(const SystemConfig& system) {
+  const auto status = system.description ? system.description->node.status.value_or(systems::StatusDescription())
+                                         : systems::StatusDescription();
+  const auto lack = [&](bool is_described, const char* fields, const char* otherwise) {
+    return is_described || !system.description ? otherwise : fmt::format("add {} to [node] status", fields);
+  };
+  const bool has_positions = !status.role.empty() && !(status.applied.empty() && status.commit.empty());
+  const bool has_terms = !status.term.empty() || !status.log.empty();
+  return {stated("catch-up", "comparison", lack(has_positions, "`role` and `applied`", "too few sound nodes answered")),
+          stated("replicas", "comparison",
+                 lack(!status.digest.empty(), "`digest`", "too few sound nodes were seen at one position")),
+          stated("raft", "status sample", lack(has_terms, "`role` and `term`", "no status sample has a term"))};
+}
+
+bool can_show_lost_writes(const RunConfig& config) {
+  const std::string& level = config.check.consistency;
+  const bool is_counted = std::ranges::count(analyses_of(config.workload, level), Analysis::durability) > 0;
+  // Transactions on registers may be ordered so that the final reads miss a write, unless real time counts.
+  if (config.workload.objects == Objects::transactions) return config.workload.name == "append" || level.empty();
+  return level.empty() || level == "linearizable" || is_counted;
+}
+
+std::vector<Property> stated_properties(const RunConfig& config) {
+  const SystemConfig& system = config.system;
+  const Objects objects = config.workload.objects;
+  std::vector<Property> list{usual_property("consistency")};
+  const bool has_data = objects == Objects::values || objects == Objects::sets || objects == Objects::transactions;
+  if (has_data && !is_proposed(config.workload))
+    list.push_back(stated("durability", "key", "no written key was read at the end"));
+  if (!system.is_running() && system.nodes >= 3) list.push_back(stated_failover(config));
+  if (const auto limit = config.deployment.max_outage) {
+    list.push_back(stated("outage", "", "no write was sent"));
+    list.back().claim = "No outage is longer than " + to_text(*limit);
+    list.back().is_required = true;
+  }
+  list.push_back(stated("recovery", "time", "the run did not get to its recovery check"));
+  list.back().claim = "A healed cluster serves within " + to_text(system.recovery_limit);
+  if (system.is_running()) return list;
+  list.push_back(stated("crashes", "node", ""));
+  if (system.nodes > 1) std::ranges::move(stated_by_status(system), std::back_inserter(list));
+  if (system.description && !system.description->checks.empty())
+    list.push_back(stated("assertions", "command", "the cluster had not recovered"));
+  if (config.faults.has_episodes())
+    list.push_back(stated("episodes", "episode", "none came to its end; give it more time"));
+  if (!config.faults.packages.empty()) list.push_back(stated("faults", "fault", "none had an effect"));
+  return list;
+}
+
+// A wait that is broken has a finding too. If that were missing, the doubt would still keep the run from passing.
+void add_wait(Property& property, const SystemEvent& wait) {
+  const bool is_against_system = wait.result == WaitResult::broken || wait.result == WaitResult::undecided;
+  if (is_against_system && property.doubt.empty()) property.doubt = wait.detail;
+  if (wait.result == WaitResult::not_owed || property.id == "episodes") return;
+  const bool is_timed = property.id == "failover" || property.id == "recovery";
+  if (is_timed) ++property.attempts;
+  if (wait.result != WaitResult::met) return;
+  ++property.count;
+  if (is_timed || property.id == "outage") property.slowest = std::max(property.slowest, wait.waited);
+}
+
+void add_keys_read_back(Property& property, const RunConfig& config, const History& history) {
+  if (!can_show_lost_writes(config)) {
+    property.lack = "this level allows a read to miss a write; use a workload of sets or appends";
+  } else if (!system_events(history, SystemEvent::Kind::lost_writes).empty()) {
+    property.lack = "writes were lost, and the description says durable = false";
+  } else {
+    auto after_writes = static_cast<EventIndex>(history.size());
+    const auto begins_write = [](const Event& event) {
+      return event.process >= 0 && event.type == EventType::invoke && service::need_of(event) == service::Need::writes;
+    };
+    while (after_writes > 0 && !begins_write(history.event(after_writes - 1))) --after_writes;
+    const UnreadKeys unread = unread_keys(config.workload, history, after_writes);
+    property.count = unread.written - unread.count;
+    property.attempts = unread.written;
+    property.evidence = "read back at the end";
+  }
+}
+
+std::uint64_t count_of(const auto& range, const auto& holds) {
+  return static_cast<std::uint64_t>(std::ranges::count_if(range, holds));
+}
+
+// The evidence that is no wait.
+void add_observations(Property& property, const RunConfig& config, const History& history, const ProbeRecord& record) {
+  const std::string& id = property.id;
+  if (id == "durability") {
+    add_keys_read_back(property, config, history);
+  } else if (id == "failover" && !config.system.failover_limit) {
+    property.count = property.attempts = 0;
+  } else if (id == "outage") {
+    property.evidence = "writes were answered";
+  } else if (id == "recovery") {
+    for (const SystemEvent& event : system_events(history, SystemEvent::Kind::inconclusive))
+      property.doubt = event.what;
+  } else if (id == "crashes") {
+    property.count = config.system.nodes;
+    property.evidence = "watched";
+  } else if (id == "raft") {
+    const auto has_term = [](const SystemEvent& sample) { return sample.status.term.has_value(); };
+    property.count = count_of(system_events(history, SystemEvent::Kind::status), has_term);
+  } else if (id == "assertions" && record.has_checked_final_state && config.system.description) {
+    property.count = config.system.description->checks.size();
+  } else if (id == "episodes") {
+    property.count = count_of(composed::episode_records(history), [](const auto& one) { return one.ended != no_time; });
+  } else if (id == "faults") {
+    const std::vector<FaultRecord> faults = fault_records(history);
+    property.count =
+        count_of(faults, [](const FaultRecord& fault) { return fault.was_injected() && took_effect(fault); });
+    property.attempts = faults.size();
+  } else if (id == "operations") {
+    property.attempts = history.operation_count();
+    for (OperationIndex o = 0; o < history.operation_count(); ++o)
+      property.count += history.outcome(o) == Outcome::ok ? 1 : 0;
+    property.evidence = "succeeded";
+  }
+}
+
+}  // namespace
+
+service::WatchOptions watch_options(const RunConfig& config, std::vector<NodeName> nodes, Availability before_faults) {
+  const SystemConfig& system = config.system;
+  const auto status = system.description ? system.description->node.status : std::nullopt;
+  return {.nodes = std::move(nodes),
+          .workers = config.concurrency,
+          .limits = {system.recovery_limit, system.failover_limit, config.deployment.max_outage},
+          .before = before_faults,
+          .blindness = blindness_of(config),
+          .has_exact_positions = !status || status->log.empty()};
+}
+
+void show_nodes(service::ServiceWatch& watch, const std::vector<NodeView>& views, Instant now) {
+  std::vector<service::NodeSample> samples;
+  samples.reserve(views.size());
+  for (const NodeView& view : views) samples.push_back({view.name, view.is_up, view.status, view.sampled});
+  watch.see_nodes(samples, now);
+}
+
+std::vector<Property> run_properties(const RunConfig& config, const History& history, const ProbeRecord& record) {
+  const std::vector<SystemEvent> waits = system_events(history, SystemEvent::Kind::expectation);
+  std::vector<Property> own = stated_properties(config);
+  own.push_back(stated("operations", "operation", "none succeeded"));
+  std::vector<Property> list = record.of_deployment_properties;
+  for (Property& property : own) {
+    if (std::ranges::count(list, property.id, &Property::id) > 0) continue;
+    for (const SystemEvent& wait : waits) {
+      if (wait.what == property.id) add_wait(property, wait);
+    }
+    add_observations(property, config, history, record);
+    list.push_back(std::move(property));
+  }
+  return list;
+}
+
+}  // namespace faultline::runner

@@ -1,0 +1,230 @@
+#include "fault_state.hpp"
+
+#include <algorithm>
+
+namespace faultline::service {
+namespace {
+
+// The links that drop or hold all messages, each as its receiver and its sender.
+using CutLinks = std::set<std::pair<std::string, std::string>>;
+
+bool is_among(FaultKind kind, std::initializer_list<FaultKind> kinds) { return std::ranges::count(kinds, kind) > 0; }
+
+// The texts of a list, or the keys of a map.
+NodeNames names_in(const Value& names) {
+  NodeNames all;
+  for (const Value& name : names.is_list() ? names.as_list() : std::span<const Value>())
+    all.emplace_back(name.as_text());
+  for (const auto& entry : names.is_map() ? names.as_map() : std::span<const Value::Entry>())
+    all.emplace_back(entry.first.as_text());
+  return all;
+}
+
+// Empty unless the fault does nothing but cut links between nodes.
+CutLinks links_cut_by(FaultKind kind, const Value& fault) {
+  const Value& parameters = fault.get("parameters");
+  CutLinks cut;
+  if (kind == FaultKind::partition && parameters.get("clients").is_null()) {
+    for (const std::string& receiver : names_in(fault.get("grudge"))) {
+      for (const std::string& sender : names_in(fault.get("grudge").get(receiver))) cut.emplace(receiver, sender);
+    }
+  }
+  if (kind == FaultKind::clog && parameters.get("streams") == Value(true) && parameters.get("links").is_list()) {
+    for (const Value& link : parameters.get("links").as_list())
+      cut.emplace(link.as_list()[1].as_text(), link.as_list()[0].as_text());
+  }
+  return cut;
+}
+
+// The running nodes that are fully connected to `first`. Empty if any of their links works in part, or leads outside.
+NodeNames clean_side_of(const std::string& first, const NodeNames& running, const CutLinks& cut) {
+  const auto open_directions = [&](const std::string& a, const std::string& b) {
+    return 2 - cut.count({a, b}) - cut.count({b, a});
+  };
+  NodeNames side;
+  std::ranges::copy_if(running, std::back_inserter(side),
+                       [&](const std::string& node) { return open_directions(first, node) > 0; });
+  for (const std::string& inside : side) {
+    for (const std::string& node : running) {
+      if (open_directions(inside, node) != (std::ranges::count(side, node) > 0 ? 2 : 0)) return {};
+    }
+  }
+  return side;
+}
+
+bool is_routine_action(const Value& name) {
+  return std::ranges::count(std::array{Value("transfer"), Value("compact"), Value("defragment")}, name) > 0;
+}
+
+bool is_note_of(const Event& note, SystemEvent::Kind kind) { return note.f == to_note({.kind = kind}).f; }
+
+}  // namespace
+
+bool FaultState::see_note(const Event& note) {
+  using Kind = SystemEvent::Kind;
+  const FaultKind kind = fault_kind_named(note.f.substr(note.f.find('-') + 1));
+  if (kind == FaultKind::load || note.f == "node-status") return false;
+  if (note.f.starts_with("start-")) {
+    see_start(note, kind);
+  } else if (note.f.starts_with("stop-")) {
+    see_stop(note, kind);
+  } else if (note.f == "heal-all") {
+    see_healing(note);
+  } else if (std::ranges::any_of(std::array{Kind::exited, Kind::logged, Kind::restart_failed, Kind::stalled},
+                                 std::bind_front(is_note_of, std::cref(note)))) {
+    has_finding_ = has_finding_ || note.value.get("excuse").is_null();
+    for (const std::string& node : names_in(note.value.get("nodes"))) {
+      if (is_note_of(note, Kind::restart_failed)) damaged_.insert(node);
+      note_restart(node, note.time);
+    }
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void FaultState::see_start(const Event& note, FaultKind kind) {
+  const Value& decision = note.extra.get("decision");
+  if (note.type == EventType::invoke) return active_.push_back({kind, note.value, decision, note.time});
+  const auto fault = std::ranges::find_if(active_, [&](const ActiveFault& one) {
+    return one.kind == kind && one.decision == decision && one.resolved.is_null();
+  });
+  if (fault == active_.end()) return;
+  fault->resolved = note.value;
+  fault->has_failed = !note.error().is_null();
+  if (!is_among(kind, {FaultKind::bit_flip, FaultKind::truncate})) return;
+  for (const std::string& node : names_in(note.value.get("nodes"))) damaged_.insert(node);
+}
+
+void FaultState::see_stop(const Event& note, FaultKind kind) {
+  const bool is_invocation = note.type == EventType::invoke;
+  const auto fault = std::ranges::find_if(active_, [&](const ActiveFault& one) {
+    const bool is_this = is_invocation ? one.asked == note.value : one.is_stopping;
+    return one.kind == kind && one.decision == note.extra.get("decision") && is_this;
+  });
+  if (fault == active_.end()) return;
+  fault->is_stopping = true;
+  if (is_invocation) return;
+  has_unhealed_fault_ = has_unhealed_fault_ || (!note.error().is_null() && !fault->has_failed);
+  see_aftermath(note.value, kind, note.time);
+  grant_grace(*fault, note.time);
+  active_.erase(fault);
+}
+
+void FaultState::see_healing(const Event& note) {
+  for (ActiveFault& fault : active_) fault.is_stopping = true;
+  if (note.type == EventType::invoke) return;
+  const Value& stopped = note.value.get("stopped");
+  for (const Value& fault : stopped.is_list() ? stopped.as_list() : std::span<const Value>())
+    see_aftermath(fault, fault_kind_named(fault.get("kind").as_text()), note.time);
+  for (const ActiveFault& fault : std::exchange(active_, {})) grant_grace(fault, note.time);
+  has_unhealed_fault_ = !note.error().is_null();
+  clocks_right_at_ = {};
+}
+
+// What the report of a fault's end says that it has left behind.
+void FaultState::see_aftermath(const Value& fault, FaultKind kind, Instant now) {
+  const Value& done = fault.get("done");
+  has_unhealed_fault_ = has_unhealed_fault_ || !done.get("refused").is_null() || !done.get("undo_refused").is_null();
+  if (!done.get("dropped_pages").is_null()) {
+    for (const std::string& node : names_in(fault.get("nodes"))) damaged_.insert(node);
+  }
+  for (const std::string& node : names_in(done.get("slewing_ms"))) {
+    const std::chrono::milliseconds slewing(done.get("slewing_ms").get(node).as_integer());
+    clocks_right_at_ = std::max(clocks_right_at_, now + slewing);
+  }
+  // A timer may have been set by the wrong clock, and a user's action may have taken a vote away.
+  const bool is_users_action = kind == FaultKind::action && !is_routine_action(fault.get("parameters").get("name"));
+  may_lack_failover_ = may_lack_failover_ || kind == FaultKind::clock || is_users_action;
+}
+
+void FaultState::grant_grace(const ActiveFault& fault, Instant now) {
+  using enum FaultKind;
+  const bool keeps_processes =
+      is_among(fault.kind, {partition, pause, clog, swizzle_clog, packet, slow_disk, pressure});
+  const NodeNames named = names_in(fault.resolved.get("nodes"));
+  const bool may_touch_all = named.empty() || is_among(fault.kind, {partition, clog, swizzle_clog, membership});
+  for (const std::string& node : may_touch_all ? nodes_ : named) {
+    Grace& grace = graces_[node];
+    // TCP and most retry loops back off exponentially, so a link may stay silent for as long again as it was cut.
+    grace.links_until = std::max(grace.links_until, now + (now - fault.began));
+    grace.catch_up_until = std::max(grace.catch_up_until, now + failover_limit());
+    if (!keeps_processes) note_restart(node, now);
+  }
+}
+
+void FaultState::note_restart(const std::string& node, Instant now) {
+  graces_[node].is_starting = true;
+  graces_[node].catch_up_until = now + limits_.recovery;
+}
+
+bool FaultState::see_process(const std::string& node, bool is_up, Instant now) {
+  if (std::ranges::count(nodes_, node) == 0) return false;
+  if (!is_up) return down_.insert(node).second;
+  if (down_.erase(node) == 0) return false;
+  note_restart(node, now);
+  return true;
+}
+
+bool FaultState::see_answer(const std::string& node, Instant now) {
+  const auto grace = graces_.find(node);
+  if (grace == graces_.end() || !grace->second.is_starting) return false;
+  const Instant restarted = grace->second.catch_up_until - limits_.recovery;
+  if (now <= restarted) return false;
+  grace->second.is_starting = false;
+  grace->second.catch_up_until = std::min(grace->second.catch_up_until, now + failover_limit());
+  return true;
+}
+
+// An audit does not try the links between followers.
+void FaultState::see_passed_audit() {
+  for (auto& [node, grace] : graces_) grace = {.links_until = grace.links_until};
+  may_lack_failover_ = false;
+}
+
+NodeNames FaultState::untouched_majority() const {
+  using enum FaultKind;
+  std::set<std::string> stopped = down_;
+  CutLinks cut;
+  for (const ActiveFault& fault : active_) {
+    if (fault.resolved.is_null() || fault.is_stopping || fault.has_failed) return {};
+    const NodeNames victims = names_in(fault.resolved.get("nodes"));
+    const bool is_on_disk = is_among(fault.kind, {io_error, fsync_error, enospc, slow_disk, crash_point});
+    const bool are_down =
+        std::ranges::all_of(victims, [this](const std::string& node) { return down_.contains(node); });
+    if (is_among(fault.kind, {FaultKind::kill, FaultKind::pause}) || (is_on_disk && are_down)) {
+      stopped.insert(victims.begin(), victims.end());
+      continue;
+    }
+    CutLinks links = links_cut_by(fault.kind, fault.resolved);
+    if (links.empty()) return {};
+    cut.merge(links);
+  }
+  NodeNames running = nodes_;
+  std::erase_if(running, [&](const std::string& node) { return stopped.contains(node); });
+  for (const std::string& first : running) {
+    NodeNames side = clean_side_of(first, running, cut);
+    const bool is_sound =
+        std::ranges::none_of(side, [this](const std::string& node) { return damaged_.contains(node); });
+    if (2 * side.size() > nodes_.size() && side.size() < nodes_.size() && is_sound) return side;
+  }
+  return {};
+}
+
+Duty FaultState::duty() const {
+  if (has_finding_) return {.excuse = "a node has failed already"};
+  if (has_unhealed_fault_) return {.excuse = "a fault could not be undone"};
+  if (2 * damaged_.size() >= nodes_.size()) return {.excuse = "too many nodes have damaged files"};
+  if (active_.empty() && down_.empty()) return {Duty::Kind::recovery, nodes_, limits_.recovery, clocks_right_at_, true};
+  if (may_lack_failover_) return {.excuse = "a clock fault or an action may still have an effect"};
+  Duty duty{Duty::Kind::failover, untouched_majority(), failover_limit(), {}, limits_.failover.has_value()};
+  if (duty.nodes.empty()) return {.excuse = "the faults in force leave no majority untouched"};
+  if (!duty.is_promised) duty.excuse = "fails-over-within is not set";
+  for (const auto& [node, grace] : graces_) {
+    if (std::ranges::count(duty.nodes, node) > 0)
+      duty.grace_until = std::max({duty.grace_until, grace.links_until, grace.catch_up_until});
+  }
+  return duty;
+}
+
+}  // namespace faultline::service

@@ -1,0 +1,39 @@
+// What an operation of a built-in workload asks of a cluster, and whether its completion shows that it got that. Pure.
+#pragma once
+
+#include <algorithm>
+
+#include "expectation.hpp"
+
+namespace faultline::service {
+
+inline bool is_named(std::string_view name, std::initializer_list<std::string_view> names) {
+  return std::ranges::count(names, name) > 0;
+}
+
+// Nothing for an operation that also succeeds on a node that serves nothing.
+inline std::optional<Need> need_of(const Event& invocation) {
+  if (is_named(invocation.f, {"watch", "begin", "defragment", "dequeue", "pop", "peek", "poll"})) return std::nullopt;
+  if (is_named(invocation.f, {"read", "get", "range"})) return Need::reads;
+  if (invocation.f != "txn" || !invocation.value.is_list()) return Need::writes;
+  const auto is_read = [](const Value& step) {
+    return step.is_list() && !step.as_list().empty() && step.as_list()[0] == Value("r");
+  };
+  return std::ranges::all_of(invocation.value.as_list(), is_read) ? Need::reads : Need::writes;
+}
+
+// Whether a healthy cluster has to accept it sooner or later. A compare-and-set, say, may always be refused.
+inline bool is_unconditional(const Event& invocation) {
+  return is_named(invocation.f,
+                  {"read", "get", "range", "write", "put", "append", "add", "enqueue", "txn", "transfer"});
+}
+
+// A refusal on the merits of the request is an answer too.
+inline bool is_answered(const Event& completion) {
+  if (completion.type != EventType::fail) return completion.type == EventType::ok;
+  if (!completion.error().is_string()) return !is_unconditional(completion);
+  const std::string_view error = completion.error().as_text();
+  return is_named(error, {"precondition-failed", "conflict"}) || error.starts_with("held");
+}
+
+}  // namespace faultline::service

@@ -1,0 +1,112 @@
+#include "wait_events.hpp"
+
+#include <faultline/node_cause.hpp>
+
+#include <fmt/format.h>
+
+#include "history/base/phrases.hpp"
+
+namespace faultline::service {
+namespace {
+
+std::string key_name(const Value& key) { return key.is_string() ? std::string(key.as_text()) : key.to_string(); }
+
+// "write", "read of r7"
+std::string request_name(const Subject& subject) {
+  const std::string kind = subject.need == Need::reads ? "read" : "write";
+  return subject.key.is_null() ? kind : kind + " of " + key_name(subject.key);
+}
+
+const char* property_at_stake(const Expectation& expectation) {
+  if (expectation.subject.need == Need::progress) return "catch-up";
+  if (expectation.duty->kind == Duty::Kind::outage) return "outage";
+  return expectation.duty->kind == Duty::Kind::failover ? "failover" : "recovery";
+}
+
+// As the clients saw it, with the time of grace.
+Duration whole_wait(const Expectation& expectation, Instant now) {
+  return std::max(std::min(now, expectation.ended) - expectation.since - expectation.lost, Duration());
+}
+
+SystemEvent as_missing_failover(SystemEvent event, const Expectation& expectation) {
+  event.what = "failover";
+  event.cause = "no failover: a connected majority served no write";
+  event.line = fmt::format(
+      "{} were a connected majority that no fault touched, but served no {} for {} (fails-over-within is {}).",
+      join(event.nodes, ", "), request_name(expectation.subject), to_text(event.waited),
+      to_text(expectation.duty->limit));
+  for (const std::string& node : event.nodes)
+    event.log.push_back(fmt::format("{} answered: {}", node, expectation.failures.at(node).last_answer));
+  return event;
+}
+
+SystemEvent as_lag(SystemEvent event, const Expectation& expectation) {
+  const std::string& node = expectation.subject.node;
+  event.kind = SystemEvent::Kind::diverged;
+  event.what = "never caught up";
+  event.line =
+      fmt::format("With all faults healed, {} stood still for {} while the leader advanced (recovers-within is {})",
+                  node, to_text(event.waited), to_text(expectation.duty->limit));
+  event.log = {node + ": " + expectation.failures.at(node).last_answer};
+  event.cause = stall_cause(event, {.leads = {{node, false}, {"", true}}});
+  return event;
+}
+
+SystemEvent as_stall(SystemEvent event, const Expectation& expectation) {
+  const std::string kind = request_name({expectation.subject.need});
+  event.what = kind + "s";
+  event.whole_cluster = expectation.subject.node.empty();
+  event.waited = expectation.duty->limit;
+  event.line = expectation.failures.at(event.nodes.front()).last_answer;
+  for (const std::string& node : event.nodes)
+    event.log.push_back(fmt::format("{} {}: {}", node, kind, expectation.failures.at(node).last_answer));
+  event.cause = stall_cause(event, {.node_names = expectation.duty->nodes});
+  if (!expectation.subject.key.is_null()) event.what += " of some keys";
+  std::vector<std::string> keys;
+  std::ranges::transform(expectation.failed_keys, std::back_inserter(keys), key_name);
+  if (!keys.empty()) event.detail = fmt::format("The keys that failed include {}.", join(keys, ", "));
+  return event;
+}
+
+}  // namespace
+
+SystemEvent wait_note(const Expectation& expectation, WaitResult result, Instant now) {
+  const bool is_progress = expectation.subject.need == Need::progress;
+  SystemEvent note{.kind = SystemEvent::Kind::expectation,
+                   .nodes = expectation.candidates(),
+                   .time = expectation.since,
+                   .what = property_at_stake(expectation),
+                   .line = is_progress ? "progress" : "a " + request_name(expectation.subject),
+                   .waited = whole_wait(expectation, now),
+                   .result = result,
+                   .limit = expectation.duty->limit};
+  if (result == WaitResult::met) {
+    // The time of grace does not count against the limit.
+    if (note.waited > note.limit) note.waited = expectation.waited(now);
+    return note;
+  }
+  note.detail = fmt::format("{} was awaited from {} for {}", note.line, join(note.nodes, ", "), to_text(note.waited));
+  if (result == WaitResult::not_owed) note.detail += "; " + expectation.duty->excuse;
+  if (result == WaitResult::undecided)
+    note.detail +=
+        ", but too few requests were answered after the limit to blame them; raise --rate, or shorten the clients' "
+        "timeout";
+  return note;
+}
+
+SystemEvent breach_event(const Expectation& expectation, Instant now) {
+  SystemEvent event{.kind = SystemEvent::Kind::stalled,
+                    .nodes = expectation.candidates(),
+                    .time = expectation.since,
+                    .waited = whole_wait(expectation, now)};
+  if (expectation.subject.need == Need::progress) return as_lag(std::move(event), expectation);
+  if (expectation.duty->kind == Duty::Kind::recovery) return as_stall(std::move(event), expectation);
+  if (expectation.duty->kind == Duty::Kind::failover) return as_missing_failover(std::move(event), expectation);
+  event.nodes.clear();
+  event.what = event.cause = "outage";
+  event.line = fmt::format("No write succeeded for {}. The limit is {} (max-outage).", to_text(event.waited),
+                           to_text(expectation.duty->limit));
+  return event;
+}
+
+}  // namespace faultline::service

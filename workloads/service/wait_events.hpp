@@ -1,0 +1,13 @@
+// An expectation that has ended, as a note of the history and as a finding. Pure.
+#pragma once
+
+#include "expectation.hpp"
+
+namespace faultline::service {
+
+// REQUIRES: it is not of a step.
+SystemEvent wait_note(const Expectation& expectation, WaitResult result, Instant now);
+// REQUIRES: it is broken.
+SystemEvent breach_event(const Expectation& expectation, Instant now);
+
+}  // namespace faultline::service
