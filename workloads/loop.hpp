@@ -43,7 +43,7 @@ class Loop {
       if (replace_after > Duration()) replace_hanging(replace_after);
       const Instant now = world_.now();
       if (failure_ || must_return(ends_at) || (now >= deadline && !works_overtime(now - deadline))) break;
-      const bool holds_nemesis = options_.holds_faults && is_cluster_late();
+      const bool holds_nemesis = (options_.holds_faults || now >= deadline) && is_cluster_late();
       Context asked = context(now);
       if (holds_nemesis) asked.free.erase(nemesis_worker);
       Step step = generator_.op(asked);
@@ -154,10 +154,7 @@ class Loop {
   [[nodiscard]] bool is_cluster_late() const { return is_main_phase_ && watch_ && watch_->is_late(); }
 
   [[nodiscard]] bool works_overtime(Duration so_far) const {
-    if (!is_cluster_late()) return false;
-    const service::Duty& duty = watch_->duty();
-    const bool may_wait = options_.holds_faults || duty.kind == service::Duty::Kind::recovery;
-    return may_wait && so_far / 2 < duty.limit + service::time_for_proof;
+    return is_cluster_late() && so_far / 2 < watch_->duty().limit + service::time_for_proof;
   }
 
   void dispatch(const Event& invocation) {

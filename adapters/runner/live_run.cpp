@@ -290,8 +290,7 @@ class LiveRun {
                        .operation_timeout = config_.operation_timeout};
     options.replace_after = config_.replace_after;
     options.overlaps_faults = config_.faults.schedule.has_value();
-    // A schedule that the user has written keeps its times.
-    options.holds_faults = !config_.faults.schedule || config_.faults.is_sampled || config_.faults.has_episodes();
+    options.holds_faults = may_hold_faults(config_.faults);
     options.renews_clients = config_.system.description && !config_.system.description->client.run.empty();
     options.drain_limit = options.operation_timeout * 3 + std::chrono::seconds(1);
     // The target bounds its own wait for the nodes, and reports those that do not come back.

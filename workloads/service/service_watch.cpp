@@ -136,7 +136,10 @@ void ServiceWatch::advance(Instant now) {
 
 void ServiceWatch::review() {
   if (outage_ && have_requests_ceased(*outage_, now_)) end(*outage_, outage_->last_answer);
-  is_late_ = false;
+  // The fault outlasts the proof of a missing failover, so that a replay of its schedule has time for the proof too.
+  const auto breach = breaches_.find(Duty::Kind::failover);
+  is_late_ =
+      breach != breaches_.end() && breach->second->duty == duty_ && now_ - breach->second->ended < duty_->limit / 2;
   for (const auto& [subject, wait] : open_) {
     if (have_requests_ceased(*wait, now_)) end(*wait, wait->last_answer);
     conclude(*wait);

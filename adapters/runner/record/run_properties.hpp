@@ -12,6 +12,11 @@ namespace faultline::runner {
 // How this run's ServiceWatch judges. `nodes` are the target's.
 service::WatchOptions watch_options(const RunConfig& config, std::vector<NodeName> nodes, Availability before_faults);
 
+// For RunOptions::holds_faults. A schedule that the user has written keeps its times.
+inline bool may_hold_faults(const FaultConfig& faults) {
+  return !faults.schedule || faults.is_sampled || faults.has_episodes();
+}
+
 // Shows the nodes to the watch.
 void show_nodes(service::ServiceWatch& watch, const std::vector<NodeView>& views, Instant now);
 

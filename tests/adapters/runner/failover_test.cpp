@@ -1,4 +1,4 @@
-#include "adapters/runner/failover/failover.hpp"
+#include "workloads/service/service_watch.hpp"
 
 #include <faultline/recovery.hpp>
 
@@ -11,13 +11,19 @@ namespace {
 
 using std::chrono::seconds;
 
+struct FailoverRecord {
+  std::uint64_t served = 0;
+  std::optional<SystemEvent> outage = {};
+};
+
 // A history of three nodes, second by second.
 class Failover : public testing::Test {
  protected:
-  void note(const std::string& f, const Fault& fault) {
-    for (const EventType type : {EventType::invoke, EventType::info})
-      ASSERT_TRUE(
-          history_.append({.type = type, .process = nemesis_process, .f = f, .value = to_value(fault), .time = now_}));
+  void note(const std::string& f, const Fault& fault, const Value& error = {}) {
+    Event event{.process = nemesis_process, .f = f, .value = to_value(fault), .time = now_};
+    ASSERT_TRUE(history_.append(event));
+    event.type = EventType::info;
+    ASSERT_TRUE(history_.append(error.is_null() ? event : event.with("error", error)));
   }
   void start(const Fault& fault) { note("start-" + fault.kind, fault); }
   void stop(const Fault& fault) { note("stop-" + fault.kind, fault); }
@@ -26,7 +32,7 @@ class Failover : public testing::Test {
     for (int second = 0; second < duration; ++second) {
       now_ += seconds(1);
       for (const NodeName& node : nodes) {
-        const Event write{.f = "write", .key = "r", .value = 1, .time = now_};
+        const Event write{.process = node.back() - '1', .f = "write", .key = "r", .value = 1, .time = now_};
         Event completion = write.with("node", node);
         completion.type = outcome;
         if (!silence.is_null()) completion = completion.with(silent_client_field, silence);
@@ -34,9 +40,25 @@ class Failover : public testing::Test {
       }
     }
   }
-  FailoverRecord check() {
+  // Faultline itself does not run from `frozen_from` on.
+  FailoverRecord check(Instant frozen_from = never) {
     note("heal-all", {});
-    return check_failover(history_, {"n1", "n2", "n3"}, seconds(3));
+    service::ServiceWatch watch({.nodes = {"n1", "n2", "n3"},
+                                 .workers = 3,
+                                 .limits = {seconds(10), seconds(3)},
+                                 .before = {.writes = Availability::Level::somewhere}});
+    Instant clock{};
+    for (EventIndex i = 0; i < history_.size(); ++i) {
+      for (; clock < std::min(history_.time(i), frozen_from); clock += std::chrono::milliseconds(100))
+        watch.advance(clock);
+      watch.see(history_.event(i));
+    }
+    FailoverRecord record;
+    for (const SystemEvent& event : watch.finish(history_)) {
+      if (event.is_finding()) record.outage = event;
+      if (event.what == "failover" && event.result == WaitResult::met) ++record.served;
+    }
+    return record;
   }
   [[nodiscard]] std::optional<Duration> recovery() const { return longest_recovery(history_, 3); }
 
@@ -52,7 +74,7 @@ TEST_F(Failover, AMajorityThatRefusesWritesBeyondTheLimitIsAnOutage) {
   ask({"n2", "n3"}, 6);
   const SystemEvent outage = check().outage.value_or(SystemEvent());
   EXPECT_EQ(outage.nodes, (std::vector<std::string>{"n2", "n3"}));
-  EXPECT_EQ(outage.waited, seconds(6));
+  EXPECT_EQ(outage.waited, seconds(4)) << "from the first write to the first one after the limit";
 }
 
 TEST_F(Failover, AWriteWithinTheLimitIsEvidence) {
@@ -111,13 +133,37 @@ TEST_F(Failover, NodesGetTimeToRecoverFromAnEarlierFault) {
   EXPECT_FALSE(check().outage);
 }
 
-TEST_F(Failover, NothingIsJudgedAfterAChangeOfMembers) {
+TEST_F(Failover, NothingIsJudgedAfterAChangeOfMembersThatCouldNotBeUndone) {
   const Fault shrink{.kind = "membership", .nodes = {"n2"}};
   start(shrink);
-  stop(shrink);
+  note("stop-membership", shrink, "n2 did not return");
   start(cut());
   ask({"n2", "n3"}, 20);
   EXPECT_FALSE(check().outage);
+}
+
+TEST_F(Failover, AnExcuseEndsWithItsFault) {
+  for (const char* kind : {"io_error", "membership", "slow_disk"}) {
+    start({.kind = kind, .nodes = {"n2"}});
+    stop({.kind = kind, .nodes = {"n2"}});
+  }
+  start(cut());
+  ask({"n2", "n3"}, 20);
+  EXPECT_TRUE(check().outage);
+}
+
+TEST_F(Failover, ARestartedNodeThatHasNotAnsweredYetGetsTheLimitOfTheRecovery) {
+  start({.kind = "kill", .nodes = {"n2"}});
+  stop({.kind = "kill", .nodes = {"n2"}});
+  start(cut());
+  ask({"n2", "n3"}, 12);
+  EXPECT_FALSE(check().outage);
+}
+
+TEST_F(Failover, TimeInWhichFaultlineDidNotRunDoesNotCount) {
+  start(cut());
+  ask({"n2", "n3"}, 20);
+  EXPECT_FALSE(check(Instant(seconds(2))).outage);
 }
 
 }  // namespace

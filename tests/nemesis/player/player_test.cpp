@@ -95,6 +95,17 @@ TEST(EpisodePlayer, AnAuditComesBeforeAndAfterTheRestartAndReadsEachKeyThroughEv
   }
 }
 
+TEST(EpisodePlayer, AnAuditReadsThroughEveryNodeEvenIfTheFirstProbeSawOnlyOneServe) {
+  ToyCluster cluster;
+  cluster.serving = Availability::Level::somewhere;
+  std::set<Value> readers;
+  for (const Event& event :
+       successes_between(play(cluster, "disruption=pause,load=silence"), "await-replicas", "episode-end")) {
+    if (event.f == "get") readers.insert(event.extra.get(addressee_field));
+  }
+  EXPECT_EQ(readers.size(), 3U);
+}
+
 TEST(EpisodePlayer, NoFaultFollowsAnAuditThatFailed) {
   ToyCluster cluster;
   cluster.loses_restarted_nodes = true;

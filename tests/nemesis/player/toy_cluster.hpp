@@ -15,6 +15,7 @@ class ToyCluster {
   std::int64_t kept_entries = 20;  // of the log
   std::int64_t file_calls = 3;     // of every transition
   bool has_status = true;
+  Availability::Level serving = Availability::Level::everywhere;  // as the first probe has seen it
   std::string refused_kind;
   bool loses_restarted_nodes = false;  // they never catch up again
 
@@ -22,20 +23,23 @@ class ToyCluster {
   static constexpr Duration longest_episode = std::chrono::minutes(2);
 
   History play(const std::vector<ComposedEpisode>& episodes) {
+    service::ServiceWatch watch({.nodes = {"n1", "n2", "n3"}, .before = {serving, serving}});
     Player player({.episodes = episodes},
                   {.nodes = {"n1", "n2", "n3"},
                    .spares = {"n4"},
                    .workload = find_workload("kv-append").value(),
-                   .deletes = true,
-                   .service = {Availability::Level::everywhere, Availability::Level::everywhere}});
+                   .deletes = true},
+                  watch);
     History history;
     const auto record = [&](Event event) {
       event.time = now_;
+      watch.see(event);
       const auto appended = history.append(event);
       EXPECT_TRUE(appended.ok()) << appended.error().message;
       return event;
     };
     for (; !player.is_done() && now_ < Instant(longest_episode * std::ssize(episodes)); now_ += election / 10) {
+      watch.advance(now_);
       elect_and_replicate();
       player.observe(views());
       for (const Event& event : player.advance(now_)) {

@@ -1,0 +1,179 @@
+// The twin of the live verdict: the real player, run loop, watch, checker and exit rule against a FakeCluster.
+#include <faultline/checker.hpp>
+#include <faultline/outcome.hpp>
+#include <faultline/run.hpp>
+
+#include <gtest/gtest.h>
+
+#include "adapters/runner/episodes/playing.hpp"
+#include "adapters/runner/record/run_properties.hpp"
+#include "adapters/runner/run_plan.hpp"
+#include "fake_cluster.hpp"
+#include "nemesis/episodes/situations.hpp"
+#include "tests/support/cases.hpp"
+
+namespace faultline::runner {
+namespace {
+
+using namespace std::chrono_literals;
+using Flaw = FakeStore::Flaw;
+
+struct FakeRun {
+  int exit_code = 0;
+  bool has_broken_promise = false, has_played_all = false;
+  std::string text;
+};
+
+FakeStore sample_store(std::uint64_t seed, Flaw flaw) {
+  Rng rng = Rng(seed).fork("store").fork(static_cast<std::uint64_t>(flaw));
+  return {.style = static_cast<FakeStore::Style>(seed % 3),
+          .has_role = rng.chance(0.8),
+          .has_term = rng.chance(0.7),
+          .has_position = rng.chance(0.8),
+          .hangs = rng.chance(0.3),
+          .election = rng.chance(0.7) ? 300ms : 1200ms,
+          .flaw = flaw,
+          .flaw_at = 1ms * rng.between(300, 3000),
+          .is_flaw_for_good = rng.chance(0.6)};
+}
+
+std::vector<ComposedEpisode> sample_three_episodes(Rng& rng) {
+  const auto pick = [&](const std::vector<std::string>& words) { return rng.pick(words); };
+  std::vector<ComposedEpisode> episodes;
+  while (episodes.size() < 3) {
+    std::string parts = "disruption=" + pick({"kill", "pause", "partition"});
+    parts += ",disruption-on=" + pick({"leader", "leader", "follower"});
+    parts += ",length=" + pick({"election", "changes", "changes", "short"});
+    parts += pick({"", "", ",condition=failing-writes", ",sequel=leader-restart", ",restart=kill,restart-on=all"});
+    parts += ",load=" + pick({"steady", "trickle", "silence"});
+    if (const auto episode = parse_episode(parts)) episodes.push_back(episode.value());
+  }
+  return episodes;
+}
+
+// Episodes, fault groups at intervals, or a failed write and then the loss of the leader at fixed times.
+FaultConfig sample_fake_faults(std::uint64_t seed) {
+  Rng rng = Rng(seed).fork("faults");
+  FaultConfig faults{.packages = {"kill", "pause"}};
+  const Fault failed_write{.kind = "io_error", .nodes = {"n1"}}, kill{.kind = "kill", .nodes = {"n2"}};
+  switch (seed % 4) {
+    case 0: faults.intervals = {{"kill", 2s}, {"pause", 2s}}; break;
+    case 1:
+      faults.schedule = {.decisions = {{1, Duration(100ms), 100ms, failed_write}, {2, Duration(11s), {}, kill}}};
+      break;
+    default: faults.schedule = {.seed = seed, .episodes = sample_three_episodes(rng)};
+  }
+  return faults;
+}
+
+Plan plan_for(const RunConfig& config, const FakeCluster& cluster, const RecoveryPlan& recovery) {
+  RunPlan generators{.workload = plan_workload(config, 3).value()};
+  Plan plan{.heal = Invocation{"heal-all", {}, {}}, .final = generators.workload.final_reads, .recovery = recovery};
+  if (config.faults.has_episodes()) {
+    const PlayedCluster played{cluster.nodes(), {}, [&cluster](Instant) { return cluster.views(); }};
+    plan.main = play_episodes(config, generators.workload.clients, played, *recovery.watch);
+    return plan;
+  }
+  const auto& schedule = config.faults.schedule;
+  generators.faults.faults =
+      schedule ? replay(*schedule, {}).value()
+               : make_nemesis(config.faults.packages, {.seed = config.seed, .intervals = config.faults.intervals})
+                     .value()
+                     .faults;
+  plan.main = main_generator(config, generators);
+  return plan;
+}
+
+History record_run(const RunConfig& config, const FakeStore& store, FakeCluster& cluster) {
+  RunOptions options{.concurrency = 6,
+                     .seed = config.seed,
+                     .time_limit = config.time_limit,
+                     .final_limit = 5s,
+                     .overlaps_faults = config.faults.schedule.has_value(),
+                     .holds_faults = may_hold_faults(config.faults)};
+  RecoveryPlan recovery{.workload = config.workload, .nodes = cluster.nodes(), .limit = config.system.recovery_limit};
+  FakeCluster before({.style = store.style});
+  recovery.before = probe_service(recovery, before, options);
+  recovery.watch = std::make_shared<service::ServiceWatch>(watch_options(config, cluster.nodes(), recovery.before));
+  options.notes = [&, next_view = Instant()]() mutable {
+    if (cluster.now() >= next_view) {
+      next_view = cluster.now() + 50ms;
+      show_nodes(*recovery.watch, cluster.views(), cluster.now());
+    }
+    std::vector<Event> notes;
+    std::ranges::transform(cluster.take_events(), std::back_inserter(notes), to_note);
+    std::ranges::transform(recovery.watch->take_notes(), std::back_inserter(notes), to_note);
+    return notes;
+  };
+  RunResult result = run(plan_for(config, cluster, recovery), cluster, options);
+  EXPECT_FALSE(result.failure.has_value());
+  for (const SystemEvent& event : recovery.watch->finish(result.history)) {
+    Event note = to_note(event);
+    note.time = cluster.now();
+    EXPECT_TRUE(result.history.append(note).ok());
+  }
+  return std::move(result.history);
+}
+
+FakeRun run_fake(std::uint64_t seed, const FakeStore& store) {
+  const live::TargetRow row{};
+  RunConfig config{.faults = sample_fake_faults(seed),
+                   .workload = find_workload("register").value(),
+                   .seed = seed,
+                   .concurrency = 6,
+                   .keys = 2,
+                   .rate = 40};
+  config.time_limit = config.faults.has_episodes() ? 120s : 14s;
+  config.system.row = &row;
+  config.system.recovery_limit = FakeCluster::recovery_limit;
+  config.system.failover_limit = FakeCluster::failover_limit;
+  FakeCluster cluster(store);
+  const History history = record_run(config, store, cluster);
+  CheckOptions options;
+  options.explain = false;
+  ReportInput input{.history = &history, .verdict = check(history, config.workload.model, options).value()};
+  input.observed = node_findings(history);
+  input.properties = run_properties(config, history, {});
+  const auto episodes = composed::episode_records(history);
+  return {.exit_code = exit_code(input),
+          .has_broken_promise = cluster.has_broken_promise(),
+          .has_played_all = !config.faults.has_episodes() || (episodes.size() == 3 && episodes.back().ended != no_time),
+          .text = "seed " + std::to_string(seed) + "\n" + render_terminal(input, {})};
+}
+
+TEST(LiveVerdict, AStoreWithoutAFlawPassesInEveryStyleAndPlaysAllItsEpisodes) {
+  for (std::uint64_t seed = 0; seed < scaled(240U); ++seed) {
+    const FakeRun ran = run_fake(seed, sample_store(seed, Flaw::absent));
+    EXPECT_EQ(ran.exit_code, 0) << ran.text;
+    EXPECT_TRUE(ran.has_played_all) << ran.text;
+  }
+}
+
+void expect_no_wrong_pass(Flaw flaw, std::uint64_t seeds) {
+  std::uint64_t broken = 0, found = 0;
+  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+    const FakeRun ran = run_fake(seed, sample_store(seed, flaw));
+    EXPECT_TRUE(ran.exit_code != 0 || (ran.has_played_all && !ran.has_broken_promise)) << ran.text;
+    broken += ran.has_broken_promise ? 1 : 0;
+    found += ran.has_broken_promise && ran.exit_code == 1 ? 1 : 0;
+  }
+  EXPECT_GE(6 * broken, seeds) << "the flaw hardly ever mattered";
+  EXPECT_GE(4 * found, 3 * broken) << "too many were only undecided";
+}
+
+TEST(LiveVerdict, AStoreThatElectsNoLeaderNeverPasses) { expect_no_wrong_pass(Flaw::no_leader, scaled(240U)); }
+TEST(LiveVerdict, AStoreWhoseNodeStaysBehindNeverPasses) { expect_no_wrong_pass(Flaw::stays_behind, scaled(120U)); }
+TEST(LiveVerdict, AStoreThatRefusesSomeKeysNeverPasses) { expect_no_wrong_pass(Flaw::refuses_keys, scaled(120U)); }
+TEST(LiveVerdict, AStoreThatForgetsAWriteNeverPasses) { expect_no_wrong_pass(Flaw::forgets, scaled(120U)); }
+TEST(LiveVerdict, AStoreThatServesNothingNeverPasses) { expect_no_wrong_pass(Flaw::serves_nothing, scaled(120U)); }
+
+TEST(LiveVerdict, AnAuditThatFailsWithoutABrokenPromiseIsUndecided) {
+  for (const std::uint64_t seed_of_episodes : {2U, 3U, 6U}) {
+    const FakeRun ran = run_fake(seed_of_episodes, {.flaw = Flaw::no_status, .flaw_at = 1s});
+    EXPECT_EQ(ran.exit_code, 2) << ran.text;
+    EXPECT_NE(ran.text.find("waited in vain for every node"), std::string::npos) << ran.text;
+  }
+}
+
+}  // namespace
+}  // namespace faultline::runner
