@@ -207,6 +207,9 @@ std::string campaign_headline(const CampaignReport& report) {
     return report.findings.empty() ? "✓ Clean" : fmt::format("✓ No new failures; {} known", report.findings.size());
   if (report.hunt && !report.stopped.empty()) return "? Cut short; no failure so far";
   const bool are_runs_decided = report.hunt || (counts.not_run == 0 && counts.unknown == 0);
+  const auto is_in_doubt = [](const Property& property) { return !property.doubt.empty(); };
+  if (are_runs_decided && std::ranges::any_of(report.properties, is_in_doubt))
+    return "? A property may have been broken";
   if (are_runs_decided && !required_gaps(report).empty()) return "? Not everything that was requested was tested";
   if (report.hunt) return "? Too few runs with faults were decided";
   if (counts.not_run == 0 && counts.unknown == 0) return "? Nothing was run";

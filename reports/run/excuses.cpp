@@ -44,10 +44,15 @@ std::vector<std::string> excused_failures(const History& history) {
   // The key is the node, the excuse and the template of the line.
   std::map<std::tuple<std::string, std::string, std::string>, ExcusedFailure> failures;
   std::vector<std::string> sentences;
+  // The absence of such a node is no finding, but it is not excused either: it leaves the run undecided.
+  std::set<std::string> missed;
+  for (const SystemEvent& event : system_events(history, SystemEvent::Kind::inconclusive))
+    missed.insert(event.nodes.begin(), event.nodes.end());
   for (const SystemEvent& event : system_events(history)) {
     if (event.kind == SystemEvent::Kind::lost_writes && !event.excuse.empty() && sentences.empty())
       sentences.push_back(outside(event.what) + "; " + outside(event.excuse));
     if (event.excuse.empty() || event.nodes.empty()) continue;
+    if (event.kind == SystemEvent::Kind::restart_failed && missed.contains(event.nodes.front())) continue;
     const std::string line = fatal_line_of(event);
     ExcusedFailure& failure = failures[{event.nodes.front(), event.excuse, log_template(line)}];
     failure.exits += event.kind == SystemEvent::Kind::exited ? 1 : 0;

@@ -89,8 +89,8 @@ struct RunOptions {
   // The nemesis stays free while its operations are in flight, so that a fault can begin inside another one's start or
   // end. REQUIRES: the world can perform several at once, and repeats their extra `decision` in the completions.
   bool overlaps_faults = false;
-  // While the watch of the RecoveryPlan finds the cluster late, the nemesis is not asked, and the time limit is
-  // postponed. Without this, only a cluster without faults is waited for.
+  // While the watch of the RecoveryPlan finds the cluster late, the time limit is postponed. With this, the nemesis is
+  // not asked meanwhile even before that limit.
   bool holds_faults = false;
   // Half way through a stall of the main phase, each client is opened anew. REQUIRES: the world knows new_client_field.
   bool renews_clients = false;

@@ -107,6 +107,7 @@ void Supervisor::record_restart_failure(std::size_t node, std::string how, std::
 void Supervisor::record_absent_member(std::size_t node, const std::string& refusal) {
   record_restart_failure(node, refusal, "the system refused to add it again");
   of_members_.push_back({.kind = SystemEvent::Kind::inconclusive,
+                         .nodes = {cluster_.places[node].name},
                          .time = steady_now(),
                          .what = cluster_.places[node].name +
                                  " did not rejoin after healing: " + refusal.substr(0, refusal.find('\n')) +

@@ -118,6 +118,15 @@ void add_keys_read_back(Property& property, const RunConfig& config, const Histo
   }
 }
 
+// A description with a digest asks for the comparison, unless faults may have left too few sound nodes for it.
+bool must_compare_digests(const SystemConfig& system, const History& history) {
+  const auto may_damage = [](const FaultRecord& fault) {
+    return fault.is_one_of({FaultKind::bit_flip, FaultKind::truncate, FaultKind::wipe, FaultKind::fsync_error});
+  };
+  const auto status = system.description ? system.description->node.status : std::nullopt;
+  return status && !status->digest.empty() && std::ranges::none_of(fault_records(history), may_damage);
+}
+
 std::uint64_t count_of(const auto& range, const auto& holds) {
   return static_cast<std::uint64_t>(std::ranges::count_if(range, holds));
 }
@@ -137,6 +146,8 @@ void add_observations(Property& property, const RunConfig& config, const History
   } else if (id == "crashes") {
     property.count = config.system.nodes;
     property.evidence = "watched";
+  } else if (id == "replicas") {
+    property.is_required = must_compare_digests(config.system, history);
   } else if (id == "raft") {
     const auto has_term = [](const SystemEvent& sample) { return sample.status.term.has_value(); };
     property.count = count_of(system_events(history, SystemEvent::Kind::status), has_term);

@@ -20,7 +20,10 @@ void GoalSums::add(const Record& record) {
   if (run.canary != none || record.goals.empty()) return;
   for (Property property : record.properties) {
     // A finding explains why its run did not get to the end.
-    if (record.outcome == Outcome::invalid) property.doubt.clear();
+    if (record.outcome == Outcome::invalid) {
+      property.doubt.clear();
+      property.is_required = false;
+    }
     if (!property.doubt.empty()) property.doubt += " (run " + run.id + ")";
     add_property(properties_, property);
   }
