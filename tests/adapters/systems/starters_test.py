@@ -80,6 +80,27 @@ class Starters(AsAUser):
         result = self.valid('--system "my kv" --nodes 1 --concurrency 3 --nemesis pause', 3)
         self.assertTrue(any(event['f'] == 'read' and event['type'] == 'ok' and event['value'] for event in self.history()), result)
 
+    def test_grpc_refusals_are_found_in_nested_messages_and_enums(self):
+        self.write('kv.proto', """syntax = "proto3";
+            enum Code { CODE_OK = 0; NOT_LEADER = 1; KEY_NOT_FOUND = 2; LEADER_NOT_FOUND = 3; }
+            message Status { Code code = 1; }
+            message Nothing {}
+            message Header { bool not_leader = 1; string leader = 2; Status status = 3; }
+            message Reply { Header header = 1; string value = 2; Nothing wrong_leader = 3; Status error = 4; }
+            service Store { rpc Get(Reply) returns (Reply); }""")
+        self.sh('faultline init kv --client grpc --proto kv.proto && protoc -o kv.pb kv.proto')
+        cases = [({}, {'type': 'ok', 'value': 7}),
+                 ({'header': {'leader': 'n1', 'status': {}}, 'error': {}}, {'type': 'ok', 'value': 7}),
+                 ({'header': {'status': {'code': 2}}}, {'type': 'ok', 'value': None}),
+                 ({'header': {'not_leader': True, 'leader': 'n2'}}, {'type': 'info', 'error': 'notleader: True', 'redirect': 'n2'}),
+                 ({'header': {'status': {'code': 1}}}, {'type': 'info', 'error': 'code: NOT_LEADER', 'redirect': ''}),
+                 ({'error': {'code': 3}}, {'type': 'info', 'error': 'code: LEADER_NOT_FOUND', 'redirect': ''}),
+                 ({'wrong_leader': {}}, {'type': 'info', 'error': 'wrongleader: True', 'redirect': ''})]
+        self.write('kv/answers.py', 'from grpc_client import *\nReply = message_class(pool.FindMessageTypeByName("Reply"))\n'
+                   f'print(json.dumps([outcome(Reply(value="7", **fields), "value") for fields, _ in {cases}]))')
+        answers = self.sh('/usr/bin/python3 kv/answers.py kv.pb 127.0.0.1 0 </dev/null')
+        self.assertEqual(json.loads(answers), [answer for _, answer in cases])
+
     def test_init_refuses_a_proto_file_without_calls_and_assumes_no_cas(self):
         self.write('kv.proto', 'service S { rpc Watch(A) returns (stream B); } // rpc Get(A) returns (B);')
         self.expect('faultline init kv --client grpc --proto kv.proto', 64, 'kv.proto: error: it has no `rpc` without streams')
