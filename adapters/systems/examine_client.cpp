@@ -296,7 +296,14 @@ std::vector<Finding> examine_client(live::Target& target) {
   Clients& clients = dynamic_cast<HasClients&>(target).clients();
   const auto served = clients.wait_until_served();
   if (!served) return {{wrong, "client", served.error().message, served.error().remedy}};
-  return ClientExam(clients, served.value()).run();
+  const auto writer = clients.wait_until_writable();
+  if (writer) return ClientExam(clients, writer.value()).run();
+  std::vector<Finding> findings = ClientExam(clients, served.value()).run();
+  findings.insert(
+      findings.begin(),
+      {degraded, "first write", writer.error().message,
+       "check the client's write, and that the nodes elect a leader; if that is slow, raise [node] ready.within"});
+  return findings;
 }
 
 }  // namespace faultline::systems

@@ -15,7 +15,20 @@ namespace {
 
 using enum Finding::State;
 
-Finding leader_of(FaultPort& cluster, const Description& system, const std::optional<NodeName>& only_writer) {
+// A status may lag behind the first write, and a workload without a simple write has not waited for one.
+std::vector<NodeName> await_leaders(FaultPort& cluster, const Clients& clients) {
+  const Duration limit = clients.first_write() ? std::chrono::seconds(2) : clients.system().node.ready_limit;
+  const auto deadline = Steady::now() + limit;
+  std::vector<NodeName> leaders = cluster.primaries();
+  while (leaders.empty() && Steady::now() < deadline && !clients.options().is_stopping()) {
+    std::this_thread::sleep_for(rest_after_trouble);
+    leaders = cluster.primaries();
+  }
+  return leaders;
+}
+
+Finding leader_of(FaultPort& cluster, const Clients& clients, const std::optional<NodeName>& only_writer) {
+  const Description& system = clients.system();
   const auto& status = system.node.status;
   if (system.node.is_leaderless) return {ok, "roles", "all nodes are alike", {}};
   if (!system.node.leader && status && !status->probe) return {ok, "leader", "a run reads it from the logs", {}};
@@ -24,7 +37,7 @@ Finding leader_of(FaultPort& cluster, const Description& system, const std::opti
             only_writer ? "only " + *only_writer + " serves writes, so runs infer the leader from that"
                         : "faults cannot aim at a leader",
             R"(add [node] status = { http = "GET /status", role = "/role", term = "/term" }, or leaderless = true)"};
-  const auto leaders = cluster.primaries();
+  const auto leaders = await_leaders(cluster, clients);
   if (leaders.size() == 1) return {ok, "leader", leaders.front() + " leads", {}};
   return {degraded, "leader", fmt::format("{} nodes say that they lead", leaders.size()),
           system.node.leader ? "set [node] leader.says to a text that only a leader answers"
@@ -183,7 +196,7 @@ std::vector<Finding> examine_nodes(live::Target& target, bool can_cut) {
   const Clients& clients = described.clients();
   const std::vector<NodeName> nodes = target.nodes();
   const auto writes = write_through_all(clients, nodes);
-  std::vector<Finding> findings{leader_of(target.faults(), clients.system(), only_server_of(writes))};
+  std::vector<Finding> findings{leader_of(target.faults(), clients, only_server_of(writes))};
   const auto add = [&findings](std::optional<Finding> finding) {
     if (finding) findings.push_back(std::move(*finding));
   };
@@ -197,7 +210,11 @@ std::vector<Finding> examine_nodes(live::Target& target, bool can_cut) {
   if (const auto closed = closed_peer_ports(clients)) add(Finding{degraded, "peers", closed->message, closed->remedy});
   if (nodes.size() == 1 || !can_cut) return findings;
   add(cut_of(target.faults(), clients, nodes.back()));
-  if (findings.back().state == ok) add(failover_of(target.faults(), clients));
+  if (findings.back().state != ok) return findings;
+  // The restart and the cut may have begun another election.
+  const auto has_succeeded = [](const auto& write) { return write.second.is_ok(); };
+  if (std::ranges::any_of(writes, has_succeeded)) (void)clients.wait_until_writable().ok();
+  add(failover_of(target.faults(), clients));
   return findings;
 }
 

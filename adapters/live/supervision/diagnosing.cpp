@@ -36,6 +36,17 @@ std::string log_between(const NodeDaemon& daemon, std::uint64_t begin, std::uint
   return text.substr(0, end - begin);
 }
 
+// Some servers turn themselves off after a failed call, and only their description can say that this is deliberate.
+std::string halt_hint(const NodeName& node, const std::string& log) {
+  const std::vector<std::string> lines = plain_lines(log);
+  const auto complaint = std::ranges::find_if(lines.rbegin(), lines.rend(), reports_trouble);
+  std::string hint = fmt::format(
+      "If {} halts on purpose after a failed disk call, declare its log line in [node] awaits-restart.", node);
+  if (complaint != lines.rend())
+    hint += " Its last warning was: " + clip(mask_logged_secrets(*complaint, *declared_secrets()), 200);
+  return hint;
+}
+
 std::string with_remedy(const Error& error, const std::string& usual_remedy) {
   return error.message + "; " + (error.remedy.empty() ? usual_remedy : error.remedy) + ".";
 }
@@ -98,13 +109,13 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
   const Instant waited_since = is_lag(stall) ? stall.time : healed_at_;
   const Instant since = std::max(waited_since, steady_now() - 2 * recovery_limit_) + recovery_limit_ / 5;
   std::vector<StallLog> logs;
-  bool follows_failed_call = false;
+  std::optional<std::size_t> harmed;  // a stuck node whose process has seen a call fail
   for (const std::size_t node : cluster_.members()) {
     if (cluster_.nodes[node].state() != State::running) continue;
     const NodeName& name = cluster_.places[node].name;
     if (asks_for_leader) evidence.leads[name] = std::ranges::count(leaders, name) > 0;
     const bool is_stuck = stall.whole_cluster || std::ranges::count(stall.nodes, name) > 0;
-    follows_failed_call = follows_failed_call || (is_stuck && harm_to(node).has_failed_in_this_process());
+    if (is_stuck && harm_to(node).has_failed_in_this_process()) harmed = node;
     // Its peers would say only that they cannot reach it.
     if (!is_stuck && stall.kind == SystemEvent::Kind::restart_failed) continue;
     const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
@@ -125,15 +136,24 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
     const bool is_of_stuck_node = std::ranges::find(logs, repeated->node, &StallLog::node)->is_stuck;
     const auto role = evidence.leads.find(repeated->node);
     const bool is_of_other_follower = is_lag(stall) && role != evidence.leads.end() && !role->second;
-    if (is_of_stuck_node || (!is_of_other_follower && (!follows_failed_call || reports_trouble(repeated->line))))
+    if (is_of_stuck_node || (!is_of_other_follower && (!harmed || reports_trouble(repeated->line))))
       evidence.repeated_line = mask_logged_secrets(repeated->line, *declared_secrets());
     stall.detail =
         fmt::format("Meanwhile {} logged {} times: {}", repeated->node, repeated->count, clip(repeated->line, 300));
   }
   stall.cause = stall_cause(stall, evidence);
+  if (!harmed) return stall;
   // Such a node often logs nothing, and would share its cause with every other silent stall.
-  if (follows_failed_call)
-    stall.cause.insert(std::min(stall.cause.find(';'), stall.cause.size()), " after a failed disk call");
+  stall.cause.insert(std::min(stall.cause.find(';'), stall.cause.size()), " after a failed disk call");
+  if (stall.kind == SystemEvent::Kind::restart_failed) return stall;
+  const NodeName& name = cluster_.places[*harmed].name;
+  if (stall.detail.empty()) {
+    LogFollower& log = *nodes_[*harmed].log;
+    const NodeDaemon& daemon = *cluster_.nodes[*harmed].daemon;
+    stall.detail = halt_hint(name, log_between(daemon, log.size_at(healthy_until_), log.size_at(Instant::max())));
+  } else {
+    stall.detail.insert(0, halt_hint(name, "") + " ");
+  }
   return stall;
 }
 

@@ -93,6 +93,8 @@ class Clients {
   std::vector<NodeName> inferred_leaders();
   // The first node through which an operation succeeds, within the limit of readiness.
   Result<NodeName> wait_until_served(const StartFailure& start_failure = {}) const;
+  // The same for a write, if the workload has a simple one. Many stores serve reads before their first election.
+  Result<NodeName> wait_until_writable() const;
   std::unique_ptr<live::Client> open(asio::any_io_executor executor, Process process, const NodeName& node);
   // See Target::open_extra_client().
   std::unique_ptr<live::Client> open_extra(asio::any_io_executor executor, Process process, const NodeName& node);

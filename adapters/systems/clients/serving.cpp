@@ -69,6 +69,13 @@ Result<NodeName> Clients::wait_until_served(const StartFailure& start_failure) c
                            .tries_writes = !options_.stops_at_refusal});
 }
 
+Result<NodeName> Clients::wait_until_writable() const {
+  const std::optional<Question> write = first_write();
+  if (!write) return wait_until_served();
+  return ask_until_served(
+      {.next = [this] { return *first_write(); }, .what = fmt::format("`{}` of a new key", write->f)});
+}
+
 Result<NodeName> Clients::ask_until_served(const Inquiry& inquiry) const {
   const Deadline begun = Steady::now();
   // Some stores serve no read in a new term until something has been written.

@@ -59,6 +59,12 @@ class Verdicts(AsAUser):
         self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)} --set flaw=turns-off', 0, 'excused: n2 .* storage is off')
         self.assertEqual(self.stored('started').count('n2'), 2)
 
+    def test_the_stall_of_a_node_that_turns_itself_off_names_the_key_for_that(self):
+        self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)} --set flaw=turns-off --recovers-within 2s', 1, 'If n2 halts on purpose .* awaits-restart')
+
+    def test_doctor_waits_for_the_first_write(self):
+        self.expect('faultline doctor --system . --check-client --set flaw=late-writes', 0, 'ok register')
+
     def test_the_others_start_once_the_first_node_serves(self):
         self.add('node', 'after = "n1"')
         for ready in ('', '''n1.ready = { http = "POST /", body = "status", matches = 'Mode: p\\w+' }'''):

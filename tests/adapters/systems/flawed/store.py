@@ -74,6 +74,8 @@ def answer(verb, key='', value='null'):
         return 200, append('members', f'{verb} {key}')
     if verb == 'write' and FLAW == 'slow-recovery' and len(entries('resumed')) in (1, 2):
         return 503, 'recovering'
+    if verb == 'write' and FLAW == 'late-writes' and len(entries('refused')) < 20:
+        return 503, append('refused', NAME)
     if verb == 'write':
         persist()
         return (200, append(key, json.loads(value))) if storage_is_on else (503, 'off')
