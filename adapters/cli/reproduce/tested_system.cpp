@@ -27,6 +27,25 @@ bool note_changed_files(const Settings& run, const fs::path& source, Console& co
   return !changed.empty();
 }
 
+// A bundle leaves compiled programs out. Returns whether the recorded system is still there to stand in for its copy.
+bool needs_original(const Settings& run, const fs::path& bundle, Console& console) {
+  const auto record = read_file(bundle / systems::record_file);
+  if (!record) return false;
+  const std::string missing = harmless_line(join(systems::files_missing_in(record.value(), bundle / "system"), ", "));
+  if (missing.empty()) return false;
+  const auto original = systems::read_description(triage::original_description(bundle), run.parameters());
+  if (original && systems::changed_since(record.value(), original.value()).empty()) {
+    console.note("the bundle lacks " + missing + ", so the recorded system runs, which has not changed");
+    return true;
+  }
+  // The nodes may not need these files. If they do, this explains their failure, so --quiet must not hide it.
+  console.error(fmt::format(
+      "warning: the bundle lacks {}, and the recorded system has changed or is not here; name your description with "
+      "--system, or add what is missing to {}",
+      missing, harmless_line((bundle / "system").string())));
+  return false;
+}
+
 }  // namespace
 
 Result<bool> choose_tested_system(Settings& run, const fs::path& source, const Settings& asked, Console& console) {
@@ -35,7 +54,8 @@ Result<bool> choose_tested_system(Settings& run, const fs::path& source, const S
     return Error::bad_input(source.string() + ": this run struck a running cluster, so it is not repeated unattended",
                             "repeat it once with `faultline run` and its run.toml");
   const bool has_copy = triage::is_bundle(source) && run.given("system") && !asked.given("system");
-  if (has_copy && wants_current) {
+  const bool runs_copy = has_copy && !wants_current && !needs_original(run, source, console);
+  if (has_copy && !runs_copy) {
     const std::string original = triage::original_description(source);
     if (std::error_code ignored; !fs::exists(original, ignored))
       return Error::bad_input(fmt::format("{} has only the old copy of the system, and {} does not exist here",
@@ -51,7 +71,7 @@ Result<bool> choose_tested_system(Settings& run, const fs::path& source, const S
   if (auto set = run.set_keys(asked.deferred_keys()); !set) return set.error();
 
   bool has_changed = has_other_binary || !asked.deferred_keys().empty() || asked.given("deterministic");
-  if (has_copy && !wants_current) {
+  if (runs_copy) {
     console.note("system: the bundle's copy, as it was when the finding was made; --system names your current one");
   } else if (run.is_described()) {
     console.note("system: " + harmless_line(path_from_here(run.description_path())));

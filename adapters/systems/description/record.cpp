@@ -44,6 +44,17 @@ std::vector<std::string> changed_since(const std::string& record, const Descript
   return changed;
 }
 
+std::vector<std::string> files_missing_in(const std::string& record, const std::filesystem::path& directory) {
+  constexpr std::size_t name_column = std::string_view("# 0123456789abcdef ").size();
+  const std::vector<std::string> lines = split(record.substr(0, record.find("\n\n")), '\n');
+  std::vector<std::string> missing;
+  for (std::size_t n = 1; n < lines.size(); ++n) {
+    const std::string name = lines[n].substr(std::min(name_column, lines[n].size()));
+    if (std::error_code ignored; !std::filesystem::exists(directory / name, ignored)) missing.push_back(name);
+  }
+  return missing;
+}
+
 Texts facts_of(const Description& system) {
   std::vector<std::string> pairs, programs;
   for (const Parameter& parameter : system.parameters) {

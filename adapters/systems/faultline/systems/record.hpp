@@ -12,6 +12,8 @@ inline constexpr const char* record_file = "description.toml";
 std::string record_of(const Description& system);
 // The names of the files that differ from such a record, the description's own first.
 std::vector<std::string> changed_since(const std::string& record, const Description& system);
+// The names of the files in such a record that `directory` does not have.
+std::vector<std::string> files_missing_in(const std::string& record, const std::filesystem::path& directory);
 // For a run's page: "system", and if it has any, "parameters" without the secrets and the "programs" that were found.
 Texts facts_of(const Description& system);
 
