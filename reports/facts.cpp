@@ -125,12 +125,18 @@ std::vector<Fact> facts(const ReportInput& input) {
   if (anomaly != nullptr && anomaly->culprit < input.history->operation_count()) {
     std::vector<FaultBand> bands = fault_bands(*input.history);
     const std::string& cause = found.front().cause;
-    const bool may_blame_crash = cause == "lost-write" || cause == "lost-write: amnesia";
+    const bool may_blame_crash = cause == "lost-write" || cause == "lost-write: amnesia" || cause == "amnesia";
     const auto is_earlier_crash = [&](const FaultBand& band) {
       return band.may_lose_data() && band.from < input.history->invoked(anomaly->culprit);
     };
     if (may_blame_crash && std::ranges::any_of(bands, is_earlier_crash))
       std::erase_if(bands, [](const FaultBand& band) { return !band.may_lose_data(); });
+    const auto is_own_power_loss = [&](const FaultBand& band) {
+      return is_earlier_crash(band) && band.cuts_power &&
+             band.affected.contains(node_text(*input.history, anomaly->culprit));
+    };
+    if (may_blame_crash && std::ranges::any_of(bands, is_own_power_loss))
+      std::erase_if(bands, [&](const FaultBand& band) { return !is_own_power_loss(band); });
     add(list, "when", moment_text(input, input.history->time(input.history->invoked(anomaly->culprit))));
     add(list, "fault", fault_phase(*input.history, bands, anomaly->culprit));
   } else if (went_unnoticed(input) && !input.space_time.steps.empty()) {

@@ -146,11 +146,30 @@ class CauseNamer {
     return f == "add" || f == "append";
   }
 
-  [[nodiscard]] std::string loss_sentence(const Burst& burst) const {
-    const bool may_blame_power = !burst.circumstance || burst.circumstance == Circumstance::amnesia;
-    const FaultBand* fault = losses_.fault_before(burst.first(), may_blame_power);
+  // The power loss of the answering node, unless the roles explain the answer without it.
+  [[nodiscard]] const FaultBand* rollback_behind(const Burst& burst) const {
+    const bool is_explained =
+        burst.circumstance == Circumstance::deposed_leader || burst.circumstance == Circumstance::applied_twice;
+    return is_explained || burst.first().missed == none ? nullptr : losses_.rollback_before(burst.first());
+  }
+
+  [[nodiscard]] const FaultBand* fault_behind_loss(const Burst& burst) const {
+    using enum Losses::Suspects;
+    if (const FaultBand* rollback = rollback_behind(burst)) return rollback;
+    if (!burst.circumstance || burst.circumstance == Circumstance::amnesia)
+      return losses_.fault_before(burst.first(), all);
+    return losses_.fault_before(burst.first(),
+                                burst.circumstance == Circumstance::outgoing_writer ? of_writer : of_reader);
+  }
+
+  // Names the loss and the fault before it, as far as there are any.
+  [[nodiscard]] std::string fault_sentence(const Burst& burst) const {
+    const FaultBand* fault = burst.is_loss ? fault_behind_loss(burst) : rollback_behind(burst);
+    std::string words = fault == nullptr ? "" : fault->in_words();
+    if (fault != nullptr && !fault->undone.empty()) words += ", which undid " + fault->undone;
+    if (!burst.is_loss) return words.empty() ? "" : "Between the write and the read " + words + ".";
     return fmt::format("Acknowledged {} is gone{}.", operation_text(history_, burst.first().acknowledged, false, 40),
-                       fault == nullptr ? "" : " after " + fault->in_words());
+                       words.empty() ? "" : " after " + words);
   }
 
   // How long the missed write had been known when the read began.
@@ -186,8 +205,8 @@ class CauseNamer {
     const WrongRead& wrong = burst.first();
     anomaly.name = class_of(anomaly, burst);
     if (const std::string cause = burst.cause(history_); cause != anomaly.name) anomaly.cause = cause;
-    if (burst.circumstance) prepend(circumstance_sentence(history_, roles_, wrong, *burst.circumstance));
-    if (burst.is_loss) prepend(loss_sentence(burst));
+    if (burst.circumstance) prepend(circumstance_sentence(history_, roles_, losses_, wrong, *burst.circumstance));
+    prepend(fault_sentence(burst));
     if (anomaly.name == "future-read" && wrong.effect == WrongRead::Effect::failed_write)
       anomaly.sentence += " An earlier write of that value was reported as failed.";
     if (anomaly.name == "lost-element" && anomaly.contradicted == wrong.missed && is_shown_later(history_, wrong))

@@ -75,7 +75,15 @@ std::vector<Circumstance> circumstances_of(const History& history, const Roles& 
 
   // A write that is overwritten before any read shows it proves nothing against its writer.
   const bool is_taking_office = after.leads && election.time > std::max(miss.asked - status_delay, miss.known);
-  if (!was_read && election.highest_term > miss.term_of_write && (!is_taking_office || losses.is_lost(wrong)))
+  const bool may_have_ended_with_term =
+      !was_read && election.highest_term > miss.term_of_write && !losses.has_outlived_its_term(wrong);
+  // An undone write alone is no better an explanation than the end of the term: it may be an entry that was in flight.
+  if (const FaultBand* rollback = losses.rollback_before(wrong)) {
+    const bool has_lost_file = rollback->has_undone_entries && !is_shown_later(history, wrong) && !has_just_restarted;
+    const bool explains_loss = losses.is_lost(wrong) && (rollback->has_undone_entries || !may_have_ended_with_term);
+    if (has_lost_file || explains_loss) holding.push_back(Circumstance::amnesia);
+  }
+  if (may_have_ended_with_term && (!is_taking_office || losses.is_lost(wrong)))
     holding.push_back(Circumstance::outgoing_writer);
 
   // The restart that restores a majority also brings an election, of which the restarted node may not have heard yet.
@@ -92,19 +100,21 @@ std::vector<Circumstance> circumstances_of(const History& history, const Roles& 
   return holding;
 }
 
-std::string circumstance_sentence(const History& history, const Roles& roles, const WrongRead& wrong,
-                                  Circumstance circumstance) {
+std::string circumstance_sentence(const History& history, const Roles& roles, const Losses& losses,
+                                  const WrongRead& wrong, Circumstance circumstance) {
   const MissedWrite miss(history, roles, wrong);
   const std::string node = miss.node.empty() ? "A node" : miss.node;
   switch (circumstance) {
     case Circumstance::amnesia:
-      if (!miss.follows_forgotten_term()) return "A majority lost power, and forgot a write that had been read.";
-      return fmt::format("{} had forgotten term {}.", miss.forgotten.node, miss.forgotten.term);
+      if (miss.follows_forgotten_term())
+        return fmt::format("{} had forgotten term {}.", miss.forgotten.node, miss.forgotten.term);
+      if (wrong.last_shown == none || !losses.majority_lost_power(wrong)) return {};
+      return "A majority lost power, and forgot a write that had been read.";
     case Circumstance::deposed_leader:
       if (miss.before.leads) return node + " answered as a deposed leader.";
       return fmt::format("{} answered as a follower of the deposed leader {}.", node,
                          roles.leader(miss.before.term, miss.asked));
-    case Circumstance::outgoing_writer: return "An outgoing leader acknowledged a write that no read shows.";
+    case Circumstance::outgoing_writer: return "No read shows the write, and the term in which it was sent has ended.";
     case Circumstance::new_leader: return node + " answered while a new leader took office.";
     case Circumstance::restarted: return node + " answered just after it had restarted.";
     case Circumstance::applied_twice: return "A value came back before its write was acknowledged, as after a retry.";

@@ -20,12 +20,12 @@ enum class Circumstance : std::uint8_t {
 // As a cause spells it: "deposed-leader".
 std::string_view circumstance_name(Circumstance circumstance);
 
-// All that hold, in the order above; only `other` if none does. REQUIRES: the roles are known, and it missed a write.
+// All that hold, the best explanation first; only `other` if none does. REQUIRES: the roles are known, and it missed a write.
 std::vector<Circumstance> circumstances_of(const History& history, const Roles& roles, const Losses& losses,
                                            const WrongRead& wrong);
 
-// "n1 answered as a deposed leader." It is empty for `other`. REQUIRES: the circumstance holds.
-std::string circumstance_sentence(const History& history, const Roles& roles, const WrongRead& wrong,
-                                  Circumstance circumstance);
+// "n1 answered as a deposed leader." It is empty if the roles add nothing. REQUIRES: the circumstance holds.
+std::string circumstance_sentence(const History& history, const Roles& roles, const Losses& losses,
+                                  const WrongRead& wrong, Circumstance circumstance);
 
 }  // namespace faultline::reports

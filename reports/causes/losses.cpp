@@ -42,10 +42,58 @@ Losses::Losses(const History& history, const ReadAnalysis& reads, const Roles& r
     if (wrong.acknowledged != none && wrong.version != none && !is_shown_later(history, wrong))
       witnesses_.try_emplace({history.operation_key_id(wrong.read), wrong.version});
   }
+  if (roles.are_known()) collect_survivors(reads);
   if (witnesses_.empty()) return;
   for (OperationIndex o = 0; o < history.operation_count(); ++o) nodes_.insert(node_text(history, o));
   nodes_.erase("");
   collect_witnesses(reads);
+}
+
+// The term of the node that served the operation of this event.
+std::int64_t Losses::term_at(EventIndex event) const {
+  return roles_.state(node_text(history_, history_.operation_of(event)), bounded_time(history_, event)).term;
+}
+
+void Losses::collect_survivors(const ReadAnalysis& reads) {
+  for (const ReadSource& source : reads.sources) {
+    const OperationIndex write = source.newest_write;
+    if (write == none || history_.outcome(write) != Outcome::ok) continue;
+    const std::int64_t term = term_at(history_.invoked(write));
+    const Instant acknowledged = bounded_time(history_, history_.completed(write));
+    const bool is_of_one_term = roles_.last_election(acknowledged + status_delay).highest_term == term;
+    // The writer may still hold what it has never replicated.
+    const bool is_read_elsewhere = node_text(history_, source.read) != roles_.leader(term, acknowledged);
+    if (is_of_one_term && is_read_elsewhere && term_at(history_.invoked(source.read)) > term)
+      last_survivor_[term] = std::max(last_survivor_[term], history_.invoked(write));
+  }
+}
+
+bool Losses::has_outlived_its_term(const WrongRead& wrong) const {
+  const auto survivor = last_survivor_.find(term_at(history_.invoked(wrong.missed)));
+  return survivor != last_survivor_.end() && survivor->second > wrong.known;
+}
+
+std::vector<std::string> Losses::sources_of(const WrongRead& wrong) const {
+  const EventIndex answer = history_.completed(wrong.read);
+  return {node_text(history_, wrong.read), roles_.leader(term_at(answer), bounded_time(history_, answer))};
+}
+
+const FaultBand* Losses::rollback_before(const WrongRead& wrong) const {
+  const FaultBand* best = nullptr;
+  for (const std::string& node : sources_of(wrong)) {
+    if (best != nullptr || !power_losses_.contains(node)) continue;
+    const bool has_shown_it =
+        wrong.last_shown != none && node_text(history_, history_.operation_of(wrong.last_shown)) == node;
+    // A follower may have passed on its leader's answer.
+    const bool had_it = has_shown_it && !roles_.state(node, bounded_time(history_, wrong.last_shown)).follows;
+    const EventIndex since = had_it ? wrong.last_shown : history_.invoked(wrong.missed);
+    for (const FaultBand* band : power_losses_.at(node)) {
+      if (band->undone.empty() || band->applied < since || band->applied > history_.completed(wrong.read)) continue;
+      // Most power losses undo the tail of a log, so a lost file says more.
+      if (best == nullptr || (band->has_undone_entries && !best->has_undone_entries)) best = band;
+    }
+  }
+  return best;
 }
 
 // A node that has returned a write has applied the log up to there, unless it crashed or the leader changed since.
@@ -141,17 +189,23 @@ bool Losses::is_lost(const WrongRead& wrong) const {
   return has_two_clients && !was_read && (!names_node || confirming > 1);
 }
 
-const FaultBand* Losses::fault_before(const WrongRead& wrong, bool may_blame_power) const {
+const FaultBand* Losses::fault_before(const WrongRead& wrong, Suspects suspects) const {
+  const std::vector<std::string> sources = sources_of(wrong);
   const std::string writer = node_text(history_, wrong.acknowledged);
+  const EventIndex sent = history_.invoked(wrong.acknowledged);
+  const std::string leader_of_writer = roles_.leader(term_at(sent), bounded_time(history_, sent));
   const FaultBand* best = nullptr;
-  std::tuple<bool, bool, bool> best_rank;
+  std::tuple<bool, bool, bool, bool> best_rank;
   for (const FaultBand& band : bands_) {
     if (band.from > history_.completed(wrong.read)) break;
     if (band.is_idle || band.to < history_.invoked(wrong.acknowledged)) continue;
     if (wrong.last_shown != none && band.to < wrong.last_shown) continue;  // the write has survived it
-    if (band.cuts_power && !may_blame_power) continue;
+    const bool hit_source = std::ranges::find_first_of(sources, band.affected) != sources.end();
+    const bool hit_writer = band.affected.contains(writer) || band.affected.contains(leader_of_writer);
+    if (suspects == Suspects::of_reader && !hit_source) continue;
+    if (suspects == Suspects::of_writer && (!hit_writer || band.cuts_power)) continue;
     const bool crashed_since = band.may_lose_data() && band.applied > history_.invoked(wrong.acknowledged);
-    const std::tuple rank(crashed_since && band.cuts_power, band.affected.contains(writer), crashed_since);
+    const std::tuple rank(crashed_since && band.cuts_power, crashed_since && hit_source, hit_writer, crashed_since);
     // Among equals, take the crash nearest to the answer, or the other fault nearest to the write.
     const bool is_better = crashed_since ? rank >= best_rank : rank > best_rank;
     if (best != nullptr && !is_better) continue;

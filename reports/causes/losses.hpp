@@ -21,8 +21,17 @@ class Losses {
   [[nodiscard]] bool is_lost(const WrongRead& wrong) const;
   // Between the missed write and the answer. REQUIRES: it missed a write.
   [[nodiscard]] bool majority_lost_power(const WrongRead& wrong) const;
+  // Returns a power loss that undid file calls of the answering node, or else of its leader, between the missed write and
+  // the answer. It is null if there was none, or if that node has shown the write since. REQUIRES: it missed a write.
+  [[nodiscard]] const FaultBand* rollback_before(const WrongRead& wrong) const;
+  // Whether a later write of the same term was read in a later term. The missed one was then replicated too, since a
+  // log has no gaps. REQUIRES: it missed a write.
+  [[nodiscard]] bool has_outlived_its_term(const WrongRead& wrong) const;
+
+  // The faults that a sentence may name. Those of a node include those of its leader.
+  enum class Suspects : std::uint8_t { of_reader, of_writer, all };
   // The fault between the write and the answer that best explains the loss, or null. REQUIRES: is_lost(wrong).
-  [[nodiscard]] const FaultBand* fault_before(const WrongRead& wrong, bool may_blame_power) const;
+  [[nodiscard]] const FaultBand* fault_before(const WrongRead& wrong, Suspects suspects) const;
   // When the nemesis next began to crash the node; Instant::max() if it never did.
   [[nodiscard]] Instant next_crash(const std::string& node, EventIndex event) const;
 
@@ -37,6 +46,10 @@ class Losses {
   };
   using FaultsByNode = std::map<std::string, std::vector<const FaultBand*>>;
 
+  void collect_survivors(const ReadAnalysis& reads);
+  [[nodiscard]] std::int64_t term_at(EventIndex event) const;
+  // The node that answered and its leader, which may have answered through it.
+  [[nodiscard]] std::vector<std::string> sources_of(const WrongRead& wrong) const;
   void collect_witnesses(const ReadAnalysis& reads);
   [[nodiscard]] bool proves_catching_up(const std::string& node, EventIndex write, EventIndex answer) const;
   [[nodiscard]] std::size_t nodes_hit(const FaultsByNode& faults, const WrongRead& wrong) const;
@@ -46,6 +59,8 @@ class Losses {
   const std::vector<FaultBand> bands_;
   FaultsByNode crashes_, power_losses_;
   std::set<std::string> nodes_;
+  std::map<std::int64_t, EventIndex>
+      last_survivor_;  // by term: the invocation of its last write that a later term read
   std::map<std::pair<std::uint32_t, std::uint32_t>, Witnesses> witnesses_;  // by key id and version
   std::map<std::uint32_t, std::size_t> final_reads_;                        // by key id
 };

@@ -20,19 +20,16 @@ void write_account_steps(HtmlWriter& html, const FindingAccount& account, std::s
 }
 
 void write_dependence(HtmlWriter& html, const FindingAccount& account) {
-  if (account.trials.empty() && account.episode.empty()) return;
-  html.open("section").element("h2", {}, "What it depends on");
-  if (account.trials.empty()) html.element("p", {}, "Only a shrunk bundle says that. Earlier episodes may matter too.");
+  if (account.trials.empty()) return;
+  const bool has_tried_variants = account.trials.size() > 1;
+  html.open("section").element("h2", {}, has_tried_variants ? "What it depends on" : "How often it recurs");
   html.open("table");
   for (const FindingAccount::Trial& trial : account.trials)
     html.open("tr")
         .value_element("td", {}, outside(trial.change))
         .value_element("td", {}, outside(trial.result))
         .close("tr");
-  html.close("table");
-  std::string episode = outside(account.episode, 600);
-  std::ranges::replace(episode, ',', ' ');
-  html.value_element("p", {{"class", "legend"}}, episode).close("section");
+  html.close("table").close("section");
 }
 
 }  // namespace
@@ -57,6 +54,9 @@ void write_account(HtmlWriter& html, const ReportInput& input) {
     html.close("details");
   }
   write_account_steps(html, account, first, account.steps.size());
+  std::string episode = outside(account.episode, 600);
+  std::ranges::replace(episode, ',', ' ');
+  if (!episode.empty()) html.value_element("p", {{"class", "legend"}}, episode);
   html.close("section");
   write_dependence(html, account);
   html.close("div").line_break();

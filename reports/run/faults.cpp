@@ -104,6 +104,10 @@ FaultBand band_of(const FaultRecord& fault) {
                  .is_inbound = links.is_list() && !links.as_list().empty()};
   for (const auto& [node, role] : fault.victims) band.affected.insert(node);
   if (fault.kind == FaultKind::action && action.is_string()) band.action = outside(action.as_text(), 40);
+  for (const Value& undone : {fault.start.done.get("undone"), fault.stop.done.get("undone")}) {
+    if (undone.is_string()) band.undone = outside(undone.as_text(), 400);
+  }
+  band.has_undone_entries = fault.count("undone_entries") > 0;
   // Only the end of a crash point tells that it was reached.
   if (fault.kind == FaultKind::crash_point && band.to != none) band.applied = band.to;
   return band;

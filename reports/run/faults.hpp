@@ -20,10 +20,12 @@ struct FaultBand {
   EventIndex to = none;    // none: still on at the end
   EventIndex applied = 0;  // by then it had taken effect
   bool hits_leader = false, cuts_power = false;
-  bool is_idle = false;     // a crash point that no call has reached
-  std::string amount;       // "2 pages lost", "+60 s"
-  std::string action = {};  // "compact"
-  bool is_inbound = false;  // it hits only links into the affected nodes
+  bool is_idle = false;             // a crash point that no call has reached
+  std::string amount;               // "2 pages lost", "+60 s"
+  std::string action = {};          // "compact"
+  bool is_inbound = false;          // it hits only links into the affected nodes
+  std::string undone = {};          // the last file calls that its power loss undid, escaped
+  bool has_undone_entries = false;  // it undid the creation, renaming or removal of a file
 
   [[nodiscard]] std::string name() const {
     return cuts_power && !is_idle ? "power loss" : action.empty() ? kind_name : action;

@@ -45,11 +45,12 @@ std::string node_list(const std::vector<std::string>& nodes) {
 std::string fault_before(const History& history, const std::vector<reports::FaultBand>& bands,
                          const SystemEvent& event) {
   const reports::FaultBand *last = nullptr, *last_here = nullptr;
+  const std::vector<std::string> nodes = event.outlier.empty() ? event.nodes : std::vector{event.outlier};
   for (const reports::FaultBand& band : bands) {
     if (history.time(band.from) == no_time || history.time(band.from) > event.time) break;
     if (band.is_idle) continue;
     last = &band;
-    if (std::ranges::any_of(event.nodes, [&](const std::string& node) { return band.affected.contains(node); }))
+    if (std::ranges::any_of(nodes, [&](const std::string& node) { return band.affected.contains(node); }))
       last_here = &band;
   }
   if (last == nullptr) return {};
@@ -239,6 +240,7 @@ class NodeFindingList {
     finding.origin = Origin::nodes;
     finding.cause = cause_of(event);
     finding.nodes = event.nodes;
+    finding.outlier = event.outlier;
     finding.stack = first_lines(event.stack, most_stack_lines);
     if (!event.detail.empty())
       finding.sentence += (finding.sentence.ends_with('.') ? " " : ". ") + reports::outside(event.detail, 400);

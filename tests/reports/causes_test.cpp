@@ -41,9 +41,12 @@ class ScriptedCluster {
     for (const char* node : followers) status(node, "follower", term);
     return wait();
   }
-  ScriptedCluster& restart(const std::vector<Value>& nodes, std::int64_t term, const char* disk = "keep") {
-    const Value fault =
-        Value::map({{"kind", "kill"}, {"nodes", Value::list(nodes)}, {"parameters", Value::map({{"disk", disk}})}});
+  ScriptedCluster& restart(const std::vector<Value>& nodes, std::int64_t term, const char* disk = "keep",
+                           const Value& done = {}) {
+    const Value fault = Value::map({{"kind", "kill"},
+                                    {"nodes", Value::list(nodes)},
+                                    {"parameters", Value::map({{"disk", disk}})},
+                                    {"done", done}});
     for (const char* f : {"start-kill", "stop-kill"}) {
       for (const EventType type : {EventType::invoke, EventType::info})
         record({.type = type, .process = nemesis_process, .f = f, .value = fault});
@@ -55,11 +58,15 @@ class ScriptedCluster {
     return *this;
   }
   ScriptedCluster& ask(const char* node, const std::string& f, const Value& value, EventType end = EventType::ok) {
-    Event event{.process = clients_++, .f = f, .key = "x", .value = f == "read" || f == "get" ? Value() : value};
+    Event event{.process = clients_++, .f = f, .key = key_, .value = f == "read" || f == "get" ? Value() : value};
     record(event);
     event.type = end;
     event.value = value;
     return record(event.with("node", node));
+  }
+  ScriptedCluster& use_key(const char* key) {
+    key_ = key;
+    return *this;
   }
   ScriptedCluster& write(const char* node, const Value& value) { return ask(node, "write", value); }
   ScriptedCluster& read(const char* node, const Value& value) {
@@ -87,7 +94,7 @@ class ScriptedCluster {
     return *this;
   }
 
-  std::string model_;
+  std::string model_, key_ = "x";
   bool has_probe_;
   History history_;
   Instant now_{};
@@ -325,6 +332,38 @@ TEST(LostWrite, IsBlamedOnAPowerLossOnlyWithAmnesia) {
   minority.write("n1", 1).write("n1", 2).restart({"n1"}, 1, "lose_unsynced");
   EXPECT_EQ(minority.elect("n2", 2, {"n1", "n3"}).read_everywhere(1).causes(), Causes{"lost-write: outgoing-writer"});
   EXPECT_FALSE(has_words(minority.sentence(), "power"));
+}
+
+Value undone_rename() { return Value::map({{"undone", "“rename a to b”"}, {"undone_entries", 1}}); }
+
+TEST(LostWrite, IsExplainedByThePowerLossOfTheNodeThatAnsweredOrOfItsLeader) {
+  for (const auto& [has_probe, reader] : {std::pair(true, "n2"), {true, "n3"}, {false, "n2"}}) {
+    for (const bool was_read_elsewhere : {false, true}) {
+      ScriptedCluster cluster("register", has_probe);
+      cluster.write("n1", 1).write("n1", 2).restart({"n2"}, 1, "lose_unsynced", undone_rename()).wait();
+      if (was_read_elsewhere) cluster.read("n1", 2);
+      cluster.restart({"n1"}, 1).elect("n2", 2, {"n1", "n3"}).read(reader, 1).read_everywhere(1);
+      EXPECT_EQ(cluster.causes(), Causes{has_probe ? "lost-write: amnesia" : "lost-write"});
+      EXPECT_TRUE(has_words(cluster.sentence(), "gone after n2 lost power, which undid “rename a to b”."))
+          << cluster.sentence();
+      EXPECT_FALSE(has_words(cluster.sentence(), "majority"));
+    }
+  }
+}
+
+TEST(LostWrite, IsNotBlamedOnAPowerLossThatItSurvivedOrOnAnotherNode) {
+  ScriptedCluster cluster;
+  cluster.write("n1", 1).write("n1", 2).restart({"n2"}, 1, "lose_unsynced", undone_rename());
+  cluster.elect("n2", 2, {"n1", "n3"}).read("n2", 2).restart({"n1"}, 2).wait().read("n2", 1).read_everywhere(1);
+  EXPECT_TRUE(cluster.sentence().starts_with("Acknowledged write 2 is gone. ")) << cluster.sentence();
+}
+
+TEST(LostWrite, IsNotBlamedOnTheEndOfItsTermIfALaterWriteSurvivedThat) {
+  ScriptedCluster cluster;
+  cluster.write("n1", 1).write("n1", 2).use_key("y").write("n1", 3).restart({"n1"}, 1).elect("n2", 2, {"n1", "n3"});
+  cluster.read("n2", 3).use_key("x").read("n2", 1).read_everywhere(1);
+  EXPECT_EQ(cluster.causes(), Causes{"lost-write: other"});
+  EXPECT_FALSE(has_words(cluster.sentence(), "killed"));
 }
 
 TEST(LostWrite, OfASingleServerIsProvedByOneReadAfterItsCrash) {

@@ -19,18 +19,6 @@ std::string leader_among(const ReplicaComparison::Answers& answers) {
   return leader;
 }
 
-// The one node that differs from two or more others, all of which agree; empty if there is none.
-std::string odd_node(const ReplicaComparison::Answers& answers, bool by_members) {
-  std::map<std::string, std::vector<std::string>> groups;
-  for (const auto& [node, answer] : answers) {
-    if (answer) groups[by_members ? answer.value().members : answer.value().digest].push_back(node);
-  }
-  if (groups.size() != 2) return {};
-  const auto &first = groups.begin()->second, &second = groups.rbegin()->second;
-  if ((first.size() == 1) == (second.size() == 1)) return {};
-  return (first.size() == 1 ? first : second).front();
-}
-
 }  // namespace
 
 CatchUp::CatchUp(Duration recovery_limit, std::map<std::string, std::int64_t> doubtful, Instant now)
@@ -124,9 +112,8 @@ std::optional<SystemEvent> CatchUp::failure() const {
     event.line =
         fmt::format("With all faults healed, {} caught up with the leader {} and kept other {} for {}", differing_,
                     leader_, difference_ == "members" ? "members" : "data", to_text(now_ - differs_since_));
-    if (const std::string odd = odd_node(answers_, difference_ == "members"); !odd.empty())
-      event.detail = odd + " alone differs; the others agree.";
-    return event;
+    return with_outlier(std::move(event), answers_,
+                        difference_ == "members" ? &NodeStatus::members : &NodeStatus::digest);
   }
   event.nodes = behind_;
   event.what = "never caught up";

@@ -87,7 +87,7 @@ std::optional<SystemEvent> ReplicaComparison::failure() const {
     event.what = "different digests";
     event.line = fmt::format("With all faults healed and the clients stopped, {} hold different data{}",
                              fmt::join(event.nodes, " and "), position ? fmt::format(" at index {}", *position) : "");
-    return event;
+    return with_outlier(std::move(event), answers_, &NodeStatus::digest);
   }
   if (event.nodes = behind(); !event.nodes.empty()) {
     event.what = "never caught up";
@@ -104,6 +104,20 @@ std::optional<SystemEvent> ReplicaComparison::failure() const {
                                            answer.error().message)};
   }
   return std::nullopt;
+}
+
+SystemEvent with_outlier(SystemEvent divergence, const ReplicaComparison::Answers& answers,
+                         std::string NodeStatus::* field) {
+  std::map<std::string, std::vector<std::string>> groups;
+  for (const auto& [node, answer] : answers) {
+    if (answer) groups[answer.value().*field].push_back(node);
+  }
+  if (groups.size() != 2) return divergence;
+  const auto &first = groups.begin()->second, &second = groups.rbegin()->second;
+  if ((first.size() == 1) == (second.size() == 1)) return divergence;
+  divergence.outlier = (first.size() == 1 ? first : second).front();
+  divergence.detail = divergence.outlier + " alone differs; the others agree.";
+  return divergence;
 }
 
 }  // namespace faultline::live

@@ -44,4 +44,8 @@ class ReplicaComparison {
   std::size_t differing_rounds_ = 0;
 };
 
+// Names the node whose `field` differs from that of two or more others, if all of those agree.
+SystemEvent with_outlier(SystemEvent divergence, const ReplicaComparison::Answers& answers,
+                         std::string NodeStatus::* field);
+
 }  // namespace faultline::live

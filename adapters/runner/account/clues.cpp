@@ -7,6 +7,7 @@
 #include <faultline/node_cause.hpp>
 #include <faultline/text.hpp>
 
+#include "fault_steps.hpp"
 #include "history/base/phrases.hpp"
 #include "nemesis/episodes/situations.hpp"
 
@@ -82,7 +83,8 @@ Clue take_first_exceptions(std::vector<NewLine>& lines, std::size_t most) {
 std::vector<Clue> clues_in_logs(const History& history, const std::vector<NodeLog>& logs, const Finding& finding,
                                 const FindingAccount& account) {
   constexpr std::size_t most_shown = 6;
-  const Instant begin = account.steps.front().time;
+  const Instant begin =
+      std::max(account.steps.front().time, last_episode_before(history, account.steps.back().time).began);
   // A stall has the time at which the wait for its end began.
   const Duration after = finding.cause.starts_with("stalled: ") ? std::chrono::seconds(1) : Duration();
   std::vector<NewLine> lines = new_log_lines(logs, begin, account.steps.back().time + after);
@@ -115,13 +117,30 @@ Clue other_symptoms(const std::vector<Finding>& findings) {
   return clue;
 }
 
+// Among many steps, these would be folded away or omitted.
+Clue power_losses(const History& history, const FindingAccount& account) {
+  constexpr std::size_t steps_always_shown = 12;
+  if (account.steps.size() <= steps_always_shown) return {};
+  Clue clue{"Power losses of the node in the finding", {}};
+  const FindingAccount::Step& finding = account.steps.back();
+  for (const FindingAccount::Step& step : power_loss_steps(history, finding.nodes, finding.time))
+    clue.lines.push_back(fmt::format("At {}, {}.", to_text(step.time.time_since_epoch()), step.text));
+  return clue;
+}
+
+// Another node's files are shown only if the node in the finding has left none.
 Clue files_left(const History& history, const FindingAccount& account) {
   Clue clue{"The files after the last kill at a file call or power loss, with their sizes", {}};
+  bool shows_own_files = false;
   for (const FaultRecord& fault : fault_records(history)) {
     if (fault.start.invoked_at > account.steps.back().time) break;
     if (fault.stop.invoked != none && fault.stop.invoked_at < account.steps.front().time) continue;
+    const auto is_victim = [&](const std::string& node) { return fault.victims.contains(node); };
+    const bool is_own = std::ranges::any_of(account.steps.back().nodes, is_victim);
+    if (shows_own_files && !is_own) continue;
     for (const Value& done : {fault.start.done, fault.stop.done}) {
       if (!done.get("files_left").is_string()) continue;
+      shows_own_files = is_own;
       clue.lines = {std::string(done.get("files_left").as_text())};
       if (done.get("undone").is_string())
         clue.lines.emplace_back("This power loss undid what POSIX allows, which is more than ext4 usually does.");
@@ -153,7 +172,8 @@ Clue losses_of_nodes(const History& history) {
 std::vector<Clue> clues_for(const History& history, const std::vector<NodeLog>& logs,
                             const std::vector<Finding>& findings, const FindingAccount& account) {
   if (account.steps.size() < 2) return {};
-  std::vector<Clue> clues{losses_of_nodes(history), other_symptoms(findings), files_left(history, account)};
+  std::vector<Clue> clues{losses_of_nodes(history), other_symptoms(findings), power_losses(history, account),
+                          files_left(history, account)};
   std::ranges::move(clues_in_logs(history, logs, findings.front(), account), std::back_inserter(clues));
   std::erase_if(clues, [](const Clue& clue) { return clue.lines.empty(); });
   return clues;

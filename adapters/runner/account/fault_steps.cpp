@@ -11,6 +11,7 @@
 
 #include "history/base/phrases.hpp"
 #include "nemesis/episodes/fields.hpp"
+#include "nemesis/episodes/situations.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -34,7 +35,7 @@ std::string lane_label(const FaultRecord& fault) {
   return labels.contains(fault.kind) ? labels.at(fault.kind) : fault.kind_name;
 }
 
-std::string start_text(const InjectedFault& injected) {
+std::string start_text(const InjectedFault& injected, Instant end) {
   const Decision& decision = injected.decision;
   const Fault& fault = decision.fault;
   const FaultRecord& record = injected.record;
@@ -54,7 +55,8 @@ std::string start_text(const InjectedFault& injected) {
   std::string text = sentence(fault);
   if (const Value& files = record.start.done.get("files"); files.is_map() && files.as_map().size() == 1)
     text += fmt::format(" ({})", stored_fields::as_string(files.as_map().front().second));
-  if (decision.lasts && record.parameter("lasting") != Value(true) && !record.works_while_starting())
+  const bool has_ended = decision.lasts && record.stop.invoked_at <= end;
+  if (has_ended && record.parameter("lasting") != Value(true) && !record.works_while_starting())
     text += ", for " + to_text(*decision.lasts);
   const auto* trigger = std::get_if<EventTrigger>(&decision.when);
   return trigger != nullptr && needs_watching(*trigger) ? text + ", " + sentence_when(decision) : text;
@@ -95,25 +97,76 @@ Instant time_of_call(const History& history, const FaultRecord& fault, const Nod
   return time;
 }
 
+bool waits_for_calls(const FaultRecord& fault) {
+  using enum FaultKind;
+  return fault.is_one_of({crash_point, io_error, fsync_error, enospc});
+}
+
+// A crash point has no time of its own, but it had not fired while its victim still answered.
+bool crashed_only_after(const History& history, const FaultRecord& fault, Instant time) {
+  if (fault.kind != FaultKind::crash_point || fault.victims.size() != 1 || fault.stop.invoked == none) return false;
+  for (EventIndex event = fault.stop.invoked; event > fault.start.invoked && history.time(event) >= time; --event) {
+    const OperationIndex o = history.operation_of(event);
+    if (o == none || history.completed(o) != event || history.outcome(o) != Outcome::ok) continue;
+    if (fault.victims.contains(stored_fields::as_string(history.operation_extra(o, "node")))) return true;
+  }
+  return false;
+}
+
+// Returns nothing if the fault had done nothing by `end`.
+std::optional<FindingAccount::Step> start_step(const History& history, const InjectedFault& injected, Instant end) {
+  const FaultRecord& fault = injected.record;
+  const bool was_idle = waits_for_calls(fault) && fault.stop.done.is_map() && !took_effect(fault);
+  if (Instant(injected.asked) > end || was_idle || crashed_only_after(history, fault, end)) return std::nullopt;
+
+  Nodes victims = injected.decision.fault.nodes;
+  if (victims.empty()) std::ranges::copy(std::views::keys(fault.victims), std::back_inserter(victims));
+  const bool names_call = !reported_text(fault, "call").empty();
+  const Instant time = names_call ? time_of_call(history, fault, victims, end) : Instant(injected.asked);
+  const std::string undone = reported_text(fault, "undone");
+  return {{time, victims, lane_label(fault),
+           start_text(injected, end) + (undone.empty() ? "" : "; the power loss undoes " + undone)}};
+}
+
 }  // namespace
+
+std::vector<FindingAccount::Step> power_loss_steps(const History& history, const Nodes& nodes, Instant end) {
+  constexpr std::size_t most_steps = 6;
+  std::multimap<std::pair<bool, bool>, FindingAccount::Step> by_harm;
+  for (const InjectedFault& injected : injected_faults(history)) {
+    const FaultRecord& fault = injected.record;
+    const auto step = cuts_power(fault) ? start_step(history, injected, end) : std::nullopt;
+    if (!step || std::ranges::find_first_of(nodes, step->nodes) == nodes.end()) continue;
+    by_harm.emplace(std::pair(fault.count("undone_entries") > 0, !reported_text(fault, "undone").empty()), *step);
+    if (by_harm.size() > most_steps) by_harm.erase(by_harm.begin());
+  }
+  std::vector<FindingAccount::Step> steps;
+  std::ranges::copy(std::views::values(by_harm), std::back_inserter(steps));
+  std::ranges::stable_sort(steps, {}, &FindingAccount::Step::time);
+  return steps;
+}
+
+LastEpisode last_episode_before(const History& history, Instant end) {
+  Instant last_fault = Instant::min();
+  for (const FaultRecord& fault : fault_records(history)) {
+    if (fault.start.invoked_at <= end) last_fault = fault.start.invoked_at;
+  }
+  auto episodes = composed::episode_records(history);
+  std::erase_if(episodes, [&](const auto& episode) { return episode.began > last_fault; });
+  if (episodes.empty()) return {};
+  return {episodes.back().began, fmt::format("episode {}: {}", episodes.size(), to_text(episodes.back().episode))};
+}
 
 std::vector<FindingAccount::Step> fault_steps(const History& history, Instant begin, Instant end) {
   using enum FaultKind;
   std::vector<FindingAccount::Step> steps;
   for (const InjectedFault& injected : injected_faults(history)) {
+    const auto start = Instant(injected.asked) < begin ? std::nullopt : start_step(history, injected, end);
+    if (!start) continue;
+    steps.push_back(*start);
+
     const FaultRecord& fault = injected.record;
-    const bool waits_for_calls = fault.is_one_of({crash_point, io_error, fsync_error, enospc});
-    const bool was_idle = waits_for_calls && fault.stop.done.is_map() && !took_effect(fault);
-    if (Instant(injected.asked) < begin || Instant(injected.asked) > end || was_idle) continue;
-
-    Nodes victims = injected.decision.fault.nodes;
-    if (victims.empty()) std::ranges::copy(std::views::keys(fault.victims), std::back_inserter(victims));
-    const bool names_call = !reported_text(fault, "call").empty();
-    const Instant time = names_call ? time_of_call(history, fault, victims, end) : Instant(injected.asked);
-    const std::string undone = reported_text(fault, "undone");
-    steps.push_back({time, victims, lane_label(fault),
-                     start_text(injected) + (undone.empty() ? "" : "; the power loss undoes " + undone)});
-
+    const Nodes& victims = start->nodes;
     if (fault.kind == membership && fault.count("left") > 0)
       steps.push_back({fault.stop.invoked_at, victims, "members", "the new member is removed"});
     if (fault.kind == membership && fault.count("returned") > 0)
@@ -121,10 +174,10 @@ std::vector<FindingAccount::Step> fault_steps(const History& history, Instant be
                        join(victims, ", ") + " has joined again as a new member, with empty data"});
     const std::string label = end_label(fault);
     if (label.empty()) continue;
-    const Instant ended = waits_for_calls ? fault.stop.completed_at : fault.stop.invoked_at;
+    const Instant ended = waits_for_calls(fault) ? fault.stop.completed_at : fault.stop.invoked_at;
     steps.push_back({ended, victims, label,
                      fmt::format("{} {} {}{}", join(victims, ", "), victims.size() > 1 ? "are" : "is", label,
-                                 waits_for_calls ? "" : writes_meanwhile(history, fault))});
+                                 waits_for_calls(fault) ? "" : writes_meanwhile(history, fault))});
   }
   return steps;
 }

@@ -27,9 +27,16 @@ class AccountWriter {
 
   FindingAccount write(const Anomaly* anomaly, const Finding& finding) {
     const Instant last = history_.empty() ? Instant() : history_.time(static_cast<EventIndex>(history_.size() - 1));
+    end_ = std::min(evident_at(finding), last);
     if (anomaly != nullptr) add_operations(*anomaly);
-    end_ = steps_.empty() ? std::min(evident_at(finding), last) : std::ranges::max(steps_, {}, &Told::time).time;
-    const std::string episode = choose_begin();
+    // The comparison of replicas sets `outlier` if all other nodes agree.
+    const Nodes blamed = finding.outlier.empty() ? finding.nodes : Nodes{finding.outlier};
+    // The audits of earlier episodes have passed, but what a node lost in them may show only once it leads or restarts.
+    const LastEpisode episode = last_episode_before(history_, end_);
+    begin_ = episode.began;
+    for (Told& step : power_loss_steps(history_, blamed, end_)) {
+      if (step.time < begin_) steps_.push_back(std::move(step));
+    }
     for (Told& step : fault_steps(history_, begin_, end_)) add(std::move(step));
     add_elections();
     add_exits();
@@ -37,13 +44,8 @@ class AccountWriter {
     std::ranges::stable_sort(steps_, {}, &Told::time);
     std::string sentence = finding.sentence;
     if (sentence.ends_with('.')) sentence.pop_back();
-    // Of two nodes that were compared, one may agree with all the others.
-    const auto odd = std::ranges::find_if(finding.nodes, [&](const NodeName& node) {
-      return sentence.find(" " + node + " alone differs") != std::string::npos;
-    });
-    steps_.push_back(
-        {end_, odd == finding.nodes.end() ? finding.nodes : Nodes{*odd}, finding.detector, std::move(sentence)});
-    return {.steps = std::move(steps_), .episode = episode};
+    steps_.push_back({end_, blamed, finding.detector, std::move(sentence)});
+    return {.steps = std::move(steps_), .episode = episode.text};
   }
 
  private:
@@ -51,19 +53,6 @@ class AccountWriter {
 
   void add(Told step) {
     if (step.time >= begin_ && step.time <= end_) steps_.push_back(std::move(step));
-  }
-
-  // The account begins with the last episode that had injected a fault, since the audits before it have passed.
-  std::string choose_begin() {
-    Instant last_fault = Instant::min();
-    for (const FaultRecord& fault : fault_records(history_)) {
-      if (fault.start.invoked_at <= end_) last_fault = fault.start.invoked_at;
-    }
-    auto episodes = composed::episode_records(history_);
-    std::erase_if(episodes, [&](const auto& episode) { return episode.began > last_fault; });
-    if (episodes.empty()) return {};
-    begin_ = episodes.back().began;
-    return fmt::format("episode {}: {}", episodes.size(), to_text(episodes.back().episode));
   }
 
   [[nodiscard]] const SystemEvent* sample_of(const NodeName& node, Instant time) const {
@@ -90,9 +79,12 @@ class AccountWriter {
     constexpr std::size_t most_operations = 50;
     for (const OperationIndex o : std::span(anomaly.core).last(std::min(anomaly.core.size(), most_operations))) {
       const Operation deed = history_.operation(o);
-      const char* verb = deed.is_ok() ? "completes" : deed.is_open() ? "begins" : "is refused";
       const Instant sent = history_.time(deed.invoked);
-      const Instant time = deed.is_open() ? sent : history_.time(history_.completed(o));
+      if (sent > end_) continue;
+      const bool has_ended = !deed.is_open() && history_.time(history_.completed(o)) <= end_;
+      const char* ending = deed.is_ok() ? "completes" : "is refused";
+      const char* verb = has_ended ? ending : "begins";
+      const Instant time = has_ended ? history_.time(history_.completed(o)) : sent;
       const NodeName node = stored_fields::as_string(history_.operation_extra(o, "node"));
       const std::string what =
           fmt::format("{} {}", deed.f, clip((deed.input.is_null() ? deed.output : deed.input).to_string(), 60));
@@ -165,14 +157,23 @@ class AccountWriter {
 
 FindingAccount account_of_finding(const History& history, const std::optional<Verdict>& verdict,
                                   const Finding& finding) {
-  const Anomaly* anomaly = nullptr;
-  if (verdict && !finding.is_of_nodes()) {
-    const auto found = std::ranges::find_if(verdict->anomalies, [&](const Anomaly& one) {
-      return finding.cause == (one.cause.empty() ? one.name : one.cause);
-    });
-    if (found != verdict->anomalies.end()) anomaly = &*found;
+  if (!verdict || finding.is_of_nodes()) return AccountWriter(history).write(nullptr, finding);
+  std::vector<const Anomaly*> of_cause;
+  for (const Anomaly& anomaly : verdict->anomalies) {
+    if (finding.cause == (anomaly.cause.empty() ? anomaly.name : anomaly.cause)) of_cause.push_back(&anomaly);
   }
-  return AccountWriter(history).write(anomaly, finding);
+  if (of_cause.empty()) return AccountWriter(history).write(nullptr, finding);
+  // A finding has the time of its earliest wrong answer, but its sentence may be about a later one that proves a loss.
+  const auto earliest = std::ranges::find_if(of_cause, [&](const Anomaly* anomaly) {
+    return std::ranges::any_of(anomaly->core, [&](OperationIndex o) {
+      return history.completed(o) != none && history.time(history.completed(o)) == finding.time;
+    });
+  });
+  if (earliest == of_cause.begin() || earliest == of_cause.end())
+    return AccountWriter(history).write(of_cause.front(), finding);
+  Finding first_seen = finding;
+  first_seen.sentence = (*earliest)->sentence;
+  return AccountWriter(history).write(*earliest, first_seen);
 }
 
 std::vector<std::string> numbered_steps(const FindingAccount& account) {

@@ -59,7 +59,9 @@ TEST(CatchUp, TheNodeThatAloneDiffersIsNamedEvenIfItLeads) {
     for (const int second : {0, 5})
       catch_up.add({{"n1", leader(5, "a")}, {"n2", follower(5, "b")}, {"n3", follower(5, third)}},
                    Instant(seconds(second)));
-    return catch_up.failure().value_or(SystemEvent{.detail = "no failure"}).detail;
+    const SystemEvent failure = catch_up.failure().value_or(SystemEvent{.detail = "no failure"});
+    EXPECT_EQ(failure.outlier, failure.detail.substr(0, 2));
+    return failure.detail;
   };
   EXPECT_EQ(detail("a"), "n2 alone differs; the others agree.");
   EXPECT_EQ(detail("b"), "n1 alone differs; the others agree.");
