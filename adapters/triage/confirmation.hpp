@@ -1,4 +1,5 @@
-// Confirms a fix: replays a finding until it recurs, or as often as its rate requires.
+// Confirms a fix: replays a finding until it recurs, or as often as its rate requires. If it needs a file call, the
+// other calls of that transition are struck first (call_sweep.hpp).
 #pragma once
 
 #include "adapters/platform/progress.hpp"
@@ -24,13 +25,20 @@ struct Confirmation {
   std::size_t required = 0, wanted = 0;
   std::size_t missed = 0;  // the runs that brought about what the finding needs, and did not have it
   std::size_t recurred = 0, broken = 0;
-  std::string kept;  // a run that recurred, or else one that broke
+  std::size_t calls_struck = 0;
+  std::optional<std::int64_t> untested_call;  // the sweep of the file calls did not get past this one
+  std::optional<std::int64_t> moved_to_call;  // it recurred at this file call, and not at the recorded one
+  std::string other_cause;                    // it recurred with this cause, and not with the recorded one
+  std::string kept;                           // a run that recurred, or else one that broke
   std::string why_no_evidence = "the replay was interrupted";
   std::map<std::string, Other> others;  // by cause
 
   [[nodiscard]] bool has_rate() const { return before.recurred > 0; }
-  [[nodiscard]] bool is_gone() const { return has_rate() && recurred == 0 && missed >= required; }
-  [[nodiscard]] bool is_broken() const { return broken > 1 && broken > missed + recurred; }
+  [[nodiscard]] bool has_passed(std::size_t runs) const {
+    return has_rate() && recurred == 0 && missed >= runs && !untested_call;
+  }
+  [[nodiscard]] bool is_gone() const { return has_passed(required); }
+  [[nodiscard]] bool is_broken() const { return broken > 1 && broken > missed + recurred + calls_struck; }
   [[nodiscard]] bool has_new_finding() const;
   // "recurred", "gone", "not seen" or "not tested"
   [[nodiscard]] const char* status() const;

@@ -59,6 +59,10 @@ toml::table finding_table(const Reproducer& reproducer) {
   for (const auto& [part, tries] : reproducer.dependence.needed) needed.insert(part, static_cast<std::int64_t>(tries));
   if (!steps.empty()) table.insert("steps", std::move(steps));
   if (!unneeded.empty()) table.insert("unneeded", std::move(unneeded));
+  toml::array may_refuse;
+  for (const std::string& action : reproducer.may_refuse) may_refuse.push_back(action);
+  if (!may_refuse.empty()) table.insert("may-refuse", std::move(may_refuse));
+  if (!reproducer.struck_call.empty()) table.insert("struck-call", reproducer.struck_call);
   if (!needed.empty()) table.insert("needed", std::move(needed));
   return table;
 }
@@ -99,7 +103,7 @@ class FindingFileReader {
       allow_keys(table_, {"version", "rounds", "faults", "finding", "run"});
     }
     allow_keys(finding, {"cause", "class", "signature", "replays", "recurred", "pending", "tolerates", "steps",
-                         "needed", "unneeded", "image-replays", "image-recurred"});
+                         "needed", "unneeded", "image-replays", "image-recurred", "may-refuse", "struck-call"});
 
     Reproducer reproducer{.run = std::move(settings).value(), .episode = has_episodes ? episodes() : faults()};
     reproducer.episode.seed = reproducer.run.seed;
@@ -115,6 +119,8 @@ class FindingFileReader {
     if (finding_name(reproducer.findings.front()).empty()) complain(finding, "[finding] needs a cause");
     for (const toml::node& cause : list(finding, "tolerates")) reproducer.companions.push_back({.cause = text(&cause)});
     for (const toml::node& step : list(finding, "steps")) reproducer.steps.insert(text(&step));
+    for (const toml::node& action : list(finding, "may-refuse")) reproducer.may_refuse.insert(text(&action));
+    reproducer.struck_call = text(finding.get("struck-call"));
     reproducer.dependence = dependence(finding);
     if (!problems_.empty()) return Error::bad_input(join(problems_, "\n"));
     return reproducer;

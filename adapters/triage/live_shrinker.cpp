@@ -14,7 +14,7 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr std::size_t most_rounds_tried = 10, most_other_findings = 10;
+constexpr std::size_t most_rounds_tried = 10, most_other_findings = 10, most_spare_runs = 2;
 
 }  // namespace
 
@@ -83,10 +83,22 @@ void LiveShrinker::start(Candidate& candidate) {
       ++candidate.spare_runs;
     }
     if (!has_recurred) return;
+    const bool has_own_cause = find_same(trial.outcome.findings, original_.findings.front()) != nullptr;
+    if (!has_own_cause && !accepts_other_cause(candidate)) {
+      if (candidate.spare_runs < most_spare_runs && !is_exact()) ++candidate.spare_runs;
+      return;
+    }
+    candidate.has_failed = true;
     const bool is_better = best_ == nullptr || candidate.faults.size() < best_->faults.size();
     if (best_ != &candidate && !is_better && !takes_simpler_) return;
     keep_if_smaller(trial, std::exchange(best_, &candidate) != &candidate);
   });
+}
+
+// Under fewer faults, another cause may well be another bug. The first episodes that recur are as they were recorded.
+bool LiveShrinker::accepts_other_cause(const Candidate& candidate) const {
+  if (best_ != nullptr) return best_ == &candidate;
+  return !is_exact() && (candidate.is_as_recorded || original_.episode.decisions.empty());
 }
 
 void LiveShrinker::count(const Trial& trial) {
@@ -102,7 +114,9 @@ void LiveShrinker::count(const Trial& trial) {
   const std::filesystem::path kept = out_ / fmt::format("other-{}", result_.runs);
   const std::size_t before = result_.others.size();
   for (const Finding& finding : trial.outcome.findings) {
-    const bool is_new = !original_.is_shown_by({finding}) && find_same(original_.companions, finding) == nullptr;
+    const auto is_same = [&](const auto& other) { return same_finding(other.first, finding); };
+    const bool is_new = !original_.has_cause_of(finding) && find_same(original_.companions, finding) == nullptr &&
+                        std::ranges::none_of(result_.others, is_same);
     if (!is_new || !finding.symptom_of.empty() || result_.others.size() == most_other_findings) continue;
     original_.add_companion(finding);
     result_.others.emplace_back(finding, kept);
@@ -121,14 +135,19 @@ void LiveShrinker::keep_if_smaller(const Trial& trial, bool is_first) {
     return;
   }
   const History& history = read.value().history;
-  const Finding& finding = *find_same(trial.outcome.findings, original_.findings.front());
+  const Finding& finding = *original_.recurrence_in(trial.outcome.findings);
   Schedule injected =
       FaultTimeline(history, evident_at(finding)).cut(schedule_to_repeat(history, original_.episode.seed));
   // A step that one recurrence did without is not needed.
   const StepNames steps = steps_before(history, evident_at(finding));
   if (is_first) best_->reproducer.steps = steps;
   std::erase_if(best_->reproducer.steps, [&](const std::string& step) { return !steps.contains(step); });
-  if (!is_first && size_of(injected) >= size_of(result_.injected)) return;
+  best_->reproducer.learn_from(history, evident_at(finding));
+  const bool has_own_cause = original_.has_cause_of(finding);
+  const bool is_better =
+      has_own_cause == has_kept_own_cause_ ? size_of(injected) < size_of(result_.injected) : has_own_cause;
+  if (!is_first && !is_better) return;
+  has_kept_own_cause_ = has_own_cause;
   result_.injected = std::move(injected);
   if (auto kept = keep_trial(trial, out_ / "shrunk", finding.cause, read_options_); !kept) failure_ = kept.error();
 }
@@ -137,8 +156,7 @@ void LiveShrinker::try_each(const std::vector<Candidate*>& candidates, std::size
   const auto is_open = [&](const Candidate* candidate) {
     const bool is_affordable = candidate->runs > 0 || candidate->is_as_recorded || tried_ < budget_.candidates;
     const bool is_smaller = best_ == nullptr || takes_simpler_ || candidate->faults.size() < best_->faults.size();
-    return is_affordable && is_smaller && candidate->runs < attempts + candidate->spare_runs &&
-           candidate->reproducer.rate.recurred == 0;
+    return is_affordable && is_smaller && candidate->runs < attempts + candidate->spare_runs && !candidate->has_failed;
   };
   // Until it has recurred, a run that is cut off would waste all that was spent.
   trials_.finish([&] { return is_past(best_ == nullptr && !is_exact() ? 2 : 1); },
@@ -184,7 +202,8 @@ void LiveShrinker::minimise(bool simplifies) {
     std::vector<bool> is_best;
     for (const Candidate* candidate : candidates) {
       is_best.push_back(candidate == best_);
-      if (!has_winner && candidate->reproducer.rate.replays == 0) is_each_decided = false;
+      const Recurrence& rate = candidate->reproducer.rate;
+      if (!has_winner && (rate.replays == 0 || (rate.recurred > 0 && !is_exact()))) is_each_decided = false;
     }
     return is_best;
   };
@@ -207,7 +226,7 @@ std::optional<EpisodeTrial> LiveShrinker::play(const Episodes& episodes, std::si
   try_each({&candidate}, 1);
   takes_simpler_ = false;
   if (best_ == &candidate) return {{.has_recurred = true, .played = result_.injected.episodes}};
-  if (candidate.passed.empty()) return std::nullopt;
+  if (candidate.passed.empty() || candidate.reproducer.rate.recurred > 0) return std::nullopt;
   return {{.played = candidate.passed}};
 }
 
@@ -223,15 +242,15 @@ void LiveShrinker::search_episodes() {
   best_->reproducer.rounds = std::max(best_->reproducer.rounds, most_rounds_tried / shrunk.episodes.size());
 }
 
-void LiveShrinker::measure() {
-  constexpr std::size_t enough_recurrences = 3, most_runs = 8;
+void LiveShrinker::measure(RateGoal goal) {
   // A run that is cut off counts for nothing. Those that miss take the longest, so cutting them would inflate the rate.
-  trials_.finish([] { return false; },
-                 [&] {
-                   const bool needs_more = best_->reproducer.rate.recurred + trials_.running() < enough_recurrences;
-                   if (needs_more && best_->runs < most_runs && trials_.running() < budget_.at_once && !is_past(0.9))
-                     start(*best_);
-                 });
+  trials_.finish(
+      [] { return false; },
+      [&] {
+        const bool needs_more = best_->reproducer.rate.recurred + trials_.running() < goal.recurrences;
+        if (needs_more && best_->runs < goal.most_runs && trials_.running() < budget_.at_once && !is_past(0.9))
+          start(*best_);
+      });
 }
 
 Recurrence LiveShrinker::try_variant(const Reproducer& variant, std::size_t attempts, bool keeps_run) {
@@ -300,10 +319,11 @@ Result<ShrunkFinding> LiveShrinker::run() {
   if (best_ != nullptr && !is_exact()) {
     // Fewer victims and parameters explain little more, so they get only time that is clearly to spare.
     if (!is_past(0.15) && !has_episodes) minimise(true);
-    measure();
+    measure(rough_rate);
     find_single_round();
     try_disk_images();
     reset_parameters();
+    measure(refined_rate);
   }
   if (trials_.failure()) return *trials_.failure();
   if (failure_) return *failure_;

@@ -5,7 +5,8 @@
 //   2. the recorded faults; then the likely causes (FaultTimeline::suspects), each repeated within one run;
 //   3. delta debugging on the best so far;
 //   4. the best one is replayed for its rate, which confirming a fix needs;
-//   5. its power losses are tried on ext4, and each sampled parameter is reset, to see which of them matter.
+//   5. its power losses are tried on ext4, and each sampled parameter is reset, to see which of them matter;
+//   6. the remaining time refines the rate.
 // One recurrence is proof, so a smaller candidate that fails once is taken. A deterministic run repeats exactly, and gets
 // only step 3, on its whole schedule. For composed episodes, shrink_episodes() replaces steps 2 and 3.
 // One thread.
@@ -52,12 +53,14 @@ class LiveShrinker {
     Reproducer reproducer;
     std::size_t runs = 0;
     bool is_as_recorded = false;
-    std::size_t spare_runs = 0;  // for those that stopped at another finding
+    std::size_t spare_runs = 0;  // for those that stopped at another finding, or recurred with another cause
+    bool has_failed = false;     // in a way that lets it become the best
     Episodes passed = {};        // in its last run without a finding
   };
 
   Candidate& candidate_for(const Faults& faults);
   void start(Candidate& candidate);
+  [[nodiscard]] bool accepts_other_cause(const Candidate& candidate) const;
   void count(const Trial& trial);
   void keep_if_smaller(const Trial& trial, bool is_first);
   // Runs each candidate that is smaller than the best, until it recurs or has run `attempts` times.
@@ -68,7 +71,7 @@ class LiveShrinker {
   std::optional<EpisodeTrial> play(const Episodes& episodes, std::size_t rounds);
   void search_episodes();
   void minimise(bool simplifies);
-  void measure();
+  void measure(RateGoal goal);
   void find_single_round();
   void try_disk_images();
   void reset_parameters();
@@ -91,7 +94,8 @@ class LiveShrinker {
   std::list<Candidate> candidates_;
   Candidate* best_ = nullptr;
   bool takes_simpler_ = false;  // a candidate with as many faults as the best replaces it
-  std::size_t tried_ = 0;       // candidates
+  bool has_kept_own_cause_ = false;
+  std::size_t tried_ = 0;  // candidates
   std::optional<Error> failure_;
   ShrunkFinding result_;
   Trials trials_;

@@ -27,6 +27,7 @@ class Replay {
   const std::size_t most_tries_;
   std::size_t tries_ = 0;
   bool has_recurred_ = false;
+  std::string other_cause_;  // with which it recurred
 };
 
 }  // namespace faultline::triage

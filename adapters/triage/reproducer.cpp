@@ -2,6 +2,7 @@
 
 #include <faultline/formats.hpp>
 #include <faultline/outcome.hpp>
+#include <faultline/properties.hpp>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
@@ -11,7 +12,9 @@
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/runner/results/run_directory.hpp"
+#include "adapters/runner/run_config.hpp"
 #include "adapters/runner/schedule_file.hpp"
+#include "call_sweep.hpp"
 #include "finding_file.hpp"
 #include "history/base/phrases.hpp"
 
@@ -79,22 +82,56 @@ Result<Reproducer> from_directory(const fs::path& directory, const std::string& 
   return saved;
 }
 
+// Returns the property under which a finding can recur with another cause; empty if it needs its own. The causes of
+// wrong answers and stalls are inferred from timing, so one bug has several. A crash, a failed start, an assertion and an invariant name
+// what failed, and a frequent one must not lend its rate to a rare one.
+std::string_view property_with_varying_causes(const Finding& finding) {
+  if (finding.detector.empty() || finding.detector == "no-restart") return {};
+  const std::string_view property = property_of(finding);
+  if (property == "crashes" || property == "assertions" || property == "raft") return {};
+  // A lost write is a stale read in the runs that do not prove the loss.
+  return property == "durability" ? "consistency" : property;
+}
+
+// A run directory, or a bundle of an earlier version, has these facts only in its history.
+void learn_from_directory(Reproducer& reproducer, const fs::path& directory) {
+  const RunOutcome outcome = outcome_in(directory);
+  const Finding* finding = reproducer.recurrence_in(outcome.findings);
+  if (finding == nullptr) return;
+  const auto read = read_history_file((directory / "history.jsonl").string(), {.format = Format::jsonl});
+  if (read) reproducer.learn_from(read.value().history, evident_at(*finding));
+}
+
 }  // namespace
 
-bool Reproducer::is_shown_by(const std::vector<Finding>& seen) const {
-  return std::ranges::find_first_of(findings, seen, same_finding) != findings.end();
+const Finding* Reproducer::recurrence_in(const std::vector<Finding>& seen) const {
+  if (const auto same = std::ranges::find_first_of(seen, findings, same_finding); same != seen.end()) return &*same;
+  // Each class of the workload mvcc is a guarantee of its own.
+  if (run.config && run.config->mvcc) return nullptr;
+  for (const Finding& finding : seen) {
+    const std::string_view property = property_with_varying_causes(finding);
+    if (property.empty() || find_same(companions, finding) != nullptr) continue;
+    if (std::ranges::count(findings, property, property_with_varying_causes) > 0) return &finding;
+  }
+  return nullptr;
+}
+
+void Reproducer::learn_from(const History& history, Instant seen) {
+  if (struck_call.empty()) struck_call = call_struck_before(history, seen);
+  may_refuse.merge(actions_refused_before(history, seen));
 }
 
 void Reproducer::add_companion(const Finding& finding) {
-  if (finding.symptom_of.empty() && find_same(findings, finding) == nullptr &&
-      find_same(companions, finding) == nullptr)
+  if (finding.symptom_of.empty() && !is_shown_by({finding}) && find_same(companions, finding) == nullptr)
     companions.push_back(finding);
 }
 
 void Reproducer::keep_first_finding() {
   if (findings.size() <= 1) return;
-  for (const Finding& other : std::exchange(findings, {findings.front()})) add_companion(other);
-  rate = {};
+  for (const Finding& other : std::exchange(findings, {findings.front()})) {
+    if (!is_shown_by({other})) rate = {};
+    add_companion(other);
+  }
 }
 
 std::string Reproducer::names() const {
@@ -150,6 +187,7 @@ Result<Reproducer> read_reproducer(const fs::path& source, const std::string& na
   }
   auto reproducer = from_directory(source, name, read_options);
   if (!reproducer) return reproducer;
+  learn_from_directory(reproducer.value(), source);
   // The bundles of a hunt are in its findings/ID.
   if (const auto hunt = campaign::read_hunt_state(source / "../.."); hunt && hunt.value()) {
     for (const auto& [id, work] : hunt.value()->findings) reproducer.value().add_companion(work.finding);
@@ -160,7 +198,7 @@ Result<Reproducer> read_reproducer(const fs::path& source, const std::string& na
 void store_rate(const fs::path& directory, const Reproducer& reproducer, const ReadOptionsFile& read_options) {
   // The file is read anew, because the caller's copy may have the options of one replay.
   if (auto saved = read_finding_file(directory / finding_file, read_options);
-      saved && saved.value().is_shown_by(reproducer.findings)) {
+      saved && find_same(reproducer.findings, saved.value().findings.front()) != nullptr) {
     saved.value().rate = reproducer.rate;
     (void)write_finding_file(directory / finding_file, saved.value()).ok();
     return;

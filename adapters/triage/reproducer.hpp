@@ -26,13 +26,21 @@ struct Reproducer {
   std::vector<Finding> companions = {};
   Recurrence rate = {};
   Recurrence rate_on_images = {};  // with its power losses on ext4, not by the disk supervisor
+  StepNames may_refuse = {};       // the actions that a replay need not carry out
+  std::string struck_call = {};    // see call_struck_before()
   // Of composed episodes.
   StepNames steps = {};
   Dependence dependence = {};
 
   [[nodiscard]] Schedule schedule() const { return repeated(episode, rounds); }
-  [[nodiscard]] bool is_shown_by(const std::vector<Finding>& seen) const;
-  // A mere symptom of another finding is none.
+  // Returns the finding of a replay that is a recurrence, or null: one with the same cause, or else one that breaks the
+  // same property and is no companion.
+  [[nodiscard]] const Finding* recurrence_in(const std::vector<Finding>& seen) const;
+  [[nodiscard]] bool is_shown_by(const std::vector<Finding>& seen) const { return recurrence_in(seen) != nullptr; }
+  [[nodiscard]] bool has_cause_of(const Finding& finding) const { return find_same(findings, finding) != nullptr; }
+  // Takes the struck call and the refused actions from a run in which the finding was seen at this time.
+  void learn_from(const History& history, Instant seen);
+  // Ignores a recurrence, and a mere symptom of another finding.
   void add_companion(const Finding& finding);
   // The other findings become companions, and a rate that counted them too is forgotten.
   void keep_first_finding();
@@ -40,7 +48,7 @@ struct Reproducer {
   [[nodiscard]] std::string names() const;
   // "the leader is paused (1.2 s); up to 5 times"
   [[nodiscard]] std::string faults_text() const;
-  // Its rate and what it depends on, for a page; empty if it has never recurred.
+  // Its rate, and then the variants that shrinking has tried, for a page; empty if it has never recurred.
   [[nodiscard]] std::vector<FindingAccount::Trial> trials() const;
 };
 

@@ -44,10 +44,48 @@ class Fixing(WithStore):
         self.fix('TRUSTS_ITS_LEASE')
         self.expect('faultline replay finding --confirm --tries 1', 2, "not tested: .*never took effect: n1 is killed .*'reworded'")
 
+    def test_a_regression_test_whose_action_is_unknown_or_refused_does_not_pass(self):
+        self.fix('MISREADS_ITS_LOG')
+        self.fail_with((0.1, 0.1, COMPACT), options='--set cache=on')
+        self.write('found/repeats.json', '{"tries": 31, "came": 31}')
+        self.sh('faultline replay found --save test.toml')
+        self.edit('store/server.py', '        compact()', '        return None')
+        self.expect('faultline replay test.toml --tries 1', 2, 'not tested: .*does not know the request compact .*404')
+        self.expect(f'faultline run --system store --time-limit 1s {self.schedule((0.1, 0.1, COMPACT), (0.4, 0.1, KILL))}', 2, 'unknown to the system')
+        self.expect('faultline hunt --system store --regressions . --time-limit 1s --budget 300ms --parallel 1 --out h', 2, 'unknown to the system')
+        self.edit('store/server.py', '404 if', "409 if request[0] == b'POST' else 404 if")
+        self.expect('faultline replay test.toml --tries 1', 2, 'refused the action compact .*may-refuse')
+        self.edit('test.toml', '[finding]', '[finding]\nmay-refuse = ["compact"]')
+        self.sh('faultline replay test.toml --tries 1')
+
+    @needs_root
+    def test_slow_a_bug_that_has_moved_to_another_file_call_is_not_gone(self):
+        self.fix('TRUSTS_ITS_LEASE', 'MISREADS_ITS_LOG')
+        self.edit('store/server.py', '        log.write(', "        with open('meta', 'w') as meta: meta.write('1')\n        log.write(")
+        self.edit('store/server.py', '    log.seek(0)', "    assert not os.path.exists('meta') or os.path.getsize('meta'), 'it is empty'\n    log.seek(0)")
+        self.write('faults.json', '{"version": 2, "episodes": ["strike=kill,strike-at=write,call=2,load=silence"]}')
+        self.sh('faultline run --system store --schedule faults.json', 1)
+        self.write('runs/latest/repeats.json', '{"tries": 31, "came": 31}')
+        self.sh('faultline bundle runs/latest')
+        self.assertIn('write meta', self.read('finding/finding.toml'))
+        self.edit('store/server.py', "        with open('meta'", "        os.fsync(log)\n        with open('meta'")
+        self.expect('faultline replay finding --confirm', 1, 'recurred: .*struck file call 3')
+        self.edit('store/server.py', "'meta', 'w'", "'meta', 'a'")
+        self.expect('faultline replay finding --confirm', 0, r'gone: .*Nor did it at \d other file calls')
+
+    def test_a_bundle_without_its_compiled_server_runs_the_recorded_one_or_asks_for_it(self):
+        self.sh('mkdir store/bin; cp /usr/bin/env store/bin/env')
+        self.edit('store/system.toml', '["python3"', '["./bin/env", "python3"')
+        self.bundle_crash()
+        self.expect('faultline replay finding', 1, 'lacks bin/env, so the recorded system runs.*recurred in try 1')
+        self.expect('echo >>store/bin/env; faultline replay finding --quiet', 3, 'lacks bin/env.* --system')
+
     def test_a_page_has_the_lanes_the_steps_and_the_rate(self):
         self.bundle_crash()
         self.assertRegex(self.read('finding/report.html'), r'(?s)a lane for each node.*>paused<.*n1 is paused.*n1 is resumed.*recurred in 30 of 30 runs')
         self.assertRegex(self.read('finding/README.md'), r'(?s)1\. n1 is paused.*recurred in 30 of 30 runs')
+        for name in ('README.md', 'report.html'):
+            self.assertNotIn('What it depends on', self.read(f'finding/{name}'))
 
     def test_a_password_that_is_also_a_name_in_the_source_is_masked_only_as_a_literal(self):
         self.write('store/bugs.py', self.read('store/bugs.py') + "PASSWORD = 'admin'\nadmin = 1\nTOKEN = 'hunter'  # hunter\n")
@@ -131,7 +169,7 @@ os.fsync(os.open('.', os.O_RDONLY))
         self.fail_with((0.1, 0.1, {**KILL, 'parameters': {'disk': 'lose_unsynced'}}))
         self.sh('faultline shrink found --faults --finding crashed --candidates 0', 1)
         self.sh('faultline bundle found/shrunk')
-        self.assertRegex(self.read('finding/README.md'), r'(?s)on an ext4 image: recurred in [12] of.* n1: .*lock \(0\)')
+        self.assertRegex(self.read('finding/README.md'), r'(?s)What it depends on.*on an ext4 image: recurred in [12] of.* n1: .*lock \(0\)')
 
     def test_slow_a_candidate_with_another_cause_is_a_new_finding(self):
         self.fail_with((0.1, 0.1, PAUSE))

@@ -28,11 +28,11 @@ TEST(Recurrence, ABugThatIsStillThereIsCalledGoneInAtMostTwoOfAHundredCases) {
   constexpr int cases = 20'000;
   Rng rng(1);
   for (const double rate : {0.05, 0.1, 0.2, 0.5, 0.9}) {
-    for (const std::size_t most_runs : {1U, 2U, 3U, 8U}) {
+    for (const auto& [recurrences, most_runs] : {RateGoal{3, 1}, {3, 2}, {3, 3}, rough_rate, {6, 8}, refined_rate}) {
       std::map<std::pair<std::size_t, std::size_t>, int> records;
       for (int n = 0; n < cases; ++n) {
         Recurrence record{1, 1};
-        while (record.recurred < 3 && record.replays < most_runs) record.add(rng.chance(rate));
+        while (record.recurred < recurrences && record.replays < most_runs) record.add(rng.chance(rate));
         ++records[{record.replays, record.recurred}];
       }
       double gone = 0;

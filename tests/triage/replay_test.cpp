@@ -45,5 +45,19 @@ TEST_F(WatchedReplay, ATryThatStoppedAtAnotherFindingIsNoMissAndTheNextGoesToIts
   EXPECT_EQ(kept_going, (std::vector{false, true}));
 }
 
+TEST(Recurrences, IncludeAnotherCauseThatBreaksTheSamePropertyUnlessItIsTolerated) {
+  const Finding lost{.detector = "lost-write", .cause = "lost-write: amnesia"};
+  const Finding stale{.detector = "stale-read", .cause = "new-leader"};
+  const Finding stall{.detector = "stalled", .signature = "writes", .cause = "stalled: no leader"};
+  Reproducer reproducer{.findings = {lost}};
+  reproducer.add_companion(stale);
+  EXPECT_TRUE(reproducer.is_shown_by({stale}));
+  EXPECT_FALSE(reproducer.is_shown_by({stall}));
+  const std::vector both{stale, lost};
+  EXPECT_EQ(reproducer.recurrence_in(both), &both.back());
+  reproducer.companions.push_back({.cause = stale.cause});
+  EXPECT_FALSE(reproducer.is_shown_by({stale}));
+}
+
 }  // namespace
 }  // namespace faultline::triage

@@ -9,6 +9,7 @@
 
 #include "adapters/runner/record/run_info.hpp"
 #include "adapters/triage/finding_file.hpp"
+#include "nemesis/episodes/situations.hpp"
 #include "reproduce/conversion.hpp"
 
 namespace faultline {
@@ -41,6 +42,11 @@ class Recording {
     notes_.push_back(
         to_note({.kind = SystemEvent::Kind::status, .nodes = {node}, .time = Instant(at), .status = {"leader", term}}));
     notes_.back().time = Instant(at);
+  }
+
+  void event(Duration at, Event event) {
+    event.time = Instant(at);
+    notes_.push_back(std::move(event));
   }
 
   History history() {
@@ -153,6 +159,55 @@ TEST(Steps, SayWhatWasRefusedAndWhatAFaultWaitedFor) {
                                       "3. n2 is killed, for 1 s, right before the first rename of n2 on snap/*. (3 s)",
                                       "4. n2 crashed. (4 s)"}));
   EXPECT_EQ(fault_effects(history).at(1).text, "1 action returned an error");
+}
+
+TEST(Steps, IncludeTheEarlierPowerLossesOfTheNodeThatDiffers) {
+  Recording run;
+  const Value power = Value::map({{"disk", "lose_unsynced"}});
+  run.event(0s, composed::episode_note({}, 1s));
+  run.fault(1s, 1s, {"kill", {"n2"}, {}, power}, {}, Value::map({{"undone", "“rename a to b”"}}));
+  run.fault(3s, 1s, {"kill", {"n1"}, {}, power});
+  run.event(5s, composed::episode_note({}, 1s));
+  run.fault(6s, 1s, {"kill", {"n3"}});
+  run.event(
+      8s, to_note({.kind = SystemEvent::Kind::diverged, .nodes = {"n1", "n2"}, .time = Instant(8s), .outlier = "n2"}));
+  const History history = run.history();
+  const auto steps = runner::account_of_finding(history, {}, node_findings(history).at(0)).steps;
+  ASSERT_EQ(steps.size(), 3U);
+  EXPECT_TRUE(steps[0].text.ends_with("“rename a to b”")) << steps[0].text;
+  EXPECT_EQ(steps[1].nodes, Nodes{"n3"});
+  EXPECT_EQ(steps[2].nodes, Nodes{"n2"});
+}
+
+TEST(Steps, EndAtTheFinding) {
+  Recording run;
+  run.fault(1s, 9s, {"pause", {"n1"}});
+  run.fault(2s, 9s, {"crash_point", {"n2"}}, {}, Value::map({{"crashed", 1}, {"call", "write log"}}));
+  run.event(3s, {.process = 0, .f = "write", .value = 1});
+  run.fault(5s, 1s, {"kill", {"n3"}});
+  run.event(7s, Event{.type = EventType::ok, .process = 0, .f = "write", .value = 1}.with("node", "n2"));
+  Verdict verdict;
+  verdict.anomalies.push_back({.name = "inversion", .core = {0}});
+  const Finding finding{.sentence = "It is wrong", .time = Instant(4s), .cause = "inversion"};
+  EXPECT_EQ(runner::numbered_steps(runner::account_of_finding(run.history(), verdict, finding)),
+            (std::vector<std::string>{"1. n1 is paused. (1 s)", "2. client 0 begins write 1 at n2. (3 s)",
+                                      "3. It is wrong. (4 s)"}));
+}
+
+TEST(RefusedRequests, MakeAReplayNoEvidenceUnlessTheFindingHadThemToo) {
+  const auto answered = [](const std::vector<Value>& refusals) {
+    Recording run;
+    Duration at{};
+    for (const Value& refusal : refusals)
+      run.fault(at += 1s, 1ms, {"action", {"n1"}, {}, Value::map({{"name", "compact"}})}, {},
+                Value::map({{"refused", refusal}}));
+    return run.history();
+  };
+  const triage::StepNames refused = triage::actions_refused_before(answered({"HTTP 503"}), Instant::max());
+  EXPECT_NE(triage::refused_request(answered({"HTTP 503"}), {}), "");
+  EXPECT_EQ(triage::refused_request(answered({"HTTP 503", Value()}), {}), "");
+  EXPECT_EQ(triage::refused_request(answered({"HTTP 503"}), refused), "");
+  EXPECT_NE(triage::refused_request(answered({"HTTP 404"}), refused), "");
 }
 
 }  // namespace

@@ -55,7 +55,7 @@ Result<Confirmation> replay_finding(TestedFinding tested, const Settings& asked,
 OutcomeFlags flags_of(const Confirmation& result, const Settings& asked) {
   // For a regression test, --tries is the user's choice of how much evidence is enough.
   const bool has_own_bar = asked.given("tries") && !asked.flag("confirm");
-  const bool is_enough = has_own_bar ? result.has_rate() && result.missed >= result.wanted : result.is_gone();
+  const bool is_enough = has_own_bar ? result.has_passed(result.wanted) : result.is_gone();
   return {.has_finding = result.recurred > 0 || (result.has_new_finding() && !asked.flag("bisect")),
           .has_harness_error = result.is_broken(),
           .is_undecided = !is_enough};
@@ -65,6 +65,12 @@ std::string confirmation_text(const TestedFinding& tested, const Confirmation& r
   constexpr std::array<const char*, 4> glyphs{"✓", "✗", "?", "!"};
   std::string lines = fmt::format("{} {}: {}\n  {}\n", glyphs[exit_code(flags)], result.status(),
                                   tested.reproducer.names(), result.reason());
+  if (result.moved_to_call) lines += fmt::format("  This time the fault struck file call {}.\n", *result.moved_to_call);
+  if (!result.other_cause.empty())
+    lines += fmt::format(
+        "  The same faults broke the same property, this time with the cause: {}\n"
+        "  If that is a second bug, add its cause to `tolerates` in the finding's TOML file.\n",
+        harmless_line(result.other_cause));
   if (tested.source.extension() == ".toml") lines += fmt::format("  test:   {}\n", tested.source.string());
   if (!result.kept.empty()) lines += fmt::format("  report: {}/report.html\n", result.kept);
   for (const auto& [cause, other] : result.others)
@@ -88,6 +94,9 @@ Json confirmation_json(const TestedFinding& tested, const Confirmation& result) 
               {"runs_before", result.before.replays},
               {"recurred_before", result.before.recurred},
               {"other_findings", Json::array()}};
+  if (result.calls_struck > 0) object["calls_struck"] = result.calls_struck;
+  if (result.moved_to_call) object["recurred_at_call"] = *result.moved_to_call;
+  if (!result.other_cause.empty()) object["recurred_as"] = result.other_cause;
   if (!result.kept.empty()) object["run"] = result.kept;
   for (const auto& [cause, other] : result.others)
     object["other_findings"].push_back({{"cause", cause}, {"new", other.is_new}, {"run", other.run}});

@@ -12,6 +12,7 @@
 
 #include "history/base/phrases.hpp"
 #include "nemesis/episodes/situations.hpp"
+#include "nemesis/unknown_request.hpp"
 #include "schedule_file.hpp"
 
 namespace faultline::runner {
@@ -179,6 +180,26 @@ TestGoal goal_of_episodes(const FaultConfig& faults, const History& history) {
   return goal;
 }
 
+// A given schedule, such as a regression test, proves nothing if the system does not know one of its actions.
+std::optional<TestGoal> goal_of_scheduled_actions(const FaultConfig& faults, const FaultAttempts& made) {
+  if (!faults.schedule || faults.is_sampled) return std::nullopt;
+  for (const FaultAttempt& attempt : made.all) {
+    const FaultRecord& fault = attempt.fault;
+    if (fault.kind != FaultKind::action || !is_unknown_request(fault)) continue;
+    const auto shows_it_known = [&](const FaultAttempt& other) {
+      return other.fault.parameter("name") == fault.parameter("name") && was_accepted(other.fault);
+    };
+    if (std::ranges::any_of(made.all, shows_it_known)) continue;
+    return TestGoal{.area = TestGoal::Area::fault,
+                    .name = "the scheduled actions",
+                    .attempts = 1,
+                    .reason = fmt::format("{} is unknown to the system: {}; correct it in [actions]",
+                                          fault.parameter("name").to_string(), first_line_of(fault.refusal())),
+                    .need = faults.required == RequiredFaults::none ? TestGoal::Need::noted : TestGoal::Need::required};
+  }
+  return std::nullopt;
+}
+
 // A fault for the leader hits another node while none claims to lead. That must not be all that a run has tested.
 std::optional<TestGoal> goal_of_leader(const RunConfig& config, const FaultAttempts& made) {
   const auto& described = config.system.description;
@@ -261,6 +282,7 @@ FaultEvidence fault_evidence(const RunConfig& config, const History& history) {
     std::ranges::move(goals_of_group(group, faults, made), std::back_inserter(evidence.goals));
   if (faults.schedule && !faults.schedule->decisions.empty()) evidence.goals.push_back(goal_of_schedule(faults, made));
   if (faults.has_episodes()) evidence.goals.push_back(goal_of_episodes(faults, history));
+  if (const auto actions = goal_of_scheduled_actions(faults, made)) evidence.goals.push_back(*actions);
   if (const auto leader = goal_of_leader(config, made)) evidence.goals.push_back(*leader);
   if (const auto writes = goal_of_writes(history, made)) evidence.goals.push_back(*writes);
   return evidence;

@@ -38,11 +38,12 @@ std::string account_of(const Finding& finding, const RunInfo& run, const Finding
                      "observed. Whether it is a bug depends on what the system promises.\n" +
                      "\n## Steps\n\nTimes count from the first operation.\n\n" +
                      as_block(runner::numbered_steps(account));
+  if (!account.episode.empty()) text += "\nThe last episode before it was:\n\n" + as_block({account.episode});
   std::vector<std::string> trials;
-  if (!account.episode.empty()) trials.push_back(account.episode);
   for (const FindingAccount::Trial& trial : account.trials) trials.push_back(trial.change + ": " + trial.result);
   if (account.trials.empty()) trials.emplace_back("It has not recurred in a replay yet.");
-  text += "\n## What it depends on\n\n" + as_block(trials);
+  const bool has_tried_variants = account.trials.size() > 1;
+  text += (has_tried_variants ? "\n## What it depends on\n\n" : "\n## How often it recurs\n\n") + as_block(trials);
   for (const FindingAccount::Clue& clue : account.clues) text += "\n## " + clue.title + "\n\n" + as_block(clue.lines);
   text += "\n## Setup\n\n" + as_block(facts);
   if (!finding.evidence.empty()) text += "\n## Evidence\n\n" + as_block(finding.evidence);
@@ -55,7 +56,8 @@ In this directory; a live run repeats its faults but not its timing, so it may t
 
     faultline replay . --tries 5
 
-That runs the copy in `system/`, if there is one. After a fix, test your own with `--system FILE.toml` or `--binary`:
+That runs the copy in `system/`, if there is one. The copy has no compiled programs, so on another machine build them
+and name your description with `--system FILE.toml`. After a fix, test your own with `--system` or `--binary`:
 
     faultline replay . --confirm
 
@@ -107,6 +109,7 @@ Result<runner::FinishedRun> write_pages_about(Finding wanted, const Reproducer& 
   if (const auto alike = std::ranges::find(findings, wanted.detector, &Finding::detector);
       found == nullptr && alike != findings.end())
     found = &*alike;
+  if (found == nullptr) found = source.recurrence_in(findings);
   if (found == nullptr)
     return Error::environment("the copy of the run does not have the finding",
                               "a secret may also occur as a value in its history, where masking changed it");
@@ -140,6 +143,8 @@ Result<Reproducer> write_reproducer(const Reproducer& source, const History& his
   } else {
     lead_with_last_episode(saved);
   }
+  for (const std::string& action : source.may_refuse) saved.may_refuse.insert(bundler.masked(action));
+  saved.learn_from(history, evident_at(saved.findings.front()));
   saved.steps = source.steps.empty() ? steps_before(history, evident_at(saved.findings.front())) : source.steps;
   if (auto written = write_finding_file(copy / finding_file, saved); !written) return written.error();
   return read;

@@ -2,11 +2,14 @@
 
 #include <faultline/effects.hpp>
 #include <faultline/story.hpp>
+#include <faultline/text.hpp>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "nemesis/episodes/fields.hpp"
 #include "nemesis/episodes/situations.hpp"
+#include "nemesis/unknown_request.hpp"
 
 namespace faultline::triage {
 namespace {
@@ -45,7 +48,7 @@ std::string missing_fault(const History& replay, const std::vector<Decision>& de
     const auto counts = [&](const FaultRecord& fault) {
       if (fault.kind_name != decision.fault.kind || !fault.was_injected()) return false;
       if (decisions.size() > longest_short_schedule) return true;
-      // A fix may well make the system refuse the request.
+      // refused_request() decides whether the system may refuse.
       return fault.decision % ids_per_round == decision.id % ids_per_round &&
              (took_effect(fault) || fault.works_while_starting());
     };
@@ -53,6 +56,10 @@ std::string missing_fault(const History& replay, const std::vector<Decision>& de
       return fmt::format("this step never took effect: {} {}", sentence(decision.fault), sentence_when(decision));
   }
   return {};
+}
+
+std::string request_name(const FaultRecord& fault) {
+  return stored_fields::as_string(fault.parameter(fault.kind == FaultKind::action ? "name" : "change"));
 }
 
 }  // namespace
@@ -66,6 +73,36 @@ StepNames steps_before(const History& history, Instant seen) {
 std::string missing_step(const History& replay, const Schedule& round, const StepNames& steps) {
   if (round.episodes.empty()) return missing_fault(replay, round.decisions);
   return missing_in_episodes(replay, steps.empty() ? round.episodes.size() : 1, steps);
+}
+
+StepNames actions_refused_before(const History& history, Instant seen) {
+  StepNames names;
+  for (const FaultRecord& fault : fault_records(history)) {
+    if (fault.kind == FaultKind::action && fault.start.invoked_at <= seen && !fault.refusal().empty())
+      names.insert(request_name(fault));
+  }
+  return names;
+}
+
+std::string refused_request(const History& replay, const StepNames& may_refuse) {
+  std::vector<FaultRecord> requests = fault_records(replay);
+  std::erase_if(requests,
+                [](const auto& fault) { return !fault.is_one_of({FaultKind::action, FaultKind::membership}); });
+  StepNames accepted;
+  for (const FaultRecord& request : requests) {
+    if (was_accepted(request)) accepted.insert(request_name(request));
+  }
+  for (const FaultRecord& request : requests) {
+    const std::string name = request_name(request), refusal = clip(request.refusal(), 200);
+    if (refusal.empty() || accepted.contains(name)) continue;
+    if (is_unknown_request(request))
+      return fmt::format("the system does not know the request {} ({}); correct it in the description", name, refusal);
+    if (request.kind == FaultKind::action && !may_refuse.contains(name))
+      return fmt::format(
+          "the system refused the action {0} ({1}); if that is the fix, add may-refuse = [\"{0}\"] to [finding]", name,
+          refusal);
+  }
+  return {};
 }
 
 }  // namespace faultline::triage

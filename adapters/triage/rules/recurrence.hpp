@@ -23,6 +23,13 @@ struct Recurrence {
   void add_later(bool has_recurred);
 };
 
+// Shrinking replays its result until it has recurred so often, or has had so many runs.
+struct RateGoal {
+  std::size_t recurrences = 0, most_runs = 0;
+};
+// A run that recurs stops early, so it costs less than those that it saves: 3 of 3 take 12 runs to confirm, 6 of 6 take 6.
+inline constexpr RateGoal rough_rate{3, 8}, refined_rate{6, 16};
+
 // The fewest replays in a row that a finding which is still there would miss with a probability of at most 0.5 %. Its rate
 // is itself uncertain, so this takes a lower bound of it. REQUIRES: rate.recurred > 0.
 std::size_t runs_to_confirm(const Recurrence& rate);

@@ -41,6 +41,8 @@ void GoalSums::add(const Record& record) {
       // The hunt chose the faults of its runs, and their workloads unless the user did.
       const bool is_users = is_of_workload && !matrix_.hunt->workloads.empty();
       if (!is_users) goal.need = std::min(goal.need, TestGoal::Need::noted);
+      // In a hunt, only the user's regression tests have a given schedule.
+      if (goal.name == "the scheduled actions") goal.need = TestGoal::Need::required;
     }
     add_goal(sum.goals, goal);
   }

@@ -105,10 +105,12 @@ class Handler<action::Administer> final : public FaultHandler {
       return sent;
     });
     Duration& usual = cluster_.action_times.try_emplace(asked_.name, std::chrono::milliseconds(50)).first->second;
+    bool has_answered_before_kill = false;
     if (asked_.interrupt) {
       const auto moment = began + std::chrono::duration_cast<Duration>(usual * *asked_.interrupt);
       cluster_.wait_unlocked([&] { std::this_thread::sleep_until(moment); });
       cluster_.await_starts({at});
+      has_answered_before_kill = reply.wait_for(Duration()) == std::future_status::ready;
       if (node(at).daemon->kill()) {
         take_down(at);
         killed[name(at)] = node(at).pid();
@@ -117,11 +119,12 @@ class Handler<action::Administer> final : public FaultHandler {
     if (!killed.empty()) done["killed"] = to_value(killed);
     cluster_.wait_unlocked([&] { reply.wait(); });
     const Result<void> sent = reply.get();
-    if (sent || holds(at))
+    const bool was_interrupted = holds(at) && !has_answered_before_kill;
+    if (sent || was_interrupted)
       done[is_built_in_action(asked_.name) ? asked_.name : "performed"] = Value::list({Value(name(at))});
     if (sent) {
       usual = took;
-    } else if (holds(at)) {
+    } else if (was_interrupted) {
       done["interrupted"] = Value::list({Value(name(at))});
       usual = std::min<Duration>(usual * 23 / 20, std::chrono::seconds(2));
     } else {
