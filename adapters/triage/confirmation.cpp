@@ -1,9 +1,11 @@
 #include "confirmation.hpp"
 
 #include <faultline/formats.hpp>
+#include <faultline/properties.hpp>
 
 #include <fmt/format.h>
 
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/runner/results/run_directory.hpp"
 #include "call_sweep.hpp"
@@ -30,6 +32,23 @@ Result<History> history_of_trial(const Trial& trial) {
   auto read = read_history_file(trial.outcome.directory + "/history.jsonl", {.format = Format::jsonl});
   if (!read) return read.error();
   return std::move(read.value().history);
+}
+
+// A run whose only faults were refused actions is undecided for that reason. Whether they had to succeed is decided here.
+bool lacks_only_effect_of_actions(const Trial& trial, const History& history) {
+  const auto is_refused = [](const FaultRecord& fault) {
+    return fault.kind == FaultKind::action && !fault.refusal().empty();
+  };
+  const std::vector<FaultRecord> faults = fault_records(history);
+  if (faults.empty() || !std::ranges::all_of(faults, is_refused)) return false;
+  const auto verdict = read_file(trial.outcome.directory + "/verdict.json");
+  if (!verdict || trial.outcome.history_verdict != VerdictKind::valid) return false;
+  const auto is_other_gap = [](const TestGoal& goal) { return goal.makes_unknown() && goal.name != "any fault"; };
+  const auto is_undecided = [](const Property& property) {
+    return property.id != "faults" && property.makes_unknown();
+  };
+  return std::ranges::none_of(read_goals(verdict.value()), is_other_gap) &&
+         std::ranges::none_of(read_properties(verdict.value()), is_undecided);
 }
 
 class Confirmer {
@@ -123,7 +142,7 @@ class Confirmer {
     if (!history) return history.error().message;
     if (std::string refused = refused_request(history.value(), reproducer_.may_refuse); !refused.empty())
       return refused;
-    if (trial.kind != Trial::Kind::missed) return trial.why;
+    if (trial.kind != Trial::Kind::missed && !lacks_only_effect_of_actions(trial, history.value())) return trial.why;
     return triage::missing_step(history.value(), reproducer_.episode, reproducer_.steps);
   }
 
@@ -147,7 +166,7 @@ class Confirmer {
     if (trial.kind == Trial::Kind::recurred) {
       if (result_.recurred++ == 0) keep_recurrence(trial, shift);
       if (shift == 0) result_.after.add_later(true);
-    } else if (trial.kind == Trial::Kind::missed && !has_new_finding && missing.empty()) {
+    } else if (history && !has_new_finding && missing.empty()) {
       ++missed_by_shift_[shift];
       if (shift == 0) result_.after.add(false);
     } else {

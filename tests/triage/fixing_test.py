@@ -44,7 +44,7 @@ class Fixing(WithStore):
         self.fix('TRUSTS_ITS_LEASE')
         self.expect('faultline replay finding --confirm --tries 1', 2, "not tested: .*never took effect: n1 is killed .*'reworded'")
 
-    def test_a_regression_test_whose_action_is_unknown_or_refused_does_not_pass(self):
+    def test_slow_a_regression_test_whose_action_is_unknown_or_refused_does_not_pass(self):
         self.fix('MISREADS_ITS_LOG')
         self.fail_with((0.1, 0.1, COMPACT), options='--set cache=on')
         self.write('found/repeats.json', '{"tries": 31, "came": 31}')
@@ -55,7 +55,7 @@ class Fixing(WithStore):
         self.expect('faultline hunt --system store --regressions . --time-limit 1s --budget 300ms --parallel 1 --out h', 2, 'unknown to the system')
         self.edit('store/server.py', '404 if', "409 if request[0] == b'POST' else 404 if")
         self.expect('faultline replay test.toml --tries 1', 2, 'refused the action compact .*may-refuse')
-        self.edit('test.toml', '[finding]', '[finding]\nmay-refuse = ["compact"]')
+        self.edit('test.toml', 'may-refuse = [', 'may-refuse = ["compact",')
         self.sh('faultline replay test.toml --tries 1')
 
     @needs_root

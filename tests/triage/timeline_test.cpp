@@ -207,7 +207,9 @@ TEST(RefusedRequests, MakeAReplayNoEvidenceUnlessTheFindingHadThemToo) {
   EXPECT_NE(triage::refused_request(answered({"HTTP 503"}), {}), "");
   EXPECT_EQ(triage::refused_request(answered({"HTTP 503", Value()}), {}), "");
   EXPECT_EQ(triage::refused_request(answered({"HTTP 503"}), refused), "");
-  EXPECT_NE(triage::refused_request(answered({"HTTP 404"}), refused), "");
+  EXPECT_NE(triage::refused_request(answered({"HTTP 403"}), refused), "");
+  EXPECT_EQ(triage::refused_request(answered({"HTTP 403"}), {"compact"}), "");
+  EXPECT_NE(triage::refused_request(answered({"HTTP 404"}), {"compact"}), "");
 }
 
 }  // namespace

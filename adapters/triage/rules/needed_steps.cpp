@@ -62,6 +62,16 @@ std::string request_name(const FaultRecord& fault) {
   return stored_fields::as_string(fault.parameter(fault.kind == FaultKind::action ? "name" : "change"));
 }
 
+// "compact: HTTP 503". Another refusal keeps its first words, without the numbers that differ between runs.
+std::string name_with_refusal(const FaultRecord& fault) {
+  constexpr std::size_t status_length = std::string_view("HTTP 503").size(), longest = 60;
+  std::string refusal = fault.refusal();
+  if (const std::size_t status = refusal.find("HTTP "); status != std::string::npos)
+    return request_name(fault) + ": " + refusal.substr(status, status_length);
+  std::erase_if(refusal, [](unsigned char c) { return std::isalpha(c) == 0 && c != ' '; });
+  return request_name(fault) + ": " + refusal.substr(0, longest);
+}
+
 }  // namespace
 
 StepNames steps_before(const History& history, Instant seen) {
@@ -79,7 +89,7 @@ StepNames actions_refused_before(const History& history, Instant seen) {
   StepNames names;
   for (const FaultRecord& fault : fault_records(history)) {
     if (fault.kind == FaultKind::action && fault.start.invoked_at <= seen && !fault.refusal().empty())
-      names.insert(request_name(fault));
+      names.insert(name_with_refusal(fault));
   }
   return names;
 }
@@ -90,7 +100,8 @@ std::string refused_request(const History& replay, const StepNames& may_refuse) 
                 [](const auto& fault) { return !fault.is_one_of({FaultKind::action, FaultKind::membership}); });
   StepNames accepted;
   for (const FaultRecord& request : requests) {
-    if (was_accepted(request)) accepted.insert(request_name(request));
+    const bool is_as_before = !request.refusal().empty() && may_refuse.contains(name_with_refusal(request));
+    if (was_accepted(request) || is_as_before) accepted.insert(request_name(request));
   }
   for (const FaultRecord& request : requests) {
     const std::string name = request_name(request), refusal = clip(request.refusal(), 200);
@@ -99,7 +110,7 @@ std::string refused_request(const History& replay, const StepNames& may_refuse) 
       return fmt::format("the system does not know the request {} ({}); correct it in the description", name, refusal);
     if (request.kind == FaultKind::action && !may_refuse.contains(name))
       return fmt::format(
-          "the system refused the action {0} ({1}); if that is the fix, add may-refuse = [\"{0}\"] to [finding]", name,
+          "the system refused the action {0} ({1}); if that is the fix, list \"{0}\" in [finding] may-refuse", name,
           refusal);
   }
   return {};

@@ -18,11 +18,12 @@ StepNames steps_before(const History& history, Instant seen);
 // one of its episodes must have all of `steps`.
 std::string missing_step(const History& replay, const Schedule& round, const StepNames& steps);
 
-// Returns the names of the actions that the system had refused by this time.
+// Returns the actions that the system had refused by this time, each with its answer: "compact: HTTP 503".
 StepNames actions_refused_before(const History& history, Instant seen);
 
-// Returns a clause about a request that the system never carried out in the replay; empty if there is none. The system may
-// refuse member changes and the actions in `may_refuse`, as long as it knows them.
+// Returns a clause about a request that the system never carried out in the replay; empty if there is none. It may give
+// an answer that `may_refuse` lists. It may refuse a member change, or an action that is listed by its name alone, in any
+// way that shows that it knows the request.
 std::string refused_request(const History& replay, const StepNames& may_refuse);
 
 }  // namespace faultline::triage
