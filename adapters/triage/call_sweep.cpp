@@ -2,7 +2,7 @@
 
 #include <faultline/effects.hpp>
 
-#include "adapters/live/disk/changes.hpp"
+#include "history/base/glob.hpp"
 #include "nemesis/episodes/fields.hpp"
 #include "nemesis/episodes/situations.hpp"
 
@@ -48,7 +48,7 @@ std::vector<std::int64_t> numbered_calls(const Schedule& schedule) {
 }
 
 std::string call_struck_by(const FaultRecord& fault) {
-  return live::disk::glob_of_path(stored_fields::as_string(fault.stop.done.get("call")));
+  return glob_of_path(stored_fields::as_string(fault.stop.done.get("call")));
 }
 
 bool has_hit_numbered_call(const FaultRecord& fault) {

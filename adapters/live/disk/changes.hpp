@@ -5,24 +5,11 @@
 // the appends to a log do not hide the snapshot that follows them.
 #pragma once
 
-#include <algorithm>
 #include <faultline/live/disk.hpp>
 
-namespace faultline::live::disk {
+#include "history/base/glob.hpp"
 
-// The path with * for each word that has a digit.
-inline std::string glob_of_path(std::string_view path) {
-  const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
-  const auto is_in_word = [&](char c) { return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
-  std::string glob;
-  while (!path.empty()) {
-    const auto length = static_cast<std::size_t>(std::ranges::find_if_not(path, is_in_word) - path.begin());
-    const std::string_view word = path.substr(0, std::max<std::size_t>(length, 1));
-    glob += std::ranges::any_of(word, is_digit) ? "*" : word;
-    path.remove_prefix(word.size());
-  }
-  return glob;
-}
+namespace faultline::live::disk {
 
 class ChangeCounter {
  public:
