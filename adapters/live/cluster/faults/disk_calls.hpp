@@ -3,6 +3,8 @@
 // A daemon that ends because of one stays down until it is healed.
 #pragma once
 
+#include <fmt/format.h>
+
 #include <atomic>
 
 #include <faultline/text.hpp>
