@@ -106,7 +106,8 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
   const bool asks_for_leader = evidence.leads.empty() && cluster_.options.leads;
   const std::vector<NodeName> leaders = asks_for_leader ? cluster_.primaries() : std::vector<NodeName>();
   // Healthy nodes complain too for a moment after healing, so the first part of the wait is left out.
-  const Instant waited_since = is_lag(stall) ? stall.time : healed_at_;
+  // A stall may have used up its limit before the final healing.
+  const Instant waited_since = is_lag(stall) ? stall.time : std::min(healed_at_, steady_now() - stall.waited);
   const Instant since = std::max(waited_since, steady_now() - 2 * recovery_limit_) + recovery_limit_ / 5;
   std::vector<StallLog> logs;
   std::optional<std::size_t> harmed;  // a stuck node whose process has seen a call fail
