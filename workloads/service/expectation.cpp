@@ -18,6 +18,14 @@ bool is_breach_proved(const Expectation& expectation) {
   });
 }
 
+// A node that was not asked may have been the one that serves. That can be chance, but not for a whole failover.
+bool is_suspect(const Expectation& expectation) {
+  constexpr std::size_t many = 50;
+  const auto has_failed_often = [](const auto& node) { return node.second.count >= many; };
+  return expectation.has_each_candidate_failed(1) || (expectation.duty->kind == Duty::Kind::failover &&
+                                                      std::ranges::any_of(expectation.failures, has_failed_often));
+}
+
 WaitResult judge_within_limit(const Expectation& expectation, Instant now) {
   if (expectation.has_ended()) return expectation.was_served ? WaitResult::met : WaitResult::not_observable;
   // Other waits end with their step, or with the run.
@@ -38,9 +46,7 @@ WaitResult judge_beyond_limit(const Expectation& expectation, Instant now) {
   const bool has_time_left = !is_whole_cluster || expectation.waited(now) - duty.limit < time_for_proof;
   const bool may_be_proved = expectation.has_ended() ? expectation.requests_in_flight > 0 : has_time_left;
   if (may_be_proved) return WaitResult::waiting;
-  // A node that was never asked may have been the one that serves.
-  const bool is_suspect = is_whole_cluster && expectation.has_each_candidate_failed(1);
-  return is_suspect ? WaitResult::undecided : WaitResult::not_observable;
+  return is_whole_cluster && is_suspect(expectation) ? WaitResult::undecided : WaitResult::not_observable;
 }
 
 }  // namespace

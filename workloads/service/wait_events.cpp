@@ -89,7 +89,8 @@ SystemEvent wait_note(const Expectation& expectation, WaitResult result, Instant
   if (result == WaitResult::not_owed) note.detail += "; " + expectation.duty->excuse;
   if (result == WaitResult::undecided)
     note.detail +=
-        ", but too few requests were answered after the limit to blame them; raise --rate, or shorten the clients' "
+        ", but too few requests were answered after the limit to blame them; raise --concurrency and --rate, or "
+        "shorten the clients' "
         "timeout";
   return note;
 }

@@ -46,6 +46,12 @@ class Verdicts(AsAUser):
             run = ["/usr/bin/python3", "-S", "client.py", "{{client}}", "{seconds_to_start}"]
             reconnects = true""")
 
+    def test_a_key_that_one_node_never_serves_breaks_the_property_of_recovery(self):
+        run = f'{RUN} --nemesis none --recovers-within 5s'
+        self.expect(run, 0, r'✓ A healed cluster serves within 5.*– Replicas hold the same data +not tested: add `digest`')
+        self.expect(f'{run} --set flaw=unreadable-key', 1, 'n2 did not serve reads.*bad checksum.* r0.*✗ A healed cluster')
+        self.expect('faultline report runs/latest', 1, '✓ Operations are linearizable.*✗ A healed cluster')
+
     def test_a_failed_write_excuses_an_exit_but_not_a_corrupted_heap(self):
         self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)}', 0, 'excused: n2 exited')
         self.expect(f'{RUN} {self.in_turn(FAILED_WRITES)} --set flaw=double-free', 1, 'Aborted')

@@ -79,6 +79,8 @@ def answer(verb, key='', value='null'):
     if verb == 'write':
         persist()
         return (200, append(key, json.loads(value))) if storage_is_on else (503, 'off')
+    if FLAW == 'unreadable-key' and (NAME, key) == ('n2', 'r0') and entries(key):
+        return 503, 'bad checksum'
     values = [entry['value'] for entry in entries(key) if is_visible(entry)]
     return 200, values if verb == 'elements' else [None, *values][-1]
 

@@ -1,0 +1,73 @@
+// The list of properties decides the exit code, and every format shows it.
+#include <faultline/campaign_report.hpp>
+#include <faultline/outcome.hpp>
+
+#include <gtest/gtest.h>
+
+#include "samples.hpp"
+
+namespace faultline {
+namespace {
+
+Property failover_met(std::uint64_t times) {
+  return {.id = "failover",
+          .claim = "A majority fails over",
+          .count = times,
+          .attempts = times,
+          .unit = "time",
+          .lack = "no leader was lost"};
+}
+
+samples::Sample run_with_property(const Property& property, const char* node = "excused") {
+  samples::Sample sample = samples::failed_node(node);
+  sample.input.properties = {usual_property("consistency"), property};
+  return sample;
+}
+
+TEST(Properties, EveryFormatOfARunHasTheClaimAndItsEvidence) {
+  const samples::Sample run = run_with_property(failover_met(7));
+  EXPECT_EQ(exit_code(run.input), 0);
+  for (const std::string& text : {render_terminal(run.input, {}), render_markdown(run.input), render_html(run.input),
+                                  render_junit(run.input), render_verdict_json(run.input)}) {
+    for (const char* words : {"Operations are linearizable", "A majority fails over", "7 of 7 times", "n2 exited"})
+      EXPECT_NE(text.find(words), std::string::npos) << words << " in " << text.substr(0, 40);
+  }
+}
+
+TEST(Properties, OneWithoutEvidenceMakesARunUnknownOnlyIfItIsRequired) {
+  Property property = failover_met(0);
+  EXPECT_EQ(exit_code(run_with_property(property).input), 0);
+  property.is_required = true;
+  const RunOutcome outcome = outcome_of(run_with_property(property).input);
+  EXPECT_EQ(exit_code(outcome), 2);
+  EXPECT_NE(outcome.unknown_reason.find("no leader was lost"), std::string::npos);
+}
+
+TEST(Properties, AFindingBreaksItsPropertyWhateverTheEvidence) {
+  const Property crashes{.id = "crashes", .claim = "No node crashes", .count = 3};
+  EXPECT_NE(render_terminal(run_with_property(crashes, "crashed").input, {}).find("✗ No node crashes"),
+            std::string::npos);
+}
+
+TEST(Properties, AHuntAddsUpTheEvidenceButNoRunMakesUpForAnothersDoubt) {
+  CampaignReport hunt{.cells = {{.runs = 9, .valid = 8, .unknown = 1}}, .hunt = HuntSummary()};
+  hunt.coverage.faults["kill"] = {9, 9};
+  const auto add_stored = [&](const Property& property) {
+    for (const Property& stored : read_properties(render_verdict_json(run_with_property(property).input)))
+      add_property(hunt.properties, stored);
+  };
+  for (const std::uint64_t times : {0U, 3U, 4U}) add_stored(failover_met(times));
+  EXPECT_EQ(campaign_exit_code(hunt), 0);
+  for (const std::string& text : {render_campaign_terminal(hunt, true), render_campaign_markdown(hunt),
+                                  render_campaign_html(hunt), render_campaign_junit(hunt)})
+    EXPECT_NE(text.find("7 of 7 times"), std::string::npos) << text.substr(0, 40);
+
+  Property doubtful = failover_met(1);
+  doubtful.doubt = "every request hung";
+  add_stored(doubtful);
+  add_stored(failover_met(100));
+  EXPECT_EQ(campaign_exit_code(hunt), 2);
+}
+
+}  // namespace
+}  // namespace faultline
