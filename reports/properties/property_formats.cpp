@@ -31,6 +31,8 @@ std::string property_evidence(const Property& property) {
   }
   if (!property.evidence.empty()) text += (text.empty() ? "" : " ") + spoken(property.evidence);
   if (property.slowest > Duration()) text += "; slowest " + to_text(property.slowest);
+  const bool counts_waits = property.id == "failover" || property.id == "recovery";
+  if (counts_waits && property.count < property.attempts) text += "; the other waits were cut short";
   return text;
 }
 

@@ -23,7 +23,7 @@ Property& property_in(std::vector<Property>& list, std::string_view id) {
 // A hunt adds " in WORKLOAD" to the names of some goals.
 std::string_view property_of_goal(const TestGoal& goal) {
   constexpr std::pair<std::string_view, std::string_view> by_name[] = {
-      {"model", "consistency"},     {"recovery", "recovery"},         {"final state", "recovery"},
+      {"model", "consistency"},     {"recovery", "recovery"},         {"final state", "observation"},
       {"durability", "durability"}, {"failover", "failover"},         {"episodes", "episodes"},
       {"status", "raft"},           {"check commands", "assertions"}, {"member comparison", "replicas"}};
   if (goal.area == TestGoal::Area::operation) return "operations";

@@ -11,7 +11,9 @@ constexpr std::size_t failures_beyond_chance = 6;
 constexpr int most_limits_when_starved = 4;
 
 bool is_breach_proved(const Expectation& expectation) {
-  if (!expectation.has_each_candidate_failed(expectation.subject.is_whole_cluster() ? 1 : failures_beyond_chance))
+  const bool is_beyond_chance = expectation.failure_count() >= failures_beyond_chance &&
+                                expectation.has_each_candidate_failed(failures_beyond_chance / 2);
+  if (!(expectation.subject.is_whole_cluster() ? expectation.has_each_candidate_failed(1) : is_beyond_chance))
     return false;
   return std::ranges::all_of(expectation.candidates(), [&](const std::string& node) {
     return expectation.waited(expectation.failures.at(node).last_sent) > expectation.duty->limit;
@@ -57,6 +59,12 @@ Duration Expectation::waited(Instant time) const {
 }
 
 NodeNames Expectation::candidates() const { return subject.node.empty() ? duty->nodes : NodeNames{subject.node}; }
+
+std::size_t Expectation::failure_count() const {
+  std::size_t count = 0;
+  for (const std::string& node : candidates()) count += failures.contains(node) ? failures.at(node).count : 0;
+  return count;
+}
 
 bool Expectation::has_each_candidate_failed(std::size_t times) const {
   return !failures.empty() && std::ranges::all_of(candidates(), [&](const std::string& node) {

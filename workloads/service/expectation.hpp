@@ -73,6 +73,7 @@ struct Expectation {
   [[nodiscard]] Duration waited(Instant time) const;
   // The nodes of which one has to serve.
   [[nodiscard]] NodeNames candidates() const;
+  [[nodiscard]] std::size_t failure_count() const;
   [[nodiscard]] bool has_each_candidate_failed(std::size_t times) const;
 };
 

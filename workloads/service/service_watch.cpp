@@ -23,9 +23,14 @@ bool reports_stuck_nodes(const SystemEvent& event) {
   return event.is_finding() && (event.kind == stalled || event.kind == restart_failed || is_lag(event));
 }
 
-// Nothing is known of a time without requests.
+Duration time_without_requests(const Expectation& wait, Instant now) {
+  return wait.requests_in_flight == 0 ? now - wait.last_answer : Duration();
+}
+
+// Nothing is known of a long time without requests. One key of many is asked for much less often than the cluster.
 bool have_requests_ceased(const Expectation& wait, Instant now) {
-  return wait.requests_in_flight == 0 && now - wait.last_answer > std::max<Duration>(wait.duty->limit / 2, seconds(1));
+  const Duration longest_pause = wait.subject.key.is_null() ? wait.duty->limit / 2 : 2 * wait.duty->limit;
+  return time_without_requests(wait, now) > std::max<Duration>(longest_pause, seconds(1));
 }
 
 }  // namespace
@@ -74,6 +79,7 @@ void ServiceWatch::see_nodes(const std::vector<NodeSample>& samples, Instant now
     highest_term = sample.status->term;
     leader_ = sample.name;
   }
+  note_failover();
   if (options_.has_exact_positions && duty_->kind == Duty::Kind::recovery) see_positions(samples);
 }
 
@@ -115,7 +121,8 @@ void ServiceWatch::update_duty() {
   duty_ = std::make_shared<Duty>(std::move(duty));
   // A majority that has kept its leader has not failed over.
   awaits_first_write_ = duty_->kind != Duty::Kind::failover || std::ranges::count(duty_->nodes, leader_) == 0;
-  is_late_ = has_wished_new_clients_ = false;
+  is_late_ = has_wished_new_clients_ = has_majority_served_ = false;
+  longest_failover_wait_.reset();
   for (ServingNodes* nodes : {&reads_.workers, &reads_.addressed, &writes_.workers, &writes_.addressed})
     nodes->count_anew();
 }
@@ -159,7 +166,14 @@ bool ServiceWatch::is_overdue(const Wait& wait) const {
   // Faults in quick succession must not hide a cluster that never serves between them.
   if (wait.subject.is_whole_cluster() && wait.subject.need == Need::writes)
     return unserved_since_ != no_time && now_ - unserved_since_ - wait.lost > third;
-  return wait.waited(now_) > third && wait.has_each_candidate_failed(2);
+  if (wait.subject.key.is_null()) return wait.waited(now_) > third && wait.has_each_candidate_failed(2);
+  // A key that keeps failing while writes succeed is late sooner, unless the workload has retired it.
+  const bool do_writes_succeed = unserved_since_ == no_time || now_ - unserved_since_ < seconds(1);
+  const Duration patience = do_writes_succeed ? std::min<Duration>(third, seconds(1)) : third;
+  const bool keeps_failing =
+      wait.failure_count() >= 3 && (does_every_node_serve(wait.subject.need) || wait.has_each_candidate_failed(1));
+  const bool is_in_use = time_without_requests(wait, now_) < std::min<Duration>(wait.duty->limit, seconds(5));
+  return wait.waited(now_) > patience && keeps_failing && is_in_use;
 }
 
 // A cluster that serves nothing also fails each key and each node, and one of those may reach its limit first.
@@ -169,7 +183,9 @@ bool ServiceWatch::is_part_of_wider_stall(const Wait& wait) const {
   return std::ranges::any_of(wider, [&](const Subject& subject) {
     const auto other = open_.find(subject);
     if (other == open_.end() || other->second.get() == &wait || other->second->has_ended()) return false;
-    return other->second->waited(now_) > duty_->limit / 2 && other->second->has_each_candidate_failed(1);
+    const Wait& wide = *other->second;
+    const bool do_others_hang = wide.requests_in_flight > wait.requests_in_flight + 1;
+    return wide.waited(now_) > duty_->limit / 2 && (wide.has_each_candidate_failed(1) || do_others_hang);
   });
 }
 
@@ -184,6 +200,33 @@ void ServiceWatch::meet(const Subject& subject) {
   if (!found || found.mapped()->has_ended()) return;
   found.mapped()->was_served = true;
   end(*found.mapped(), now_);
+  // A stall of all keys has ended, and says nothing against a key that has not been asked for since.
+  const bool was_of_all_keys = found.mapped()->failure_count() >= 6 && found.mapped()->has_each_candidate_failed(1);
+  if (!subject.key.is_null() || !was_of_all_keys) return;
+  for (const auto& [other, wait] : open_) {
+    const bool is_within = other.need == subject.need && (subject.node.empty() || other.node == subject.node);
+    const bool began_meanwhile = wait->since >= found.mapped()->since;
+    if (!is_within || !began_meanwhile || other.key.is_null() || wait->has_ended()) continue;
+    wait->failures.clear();
+    wait->since = now_;
+  }
+}
+
+// A write shows a failover only if the leader was lost. Without roles, an interruption says so, or else that the others
+// have done without each node in turn.
+void ServiceWatch::note_failover() {
+  constexpr Duration interruption = milliseconds(300);
+  if (!awaits_first_write_ || !has_majority_served_ || !longest_failover_wait_) return;
+  const Expectation& wait = *longest_failover_wait_;
+  for (const std::string& node : options_.nodes) {
+    if (std::ranges::count(duty_->nodes, node) == 0) dispensable_.insert(node);
+  }
+  const bool was_interrupted = wait.ended - wait.since - wait.lost > interruption || wait.has_each_candidate_failed(1);
+  const bool has_failed_over = leader_.empty() ? was_interrupted || dispensable_.size() == options_.nodes.size()
+                                               : std::ranges::count(duty_->nodes, leader_) > 0;
+  if (!has_failed_over) return;
+  notes_.push_back(wait_note(wait, WaitResult::met, now_));
+  awaits_first_write_ = false;
 }
 
 void ServiceWatch::end(Wait& wait, Instant time) {
@@ -201,7 +244,15 @@ void ServiceWatch::conclude(Wait& wait) {
   if (!wait.has_ended()) may_hold_faults_ = false;
   wait.ended = std::min(wait.ended, now_);
   wait.is_concluded = true;
-  if (wait.duty->kind == Duty::Kind::outage) {
+  const bool is_write = wait.subject.is_whole_cluster() && wait.subject.need == Need::writes;
+  const bool is_first_write = is_write && result == WaitResult::met && wait.duty == duty_ && awaits_first_write_;
+  if (is_first_write && duty_->kind == Duty::Kind::failover) {
+    const auto length = [](const Expectation& one) { return one.ended - one.since; };
+    if (!longest_failover_wait_ || length(wait) > length(*longest_failover_wait_)) longest_failover_wait_.emplace(wait);
+  } else if (is_first_write) {
+    notes_.push_back(wait_note(wait, result, now_));
+    awaits_first_write_ = false;
+  } else if (wait.duty->kind == Duty::Kind::outage) {
     if (!longest_outage_ || wait.waited(now_) > longest_outage_->waited(now_))
       longest_outage_ = std::make_shared<Wait>(wait);
   } else if (result == WaitResult::broken) {
@@ -209,8 +260,6 @@ void ServiceWatch::conclude(Wait& wait) {
   } else if (is_worth_a_note(wait, result)) {
     notes_.push_back(wait_note(wait, result, now_));
   }
-  const bool is_write = wait.subject.is_whole_cluster() && wait.subject.need == Need::writes;
-  if (is_write && wait.was_served && wait.duty == duty_) awaits_first_write_ = false;
 }
 
 // Every request is a wait, and nearly all are met at once.
@@ -220,12 +269,11 @@ bool ServiceWatch::is_worth_a_note(const Wait& wait, WaitResult result) const {
   if (!subject.key.is_null() || subject.need == Need::progress) return false;
   const bool is_write = subject.is_whole_cluster() && subject.need == Need::writes;
   if (result != WaitResult::met) return is_write && wait.ended - wait.since > wait.duty->limit / 3;
-  const bool was_slow = wait.waited(now_) > seconds(1) && wait.has_each_candidate_failed(2);
-  return was_slow || (is_write && awaits_first_write_);
+  return wait.duty->kind == Duty::Kind::recovery && wait.waited(now_) > seconds(1) && wait.has_each_candidate_failed(2);
 }
 
 void ServiceWatch::begin_step(StepWait step) {
-  const Duty duty{.kind = Duty::Kind::recovery, .nodes = duty_->nodes, .limit = step.limit, .is_promised = true};
+  const Duty duty{.kind = Duty::Kind::recovery, .limit = step.limit, .is_promised = true};
   step_ = {{Need::step}, std::make_shared<Duty>(duty), now_ - step.already_waited};
   step_words_ = std::move(step);
 }
@@ -237,7 +285,6 @@ WaitResult ServiceWatch::judge_step(bool has_happened) {
 
 void ServiceWatch::end_step(WaitResult result, std::string detail) {
   notes_.push_back({.kind = SystemEvent::Kind::expectation,
-                    .nodes = step_.duty->nodes,
                     .time = step_.since,
                     .what = step_words_.property,
                     .line = step_words_.text,

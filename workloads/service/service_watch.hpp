@@ -121,6 +121,7 @@ class ServiceWatch {
   void meet(const Subject& subject);
   void end(Wait& wait, Instant time);
   void conclude(Wait& wait);
+  void note_failover();
   void review();
   [[nodiscard]] bool is_worth_a_note(const Wait& wait, WaitResult result) const;
   [[nodiscard]] bool is_overdue(const Wait& wait) const;
@@ -149,8 +150,12 @@ class ServiceWatch {
   };
   std::map<std::string, Positions> positions_;
 
-  // The first write under a new duty is the evidence for it.
+  // One write under each new duty is the evidence for it.
   bool awaits_first_write_ = false;
+  // Of the current failover: its longest wait so far, and whether a node of the majority has served a write.
+  std::optional<Expectation> longest_failover_wait_;
+  bool has_majority_served_ = false;
+  std::set<std::string> dispensable_;  // the nodes without which a majority has served
   bool is_late_ = false, may_hold_faults_ = true;
   bool wishes_new_clients_ = false, has_wished_new_clients_ = false;
   std::string distrust_;

@@ -109,6 +109,11 @@ void ServiceWatch::see_served(const Request& request, const Event& completion) {
     meet({request.need, node});
     meet({request.need, node, completion.key});
   }
+  if (duty_->kind == Duty::Kind::failover && request.need == Need::writes &&
+      std::ranges::count(duty_->nodes, server) > 0) {
+    has_majority_served_ = true;
+    note_failover();
+  }
   if (duty_->kind != Duty::Kind::recovery || !is_ok || !is_unconditional(completion)) return;
   of(request.need).addressed.see_served(request.is_addressed ? request.node : server);
   if (!request.is_addressed) of(request.need).workers.see_served(request.node);

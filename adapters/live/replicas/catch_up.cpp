@@ -79,7 +79,7 @@ void CatchUp::compare(const std::string& node, const NodeStatus& status) {
 }
 
 std::vector<std::string> CatchUp::level_nodes() const {
-  if (!goal_ || leader_.empty()) return {};
+  if (!goal_ || leader_.empty() || has_open_node_) return {};
   std::vector<std::string> nodes = caught_up_;
   nodes.push_back(leader_);
   return nodes;

@@ -31,7 +31,7 @@ class CatchUp {
   // When the first leader was seen; no_time if none was.
   [[nodiscard]] Instant leader_seen() const { return leader_seen_; }
   [[nodiscard]] const std::vector<std::string>& caught_up() const { return caught_up_; }
-  // Those and the leader, if the status has positions.
+  // Those and the leader, if every node has answered with its position.
   [[nodiscard]] std::vector<std::string> level_nodes() const;
 
  private:

@@ -28,8 +28,8 @@ std::string blindness_of(const RunConfig& config) {
 }
 
 Property stated_failover(const RunConfig& config) {
-  Property property = stated("failover", "time",
-                             "no fault kept the leader away until the others served; add --nemesis kill or partition");
+  Property property =
+      stated("failover", "time", "no leader was seen to be replaced; kill or partition it for longer than an election");
   if (const auto limit = config.system.failover_limit) {
     property.claim = "A majority fails over within " + to_text(*limit);
   } else {
@@ -75,7 +75,7 @@ std::vector<Property> stated_properties(const RunConfig& config) {
     list.back().claim = "No outage is longer than " + to_text(*limit);
     list.back().is_required = true;
   }
-  list.push_back(stated("recovery", "time", "the run did not get to its recovery check"));
+  list.push_back(stated("recovery", "time", "the recovery check at the end did not succeed"));
   list.back().claim = "A healed cluster serves within " + to_text(system.recovery_limit);
   if (system.is_running()) return list;
   list.push_back(stated("crashes", "node", ""));
@@ -141,6 +141,11 @@ void add_observations(Property& property, const RunConfig& config, const History
   } else if (id == "outage") {
     property.evidence = "writes were answered";
   } else if (id == "recovery") {
+    // Only the check at the end names no nodes. Without it, the last fault may be the one that the cluster did not survive.
+    const auto is_final_check = [&](const SystemEvent& wait) { return wait.what == id && wait.nodes.empty(); };
+    if (std::ranges::none_of(system_events(history, SystemEvent::Kind::expectation), is_final_check))
+      property.count = 0;
+  } else if (id == "observation") {
     for (const SystemEvent& event : system_events(history, SystemEvent::Kind::inconclusive))
       property.doubt = event.what;
   } else if (id == "crashes") {
@@ -192,6 +197,7 @@ std::vector<Property> run_properties(const RunConfig& config, const History& his
   const std::vector<SystemEvent> waits = system_events(history, SystemEvent::Kind::expectation);
   std::vector<Property> own = stated_properties(config);
   own.push_back(stated("operations", "operation", "none succeeded"));
+  own.push_back(usual_property("observation"));
   std::vector<Property> list = record.of_deployment_properties;
   for (Property& property : own) {
     if (std::ranges::count(list, property.id, &Property::id) > 0) continue;

@@ -86,6 +86,19 @@ TEST_F(Failover, AWriteWithinTheLimitIsEvidence) {
   EXPECT_EQ(record.served, 1U);
 }
 
+TEST_F(Failover, WithoutRolesTheLossOfOneNodeThatInterruptsNothingIsNoEvidence) {
+  start({.kind = "kill", .nodes = {"n1"}});
+  ask({"n2", "n3"}, 4, EventType::ok);
+  EXPECT_EQ(check().served, 0U);
+}
+
+TEST_F(Failover, AWriteThatTheIsolatedNodeHasServedIsNoEvidence) {
+  start(cut());
+  ask({"n2", "n3"}, 2);
+  ask({"n1"}, 1, EventType::ok);
+  EXPECT_EQ(check().served, 0U);
+}
+
 TEST_F(Failover, AClientsSilenceIsNoAnswerOfANode) {
   start(cut());
   ask({"n2", "n3"}, 6, EventType::fail, client_is_starting);
