@@ -17,6 +17,7 @@
 #include "cumulative/cumulative.hpp"
 #include "engines.hpp"
 #include "explain/explain.hpp"
+#include "explain/time_limit.hpp"
 #include "hinges.hpp"
 #include "models/kv_register.hpp"
 #include "models/plain.hpp"
@@ -139,7 +140,7 @@ class Check {
     search_all();
     search_again();
     leave_the_rest();
-    if (options_.explain) explain_anomalies();
+    if (options_.explain) explain_anomalies(explaining_limit(options_, now() - begun));
     sum_up();
     conclude();
     verdict_.cost.time = now() - begun;
@@ -336,13 +337,15 @@ class Check {
     put_worst_first(verdict_.by_key);
   }
 
-  void explain_anomalies() {
+  void explain_anomalies(Duration limit) {
     const Duration begun = now();
-    const Budget budget{.stop = [this, begun] { return poll(true) || now() - begun > options_.explain_limit; },
+    const Budget budget{.stop = [this, begun, limit] { return poll(true) || now() - begun > limit; },
                         .memory_limit = memory_for_each(1),
                         .why = [this] { return why_stopped(); }};
     for (std::size_t key = 0; key < keys_->keys() && verdict_.anomalies.size() < most_explained; ++key) {
       if (verdict_.by_key[key].kind == VerdictKind::invalid) explain_anomaly(key, budget);
+      // The core of a further key would stay as long as its history, and slow to confirm.
+      if (options_.explain_briefly && !verdict_.anomalies.empty() && budget.stopped()) break;
     }
     verdict_.explaining = now() - begun;
     // A class before none, few operations before many, a wide gap before a narrow one.
@@ -508,7 +511,8 @@ Result<Verdict> check(const History& history, std::string_view name, const Check
       make_model(model, {.initial = options.initial, .least_first = options.least_first, .capacity = options.capacity});
   if (!made) return made.error();
   auto verdict = check(history, made.value(), options);
-  if (verdict && verdict.value().kind == VerdictKind::invalid) tell_hinges(history, model, options, verdict.value());
+  if (verdict && verdict.value().kind == VerdictKind::invalid)
+    tell_hinges(history, model, with_explaining_deadline(options, verdict.value()), verdict.value());
   return verdict;
 }
 

@@ -4,10 +4,12 @@
 
 #include <algorithm>
 #include <array>
+#include <numeric>
 
 #include <faultline/text.hpp>
 
 #include "explain/classes/classify.hpp"
+#include "original.hpp"
 #include "recording.hpp"
 #include "txn/excerpt.hpp"
 #include "widest.hpp"
@@ -24,8 +26,9 @@ constexpr std::size_t max_classified = 1'000;
 // The search for the longest prefix, and the words around it.
 class Explainer {
  public:
-  Explainer(const History& history, const ModelView& model, const Items& items, const Core& core)
-      : history_(history), model_(model), all_(items), core_(core) {}
+  Explainer(const History& history, const ModelView& model, const Items& items, const Core& core, const Engine& engine,
+            const Budget& budget)
+      : history_(history), model_(model), all_(items), core_(core), engine_(engine), budget_(budget) {}
 
   Anomaly run() {
     anomaly_.key = history_.key(all_.front().invoked);
@@ -131,8 +134,13 @@ class Explainer {
   }
 
   void find_class() {
-    const bool proven = prefix_known_ && anomaly_.one_minimal;
-    const Facts facts(history_, all_, {.operations = anomaly_.core, .since = anomaly_.since, .proven = proven});
+    Facts::Core shrunk{.operations = anomaly_.core, .since = anomaly_.since, .context = anomaly_.context};
+    if (prefix_known_ && anomaly_.one_minimal) {
+      shrunk.was_right_before = [this](OperationIndex read, EventIndex by) {
+        return was_right_before(model_, all_, core_, read, by, engine_, budget_);
+      };
+    }
+    const Facts facts(history_, all_, shrunk);
     const bool small = anomaly_.core.size() <= max_classified;
     if (const auto naming = small ? classify(facts, model_) : std::nullopt) {
       anomaly_.name = naming->name;
@@ -160,37 +168,80 @@ class Explainer {
     return item.call.result_known && !item.call.output.is_null() ? ", which returned " + shown(item.call.output) : "";
   }
 
-  // Where the longest legal prefix ends, and why: "Read by client 1 (line 6) returned 1, but the register holds 2 after
-  // write 2 by client 0 (line 4)." Another order may end elsewhere, but no later. A refusal that ends with a full stop
-  // holds in every state.
+  // The sentence of an anomaly without a class. A refusal that ends with a full stop holds in every state.
   std::string fallback() const {
     const Item& item = core_.items[stuck()];
     const std::string refusal = model_.refusal(core_.items, prefix_, item.call).value_or("");
     if (refusal.ends_with('.')) return capital(name_of(item)) + " " + refusal;
-    const std::string why =
-        refusal.empty() ? result_of(item) + (result_of(item).empty() ? " " : ", ") + "is not possible" : " " + refusal;
-    const Item* const before = origin();
-    // The core leaves out earlier changes that do not help, so its first state is not what the object held by then.
-    const auto changed_earlier = [&](const Item& other) {
-      return other.completed < item.invoked && !model_.observer(other.call);
-    };
-    if (prefix_.empty() && std::ranges::any_of(all_, changed_earlier) &&
-        refusal.find("the key holds") != std::string::npos) {
-      return fmt::format("{} {}, but no order of the other operations leaves the key in a state that allows it.",
-                         capital(name_of(item)), refusal.substr(0, refusal.rfind(", but the key holds")));
-    }
-    const std::string since = before != nullptr ? " after " + name_of(*before) : prefix_.empty() ? " so far" : "";
-    return fmt::format(
-        "{}{}{}{}.", capital(name_of(item)), why, since,
-        only_order() ? "" : fmt::format("; no order of these {} operations gets further", core_.items.size()));
+    if (std::string sentence = refusal_in_forced_state(item); !sentence.empty()) return sentence;
+    // The operations of a register show their values. Other states are worth an example.
+    const bool is_register = model_.name == "register" || model_.name == "cas-register" || model_.name == "kv";
+    if (is_register || refusal.empty() || !prefix_follows_real_time(item)) return conflict(item);
+    return fmt::format("{} In the order that gets furthest, it {}.", conflict(item), refusal);
   }
 
-  // Each of them had returned before the next one was invoked.
-  bool only_order() const {
-    for (std::size_t i = 0; i + 1 < core_.items.size(); ++i) {
-      if (core_.items[i].completed == none || core_.items[i].completed > core_.items[i + 1].invoked) return false;
+  // "Read by client 1 (line 6) returned 1, but the register holds 2 after write 2 by client 0 (line 4)." Empty unless
+  // the recorded changes leave only that state.
+  std::string refusal_in_forced_state(const Item& item) const {
+    const std::optional<Items> changes = forced_changes(model_, all_, item);
+    if (!changes) return "";
+    Order order(changes->size());
+    std::iota(order.begin(), order.end(), 0U);
+    const auto refusal = model_.refusal(*changes, order, item.call);
+    if (!refusal) return "";
+    const std::string subject = capital(name_of(item));
+    const std::string when = changes->empty() ? "so far" : "after " + name_of(changes->back());
+    if (!refusal->empty()) return fmt::format("{} {} {}.", subject, *refusal, when);
+    const std::string result = result_of(item);
+    return fmt::format("{}{}{} is not possible {}.", subject, result, result.empty() ? "" : ",", when);
+  }
+
+  const Item& recorded(const Item& item) const {
+    return *std::ranges::lower_bound(all_, item.invoked, {}, &Item::invoked);
+  }
+
+  // Whether the prefix has every change that had completed before it and the stuck operation, in an order and with
+  // results that the history allows.
+  bool prefix_follows_real_time(const Item& stuck_item) const {
+    std::vector<OperationIndex> placed;
+    EventIndex latest = 0;
+    for (const std::uint32_t i : prefix_) {
+      const Item& item = recorded(core_.items[i]);
+      if (item.completed < latest || item.call.output != core_.items[i].call.output) return false;
+      latest = std::max(latest, item.invoked);
+      placed.push_back(item.operation);
     }
-    return core_.items.back().completed != none;
+    latest = std::max(latest, stuck_item.invoked);
+    std::ranges::sort(placed);
+    return std::ranges::all_of(all_, [&](const Item& item) {
+      return item.completed > latest || model_.observer(item.call) ||
+             std::ranges::binary_search(placed, item.operation);
+    });
+  }
+
+  // "read by client 1 (line 6), which returned 3", as it was recorded.
+  std::string with_outcome(const Item& item) const {
+    if (item.completed == none) return name_of(item) + ", which may have happened";
+    return name_of(item) + (item.call.failed ? ", which was refused" : result_of(item));
+  }
+
+  // Names the operations that conflict, and claims no state. Where they are many, those of the core come first.
+  std::string conflict(const Item& stuck_item) const {
+    constexpr std::size_t most_named = 6;
+    std::vector<const Item*> others;
+    for (const Item& item : core_.items) {
+      if (&item != &stuck_item) others.push_back(&item);
+    }
+    const std::size_t unnamed = others.size() - std::min(others.size(), most_named);
+    std::ranges::stable_partition(others, [](const Item* item) { return item->completed == none; });
+    others.erase(others.begin(), others.begin() + static_cast<std::ptrdiff_t>(unnamed));
+    std::ranges::sort(others, {}, &Item::invoked);
+    std::string sentence = fmt::format("No order of the operations{} allows {}", on_key(), with_outcome(stuck_item));
+    for (const Item* other : others) {
+      sentence += other == others.front() ? ", together with: " : "; ";
+      sentence += with_outcome(recorded(*other));
+    }
+    return unnamed == 0 ? sentence + "." : fmt::format("{}; and {} more.", sentence, unnamed);
   }
 
   std::string on_key() const { return anomaly_.key.is_null() ? "" : " on key " + bare(anomaly_.key); }
@@ -207,11 +258,31 @@ class Explainer {
   const ModelView& model_;
   const Items& all_;
   const Core& core_;
+  const Engine& engine_;
+  const Budget& budget_;
   bool prefix_known_ = false;
   Order prefix_;
   std::vector<std::string> states_{""};  // before the prefix and after each of its steps
   Anomaly anomaly_;
 };
+
+// A read of what a cas has written can take the place of that cas in a core, although the cas itself is what conflicts.
+// This is a core that keeps the acknowledged cas operations instead, if the anomaly may be about them.
+std::optional<Core> core_with_relaxed_cas(const History& history, const ModelView& model, const Items& items,
+                                          const Core& core, const Anomaly& anomaly, const Engine& engine,
+                                          const Budget& budget) {
+  if (!core.one_minimal) return std::nullopt;
+  Focus focus;
+  for (const Item& item : core.items) {
+    if (item.call.f != "cas" || item.completed != none || history.outcome(item.operation) != Outcome::ok) continue;
+    const bool is_named = item.operation == anomaly.culprit || item.operation == anomaly.contradicted;
+    if (anomaly.name == "no-legal-order" || (anomaly.name == "lost-update" && is_named))
+      focus.relaxed_last.push_back(item.operation);
+  }
+  if (focus.relaxed_last.empty()) return std::nullopt;
+  const SearchResult refuted{.kind = VerdictKind::invalid};
+  return shrink(model, begun_before(model, items, core.last_completion()), refuted, engine, budget, focus);
+}
 
 }  // namespace
 
@@ -222,12 +293,24 @@ Anomaly explain(const History& history, const ModelView& model, const Items& ite
   if (model.name == "register" || model.name == "cas-register") {
     if (auto widest = widest_stale_read(history, items); !widest.empty()) suspected.core = std::move(widest);
   }
-  return explain_core(history, model, items, shrink(model, items, suspected, engine, budget), engine, budget);
+  if (suspected.core.empty()) suspected.died_at = first_failure(items, found.died_at, engine, budget);
+  Core core = shrink(model, items, suspected, engine, budget);
+  Anomaly anomaly = Explainer(history, model, items, core, engine, budget).run();
+  if (auto other = core_with_relaxed_cas(history, model, items, core, anomaly, engine, budget);
+      other && other->one_minimal) {
+    Anomaly clearer = Explainer(history, model, items, *other, engine, budget).run();
+    if (anomaly.name == "no-legal-order" || clearer.name == anomaly.name) {
+      core = std::move(*other);
+      anomaly = std::move(clearer);
+    }
+  }
+  anomaly.sentence += recording_remarks(history, model, items, core.items, anomaly, engine, budget);
+  return anomaly;
 }
 
 Anomaly explain_core(const History& history, const ModelView& model, const Items& items, const Core& core,
                      const Engine& engine, const Budget& budget) {
-  Anomaly anomaly = Explainer(history, model, items, core).run();
+  Anomaly anomaly = Explainer(history, model, items, core, engine, budget).run();
   anomaly.sentence += recording_remarks(history, model, items, core.items, anomaly, engine, budget);
   return anomaly;
 }

@@ -52,7 +52,7 @@ std::string capital(std::string text) {
 }
 
 Facts::Facts(const History& history, const Items& items, const Core& core)
-    : history_(history), since_(core.since), proven_(core.proven) {
+    : history_(history), since_(core.since), was_right_before_(core.was_right_before) {
   FL_ASSERT(!items.empty());
   const std::uint32_t key = history.key_id(history.invoked(items.front().operation));
   key_ = history.keys()[key];
@@ -66,7 +66,8 @@ Facts::Facts(const History& history, const Items& items, const Core& core)
                       .invoked = item.invoked,
                       .returned = item.completed,
                       .call = item.call,
-                      .kept = kept});
+                      .kept = kept,
+                      .is_context = std::ranges::binary_search(core.context, item.operation)});
   }
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     const EventIndex invoked = history.invoked(o);
@@ -83,7 +84,8 @@ Facts::Facts(const History& history, const Items& items, const Core& core)
                                .output = {},
                                .result_known = false}});
   }
-  std::sort(facts_.begin(), facts_.end(), [](const Fact& a, const Fact& b) { return a.invoked < b.invoked; });
+  std::inplace_merge(facts_.begin(), facts_.begin() + std::ssize(items), facts_.end(),
+                     [](const Fact& a, const Fact& b) { return a.invoked < b.invoked; });
 }
 
 const Fact* Facts::since() const {

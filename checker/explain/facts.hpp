@@ -22,6 +22,7 @@ struct Fact {
   EventIndex returned = none;  // none unless it certainly took effect (or was observed to fail)
   Call call;
   bool kept = false;  // of the core
+  bool is_context = false;
 
   // It certainly took effect, or is the observation of a failed cas.
   [[nodiscard]] bool certain() const { return returned != none; }
@@ -33,8 +34,11 @@ class Facts {
  public:
   struct Core {
     std::vector<OperationIndex> operations;
-    OperationIndex since = none;  // where it begins, see certificate.hpp
-    bool proven = false;          // it was searched: no legal order, but legal ones without any single operation
+    OperationIndex since = none;               // where it begins, see certificate.hpp
+    std::vector<OperationIndex> context = {};  // sorted
+    // See original.hpp. It is empty unless the core was searched: no legal order, but legal ones without any single
+    // operation.
+    std::function<bool(OperationIndex read, EventIndex by)> was_right_before = {};
   };
 
   // `items`: everything prepared for the key.
@@ -44,7 +48,10 @@ class Facts {
   // The core's, in order of their return.
   [[nodiscard]] std::vector<const Fact*> core() const;
 
-  [[nodiscard]] bool proven() const { return proven_; }
+  // Whether the core is a proof, and the recorded changes allow the read's result before that event.
+  [[nodiscard]] bool was_right_before(const Fact& read, EventIndex by) const {
+    return was_right_before_ && was_right_before_(read.operation, by);
+  }
   // Where the core begins, or null.
   [[nodiscard]] const Fact* since() const;
 
@@ -76,7 +83,7 @@ class Facts {
   const History& history_;
   Value key_;
   OperationIndex since_;
-  bool proven_;
+  std::function<bool(OperationIndex, EventIndex)> was_right_before_;
   std::vector<Fact> facts_;  // by invocation
 };
 

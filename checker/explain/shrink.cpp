@@ -26,11 +26,17 @@ std::optional<Value> needed_value(const Call& call) {
 
 class Shrinker {
  public:
-  Shrinker(const ModelView& model, const Items& items, const Engine& engine, const Budget& budget)
-      : model_(model), items_(items), engine_(engine), budget_(budget), holds_nil_(may_hold_nil(model, items)) {}
+  Shrinker(const ModelView& model, const Items& items, const Engine& engine, const Budget& budget, const Focus& focus)
+      : model_(model),
+        items_(items),
+        engine_(engine),
+        budget_(budget),
+        focus_(focus),
+        holds_nil_(may_hold_nil(model, items)) {}
 
   Core run() {
-    choice_.kept.assign(items_.size(), true);
+    for (const Item& item : items_)
+      choice_.kept.push_back(!std::ranges::binary_search(focus_.relaxed_first, item.operation));
     choose_start();
     halve();
     advance_start();
@@ -117,7 +123,7 @@ class Shrinker {
       if (items_[i].completed != none && settles(model_, items_[i].call, holds_nil_)) starts.push_back(i);
     }
     std::sort(starts.begin(), starts.end(), [&](auto a, auto b) { return items_[a].completed > items_[b].completed; });
-    for (std::size_t i = 0; i < starts.size(); i = i < near_starts ? i + 1 : i + i / 4) {
+    for (std::size_t i = 0; i < starts.size() && !spent(); i = i < near_starts ? i + 1 : i + i / 4) {
       if (accept(starting_at(starts[i]))) return;
     }
   }
@@ -131,6 +137,7 @@ class Shrinker {
   [[nodiscard]] std::vector<std::uint32_t> kept() const {
     std::vector<std::uint32_t> indices;
     for (std::uint32_t i = 0; i < items_.size(); ++i) {
+      if (std::ranges::binary_search(focus_.relaxed_last, items_[i].operation)) continue;
       if (choice_.kept[i] && items_[i].completed != none && i != choice_.since && may_relax(items_[i]))
         indices.push_back(i);
     }
@@ -140,9 +147,10 @@ class Shrinker {
   }
 
   void halve() {
-    for (std::size_t chunk = kept().size() / 2; chunk > 0; chunk /= 2) {
+    const std::size_t first_chunk = focus_.relaxed_last.empty() ? kept().size() / 2 : kept().size();
+    for (std::size_t chunk = first_chunk; chunk > 0; chunk /= 2) {
       const std::vector<std::uint32_t> candidates = kept();
-      for (std::size_t from = 0; from < candidates.size(); from += chunk) {
+      for (std::size_t from = 0; from < candidates.size() && !spent(); from += chunk) {
         KeptItems choice = choice_;
         for (std::size_t i = from; i < std::min(from + chunk, candidates.size()); ++i)
           choice.kept[candidates[i]] = false;
@@ -157,6 +165,7 @@ class Shrinker {
     std::vector<std::uint32_t> starts = kept();
     std::reverse(starts.begin(), starts.end());
     for (const std::uint32_t start : starts) {
+      if (spent()) return;
       if (items_[start].invoked < items_[choice_.since].completed || !settles(model_, items_[start].call, holds_nil_))
         continue;
       if (accept(starting_at(start))) return;
@@ -172,6 +181,7 @@ class Shrinker {
       if (is_blind(model_, item.call)) shown.insert(item.call.input);
     }
     for (const std::uint32_t reader : kept()) {
+      if (spent()) return;
       const std::optional<Value> value = needed_value(items_[reader].call);
       if (!value || shown.contains(*value)) continue;
       std::uint32_t writer = none;
@@ -247,6 +257,7 @@ class Shrinker {
   const Items& items_;
   const Engine& engine_;
   const Budget& budget_;
+  const Focus& focus_;
   const bool holds_nil_;
   KeptItems choice_;
   std::uint64_t polls_ = 0;
@@ -259,7 +270,8 @@ class Shrinker {
 Items cut(const Items& items, EventIndex last) {
   Items result;
   for (const Item& item : items) {
-    if (item.invoked > last || (item.completed > last && item.call.failed)) continue;
+    if (item.invoked > last) break;
+    if (item.completed > last && item.call.failed) continue;
     result.push_back(item);
     Item& kept = result.back();
     if (kept.completed == none || kept.completed <= last) continue;
@@ -272,19 +284,40 @@ Items cut(const Items& items, EventIndex last) {
 
 }  // namespace
 
+EventIndex Core::last_completion() const {
+  EventIndex last = 0;
+  for (const Item& item : items) {
+    if (item.completed != none) last = std::max(last, item.completed);
+  }
+  return last;
+}
+
+EventIndex first_failure(const Items& items, EventIndex died_at, const Engine& engine, const Budget& budget) {
+  // Together these prefixes are shorter than the one that is known to fail.
+  for (std::size_t length = 64; 2 * length < items.size() && items[2 * length].invoked < died_at; length *= 4) {
+    std::uint64_t polls = 0;
+    const Budget step{.stop = [&] { return ++polls > 50 + length / 20 || budget.stopped(); },
+                      .memory_limit = budget.memory_limit};
+    const SearchResult found = engine(cut(items, items[length].invoked), step);
+    if (found.kind == VerdictKind::invalid) return std::min(found.died_at, items[length].invoked);
+    if (found.kind == VerdictKind::unknown) break;
+  }
+  return died_at;
+}
+
 Core shrink(const ModelView& model, const Items& items, const SearchResult& found, const Engine& engine,
-            const Budget& budget) {
+            const Budget& budget, const Focus& focus) {
   FL_ASSERT(found.kind == VerdictKind::invalid);
   if (!found.core.empty()) {
-    if (auto core = Shrinker(model, items, engine, budget).run_from(found.core)) return *core;
+    if (auto core = Shrinker(model, items, engine, budget, focus).run_from(found.core)) return *core;
   }
   const Items until_death = cut(items, found.died_at);
-  Core core = Shrinker(model, until_death, engine, budget).run();
+  Core core = Shrinker(model, until_death, engine, budget, focus).run();
   // An engine may have died of what operations in flight were to return later (which token an acquisition will be given): then the cut is
   // legal, and the whole is not.
   const SearchResult again = engine(core.items, {.stop = budget.stop, .memory_limit = budget.memory_limit});
   if (again.kind != VerdictKind::valid) return core;
-  return Shrinker(model, items, engine, budget).run();
+  return Shrinker(model, items, engine, budget, focus).run();
 }
 
 }  // namespace faultline

@@ -22,10 +22,22 @@ struct Core {
   OperationIndex since = none;  // see Anomaly
   bool one_minimal = false;     // every single further relaxation was tried and made it legal
   std::string doubt;            // why that is not known; empty if it is
+
+  [[nodiscard]] EventIndex last_completion() const;
+};
+
+// What a core should be about, where a key has several. Both lists are sorted.
+struct Focus {
+  std::vector<OperationIndex> relaxed_first = {};  // These are in no core.
+  std::vector<OperationIndex> relaxed_last = {};   // These stay in the core if it can do without others instead.
 };
 
 // REQUIRES: `found` is the engine's answer for `items`: invalid.
 Core shrink(const ModelView& model, const Items& items, const SearchResult& found, const Engine& engine,
-            const Budget& budget);
+            const Budget& budget, const Focus& focus = {});
+
+// The completion with which the items first have no legal order, as far as short searches tell. An engine that refutes
+// a superset of all orders may die much later than that. REQUIRES: the items up to `died_at` have no legal order.
+EventIndex first_failure(const Items& items, EventIndex died_at, const Engine& engine, const Budget& budget);
 
 }  // namespace faultline

@@ -49,6 +49,8 @@ struct CheckOptions {
   bool least_first = false;               // of a priority queue
   std::optional<std::uint64_t> capacity;  // of a queue: the elements it holds at most
   std::string consistency;  // the level that has to hold (isolation.hpp, consistency.hpp); empty: the strictest
+  // Explaining also ends after ten times the duration of the search, or after a second if that is longer.
+  bool explain_briefly = false;
 };
 
 // Every model by name: register, cas-register, kv, mutex, set, counter, fifo-queue, unordered-queue, stack,

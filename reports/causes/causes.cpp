@@ -207,8 +207,6 @@ class CauseNamer {
     if (const std::string cause = burst.cause(history_); cause != anomaly.name) anomaly.cause = cause;
     if (burst.circumstance) prepend(circumstance_sentence(history_, roles_, losses_, wrong, *burst.circumstance));
     prepend(fault_sentence(burst));
-    if (anomaly.name == "future-read" && wrong.effect == WrongRead::Effect::failed_write)
-      anomaly.sentence += " An earlier write of that value was reported as failed.";
     if (anomaly.name == "lost-element" && anomaly.contradicted == wrong.missed && is_shown_later(history_, wrong))
       anomaly.sentence += " A later read shows it, so it was stale and is not lost.";
     anomaly.sentence += clearer_witness(burst);

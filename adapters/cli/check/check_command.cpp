@@ -108,6 +108,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
   const bool want_certificate = settings.given("certificate") || settings.given("report");
   CheckOptions options = check_options(settings, read.format);
   options.stop_at_first = settings.flag("stop-at-first");
+  options.explain_briefly = true;
   auto judged = unfinished.empty() ? judge(*input.history, model, std::move(options), limits, want_certificate, console,
                                            settings.text("model-program"))
                                    : Judgement{.verdict = unread(loaded.value())};

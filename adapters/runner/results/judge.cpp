@@ -11,6 +11,7 @@
 #include "adapters/model/process.hpp"
 #include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "checker/explain/time_limit.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -51,6 +52,7 @@ Result<Judgement> judge_unguarded(const History& history, const std::string& mod
   if (!checked) return checked;
   for (const std::string& warning : checked.value().warnings) console.note(warning);
   Verdict& verdict = checked.value().verdict;
+  options = with_explaining_deadline(std::move(options), verdict);
   name_lost_data(history, verdict, options);
   auto& certificate = checked.value().certificate;
   if (certificate && !verdict.anomalies.empty() && can_analyse_reads(verdict))

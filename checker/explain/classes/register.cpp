@@ -38,8 +38,9 @@ class Registers {
     for (const Fact* read : core_) {
       if (auto naming = read_of_nothing(*read)) return naming;
     }
-    for (const auto part : {&Registers::lost_update, &Registers::cas_impossible, &Registers::lost_write,
-                            &Registers::stale_read, &Registers::inversion, &Registers::impossible_source}) {
+    for (const auto part :
+         {&Registers::lost_update, &Registers::cas_impossible, &Registers::lost_write, &Registers::stale_read,
+          &Registers::inversion, &Registers::lost_update_in_context, &Registers::impossible_source}) {
       if (auto naming = (this->*part)()) return naming;
     }
     return std::nullopt;
@@ -52,8 +53,8 @@ class Registers {
 
   // What the operation puts in place if it has its effect.
   std::optional<Value> product(const Fact& fact) const {
-    if (fact.call.f == "write" || fact.call.f == "put") return fact.call.input;
-    if (is_cas(fact) && !fact.call.failed && fact.call.input.is_pair()) return fact.call.input.as_list()[1];
+    if (fact.call.f == "write" || fact.call.f == "put") return plain(fact.call.input);
+    if (is_cas(fact) && !fact.call.failed && fact.call.input.is_pair()) return plain(fact.call.input.as_list()[1]);
     if (fact.call.f == "append" && fact.failed()) return fact.call.input;  // to an empty key, had it not failed
     return std::nullopt;
   }
@@ -62,21 +63,34 @@ class Registers {
   std::optional<Value> sight(const Fact& fact) const {
     if (!fact.certain()) return std::nullopt;
     if (is_read(fact)) return plain(fact.call.output);
-    if (is_cas(fact) && !fact.call.failed) return fact.call.input.as_list()[0];
+    if (is_cas(fact) && !fact.call.failed) return plain(fact.call.input.as_list()[0]);
     return std::nullopt;
   }
 
-  // Everything ever invoked that would put the value in place.
-  Producers ever(const Value& value, bool failed) const {
+  // Everything ever invoked that may put the value in place.
+  Producers ever(const Value& value) const {
     Producers found;
     for (const Fact& fact : facts_.all()) {
-      if (fact.failed() == failed && product(fact) == value) found.push_back(&fact);
+      if (!fact.failed() && product(fact) == value) found.push_back(&fact);
+    }
+    return found;
+  }
+
+  // What began before the read returned, and would have put its value in place had it not failed or been refused.
+  Producers failed_sources(const Fact& read) const {
+    Producers found;
+    for (const Fact& fact : facts_.all()) {
+      if (before(read, fact)) break;
+      if (!fact.failed() && !fact.call.failed) continue;
+      Fact succeeded = fact;
+      succeeded.call.failed = false;
+      if (product(succeeded) == sight(read)) found.push_back(&fact);
     }
     return found;
   }
 
   Producers producers(const Value& value) const {
-    Producers found = ever(value, false);
+    Producers found = ever(value);
     if (since_ != nullptr) std::erase_if(found, [&](const Fact* fact) { return before(*fact, *since_); });
     return found;
   }
@@ -107,11 +121,11 @@ class Registers {
     return count + (is_initial(value) ? 1 : 0) == 1;
   }
 
-  // The core is a proof, and but for these reads it consists of operations that put something in place.
+  // But for these reads, the core consists of operations that put something in place.
   bool hinges_on(const std::vector<const Fact*>& reads) const {
-    return facts_.proven() && std::all_of(core_.begin(), core_.end(), [&](const Fact* fact) {
-             return product(*fact).has_value() || std::find(reads.begin(), reads.end(), fact) != reads.end();
-           });
+    return std::all_of(core_.begin(), core_.end(), [&](const Fact* fact) {
+      return product(*fact).has_value() || std::find(reads.begin(), reads.end(), fact) != reads.end();
+    });
   }
 
   Naming make(std::string name, const Fact& culprit, const Fact* contradicted, std::string sentence) const {
@@ -130,10 +144,16 @@ class Registers {
     const Value value = *sight(read);
     if (value == initial_) return std::nullopt;
     const std::string saw = capital(facts_.saw(read));
-    const Producers made = ever(value, false), failed = ever(value, true);
+    const Producers made = ever(value), failed = failed_sources(read);
     const std::string text = shown(value);
     if (!made.empty()) {
       if (!std::all_of(made.begin(), made.end(), [&](const Fact* y) { return before(read, *y); })) return std::nullopt;
+      if (!failed.empty()) {
+        return make("future-read", read, made[0],
+                    fmt::format("{}, but {}, and the first write of {} that did not fail began {}: {}.", saw,
+                                facts_.had_failed(*failed.back()), text,
+                                facts_.apart(read.returned, made[0]->invoked, "later"), facts_.act(*made[0])));
+      }
       return make("future-read", read, made[0],
                   fmt::format("{}, {} the {} write of {} began: {}.", saw,
                               facts_.apart(read.returned, made[0]->invoked, "before"),
@@ -143,20 +163,34 @@ class Registers {
       return make("never-written", read, nullptr, fmt::format("{}, but no operation ever wrote {}.", saw, text));
     const std::string others = failed.size() == 1 ? fmt::format("and nothing else wrote {}", text)
                                                   : fmt::format("as had every other write of {}", text);
-    return make("failed-write", read, failed[0],
-                fmt::format("{}, but {}, {}.", saw, facts_.had_failed(*failed[0]), others));
+    // A refusal that is checked cannot be shown beside the core: without the writes before it, it might look wrong.
+    const Fact* contradicted = failed.back()->failed() ? failed.back() : nullptr;
+    return make("failed-write", read, contradicted,
+                fmt::format("{}, but {}, {}.", saw, facts_.had_failed(*failed.back()), others));
   }
 
-  // Two cas succeeded from the same value to others, and it is in place during one stretch at most: the first ends it.
-  std::optional<Naming> lost_update() const {
-    for (const Fact* second : core_) {
-      for (const Fact* first : core_) {
+  std::optional<Naming> lost_update() const { return lost_update_among(core_); }
+
+  // A read of what one of the two has written may stand for it in the core.
+  std::optional<Naming> lost_update_in_context() const {
+    constexpr std::size_t most_compared = 50;
+    std::vector<const Fact*> swaps;
+    for (const Fact& fact : facts_.all()) {
+      if ((fact.kept || fact.is_context) && is_cas(fact) && sight(fact)) swaps.push_back(&fact);
+    }
+    std::ranges::sort(swaps, {}, &Fact::returned);
+    return swaps.size() <= most_compared ? lost_update_among(swaps) : std::nullopt;
+  }
+
+  // Two cas succeeded from the same value to others, and it cannot have come back between them.
+  // REQUIRES: the operations are in order of their return.
+  std::optional<Naming> lost_update_among(const std::vector<const Fact*>& operations) const {
+    for (const Fact* second : operations) {
+      for (const Fact* first : operations) {
         if (first == second) break;
-        if (!is_cas(*first) || !is_cas(*second) || !sight(*first) || !sight(*second) ||
-            *sight(*first) != *sight(*second))
-          continue;
+        if (!is_cas(*first) || !is_cas(*second) || !sight(*first) || sight(*first) != sight(*second)) continue;
         const Value from = *sight(*first);
-        if (*product(*first) == from || *product(*second) == from || !once(from, *second)) continue;
+        if (*product(*first) == from || *product(*second) == from || !share_one_write(*first, *second)) continue;
         return make("lost-update", *second, first,
                     fmt::format("{} and {} both succeeded in replacing the same {}.", capital(facts_.act(*first)),
                                 facts_.act(*second), facts_.key_is(from)));
@@ -165,10 +199,29 @@ class Registers {
     return std::nullopt;
   }
 
+  // Of what produces the value that both saw, and was not overwritten before both began, there is exactly one, or all
+  // are before both. REQUIRES: the second returned last.
+  bool share_one_write(const Fact& first, const Fact& second) const {
+    const Value value = *sight(first);
+    const Fact& earlier = first.invoked < second.invoked ? first : second;
+    const Fact* overwrite = nullptr;
+    for (const Fact& fact : facts_.all()) {
+      if (before(fact, earlier) && product(fact) && *product(fact) != value) overwrite = &fact;
+    }
+    Producers sources = ever(value);
+    std::erase_if(sources, [&](const Fact* y) {
+      return before(second, *y) || sight(*y) == value || (overwrite != nullptr && before(*y, *overwrite));
+    });
+    const bool is_still_initial = overwrite == nullptr && value == initial_;
+    if (sources.empty()) return is_still_initial;
+    if (sources.size() == 1 && !is_still_initial) return true;
+    return std::ranges::all_of(sources, [&](const Fact* y) { return before(*y, earlier); });
+  }
+
   std::optional<Naming> cas_impossible() const {
     for (const Fact* cas : core_) {
       if (!is_cas(*cas)) continue;
-      const Value from = cas->call.input.as_list()[0];
+      const Value from = plain(cas->call.input.as_list()[0]);
       const Fact* against = nullptr;
       if (cas->call.failed ? !always(from, *cas, against) : !never(from, *cas, against)) continue;
       const std::string what = facts_.key_name("the register"), value = shown(from), act = capital(facts_.act(*cas));
@@ -178,7 +231,7 @@ class Registers {
                                 against == nullptr ? "from the beginning" : "since " + facts_.act(*against)));
       }
       if (against == nullptr) {
-        const bool later = ever(from, false).size() > (product(*cas) == from ? 1U : 0U);
+        const bool later = ever(from).size() > (product(*cas) == from ? 1U : 0U);
         return make("cas-impossible", *cas, against,
                     fmt::format("{} succeeded, but {} was {} {}.", act, what, later ? "not yet" : "never", value));
       }
@@ -252,13 +305,14 @@ class Registers {
   }
 
   // Something certainly put another value in place before the read, and seals off the value read; or the read alone contradicts
-  // what was put in place, the latest of it before the read.
+  // what was put in place, the latest of it before the read, and would have been right before it began.
   std::optional<Naming> stale_read() const {
     for (const Fact* read : core_) {
       if (!is_read(*read)) continue;
       const Value value = *sight(*read);
       const Fact* write = seal(value, *read);
-      if (write == nullptr && hinges_on({read})) write = latest_other(value, *read);
+      if (write == nullptr && hinges_on({read}) && facts_.was_right_before(*read, read->invoked))
+        write = latest_other(value, *read);
       if (write == nullptr) continue;
       return make("stale-read", *read, write,
                   fmt::format("{}, although {} the read began.", capital(facts_.saw(*read)),
@@ -277,13 +331,16 @@ class Registers {
 
   // A read of `new` before a read of `old`, and `old` cannot come back: either whatever produces it is before whatever
   // produces `new`; or it is in place during one stretch only, which certainly began before the read of `new`; or these two reads
-  // alone contradict what was put in place.
+  // alone contradict what was put in place, and `old` would have been right before the first.
   std::optional<Naming> inversion() const {
     for (const Fact* newer : core_) {
       for (const Fact* older : core_) {
         if (!is_read(*newer) || !is_read(*older) || !before(*newer, *older)) continue;
         const Value fresh = *sight(*newer), old = *sight(*older);
-        if (fresh == old || !(cannot_come_back(*newer, *older) || hinges_on({newer, older}))) continue;
+        if (fresh == old) continue;
+        const bool is_older = cannot_come_back(*newer, *older) ||
+                              (hinges_on({newer, older}) && facts_.was_right_before(*older, newer->invoked));
+        if (!is_older) continue;
         return make("inversion", *older, newer, inversion_sentence(facts_, *newer, *older));
       }
     }
@@ -311,8 +368,9 @@ class Registers {
     for (const Fact* read : core_) {
       if (!sight(*read) || reachable(read->returned).contains(*sight(*read))) continue;
       if (is_cas(*read)) {
+        if (is_acknowledged_by(*sight(*read), *read)) continue;
         return make("cas-impossible", *read, nullptr,
-                    fmt::format("{} succeeded, but {}.", capital(facts_.act(*read)), was_never(*sight(*read))));
+                    fmt::format("{} succeeded, but {}.", capital(facts_.act(*read)), was_never(*sight(*read), *read)));
       }
       const Fact* source = nullptr;
       for (const Fact* cas : producers(*sight(*read))) {
@@ -320,8 +378,10 @@ class Registers {
         if (cas->invoked < read->returned && better) source = cas;
       }
       if (source == nullptr) continue;
-      const Value wanted = source->call.input.as_list()[0];
-      const std::string was = was_never(wanted);
+      const Value wanted = plain(source->call.input.as_list()[0]);
+      // What overlaps the start of the core may have found a value from before it.
+      if (is_acknowledged_by(wanted, *read) || (since_ != nullptr && !before(*since_, *source))) continue;
+      const std::string was = was_never(wanted, *read);
       const std::string sentence =
           source->certain()
               ? fmt::format("{} succeeded, but {}; and yet {}.", capital(facts_.act(*source)), was, facts_.saw(*read))
@@ -332,10 +392,20 @@ class Registers {
     return std::nullopt;
   }
 
-  // "x was never 2"
-  std::string was_never(const Value& value) const {
-    return fmt::format("{} was {} {}", facts_.key_name("the register"),
-                       reachable(none).contains(value) ? "not yet" : "never", shown(value));
+  // An acknowledged operation says that it put the value in place in time. If that is impossible, it is the one to name.
+  bool is_acknowledged_by(const Value& value, const Fact& observer) const {
+    return std::ranges::any_of(producers(value), [&](const Fact* y) { return y->certain() && !before(observer, *y); });
+  }
+
+  // "x was never 2". REQUIRES: the value is not reachable when the observer returns.
+  std::string was_never(const Value& value, const Fact& observer) const {
+    const std::string what = facts_.key_name("the register");
+    const Producers made = ever(value);
+    const bool may_have_been = value == initial_ || (!made.empty() && !before(observer, *made.front()));
+    if (since_ != nullptr && may_have_been)
+      return fmt::format("{} had not been {} since {}", what, shown(value), facts_.act(*since_));
+    const bool comes_later = reachable(none).contains(value) || std::ranges::any_of(made, &Fact::certain);
+    return fmt::format("{} was {} {}", what, comes_later ? "not yet" : "never", shown(value));
   }
 
   // What may have been in place by then: the initial value, what is written, and what a cas makes of any of these.
@@ -351,7 +421,7 @@ class Registers {
       if (fact.failed() || !product(fact) || fact.invoked > until) continue;
       if (since_ != nullptr && before(fact, *since_)) continue;
       if (is_cas(fact)) {
-        cas[fact.call.input.as_list()[0]].push_back(*product(fact));
+        cas[plain(fact.call.input.as_list()[0])].push_back(*product(fact));
       } else {
         add(*product(fact));
       }

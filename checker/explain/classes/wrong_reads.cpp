@@ -76,22 +76,13 @@ bool has_expiring_keys(const History& history) {
   return false;
 }
 
-// Relaxes the other wrong reads, so that a counterexample has to be about this one.
-Items without_other_wrong_reads(const Items& items, const ReadAnalysis& analysis, const WrongRead& wrong) {
+// The other wrong reads are relaxed, so that a counterexample has to be about this one.
+Focus focus_on(const ReadAnalysis& analysis, const WrongRead& wrong) {
   std::set<OperationIndex> others;
   for (const WrongRead& other : analysis.wrong) others.insert(other.read);
   others.erase(wrong.read);
   for (const OperationIndex needed : wrong.evidence) others.erase(needed);
-  Items left;
-  for (const Item& item : items) {
-    if (!others.contains(item.operation)) {
-      left.push_back(item);
-    } else if (item.call.f == "cas" && !item.call.failed) {
-      const Call open{.f = item.call.f, .input = item.call.input, .output = {}, .result_known = false};
-      left.push_back({.operation = item.operation, .invoked = item.invoked, .call = open});
-    }
-  }
-  return left;
+  return {.relaxed_first = {others.begin(), others.end()}};
 }
 
 }  // namespace
@@ -136,15 +127,14 @@ std::optional<Anomaly> explain_wrong_read(const History& history, const Verdict&
     if (prepared.keys.value().key(key) == history.key(history.invoked(wrong.read))) items = prepared.items(key);
   }
   if (items.empty()) return std::nullopt;
-  const Items relaxed_items = without_other_wrong_reads(items, analysis, wrong);
   SearchResult suspected{.kind = VerdictKind::invalid, .died_at = history.completed(wrong.read)};
-  for (std::uint32_t i = 0; i < relaxed_items.size(); ++i) {
-    const OperationIndex o = relaxed_items[i].operation;
+  for (std::uint32_t i = 0; i < items.size(); ++i) {
+    const OperationIndex o = items[i].operation;
     if (o == wrong.read || std::ranges::count(wrong.evidence, o) > 0) suspected.core.push_back(i);
   }
   const Engine engine = make_engine(prepared.model, "auto").value();
   const ModelView view = view_of(prepared.model, std::string(kind_of(prepared.model)), options.initial);
-  const Core core = shrink(view, relaxed_items, suspected, engine, prepared.budget);
+  const Core core = shrink(view, items, suspected, engine, prepared.budget, focus_on(analysis, wrong));
   const auto kept = std::ranges::find(core.items, wrong.read, &Item::operation);
   if (kept == core.items.end() || kept->completed == none) return std::nullopt;
   if (engine(core.items, prepared.budget).kind != VerdictKind::invalid) return std::nullopt;

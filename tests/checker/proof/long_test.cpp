@@ -216,8 +216,7 @@ TEST(OwnModel, IsExplainedWithoutKnowledgeOfItsCalls) {
   const Anomaly anomaly = explain(history, view, items, plain_engine(view, items), engine, {});
   EXPECT_EQ(anomaly.name, "no-legal-order");
   EXPECT_EQ(anomaly.sentence,
-            "Look by client 1 (event 5), which returned false, is not possible; no order of these 3 operations gets "
-            "further.");
+            "Look by client 1 (event 5), which returned false, is not possible after look by client 1 (event 3).");
   EXPECT_EQ(anomaly.core, (std::vector<OperationIndex>{1, 2}));
   EXPECT_EQ(anomaly.context, (std::vector<OperationIndex>{0}));
   EXPECT_TRUE(anomaly.one_minimal);
