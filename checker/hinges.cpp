@@ -11,10 +11,16 @@ namespace {
 constexpr std::uint64_t most_hinge_polls = 2'000;  // of the budget, each some thousand steps apart
 constexpr std::size_t most_operations = 100'000;
 
-VerdictKind check_briefly(const History& history, std::string_view model, CheckOptions options) {
+}  // namespace
+
+VerdictKind check_briefly(const History& history, std::string_view model, CheckOptions options,
+                          std::uint64_t known_steps) {
+  // Even the easiest check polls for each key and every so many operations, and size alone must not leave it undecided.
+  const std::uint64_t most_polls =
+      most_hinge_polls + 20 * history.keys().size() + history.size() / 20 + known_steps / 250;
   std::uint64_t polls = 0;
-  options.cancelled = [&polls, before = options.cancelled] {
-    return ++polls > most_hinge_polls || (before && before());
+  options.cancelled = [&polls, most_polls, before = options.cancelled] {
+    return ++polls > most_polls || (before && before());
   };
   options.threads = 1;
   options.explain = options.certify = false;
@@ -24,8 +30,6 @@ VerdictKind check_briefly(const History& history, std::string_view model, CheckO
   const auto verdict = check(history, model, options);
   return verdict ? searched(verdict.value()) : VerdictKind::unknown;
 }
-
-}  // namespace
 
 bool is_valid_otherwise(const History& history, std::string_view model, CheckOptions options) {
   return check_briefly(history, model, std::move(options)) == VerdictKind::valid;

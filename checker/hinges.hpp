@@ -7,7 +7,11 @@
 
 namespace faultline {
 
-// Whether a short check, on one thread and without explanations, finds no violation and leaves nothing undecided.
+// A short check, on one thread and without explanations. Its steps are bounded by the size of the history, and by a few
+// times the `known_steps` that a similar one took.
+VerdictKind check_briefly(const History& history, std::string_view model, CheckOptions options,
+                          std::uint64_t known_steps = 0);
+// Whether such a check finds no violation and leaves nothing undecided.
 bool is_valid_otherwise(const History& history, std::string_view model, CheckOptions options);
 // Whether such a check finds a violation.
 bool is_refuted_briefly(const History& history, std::string_view model, CheckOptions options);

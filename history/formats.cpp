@@ -97,12 +97,13 @@ Result<ReadResult> read_one(Recorder& recorder, ByteSource source, const ReadOpt
 using Reader = std::function<Result<ReadResult>(Recorder&, const ReadOptions&)>;
 
 // Advises --order time only if the input can be read with it. A pipe cannot be read twice to find out.
-Result<ReadResult> read_or_advise(const Reader& read, const ReadOptions& options, bool is_repeatable) {
+Result<mapped::LaidOut> read_or_advise(const Reader& read, const ReadOptions& options, bool is_repeatable) {
   const auto mapping = mapped::Mapping::make(options.fields);
   if (!mapping) return mapping.error();
   std::optional<Recorder> recorder(std::in_place, options, mapping.value());
   auto result = read(*recorder, options);
-  if (result || !recorder->suspects_order()) return result;
+  if (result) return mapped::LaidOut{std::move(result).value(), recorder->layout()};
+  if (!recorder->suspects_order()) return result.error();
   Error error = result.error();
   ReadOptions by_time = options;
   by_time.order = LineOrder::time;
@@ -132,6 +133,18 @@ Result<ReadResult> read_together(Recorder& recorder, std::span<const std::string
   return finish(recorder, *first, fmt::format("{}", fmt::join(paths, " + ")));
 }
 
+Result<ReadResult> without_layout(Result<mapped::LaidOut> laid_out) {
+  if (!laid_out) return laid_out.error();
+  if (const auto& misplaced = laid_out.value().layout.misplaced) return *misplaced;
+  return std::move(laid_out.value().read);
+}
+
+Result<mapped::LaidOut> read_parts(std::span<const std::string> paths, const ReadOptions& options) {
+  FL_ASSERT(!paths.empty());
+  const auto read = [&](Recorder& recorder, const ReadOptions& how) { return read_together(recorder, paths, how); };
+  return read_or_advise(read, options, std::ranges::all_of(paths, is_regular_file));
+}
+
 }  // namespace
 
 std::string_view to_string(Format format) { return known_formats[static_cast<std::size_t>(format)]; }
@@ -144,8 +157,14 @@ std::optional<Format> parse_format(std::string_view name) {
   return static_cast<Format>(found - known_formats.begin());
 }
 
-Result<ReadResult> read_history_file(const std::string& path, const ReadOptions& options) {
-  if (is_etcd_directory(path)) return read_etcd_directory(path, options);
+Result<mapped::LaidOut> mapped::read_with_layout(std::span<const std::string> paths, const ReadOptions& options) {
+  if (paths.size() != 1) return read_parts(paths, options);
+  const std::string& path = paths.front();
+  if (is_etcd_directory(path)) {
+    auto report = read_etcd_directory(path, options);
+    if (!report) return report.error();
+    return LaidOut{std::move(report).value(), {}};
+  }
   const auto read = [&](Recorder& recorder, const ReadOptions& how) -> Result<ReadResult> {
     auto source = ByteSource::open(path);
     if (!source) return source.error();
@@ -154,17 +173,19 @@ Result<ReadResult> read_history_file(const std::string& path, const ReadOptions&
   return read_or_advise(read, options, is_regular_file(path));
 }
 
+Result<ReadResult> read_history_file(const std::string& path, const ReadOptions& options) {
+  return without_layout(mapped::read_with_layout({&path, 1}, options));
+}
+
 Result<ReadResult> read_history_files(std::span<const std::string> paths, const ReadOptions& options) {
-  FL_ASSERT(!paths.empty());
-  const auto read = [&](Recorder& recorder, const ReadOptions& how) { return read_together(recorder, paths, how); };
-  return read_or_advise(read, options, std::ranges::all_of(paths, is_regular_file));
+  return without_layout(read_parts(paths, options));
 }
 
 Result<ReadResult> read_history(std::string_view bytes, const ReadOptions& options, std::string_view name) {
   const auto read = [&](Recorder& recorder, const ReadOptions& how) {
     return read_one(recorder, ByteSource::memory(bytes, name), how);
   };
-  return read_or_advise(read, options, true);
+  return without_layout(read_or_advise(read, options, true));
 }
 
 Result<Value> parse_json(std::string_view text) {

@@ -1,5 +1,6 @@
 #include "jsonl_fast.hpp"
 
+#include <algorithm>
 #include <bit>
 
 #include "numbers.hpp"
@@ -171,9 +172,12 @@ std::string_view between(const char* at, const char* past) { return {at, static_
   std::uint64_t number = first_line;
   if (recorder_.takes_rows() && first_line + window.size() < UINT32_MAX) {
     Parsed parsed;
+    const bool is_mapped = recorder_.maps_events();
+    if (is_mapped) update_renaming(recorder_.event_mapper()->mapping());
     while (at < end) {
-      const char* past = line(at, end, static_cast<std::uint32_t>(number), parsed);
-      if (past == nullptr) past = loose_line(at, end, parsed);
+      const auto line_number = static_cast<std::uint32_t>(number);
+      const char* past = is_mapped ? renamed_line(at, end, line_number, parsed) : line(at, end, line_number, parsed);
+      if (past == nullptr && !is_mapped) past = loose_line(at, end, parsed);
       if (past == nullptr) break;
       at = past;
       ++number;
@@ -252,6 +256,72 @@ const char* FastJsonl::loose_line(const char* at, const char* end, Parsed& parse
              : nullptr;
 }
 
+[[gnu::noinline]] void FastJsonl::update_renaming(const mapped::Mapping& mapping) {
+  const std::ptrdiff_t used = std::ranges::count_if(mapping.entries, &mapped::Entry::is_used);
+  if (std::exchange(used_entries_, used) != used) renaming_ = Renaming::of(mapping);
+}
+
+// A line whose fields all have an entry, each once.
+[[gnu::noinline]] const char* FastJsonl::renamed_line(const char* at, const char* end, std::uint32_t number,
+                                                      Parsed& parsed) {
+  using mapped::Role;
+  const auto bit = [](auto position) { return std::uint64_t{1} << static_cast<unsigned>(position); };
+  const std::vector<Renaming::Name>& names = renaming_.names;
+  if (*at != '{' || names.empty() || names.size() > 64) return nullptr;
+  parsed = {};
+  parsed.row.line = number;
+  parsed.row.time = no_time;
+  std::uint64_t seen_names = 0, seen_roles = 0;
+  do {
+    const std::string_view rest = between(past_blank(at + 1), end);
+    std::size_t i = 0;
+    while (i < names.size() && ((seen_names & bit(i)) != 0 || !rest.starts_with(names[i].text))) ++i;
+    if (i == names.size()) return nullptr;
+    seen_names |= bit(i);
+    seen_roles |= bit(names[i].role);
+    at = renamed_field(names[i].role, past_blank(rest.data() + names[i].text.size()), end, parsed);
+  } while (at != nullptr && *at == ',');
+  const std::uint64_t needed = bit(Role::type) | bit(Role::process) | bit(Role::f);
+  if (at == nullptr || (seen_roles & needed) != needed || (at = past_line(at)) == nullptr) return nullptr;
+  if (parsed.row.type != EventType::invoke && (seen_roles & bit(Role::result)) != 0) {
+    // Whether the value stands in for a result of nil depends on the invocation.
+    if (parsed.result.is_null() && !parsed.row.value.is_null()) return nullptr;
+    parsed.row.value = std::move(parsed.result);
+  }
+  const bool names_value = (seen_roles & bit(Role::value)) != 0;
+  return intern(parsed) && recorder_.add_row(parsed.row, parsed.index, names_value) ? at : nullptr;
+}
+
+const char* FastJsonl::renamed_field(mapped::Role role, const char* at, const char* end, Parsed& parsed) {
+  using mapped::Role;
+  switch (role) {
+    case Role::index: return natural(at, parsed.index);
+    case Role::process: return natural(at, parsed.row.process);
+    case Role::f: return eat(at, "\"\"") ? nullptr : function(at, parsed);
+    case Role::key: return key(at, parsed);
+    case Role::value: return value(at, parsed.row.value);
+    case Role::result: return value(at, parsed.result);
+    case Role::error: return eat(at, "null") || eat(at, "\"\"") ? at : nullptr;
+    case Role::time: {
+      std::int64_t time = 0;
+      at = natural(at, time);
+      parsed.row.time = Instant(Duration(time));
+      return at;
+    }
+    case Role::type:
+      for (const auto& [text, type] : renaming_.types) {
+        if (!between(at, end).starts_with(text)) continue;
+        parsed.row.type = type;
+        return at + text.size();
+      }
+      return event_type(at, parsed.row.type);
+    default: {
+      Value ignored;
+      return value(at, ignored);
+    }
+  }
+}
+
 const char* FastJsonl::head(const char* at, Parsed& parsed) {
   std::int64_t time = -1;
   if (!eat(at, "{\"index\":") || (at = natural(at, parsed.index)) == nullptr || *at != ',') return nullptr;
@@ -313,7 +383,9 @@ const char* FastJsonl::key(const char* at, Parsed& parsed) const {
 bool FastJsonl::intern(Parsed& parsed) {
   History& history = recorder_.history();
   if (const std::string_view text = std::exchange(parsed.new_function, {}); !text.empty()) {
-    const auto id = history.intern_function(text.substr(1, text.size() - 2));
+    std::string_view name = text.substr(1, text.size() - 2);
+    if (recorder_.maps_events()) name = recorder_.event_mapper()->renamed(name).value_or(name);
+    const auto id = history.intern_function(name);
     if (!id) return false;
     remember_function(text, *id);
     parsed.row.function = *id;

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "recording/recorder.hpp"
+#include "renaming.hpp"
 
 namespace faultline {
 
@@ -97,7 +98,8 @@ class FastJsonl {
     std::string_view new_function;  // as spelled, if it is not among the remembered ones
     std::string_view new_key;
     std::string_view new_extras;
-    Value extra;  // what they mean
+    Value extra;   // what they mean
+    Value result;  // where a mapping gives it a field of its own
   };
 
   // A name of up to seven bytes, with its closing quote.
@@ -117,6 +119,9 @@ class FastJsonl {
 
   const char* line(const char* at, const char* end, std::uint32_t number, Parsed& parsed);
   const char* loose_line(const char* at, const char* end, Parsed& parsed);
+  void update_renaming(const mapped::Mapping& mapping);
+  const char* renamed_line(const char* at, const char* end, std::uint32_t number, Parsed& parsed);
+  const char* renamed_field(mapped::Role role, const char* at, const char* end, Parsed& parsed);
   const char* head(const char* at, Parsed& parsed);
   const char* function(const char* at, Parsed& parsed) const;
   const char* key(const char* at, Parsed& parsed) const;
@@ -130,7 +135,9 @@ class FastJsonl {
   const char* extra_name(const char* at, Value& name);
 
   Recorder& recorder_;
-  std::string steps_;  // of the line under way
+  Renaming renaming_;
+  std::ptrdiff_t used_entries_ = 0;  // of the mapping, when the renaming was made
+  std::string steps_;                // of the line under way
   std::vector<ShortFunction> short_functions_;
   TextCache<FunctionId, 64, 32> functions_;
   std::vector<NumberedKey> numbered_keys_;  // the latest, by the last bits of the number

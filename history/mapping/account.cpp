@@ -16,6 +16,13 @@ void Counts::add(const std::string& text) {
   if (counts_.size() < most_kept || counts_.contains(text)) ++counts_[text];
 }
 
+std::vector<std::string> Counts::texts() const {
+  std::vector<std::string> all;
+  all.reserve(counts_.size());
+  for (const auto& [text, count] : counts_) all.push_back(text);
+  return all;
+}
+
 std::string Counts::summary() const {
   constexpr std::size_t most_named = 12;
   std::vector<std::pair<std::string_view, std::uint64_t>> ranked(counts_.begin(), counts_.end());
@@ -78,27 +85,6 @@ std::vector<Remark> describe_mapping(const Mapping& mapping) {
   return remarks;
 }
 
-// Go's omitempty and the JSON of protocol buffers leave out what is false.
-std::optional<Remark> omitted_false(const Mapping& mapping, const Account& account) {
-  for (const auto& [path, flag] : account.flags) {
-    for (const std::string& f : flag.missing_on) {
-      const auto decides = [&, &at = path](const Entry& entry) {
-        return entry.is_given && is_outcome(entry.role) && entry.path == at && matches(entry.word, Value());
-      };
-      const bool is_expected = is_refusable(f) ? !flag.true_on.empty() : flag.true_on.contains(f);
-      if (may_find_nothing(f) || !is_expected || std::ranges::any_of(mapping.entries, decides)) continue;
-      const auto advice = [&, &at = path](const char* outcome, const char* words) {
-        return mapping.advice(fmt::format("{}.{}.{}={}", escape_controls(f), outcome, quoted_word(at), words));
-      };
-      return Remark{
-          "omitted-false", 1,
-          fmt::format("some {} operations lack the flag {}; if they were refused, pass {}; if they succeeded, pass {}",
-                      escape_controls(f), quoted_word(path), advice("fail", "nil|false"), advice("ok", "nil|true"))};
-    }
-  }
-  return std::nullopt;
-}
-
 }  // namespace
 
 std::vector<Remark> remarks_on(const History& history, std::span<const Mapping> mappings, const Account& account) {
@@ -114,7 +100,6 @@ std::vector<Remark> remarks_on(const History& history, std::span<const Mapping> 
     if (counts.total() > 0) remarks.push_back({kind, counts.total(), fmt::format("{}: {}", title, counts.summary())});
   };
   const Outcomes outcomes = count_outcomes(history);
-  if (auto omitted = omitted_false(mappings.front(), account)) remarks.push_back(std::move(*omitted));
   report("dropped-answers", "answers that are not checked", account.dropped_answers);
   report("found-blanks", "reads without a value, although a flag says that the key exists", account.found_blanks);
   report("skipped-operations", "operations that are skipped", account.skipped_operations);

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "mapping.hpp"
+#include "layout.hpp"
 
 namespace faultline::mapped {
 
@@ -18,6 +18,7 @@ class Counts {
   void add(const std::string& text);
   [[nodiscard]] std::uint64_t total() const { return total_; }
   [[nodiscard]] std::size_t distinct() const { return counts_.size(); }
+  [[nodiscard]] std::vector<std::string> texts() const;
   // "a (7), b (2), others (3)": the most frequent texts, escaped.
   [[nodiscard]] std::string summary() const;
 
@@ -34,11 +35,8 @@ struct Account {
   std::uint64_t false_reads = 0;
   Counts dropped_answers;  // that were understood, and that no model checks
   Counts found_blanks;     // by flag: reads that found their key, and have no value
-  // The names of the operations that count as successes with such a flag, and of those that do without it.
-  struct SuccessFlag {
-    std::set<std::string, std::less<>> true_on, missing_on;
-  };
-  std::map<std::string, SuccessFlag> flags;  // by path
+  StatedSuccesses successes;
+  std::map<std::string, Role> implied;  // by path: nodes, versions and times to live that have no entry
 };
 
 // The remarks about a history that was read through these mappings, one for each of its files.

@@ -28,23 +28,49 @@ std::string extra_name(const std::string& path) {
 void Mapper::begin(Members members) {
   row_.reset(members);
   f_ = {};
+  selected_ = &general_;
+  if (std::exchange(resolved_entries_, mapping_.entries.size()) == mapping_.entries.size()) return;
+  general_ = resolve({});
+  by_operation_.clear();
+  for (const Entry& entry : mapping_.entries) {
+    if (!entry.operation.empty() && !by_operation_.contains(entry.operation))
+      by_operation_.emplace(entry.operation, resolve(entry.operation));
+  }
 }
 
-// The entries for one operation replace those for all.
-std::string_view Mapper::scope_of(Role role) const {
-  const auto is_own = [&](const Entry& entry) { return entry.role == role && entry.operation == f_; };
-  return std::ranges::any_of(mapping_.entries, is_own) ? f_ : std::string_view();
+Mapper::Resolved Mapper::resolve(std::string_view f) {
+  Resolved resolved;
+  for (Entry& entry : mapping_.entries) {
+    const Role role = entry.role;
+    if (role != Role::operation_name && !entry.operation.empty() && entry.operation != f) continue;
+    resolved.by_role[static_cast<std::size_t>(role)].push_back(&entry);
+    const bool is_flag = is_outcome(role) && !entry.path.empty();
+    if (is_outcome(role)) resolved.outcomes.push_back(&entry);
+    if (is_flag) resolved.flags.push_back(&entry);
+    if (is_flag || role == Role::ignore || role == Role::node || role == Role::version || role == Role::ttl)
+      resolved.others.push_back(&entry);
+  }
+  // The paths of a field for one operation replace those for all.
+  const auto is_general = [](const Entry* entry) { return entry->operation.empty(); };
+  for (std::vector<Entry*>& paths : resolved.by_role) {
+    if (!std::ranges::all_of(paths, is_general) && is_field(paths.front()->role)) std::erase_if(paths, is_general);
+  }
+  return resolved;
+}
+
+void Mapper::operation(std::string_view f) {
+  f_ = f;
+  const auto own = by_operation_.find(f);
+  selected_ = own == by_operation_.end() ? &general_ : &own->second;
 }
 
 const Value* Mapper::find(Role role) {
   static const Value nothing;
-  const std::string_view scope = scope_of(role);
   const Value* best = nullptr;
-  for (Entry& entry : mapping_.entries) {
-    if (entry.role != role || entry.operation != scope) continue;
-    const Value* found = entry.path == no_path ? &nothing : row_.find(entry.path);
+  for (Entry* entry : entries(role)) {
+    const Value* found = entry->path == no_path ? &nothing : row_.find(entry->path);
     if (found == nullptr) continue;
-    entry.is_used = true;
+    entry->is_used = true;
     row_.take(found);
     if (!is_blank(*found)) return found;
     if (best == nullptr || best->is_null()) best = found;
@@ -57,21 +83,15 @@ Value Mapper::field(Role role) {
   return found == nullptr ? Value() : *found;
 }
 
-bool Mapper::discards(Role role) const {
-  const std::string_view scope = scope_of(role);
-  return std::ranges::any_of(mapping_.entries, [&](const Entry& entry) {
-    return entry.role == role && entry.operation == scope && entry.path == no_path;
-  });
-}
+bool Mapper::discards(Role role) const { return std::ranges::count(entries(role), no_path, &Entry::path) > 0; }
 
 std::optional<Value> Mapper::field_or_rest(Role role) {
   if (const Value* found = find(role)) return *found;
-  const std::string_view scope = scope_of(role);
-  for (Entry& entry : mapping_.entries) {
-    const std::string_view path = entry.path;
-    if (entry.role != role || entry.operation != scope || !path.ends_with(rest_suffix)) continue;
+  for (Entry* entry : entries(role)) {
+    const std::string_view path = entry->path;
+    if (!path.ends_with(rest_suffix)) continue;
     if (const Value* parent = row_.find(path.substr(0, path.size() - rest_suffix.size()))) {
-      entry.is_used = true;
+      entry->is_used = true;
       return row_.take_rest(parent);
     }
   }
@@ -79,11 +99,10 @@ std::optional<Value> Mapper::field_or_rest(Role role) {
 }
 
 std::optional<std::string_view> Mapper::renamed(const Value& f) {
-  for (Entry& entry : mapping_.entries) {
-    if (entry.role != Role::operation_name) continue;
-    if (!matches(entry.word, f) && ascii::lower(entry.word) != ascii::lower(word_of(f))) continue;
-    entry.is_used = true;
-    return entry.operation;
+  for (Entry* entry : entries(Role::operation_name)) {
+    if (!matches(entry->word, f) && ascii::lower(entry->word) != ascii::lower(word_of(f))) continue;
+    entry->is_used = true;
+    return entry->operation;
   }
   return std::nullopt;
 }
@@ -100,9 +119,9 @@ Complaint Mapper::unnamed(const Value& f) const {
 }
 
 bool Mapper::skips() {
-  for (Entry& entry : mapping_.entries) {
-    if (entry.role != Role::skip || ascii::lower(entry.word) != ascii::lower(f_)) continue;
-    entry.is_used = true;
+  for (Entry* entry : entries(Role::skip)) {
+    if (ascii::lower(entry->word) != ascii::lower(f_)) continue;
+    entry->is_used = true;
     account_.skipped_operations.add(std::string(f_));
     return true;
   }
@@ -121,16 +140,15 @@ bool Mapper::has_returned() {
 std::variant<Content, Complaint> Mapper::content(LineKind kind) {
   Content content;
   content.key = field(Role::key);
-  for (Entry& entry : mapping_.entries) {
-    const bool is_extra = entry.role == Role::node || entry.role == Role::version || entry.role == Role::ttl;
-    const bool is_flag = is_outcome(entry.role) && !entry.path.empty();
-    if ((!is_extra && !is_flag && entry.role != Role::ignore) || !applies(entry)) continue;
-    if (entry.path == no_path) entry.is_used = true;
-    const Value* found = row_.find(entry.path);
+  for (Entry* entry : selected_->others) {
+    const bool is_extra = is_field(entry->role);
+    const bool is_flag = is_outcome(entry->role);
+    if (entry->path == no_path) entry->is_used = true;
+    const Value* found = row_.find(entry->path);
     if (found == nullptr) continue;
     row_.take(found);
-    if (!is_flag || !entry.is_given) entry.is_used = true;
-    if (is_extra && !found->is_null()) content.extras.emplace_back(name_of(entry.role), *found);
+    if (!is_flag || !entry->is_given) entry->is_used = true;
+    if (is_extra && !found->is_null()) content.extras.emplace_back(name_of(entry->role), *found);
   }
   auto stated = read_outcome(content, kind);
   if (auto* complaint = std::get_if<Complaint>(&stated)) return std::move(*complaint);
@@ -150,8 +168,13 @@ std::variant<Content, Complaint> Mapper::content(LineKind kind) {
   if (expected != nullptr && !is_whole && is_repeated) content.value = Value::list({*expected, content.value});
 
   apply_outcome(std::get<Stated>(stated), content);
-  if (kind != LineKind::invocation) count_flags(content);
-  if (kind != LineKind::invocation) apply_absence(is_flagged(Role::absent), content);
+  if (kind != LineKind::invocation) {
+    count_flags(content);
+    auto& extras = kind == LineKind::record ? content.result_extras : content.extras;
+    if (auto assumed = assumptions(std::get<Stated>(stated), content); !assumed.empty())
+      extras.emplace_back(assumed_outcome, Value::map(std::move(assumed)));
+    apply_absence(is_flagged(Role::absent), content);
+  }
   keep_unused(content, kind);
   return content;
 }
@@ -159,6 +182,8 @@ std::variant<Content, Complaint> Mapper::content(LineKind kind) {
 void Mapper::keep_unused(Content& content, LineKind kind) {
   const Entry* result = kind == LineKind::record ? mapping_.find(Role::result) : nullptr;
   for (auto& [path, value] : row_.unused()) {
+    // A history that Faultline has written may have one from the reading of its source.
+    if (path == assumed_outcome) continue;
     const std::string name = extra_name(path);
     if (!is_listed(" ttl node final? continues client-number ", name)) account_.unused_fields.add(path);
     const std::string_view parent = std::string_view(path).substr(0, path.find('.') + 1);
@@ -168,6 +193,9 @@ void Mapper::keep_unused(Content& content, LineKind kind) {
     const bool is_mapped = (name == "node" && mapping_.tells(Role::node)) ||
                            (name == "ttl" && mapping_.tells(Role::ttl)) ||
                            (name == "version" && mapping_.tells(Role::version));
+    for (const Role role : {Role::node, Role::version, Role::ttl}) {
+      if (!is_mapped && name == name_of(role)) account_.implied.try_emplace(path, role);
+    }
     extras.emplace_back(is_mapped ? "file:" + path : name, std::move(value));
   }
 }

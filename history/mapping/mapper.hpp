@@ -4,6 +4,7 @@
 // last content(), which counts what is left in the Account.
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 #include <variant>
@@ -34,8 +35,9 @@ class Mapper {
   // REQUIRES: the account outlives the mapper.
   Mapper(Mapping mapping, Account& account) : mapping_(std::move(mapping)), account_(account) {}
 
-  // A reader may add guesses between two lines.
+  // A reader may change it before the first line, and add guesses between two lines.
   [[nodiscard]] Mapping& mapping() { return mapping_; }
+  [[nodiscard]] const Mapping& mapping() const { return mapping_; }
 
   // REQUIRES: the members outlive all further calls about this line.
   void begin(Members members);
@@ -50,7 +52,7 @@ class Mapper {
   // The complaint about an operation that has neither a name nor an entry that gives it one.
   [[nodiscard]] Complaint unnamed(const Value& f) const;
   // Selects the entries for this operation. REQUIRES: the name outlives all further calls about this line.
-  void operation(std::string_view f) { f_ = f; }
+  void operation(std::string_view f);
   // Whether the mapping leaves the selected operation out. Call it once for each operation, because it counts them.
   bool skips();
 
@@ -63,8 +65,17 @@ class Mapper {
   std::variant<Content, Complaint> content(LineKind kind);
 
  private:
-  [[nodiscard]] bool applies(const Entry& entry) const { return entry.operation.empty() || entry.operation == f_; }
-  [[nodiscard]] std::string_view scope_of(Role role) const;
+  // The entries that apply to one operation, each list in the order of the mapping.
+  struct Resolved {
+    std::array<std::vector<Entry*>, static_cast<std::size_t>(Role::operation_name) + 1> by_role;
+    std::vector<Entry*> outcomes;
+    std::vector<Entry*> flags;   // the outcomes with a path
+    std::vector<Entry*> others;  // the flags, the ignored fields, and those that become extras
+  };
+  Resolved resolve(std::string_view f);
+  [[nodiscard]] const std::vector<Entry*>& entries(Role role) const {
+    return selected_->by_role[static_cast<std::size_t>(role)];
+  }
   std::optional<Value> field_or_rest(Role role);
   void keep_unused(Content& content, LineKind kind);
 
@@ -81,12 +92,19 @@ class Mapper {
   Stated with_flags(const Stated& stated, bool has_unknown_error);
   void apply_outcome(const Stated& stated, Content& content);
   void count_flags(const Content& content);
+  std::vector<Value::Entry> assumptions(const Stated& stated, const Content& content);
+  bool is_settled(const Entry& flag, const Value& word);
+  void note_success(const std::string& path, const Value& word);
   void apply_absence(bool is_flagged_absent, Content& content);
 
   Mapping mapping_;
   Account& account_;
   Row row_;
   std::string_view f_;
+  std::size_t resolved_entries_ = SIZE_MAX;  // the size of the mapping when these were made
+  Resolved general_;
+  std::map<std::string, Resolved, std::less<>> by_operation_;
+  const Resolved* selected_ = nullptr;
 };
 
 }  // namespace faultline::mapped

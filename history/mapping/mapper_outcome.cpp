@@ -12,25 +12,25 @@ namespace faultline::mapped {
 
 std::optional<Role> Mapper::meaning_of(const Value* word) {
   if (word == nullptr || word->is_null()) return std::nullopt;
-  for (Entry& entry : mapping_.entries) {
-    if (!is_outcome(entry.role) || !applies(entry) || !matches(entry.word, *word)) continue;
-    if (!entry.path.empty() && row_.find(entry.path) != word) continue;
+  for (Entry* entry : selected_->outcomes) {
+    if (!matches(entry->word, *word)) continue;
+    if (!entry->path.empty() && row_.find(entry->path) != word) continue;
     // info=* is meant for all remaining errors, and must not take the successes with it.
-    const bool is_wildcard = entry.word.find('*') != std::string::npos;
+    const bool is_wildcard = entry->word.find('*') != std::string::npos;
     if (is_wildcard && (usual_outcome(*word) == Role::ok || says_no_error(*word) || word_of(*word) == "invoke"))
       continue;
-    entry.is_used = true;
-    return entry.role;
+    entry->is_used = true;
+    return entry->role;
   }
   return std::nullopt;
 }
 
 bool Mapper::is_flagged(Role role) {
-  for (Entry& entry : mapping_.entries) {
-    if (entry.role != role || entry.path.empty() || !applies(entry)) continue;
-    const Value* found = row_.find(entry.path);
-    if (!matches(entry.word, found == nullptr ? Value() : *found)) continue;
-    entry.is_used = true;
+  for (Entry* entry : entries(role)) {
+    if (entry->path.empty()) continue;
+    const Value* found = row_.find(entry->path);
+    if (!matches(entry->word, found == nullptr ? Value() : *found)) continue;
+    entry->is_used = true;
     return true;
   }
   return false;
@@ -113,24 +113,20 @@ Mapper::Stated Mapper::with_flags(const Stated& stated, bool has_unknown_error) 
       stated.role == Role::info || (!stated.role && (has_unknown_error || (flagged && !has_returned())));
   const bool is_absent_by_default = stated.role == Role::absent && stated.word->is_boolean() && has_unknown_error;
   if (flagged == Role::info || is_absent_by_default) return Stated{Role::info};
-  if (flagged && flagged != Role::ok) {
-    const auto is_explicit = [&](const Entry& entry) {
-      const bool is_candidate = entry.role == flagged && !entry.path.empty() && applies(entry);
-      const Value* found = is_candidate ? row_.find(entry.path) : nullptr;
-      return found != nullptr && *found != Value(false) && matches(entry.word, *found);
-    };
-    if (!is_unanswered || std::ranges::any_of(mapping_.entries, is_explicit)) return Stated{flagged};
-  }
+  const auto is_explicit = [&](const Entry* entry) {
+    const Value* found = entry->role == flagged ? row_.find(entry->path) : nullptr;
+    return found != nullptr && !is_blank(*found) && *found != Value(false) && matches(entry->word, *found);
+  };
+  const bool has_answer = !is_unanswered || std::ranges::any_of(selected_->flags, is_explicit);
+  if (flagged && flagged != Role::ok && has_answer) return Stated{flagged};
   if (stated.role) return stated;
-  if (flagged == Role::ok) return Stated{Role::ok};
+  if (flagged == Role::ok && has_answer) return Stated{Role::ok};
 
   // Where a flag marks the successes, the outcome of a line without it is unknown.
-  const auto marks_success = [&](const Entry& entry) {
-    return entry.role == Role::ok && !entry.path.empty() && applies(entry);
-  };
-  const bool lacks_mark = std::ranges::any_of(mapping_.entries, marks_success);
-  const bool found_nothing = may_find_nothing(f_) && std::ranges::any_of(mapping_.entries, [&](const Entry& entry) {
-                               return marks_success(entry) && meaning_of(row_.find(entry.path)) == Role::absent;
+  const auto marks_success = [](const Entry* entry) { return entry->role == Role::ok; };
+  const bool lacks_mark = std::ranges::any_of(selected_->flags, marks_success);
+  const bool found_nothing = may_find_nothing(f_) && std::ranges::any_of(selected_->flags, [&](const Entry* entry) {
+                               return marks_success(entry) && meaning_of(row_.find(entry->path)) == Role::absent;
                              });
   if (found_nothing) return Stated{Role::ok};
   return lacks_mark ? Stated{Role::info} : Stated{};
@@ -164,28 +160,67 @@ void Mapper::apply_outcome(const Stated& stated, Content& content) {
   }
 }
 
-// Of an operation that counts as a success: what its flags say beyond that, and which of them it lacks.
+// Of an operation that counts as a success: what its flags say beyond that.
 void Mapper::count_flags(const Content& content) {
   if (content.outcome.value_or(EventType::ok) != EventType::ok || !content.error.is_null()) return;
   const Value& answer = content.result.is_null() ? content.value : content.result;
-  for (const Entry& entry : mapping_.entries) {
-    const bool is_status = entry.role == Role::type || entry.role == Role::status;
-    const bool marks_refusal = (entry.role == Role::fail || entry.role == Role::mismatch) && entry.word == "false";
-    if (!(is_status || marks_refusal || entry.role == Role::absent) || entry.path.empty() || !applies(entry)) continue;
-    const Value* flag = row_.find(entry.path);
-    const bool is_missing = flag == nullptr || is_blank(*flag);
-    if (entry.role != Role::absent) {
-      if (!is_missing && *flag == Value(true)) account_.flags[entry.path].true_on.emplace(f_);
-      if (is_missing && has_returned()) account_.flags[entry.path].missing_on.emplace(f_);
-    } else if (!is_missing && flag->is_boolean()) {
-      const bool says_absent = matches(entry.word, *flag);
-      if (is_read(f_) && !says_absent && is_blank(answer)) account_.found_blanks.add(entry.path);
-      const bool has_value = is_read(f_) && !is_blank(answer) && answer != Value(0);
-      if (f_ == "delete" || f_ == "remove" || (says_absent && (has_value || f_ == "cas")))
-        account_.dropped_answers.add(
-            fmt::format("{} answered {}{}={}", f_, has_value ? "a value with " : "", entry.path, word_of(*flag)));
+  for (const Entry* entry : entries(Role::absent)) {
+    const Value* flag = entry->path.empty() ? nullptr : row_.find(entry->path);
+    if (flag == nullptr || !flag->is_boolean()) continue;
+    const bool says_absent = matches(entry->word, *flag);
+    if (is_read(f_) && !says_absent && is_blank(answer)) account_.found_blanks.add(entry->path);
+    const bool has_value = is_read(f_) && !is_blank(answer) && answer != Value(0);
+    if (f_ == "delete" || f_ == "remove" || (says_absent && (has_value || f_ == "cas")))
+      account_.dropped_answers.add(
+          fmt::format("{} answered {}{}={}", f_, has_value ? "a value with " : "", entry->path, word_of(*flag)));
+  }
+}
+
+void Mapper::note_success(const std::string& path, const Value& word) {
+  auto& by_operation = account_.successes[path];
+  if (!by_operation.contains(f_)) by_operation.emplace(f_, word);
+}
+
+// Whether the entries for the flag's path say what this word means. One for true or false implies its opposite.
+bool Mapper::is_settled(const Entry& flag, const Value& word) {
+  for (const Entry& other : mapping_.entries) {
+    if (other.path != flag.path || (!other.operation.empty() && other.operation != f_)) continue;
+    if (!is_outcome(other.role) || matches(other.word, word)) return true;
+    if (other.word == "true" && other.role != Role::ok && (word == Value(false) || is_blank(word))) return true;
+    if (other.word == "false" && other.role != Role::ok && word == Value(true)) {
+      note_success(flag.path, word);
+      return true;
     }
   }
+  return false;
+}
+
+// The content of the extra field `assumed_outcome`.
+std::vector<Value::Entry> Mapper::assumptions(const Stated& stated, const Content& content) {
+  std::vector<Value::Entry> assumed;
+  // These words say that an operation did not succeed, but not that it had no effect.
+  const bool is_vague_failure = stated.role == Role::fail && stated.word != nullptr && !meaning_of(stated.word) &&
+                                is_listed(" false no failed failure ", squeezed(word_of(*stated.word)));
+  const bool is_success = content.outcome ? content.outcome == EventType::ok : content.error.is_null();
+  for (const Role role : {Role::type, Role::status}) {
+    for (const Entry* entry : entries(role)) {
+      const Value* word = row_.find(entry->path);
+      const bool is_missing = word == nullptr || is_blank(*word);
+      if (is_vague_failure && word == stated.word) assumed.emplace_back(entry->path, *word);
+      if (!is_success || stated.role == Role::absent) continue;
+      if (!is_missing) note_success(entry->path, *word);
+      if (is_missing && is_blank(field(role)) && !is_flagged(Role::ok))
+        assumed.emplace_back(entry->path, word == nullptr ? Value() : *word);
+    }
+  }
+  if (!is_success) return assumed;
+  for (const Entry* flag : selected_->flags) {
+    if (flag->role == Role::absent || flag->role == Role::invoke) continue;
+    const Value* found = row_.find(flag->path);
+    const Value word = found == nullptr ? Value() : *found;
+    if (!is_settled(*flag, word)) assumed.emplace_back(flag->path, word);
+  }
+  return assumed;
 }
 
 // A flag or a result can say that nothing was there, but not that the operation succeeded.
@@ -193,10 +228,10 @@ void Mapper::apply_absence(bool is_flagged_absent, Content& content) {
   if (!may_find_nothing(f_) || content.outcome.value_or(EventType::ok) != EventType::ok) return;
   const Value& answer = content.result.is_null() ? content.value : content.result;
   bool is_absent = is_flagged_absent;
-  for (Entry& entry : mapping_.entries) {
+  for (Entry* entry : entries(Role::absent)) {
     if (is_absent || answer.is_null()) break;
-    if (entry.role != Role::absent || !entry.path.empty() || !applies(entry) || !matches(entry.word, answer)) continue;
-    is_absent = entry.is_used = true;
+    if (!entry->path.empty() || !matches(entry->word, answer)) continue;
+    is_absent = entry->is_used = true;
     account_.absent_words.add(word_of(answer));
   }
   if (is_absent) content.value = content.result = {};

@@ -16,10 +16,19 @@ namespace faultline::mapped {
 
 namespace {
 
-constexpr std::array<std::string_view, 25> role_names{
-    "index", "time",     "call",   "return", "type",     "status",  "process", "f",        "key",
-    "value", "expected", "result", "error",  "node",     "version", "ttl",     "duration", "invoke",
-    "ok",    "fail",     "info",   "absent", "mismatch", "skip",    "ignore"};
+constexpr std::array<std::string_view, 27> role_names{
+    "index", "time",     "call",   "return", "type",     "status",  "process", "f",         "key",
+    "value", "expected", "result", "error",  "node",     "version", "ttl",     "duration",  "invoke",
+    "ok",    "fail",     "info",   "absent", "mismatch", "skip",    "ignore",  "time-unit", "duration-unit"};
+
+std::optional<std::int64_t> nanoseconds_in(std::string_view unit) {
+  std::int64_t nanoseconds = 1;
+  for (const std::string_view name : {"ns", "us", "ms", "s"}) {
+    if (name == unit) return nanoseconds;
+    nanoseconds *= 1000;
+  }
+  return std::nullopt;
+}
 
 std::optional<Role> role_named(std::string_view name) {
   if (name == "unknown") return Role::info;
@@ -56,10 +65,19 @@ Result<std::string> unquoted(std::string_view text) {
 }
 
 Error unknown_name(std::string_view name) {
+  const std::string entry = escape_controls(clip(name, 60));
+  if (name.find("OUTCOME") != std::string_view::npos) {
+    return Error::bad_input(fmt::format("the entry {} is not filled in", entry),
+                            "replace OUTCOME with fail, mismatch, info or absent, or delete the entry for a success");
+  }
+  if (name.ends_with("FIELD")) {
+    return Error::bad_input(fmt::format("the entry {} is not filled in", entry),
+                            "replace FIELD with key, value, expected, result or ignore");
+  }
   const std::string_view similar = nearest(name, role_names);
   const std::string question = similar.empty() ? "" : fmt::format("did you mean {}? ", similar);
   return Error::bad_input(
-      fmt::format("expected a field or an outcome before =, found \"{}\"", escape_controls(clip(name, 60))),
+      fmt::format("expected a field or an outcome before =, found \"{}\"", entry),
       fmt::format("{}f.put=SET names an operation; the other names are {}", question, fmt::join(role_names, ", ")));
 }
 
@@ -70,13 +88,15 @@ Result<Entry> parse_left(std::string_view left) {
   std::optional<Role> role = role_named(first);
   if (role == Role::f && !rest.empty())
     return Entry{.role = Role::operation_name, .operation = std::string(rest), .is_given = true};
+  if (first == "OUTCOME") return unknown_name(left);
   if (!role) {
     entry.operation = first;
     role = role_named(take_until(rest, '.'));
   }
   if (!role || (!rest.empty() && !is_outcome(*role))) return unknown_name(left);
   // These are read before the name of the operation is known.
-  constexpr std::array general{Role::index, Role::time, Role::process, Role::f, Role::invoke, Role::skip};
+  constexpr std::array general{Role::index,  Role::time, Role::process,   Role::f,
+                               Role::invoke, Role::skip, Role::time_unit, Role::duration_unit};
   if (!entry.operation.empty() && std::ranges::count(general, *role) > 0) {
     return Error::bad_input(fmt::format("{} cannot be set for one operation", name_of(*role)),
                             fmt::format("list the alternatives instead: {}=A|B", name_of(*role)));
@@ -121,6 +141,13 @@ Result<Mapping> Mapping::make(std::span<const FieldName> fields) {
       Entry& entry = mapping.entries.emplace_back(common.value());
       std::string& target = takes_path(entry.role) ? entry.path : entry.word;
       target = std::move(text).value();
+      const bool is_unit = entry.role == Role::time_unit || entry.role == Role::duration_unit;
+      entry.is_used = is_unit;
+      if (is_unit && !nanoseconds_in(entry.word)) {
+        return Error::bad_input(
+            fmt::format("expected a unit after {}=, found {}", left, quoted_word(clip(entry.word, 60))),
+            "write ns, us, ms or s");
+      }
     } while (!rest.empty());
   }
   return mapping;
@@ -134,6 +161,11 @@ const Entry* Mapping::find(Role role) const {
 
 bool Mapping::tells(Role role) const {
   return std::ranges::any_of(entries, [&](const Entry& entry) { return entry.is_given && entry.role == role; });
+}
+
+std::optional<std::int64_t> Mapping::unit(Role role) const {
+  const Entry* entry = find(role);
+  return entry == nullptr ? std::nullopt : nanoseconds_in(entry->word);
 }
 
 bool Mapping::is_standard() const {

@@ -4,7 +4,7 @@
 //   [OPERATION.]FIELD=PATH              key=input.key    cas.expected=args.0    value=input.*    key=-
 //   [OPERATION.]OUTCOME[.PATH]=WORD     info=*timeout*   absent.output.found=false
 //   f.OPERATION=WORD                    f.put=SET
-//   skip=OPERATION, ignore=PATH
+//   skip=OPERATION, ignore=PATH, time-unit=UNIT, duration-unit=UNIT
 //
 // The right side may list alternatives between bars, each bare or as a JSON string. A reader adds its guesses as further
 // entries, so a guess can be printed and overruled. Not installed.
@@ -25,7 +25,7 @@ namespace faultline::mapped {
 enum class Role : std::uint8_t {
   index, time, call, returned, type, status, process, f, key, value, expected, result, error, node, version, ttl, duration,
   invoke, ok, fail, info, absent, mismatch,
-  skip, ignore, operation_name
+  skip, ignore, time_unit, duration_unit, operation_name
 };
 // clang-format on
 inline bool is_field(Role role) { return role < Role::invoke; }
@@ -53,6 +53,8 @@ struct Mapping {
   [[nodiscard]] const Entry* find(Role role) const;
   // Whether the user wrote an entry with this role, for any operation.
   [[nodiscard]] bool tells(Role role) const;
+  // In nanoseconds, if there is an entry with this role: Role::time_unit or Role::duration_unit.
+  [[nodiscard]] std::optional<std::int64_t> unit(Role role) const;
   // Whether all entries only confirm defaults, as key=key does.
   [[nodiscard]] bool is_standard() const;
   // The option to type: "--fields", the user's entries and `additions`, quoted for a shell.

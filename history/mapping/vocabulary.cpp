@@ -30,7 +30,11 @@ std::string squeezed(std::string_view name) {
 }
 
 bool is_listed(std::string_view list, std::string_view word) {
-  return !word.empty() && list.find(" " + std::string(word) + " ") != std::string_view::npos;
+  if (word.empty()) return false;
+  for (std::size_t at = list.find(word, 1); at != std::string_view::npos; at = list.find(word, at + 1)) {
+    if (list[at - 1] == ' ' && list.substr(at + word.size()).starts_with(' ')) return true;
+  }
+  return false;
 }
 
 std::optional<Role> usual_outcome(const Value& status) {

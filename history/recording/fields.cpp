@@ -4,6 +4,7 @@
 #include <array>
 
 #include "bytes/ascii.hpp"
+#include "mapping/layout.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -44,7 +45,7 @@ bool is_usual_extra(std::string_view name) {
       "member_id",     "raft_term", "lost",      "found",     "harness_error", "exception",    "clock-offsets",
       "clock_offsets", "line",      "decision",  "on",        "leader",        "clock",        "debug",
       "link",          "final?",    "read-path", "continues", "client-number"};
-  return std::find(usual.begin(), usual.end(), name) != usual.end();
+  return name == mapped::assumed_outcome || std::find(usual.begin(), usual.end(), name) != usual.end();
 }
 
 }  // namespace faultline

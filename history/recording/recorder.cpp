@@ -38,8 +38,7 @@ bool is_about_one_key(std::string_view f) {
 Recorder::Recorder(const ReadOptions& options, mapped::Mapping mapping)
     : options_(options),
       mapping_(std::move(mapping)),
-      takes_rows_(!options.independent && !options.versioned && options.fields.empty() &&
-                  options.order != LineOrder::time),
+      takes_rows_(!options.independent && !options.versioned && options.order != LineOrder::time),
       clients_(std::make_unique<Clients>()),
       drains_(std::make_unique<DrainSteps>()),
       unread_(std::make_unique<UnreadFields>()) {}

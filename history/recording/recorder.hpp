@@ -73,6 +73,7 @@ class Recorder {
   // Makes add() read the events of the current file through this mapping.
   void map_events(mapped::Mapping mapping);
   [[nodiscard]] bool maps_events() const { return event_mapper_ != nullptr; }
+  [[nodiscard]] mapped::Mapper* event_mapper() { return event_mapper_; }
   // A mapper for the records of the current file. It lives as long as the recorder, which reports what it did.
   mapped::Mapper& map_records() { return mappers_.emplace_back(mapping_, account_); }
 
@@ -85,6 +86,8 @@ class Recorder {
   [[nodiscard]] bool suspects_order() const { return suspects_order_; }
   // The end: the history, and the remarks it gave rise to. The error names `file`.
   Result<ReadResult> finish(std::string_view file);
+  // REQUIRES: finish() has succeeded.
+  [[nodiscard]] mapped::Layout layout() const;
 
  private:
   struct Counted {
@@ -120,6 +123,7 @@ class Recorder {
   std::deque<mapped::Mapper> mappers_;  // one for each file that is not read by the standard names
   mapped::Mapper* event_mapper_ = nullptr;
   std::set<Process> skipping_;  // clients whose current operation the mapping skips
+  std::optional<Error> misplaced_;
   History history_;
   std::vector<Counted> remarks_;
   bool takes_rows_;

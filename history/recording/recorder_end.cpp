@@ -173,13 +173,14 @@ Result<void> Recorder::refuse_unmatched_paths(std::string_view file) {
 
 Result<void> Recorder::settle_values(std::string_view file) {
   const bool lines_asserted = last_index_ >= 0 || options_.order != LineOrder::automatic;
-  const auto doubt =
-      misplaced_field(history_, mapping_, unread_->names(),
-                      {.keys = !options_.independent, .values = !names_value_, .times = !lines_asserted});
-  if (doubt) return in_line(file, doubt->line, doubt->text, doubt->remedy);
+  auto doubt = misplaced_field(history_, mapping_, unread_->names(),
+                               {.keys = !options_.independent, .values = !names_value_, .times = !lines_asserted});
   const mapped::Mapping& applied = mappers_.empty() ? mapping_ : mappers_.front().mapping();
-  if (const auto wrapped = options_.independent ? std::nullopt : wrapped_results(history_, applied))
-    return in_line(file, wrapped->line, wrapped->text, wrapped->remedy);
+  if (!doubt && !options_.independent) doubt = wrapped_results(history_, applied);
+  if (doubt) {
+    misplaced_ = in_line(file, doubt->line, doubt->text, doubt->remedy);
+    return {};
+  }
   if (line_of_every_key_ != 0) {
     auto spread = with_every_key(history_);
     if (const auto* refused = std::get_if<Doubt>(&spread))
@@ -237,6 +238,33 @@ void Recorder::settle_remarks() {
                              count == 1 ? "does" : "do"),
                  count);
   }
+}
+
+mapped::Layout Recorder::layout() const {
+  using mapped::Role;
+  mapped::Layout layout{.mapping = {},
+                        .is_mapped = !mappers_.empty(),
+                        .has_indices = last_index_ >= 0,
+                        .results_are_outcomes = std::ranges::count(remarks_, "results-are-ends", &Counted::kind) > 0,
+                        .unread = mappers_.empty() ? unread_->names() : account_.unused_fields.texts(),
+                        .implied = {},
+                        .successes = account_.successes,
+                        .misplaced = misplaced_};
+  for (const auto& [path, role] : account_.implied) layout.implied.push_back({.role = role, .path = path});
+  std::set<std::string> listed;
+  for (const mapped::Mapper& mapper : mappers_) {
+    for (const mapped::Entry& entry : mapper.mapping().entries) {
+      if ((entry.is_used || entry.is_given) && listed.insert(mapped::spelled({&entry, 1})).second)
+        layout.mapping.entries.push_back(entry);
+    }
+  }
+  if (layout.is_mapped) return layout;
+  layout.mapping = mapping_;
+  for (const Role role : {Role::type, Role::process, Role::f, Role::key, Role::value}) {
+    if (!mapping_.tells(role) && (role != Role::key || line_with_key_ != 0))
+      layout.mapping.entries.push_back({.role = role, .path = std::string(name_of(role))});
+  }
+  return layout;
 }
 
 Result<ReadResult> Recorder::finish(std::string_view file) {

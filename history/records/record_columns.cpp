@@ -190,6 +190,8 @@ std::optional<Complaint> ColumnGuess::guess_columns(bool of_events) {
 }
 
 std::optional<Complaint> ColumnGuess::find_unit() {
+  unit_ = mapping_.unit(Role::time_unit);
+  if (unit_) return std::nullopt;
   for (const Entry& entry : mapping_.entries) {
     const auto unit = is_time(entry.role) ? unit_of(entry.path) : std::nullopt;
     if (!unit) continue;
@@ -232,8 +234,39 @@ std::string ColumnGuess::nested_column(std::span<const Value> sample, Role role)
   return {};
 }
 
+// Whether the maps in the column, such as {"value":1}, only wrap the arguments of a register's operations. They are the
+// values themselves if reads return them as they are.
+bool ColumnGuess::wraps_arguments(std::span<const Value> sample, const std::string& column) const {
+  const Entry* f = mapping_.find(Role::f);
+  const Entry* result = mapping_.find(Role::result);
+  if (f == nullptr || result == nullptr || mapping_.tells(Role::value) || is_listed(" value val v ", squeezed(column)))
+    return false;
+  for (const auto& [name, value] : members_in(sample, column)) {
+    const std::string word = word_of(name);
+    const bool is_known = fit_of(word, Role::value) == Fit::certain || fit_of(word, Role::expected) == Fit::certain ||
+                          is_listed(" key from to new ", squeezed(word));
+    if (!is_known) return false;
+  }
+  bool has_other_results = false;
+  for (const Value& record : sample) {
+    const std::string name = squeezed(word_of(record.get(f->path)));
+    if (!is_listed(" get put read write append delete cas ", name)) return false;
+    const Value& answer = record.get(result->path);
+    const auto wrote_it = [&](const Value& other) { return other.get(column) == answer; };
+    if (name == "cas" || (is_read(name) && !answer.is_null() && std::ranges::none_of(sample, wrote_it)))
+      has_other_results = true;
+  }
+  const auto has_one_value = [&](const Value& record) {
+    const auto is_value = [](const Value::Entry& member) {
+      return fit_of(word_of(member.first), Role::value) == Fit::certain;
+    };
+    return !record.get(column).is_map() || std::ranges::count_if(record.get(column).as_map(), is_value) <= 1;
+  };
+  return has_other_results && std::ranges::all_of(sample, has_one_value);
+}
+
 // Go programs print an operation as {"input":{"op":"put","key":"x","value":1},"output":{}}. A map may as well be the
-// argument itself, so it is opened only if the operation's name or its key has to be inside.
+// argument itself, so it is opened only if the operation's name or its key has to be inside, or if it is a wrapper.
 void ColumnGuess::open_input(std::span<const Value> sample) {
   const std::string around_f = nested_column(sample, Role::f);
   const std::string column = around_f.empty() ? nested_column(sample, Role::value) : around_f;
@@ -246,7 +279,7 @@ void ColumnGuess::open_input(std::span<const Value> sample) {
   const bool holds_key = mapping_.find(Role::key) == nullptr && !mapping_.tells(Role::value) && !is_mvcc &&
                          std::ranges::count_if(members, is_key) == std::ssize(sample);
   has_map_arguments_ = true;
-  if (!lacks_f && around_f.empty() && !holds_key && is_claimed(column)) return;
+  if (!lacks_f && around_f.empty() && !holds_key && is_claimed(column) && !wraps_arguments(sample, column)) return;
 
   input_ = column;
   for (Entry& entry : mapping_.entries) {
@@ -292,7 +325,12 @@ void ColumnGuess::open_output(std::span<const Value> sample) {
 }
 
 void ColumnGuess::guess_flag(const std::string& path, const std::string& word) {
-  if (std::ranges::count(mapping_.entries, path, &Entry::path) > 0) return;
+  // An entry for a missing flag, or for another word, says nothing about true and false.
+  const auto decides = [&](const Entry& entry) {
+    const bool is_about_booleans = matches(entry.word, Value(true)) || matches(entry.word, Value(false));
+    return entry.path == path && (!is_outcome(entry.role) || is_about_booleans);
+  };
+  if (std::ranges::any_of(mapping_.entries, decides)) return;
   if (is_listed(" unknown indeterminate ambiguous maybe timeout timedout pending ", word)) {
     mapping_.entries.push_back({.role = Role::info, .path = path, .word = "true"});
   } else if (is_listed(" found exists present ", word)) {

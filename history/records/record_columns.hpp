@@ -43,6 +43,7 @@ class ColumnGuess {
   std::optional<Complaint> find_unit();
   [[nodiscard]] std::optional<Complaint> missing() const;
   [[nodiscard]] std::string nested_column(std::span<const Value> sample, Role role) const;
+  [[nodiscard]] bool wraps_arguments(std::span<const Value> sample, const std::string& column) const;
   void open_input(std::span<const Value> sample);
   void open_output(std::span<const Value> sample);
   void guess_field(Place place, const Value& name, const Value& value);

@@ -87,8 +87,10 @@ std::optional<Complaint> Records::add(mapped::Mapper& mapper, mapped::Members fi
     record.returned = mapper.field(Role::returned);
     record.duration = mapper.field(Role::duration);
   }
-  if (const mapped::Entry* duration = records_.empty() ? mapper.mapping().find(Role::duration) : nullptr)
-    duration_unit_ = mapped::unit_in_name(duration->path);
+  if (const mapped::Entry* duration = records_.empty() ? mapper.mapping().find(Role::duration) : nullptr) {
+    duration_unit_ = mapper.mapping().unit(Role::duration_unit);
+    if (!duration_unit_) duration_unit_ = mapped::unit_in_name(duration->path);
+  }
   auto read = mapper.content(mapped::LineKind::record);
   if (auto* complaint = std::get_if<Complaint>(&read)) return std::move(*complaint);
   auto& content = std::get<mapped::Content>(read);
@@ -164,7 +166,7 @@ std::optional<Records::Refused> Records::read_times(std::optional<std::int64_t> 
 }
 
 // A duration is rounded up, since more overlap is safe. Its unit is never guessed from its size.
-std::optional<Records::Refused> Records::add_durations(std::optional<std::int64_t> unit) {
+std::optional<Records::Refused> Records::add_durations(std::optional<std::int64_t> unit, const mapped::Mapping& given) {
   const bool are_ticks = as_written_ && zero_ < billion;
   for (std::size_t i = 0; i < records_.size(); ++i) {
     const Record& record = records_[i];
@@ -172,11 +174,17 @@ std::optional<Records::Refused> Records::add_durations(std::optional<std::int64_
     const auto spelled = parse_duration(mapped::word_of(record.duration));
     const bool is_number = record.duration.is_integer() || record.duration.is_real();
     const bool has_unit = !is_number || duration_unit_;
-    if ((!is_number && !spelled) || (has_unit ? are_ticks : !are_ticks || unit)) {
+    if (!is_number && !spelled) {
+      return Refused{{0, fmt::format("expected a duration, found {}", clip(record.duration.to_string(), 60)),
+                      "write a number, or a text such as 1.5ms"},
+                     record.line};
+    }
+    if (has_unit ? are_ticks : !are_ticks || unit) {
       return Refused{{0,
                       fmt::format("expected a call and a duration in known units, found the duration {}",
                                   clip(record.duration.to_string(), 60)),
-                      "name the columns with their units, as start_us and latency_ms"},
+                      fmt::format("pass {}, where UNIT is ns, us, ms or s",
+                                  given.advice(has_unit ? "time-unit=UNIT" : "duration-unit=UNIT"))},
                      record.line};
     }
     double length =
@@ -345,7 +353,7 @@ RawEvent Records::completion(std::uint32_t i) const {
 
 std::optional<Records::Refused> Records::write_to(Recorder& recorder, std::optional<std::int64_t> unit) {
   if (auto refused = read_times(unit, recorder)) return refused;
-  if (auto refused = add_durations(unit)) return refused;
+  if (auto refused = add_durations(unit, recorder.mapping())) return refused;
   settle_results(recorder);
   settle_ends();
   number_clients(recorder);

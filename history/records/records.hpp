@@ -81,7 +81,7 @@ class Records {
 
   std::optional<Refused> read_times(std::optional<std::int64_t> unit, Recorder& recorder);
   std::optional<Refused> read_times(Moments moments);
-  std::optional<Refused> add_durations(std::optional<std::int64_t> unit);
+  std::optional<Refused> add_durations(std::optional<std::int64_t> unit, const mapped::Mapping& given);
   void settle_results(Recorder& recorder);
   void settle_ends();
   void number_clients(Recorder& recorder);

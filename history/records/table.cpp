@@ -106,6 +106,16 @@ std::optional<Candidate> best_row(std::string_view head, char separator, const m
   return best;
 }
 
+std::string_view without_blank_rows(std::string_view text, char separator) {
+  std::vector<Cell> cells;
+  while (!text.empty()) {
+    const RowEnd end = cut_row(text, separator, true, cells);
+    if (end.kind == RowEnd::Kind::unclosed || !std::ranges::all_of(cells, &Cell::empty)) break;
+    text.remove_prefix(end.size);
+  }
+  return text;
+}
+
 // Whether the first rows have as many cells each, at least three: a table of unknown columns.
 bool is_even(std::string_view head, char separator) {
   std::vector<Cell> cells;
@@ -115,7 +125,7 @@ bool is_even(std::string_view head, char separator) {
     if (end.kind == RowEnd::Kind::unclosed || cells.size() < 3) return false;
     if (row > 0 && cells.size() != columns) return false;
     columns = cells.size();
-    head.remove_prefix(end.size);
+    head = without_blank_rows(head.substr(end.size), separator);
   }
   return columns >= 3;
 }
@@ -148,10 +158,12 @@ std::optional<Header> find_header(std::string_view head, const mapped::Mapping& 
   }
   if (best && best->known >= 2 && !names_positions) return std::move(best->header);
   for (const char separator : separators) {
-    if (!is_even(head, separator)) continue;
+    const std::string_view rows = without_blank_rows(head, separator);
+    if (!is_even(rows, separator)) continue;
+    const auto skipped = static_cast<std::size_t>(std::ranges::count(head.substr(0, head.size() - rows.size()), '\n'));
     std::vector<Cell> cells;
-    cut_row(head, separator, true, cells);
-    if (may_be_header(names_in(cells)) && !names_positions) return Header{separator, names_in(cells), 0, {}};
+    cut_row(rows, separator, true, cells);
+    if (may_be_header(names_in(cells)) && !names_positions) return Header{separator, names_in(cells), skipped, {}};
     Header numbered{.separator = separator, .names = {}, .type_column = {}, .is_missing = true};
     for (const Cell& cell : cells) {
       if (says_invoke(cell.text, given)) numbered.type_column = numbered.names.size();

@@ -121,6 +121,54 @@ TEST(Mappings, PairCallsAndReturnsAlsoWhenLinesAreSortedByTime) {
   EXPECT_EQ(remark_text(read, "skipped-operations"), "operations that are skipped: ping (1)");
 }
 
+// Events with renamed fields, of which a few are missing, repeated or odd.
+std::vector<std::string> renamed_lines(Rng& rng) {
+  const auto any = [&](const std::vector<std::string>& texts) { return texts[rng.below(texts.size())]; };
+  std::vector<std::string> lines;
+  for (int n = 0; n < 12; ++n) {
+    const std::string f = any({R"("S")", R"("s")", R"("get")"}), key = any({"1", R"("x")"});
+    for (const std::string& type : {any({"call", "invoke"}), any({"ok", "back", "back", "fail", "info", "late"})}) {
+      std::string line = R"({"e":")" + type + R"(","p":)" + std::to_string(n % 5);
+      const auto add = [&](double chance, const std::string& name, const std::string& value) {
+        if (rng.chance(chance))
+          line += ", \"" + name + "\":" + (rng.chance(0.005) ? any({"null", R"("")", "-1"}) : value);
+      };
+      add(0.99, "o", f);
+      add(0.99, "k", key);
+      add(0.8, "v", any({"1", "null", R"("")", "[1,2]"}));
+      add(0.4, "r", any({"2", "null", R"("")"}));
+      add(0.2, "why", any({"null", R"("")", R"("eof")"}));
+      add(0.2, "time", std::to_string(lines.size()));
+      add(0.05, any({"pad", "pad", "other", "value", "p"}), "7");
+      lines.push_back(line + "}");
+    }
+  }
+  return lines;
+}
+
+TEST(Mappings, ThatOnlyRenameReadPlainLinesAsTheyReadAnyOther) {
+  const ReadOptions options = mapping_of(
+      "type=e,process=p,f=o,key=k,value=v,result=r,error=why,ignore=pad,f.put=S,invoke=call,ok=back,info=late");
+  int readable = 0;
+  for (std::uint64_t seed = 0; seed < 300; ++seed) {
+    Rng rng(seed);
+    std::string plain, indented;  // The fast reader takes no indented line.
+    for (const std::string& line : renamed_lines(rng)) {
+      plain += line + "\n";
+      indented += " " + line + "\n";
+    }
+    const auto fast = read_history(plain, options), slow = read_history(indented, options);
+    ASSERT_EQ(fast.ok(), slow.ok()) << plain;
+    if (!fast) continue;
+    ++readable;
+    EXPECT_EQ(fast.value().remarks, slow.value().remarks) << plain;
+    ASSERT_EQ(write_history(fast.value().history, Format::jsonl).value().text,
+              write_history(slow.value().history, Format::jsonl).value().text)
+        << plain;
+  }
+  EXPECT_GT(readable, 100);
+}
+
 TEST(Mappings, GiveStatusesAndErrorsTheirMeaning) {
   const std::string file =
       "call,return,op,value,rc,err\n1,2,put,1,200,OK\n3,4,put,2,500,busy\n5,6,put,3,500,other\n"

@@ -102,7 +102,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
   const Limits limits = limits_of(settings, "time-limit", since);
   auto loaded = load(paths, settings, limits, console);
   if (!loaded) return loaded.error();
-  const auto& [read, model, unfinished] = loaded.value();
+  const auto& [read, model, unfinished, layout] = loaded.value();
   ReportInput input{.history = &read.history, .source = path, .model_options = meaning_of(settings)};
   input.seconds_parse = since.elapsed();
   const bool want_certificate = settings.given("certificate") || settings.given("report");
@@ -123,21 +123,24 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
   }
   if (!judged && settings.given("model-program") && judged.error().kind == ErrorKind::environment)
     return judged.error();
-  if (!judged) return in_file(join(paths, " + "), with_naming_advice(judged.error(), read.history, model, settings));
+  if (!judged) {
+    const Error error = with_complete_mapping(judged.error(), read.history, layout);
+    return in_file(join(paths, " + "), with_naming_advice(error, read.history, model, settings));
+  }
   Judgement& judgement = judged.value();
   if (const auto ambiguous = refuse_ambiguous_pairs(read, judgement.verdict, settings, limits); !ambiguous)
     return in_file(path, ambiguous.error());
+  const auto hint = refuse_guesses(loaded.value(), judgement.verdict, settings, limits);
+  if (!hint) return in_file(path, hint.error());
   if (const auto doubtful = refuse_doubtful_pass(read, judgement.verdict, settings, limits); !doubtful)
     return in_file(path, doubtful.error());
-  if (const auto guessed = refuse_guesses(read, judgement.verdict, settings, limits); !guessed)
-    return in_file(path, guessed.error());
   if (judgement.verdict.kind == VerdictKind::valid)
     input.unchecked = unchecked_parts(read, judgement.verdict, check_options(settings, read.format));
   // The weaker levels that still hold are about clients.
   if (!settings.given("consistency") && std::ranges::count(read.remarks, "no-clients", &Remark::kind) > 0)
     judgement.verdict.consistency.reset();
   if (judgement.certificate) judgement.certificate->read_with = reading_of(settings);
-  add_mapping_hint(read, settings, limits, judgement.verdict);
+  add_mapping_hint(read, settings, limits, hint.value(), judgement.verdict);
   for (const Remark& remark : read.remarks) judgement.verdict.ignored.push_back(remark.text);
   if (const auto twins = twin_keys(read.remarks); twins && untested(judgement.verdict)) return in_file(path, *twins);
   input.verdict = std::move(judgement.verdict);

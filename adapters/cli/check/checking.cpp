@@ -21,6 +21,7 @@
 #include "judge.hpp"
 #include "model_option.hpp"
 #include "options/units.hpp"
+#include "reading/guesses.hpp"
 #include "store_directory.hpp"
 
 namespace faultline::cli {
@@ -90,26 +91,25 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
     }
     return stopped;
   };
-  const auto read_all = [&] {
-    return paths.size() == 1 ? read_history_file(paths.front(), options) : read_history_files(paths, options);
-  };
-  auto read = within_memory(read_all, [&]() -> Result<ReadResult> {
+  const auto read_all = [&] { return mapped::read_with_layout(paths, options); };
+  auto laid_out = within_memory(read_all, [&]() -> Result<mapped::LaidOut> {
     stopped = out_of_memory;
     return Error::environment(std::string(out_of_memory));
   });
-  if (!read && !stopped.empty()) {
+  if (!laid_out && !stopped.empty()) {
     return Loaded{.read = {}, .model = settings.text("model"), .unfinished = std::string(stopped)};
   }
-  if (!read) return read.error();
-  if (auto checked = refuse_unchecked_absence(settings, options, read.value().format); !checked) return checked.error();
-  const bool is_mapped = std::ranges::count(read.value().remarks, "mapping", &Remark::kind) > 0;
-  if (is_mapped && !settings.given("nil-read") && nil_is_unknown(settings, read.value().format))
-    read.value().remarks.push_back(
-        {"nil-reads", 1, "in EDN a read of nil matches any value; --nil-read value checks it"});
+  if (!laid_out) return laid_out.error();
+  auto& [read, layout] = laid_out.value();
+  if (layout.misplaced) return with_complete_mapping(*layout.misplaced, read.history, layout);
+  if (auto checked = refuse_unchecked_absence(settings, options, read.format); !checked) return checked.error();
+  const bool is_mapped = std::ranges::count(read.remarks, "mapping", &Remark::kind) > 0;
+  if (is_mapped && !settings.given("nil-read") && nil_is_unknown(settings, read.format))
+    read.remarks.push_back({"nil-reads", 1, "in EDN a read of nil matches any value; --nil-read value checks it"});
   // Whoever meant each line as an event should hear it.
-  const bool surprising = read.value().format == Format::records;
-  surprising ? console.note(fmt::format("{}: {}", path, read.value().chosen)) : console.log(read.value().chosen);
-  for (const Remark& remark : read.value().remarks) console.note(fmt::format("{}: {}", path, remark.text));
+  const bool surprising = read.format == Format::records;
+  surprising ? console.note(fmt::format("{}: {}", path, read.chosen)) : console.log(read.chosen);
+  for (const Remark& remark : read.remarks) console.note(fmt::format("{}: {}", path, remark.text));
   std::string model(canonical_model(settings.text("model")));
   if (settings.given("model-program")) model = program_model;
   if (const std::string stored = model_of_store(paths.front());
@@ -117,17 +117,17 @@ Result<Loaded> load(const std::vector<std::string>& paths, const Settings& setti
     model = stored;
     console.note(fmt::format("{}: model {}, as the test is named (--model names another)", path, model));
   } else if (model == "auto") {
-    auto chosen = choose_model(read.value().history);
-    if (!chosen) return with_naming_advice(chosen.error(), read.value().history, model, settings);
+    auto chosen = choose_model(read.history);
+    if (!chosen) return with_naming_advice(chosen.error(), read.history, model, settings);
     model = std::move(chosen).value();
     console.note(
-        fmt::format("{}: model {} (--model names another{})", path, model, also_possible(read.value().history, model)));
+        fmt::format("{}: model {} (--model names another{})", path, model, also_possible(read.history, model)));
   }
   if (settings.text("returns") == "previous" && !is_register_model(model))
     return Error::bad_input(fmt::format("--returns does not apply to the model {}", model), "remove it");
-  if (auto fits = apply_initial_by_key(settings, model, read.value(), console); !fits) return fits.error();
+  if (auto fits = apply_initial_by_key(settings, model, read, console); !fits) return fits.error();
   if (interrupts() > 0) return Loaded{.read = {}, .model = std::move(model), .unfinished = "interrupted"};
-  return Loaded{.read = std::move(read).value(), .model = std::move(model), .unfinished = {}};
+  return Loaded{.read = std::move(read), .model = std::move(model), .unfinished = {}, .layout = std::move(layout)};
 }
 
 Verdict unread(const Loaded& loaded) {

@@ -9,6 +9,7 @@
 
 #include "adapters/platform/read_file.hpp"
 #include "console.hpp"
+#include "history/mapping/layout.hpp"
 #include "judge.hpp"
 #include "options/settings.hpp"
 
@@ -18,6 +19,7 @@ struct Loaded {
   ReadResult read;
   std::string model;
   std::string unfinished;  // not empty: the limit that ended the reading; nothing can be judged then
+  mapped::Layout layout = {};
 };
 
 // Reads a history and tells what was noticed; `--model auto` is decided by the operations, and said. Several paths are one

@@ -144,7 +144,7 @@ int shrink_command(const Settings& given, Console& console, const std::function<
   const Limits limits = limits_of(settings, "time-limit", since);
   auto loaded = load({source.value().history}, settings, limits, console);
   if (!loaded) return fail(loaded.error(), console);
-  const auto& [read, model, unfinished] = loaded.value();
+  const auto& [read, model, unfinished, layout] = loaded.value();
   CheckOptions options = check_options(settings, read.format);
   options.explain_limit = Duration::max();  // the time limit is all for this
   auto judged = unfinished.empty() ? judge(read.history, model, std::move(options), limits, false, console,
@@ -155,7 +155,7 @@ int shrink_command(const Settings& given, Console& console, const std::function<
     return fail(in_file(source.value().history, ambiguous.error()), console);
   if (const auto doubtful = refuse_doubtful_pass(read, judged.value().verdict, settings, limits); !doubtful)
     return fail(in_file(source.value().history, doubtful.error()), console);
-  if (const auto guessed = refuse_guesses(read, judged.value().verdict, settings, limits); !guessed)
+  if (const auto guessed = refuse_guesses(loaded.value(), judged.value().verdict, settings, limits); !guessed)
     return fail(in_file(source.value().history, guessed.error()), console);
 
   ReportInput input{.history = &read.history, .source = source.value().history};

@@ -48,8 +48,7 @@ class Rereading {
                          unchecked->count);
     // A hint needs a few copies of the history.
     if (history_.operation_count() > std::min<std::uint64_t>(100'000, options_.memory_limit / 4000)) return {};
-    const std::string about_word = word_hint();
-    return about_word.empty() && remark("unread-fields") != nullptr ? flag_hint() : about_word;
+    return word_hint();
   }
 
  private:
@@ -270,38 +269,6 @@ class Rereading {
     return {};
   }
 
-  // An unused field may mark the operations whose outcome is unknown. The rarest marks are tried first.
-  [[nodiscard]] std::string flag_hint() const {
-    std::map<Value::Entry, std::set<OperationIndex>> marked;
-    for (EventIndex i = 0; i < history_.size(); ++i) {
-      const OperationIndex o = history_.operation_of(i);
-      if (o == none || history_.outcome(o) != Outcome::ok || !history_.extra(i).is_map()) continue;
-      for (const Value::Entry& field : history_.extra(i).as_map()) {
-        if (field.second.is_boolean() || proves_nothing(field.second)) marked[field].insert(o);
-      }
-    }
-    // Any history passes without its reads, so a mark has to be on a change, and must spare the refuted operation.
-    const OperationIndex culprit = verdict_.anomalies.front().culprit;
-    std::multimap<std::size_t, Value::Entry> by_count;
-    for (const auto& [mark, operations] : marked) {
-      const bool is_on_change =
-          std::ranges::any_of(operations, [&](OperationIndex o) { return !mapped::is_read(f_of(o)); });
-      if (is_on_change && !operations.contains(culprit)) by_count.emplace(operations.size(), mark);
-    }
-    std::size_t attempts = 0;
-    for (const auto& [count, mark] : by_count) {
-      if (++attempts > most_attempts) break;
-      const std::set<OperationIndex>& operations = marked.at(mark);
-      if (!passes(completed_as(EventType::info, [&](OperationIndex o) { return operations.contains(o); }))) continue;
-      const std::string condition = fmt::format("{}={}", mapped::quoted_word(mapped::word_of(mark.first)),
-                                                mapped::quoted_word(clip(mapped::word_of(mark.second), 80)));
-      return fmt::format(
-          "If {} means that an operation may not have happened, read it as info with {}: then the history passes.",
-          condition, fields_with(settings_, "info." + condition));
-    }
-    return {};
-  }
-
   const ReadResult& read_;
   const History& history_;
   const Verdict& verdict_;
@@ -317,9 +284,10 @@ Result<void> refuse_doubtful_pass(const ReadResult& read, const Verdict& verdict
   return Rereading(read, verdict, settings, limits).refuse_pass();
 }
 
-void add_mapping_hint(const ReadResult& read, const Settings& settings, const Limits& limits, Verdict& verdict) {
+void add_mapping_hint(const ReadResult& read, const Settings& settings, const Limits& limits, std::string hint,
+                      Verdict& verdict) {
   if (verdict.kind != VerdictKind::invalid || verdict.anomalies.empty()) return;
-  const std::string hint = Rereading(read, verdict, settings, limits).hint();
+  if (hint.empty()) hint = Rereading(read, verdict, settings, limits).hint();
   if (hint.empty()) return;
   verdict.reason += " " + hint;
   verdict.anomalies.front().sentence += " " + hint;

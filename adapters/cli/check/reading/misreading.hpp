@@ -11,7 +11,9 @@ namespace faultline::cli {
 Result<void> refuse_doubtful_pass(const ReadResult& read, const Verdict& verdict, const Settings& settings,
                                   const Limits& limits);
 
-// Adds a sentence to an invalid verdict if the history passes with one more entry in --fields.
-void add_mapping_hint(const ReadResult& read, const Settings& settings, const Limits& limits, Verdict& verdict);
+// Adds a sentence to an invalid verdict if the history passes with one more entry in --fields: `hint`, or if
+// that is empty, one about a word that reads returned.
+void add_mapping_hint(const ReadResult& read, const Settings& settings, const Limits& limits, std::string hint,
+                      Verdict& verdict);
 
 }  // namespace faultline::cli

@@ -2,6 +2,9 @@
 
 #include <fmt/format.h>
 
+#include <map>
+#include <set>
+
 #include "checker/prepare.hpp"
 #include "history/mapping/vocabulary.hpp"
 #include "history/txn/steps.hpp"
@@ -9,16 +12,84 @@
 namespace faultline::cli {
 namespace {
 
-std::size_t step_count(const History& history, EventIndex event) {
-  std::string_view steps = history.packed(event);
-  if (steps.empty()) return history.value(event).is_list() ? history.value(event).as_list().size() : 0;
+// The keys that the steps of a transaction read, or that a read of several keys names.
+std::vector<Value> keys_read(const Value& steps) {
+  std::vector<Value> keys;
+  for (const Value& step : steps.is_list() ? steps.as_list() : std::span<const Value>()) {
+    const bool has_key = step.is_list() && step.as_list().size() > 1;
+    if (has_key && mapped::is_listed(" r read ", mapped::word_of(step.as_list()[0]))) keys.push_back(step.as_list()[1]);
+  }
+  for (const auto& [key, value] : steps.is_map() ? steps.as_map() : std::span<const Value::Entry>())
+    keys.push_back(key);
+  std::ranges::sort(keys);
+  return keys;
+}
+
+bool answers_every_read(const History& history, OperationIndex o) {
+  // The usual case is decided without unpacking.
+  std::string_view asked = history.packed(history.invoked(o)), answered = history.packed(history.completed(o));
+  while (!asked.empty() && !answered.empty()) {
+    const txn::Step question = txn::take_step(asked), answer = txn::take_step(answered);
+    if (question.kind != answer.kind || question.key != answer.key) break;
+    if (asked.empty()) return true;
+  }
+  return std::ranges::includes(keys_read(history.copy_of_value(history.completed(o))),
+                               keys_read(history.copy_of_value(history.invoked(o))));
+}
+
+// The model kv has one state for a missing key and an empty text. These answers would tell them apart.
+std::size_t count_empty_texts(const History& history) {
+  const Value empty("");
   std::size_t count = 0;
-  for (; !steps.empty(); ++count) txn::take_step(steps);
+  std::set<std::uint32_t> emptied_keys;
+  for (EventIndex i = 0; i < history.size(); ++i) {
+    if (history.process(i) < 0) continue;
+    const std::string& f = history.functions()[history.function(i)];
+    const Value& value = history.value(i);
+    if (history.type(i) == EventType::invoke) {
+      const bool is_cas = f == "cas" && value.is_pair();
+      if (is_cas ? value.as_list()[1] == empty : value == empty && (f == "put" || f == "write"))
+        emptied_keys.insert(history.key_id(i));
+      if (is_cas && value.as_list()[0] == empty) ++count;
+    } else if (history.type(i) == EventType::ok && mapped::is_read(f)) {
+      if (value == empty || (value.is_null() && emptied_keys.contains(history.key_id(i)))) ++count;
+    }
+  }
   return count;
+}
+
+// The first answer with a lower number in this field than an answer about its key that had arrived before it was asked.
+std::optional<std::string> falling_version(const History& history, std::string_view field) {
+  struct Answer {
+    std::int64_t version = INT64_MIN;
+    std::uint32_t line = 0;
+  };
+  std::map<std::uint32_t, Answer> highest;         // by key
+  std::map<OperationIndex, Answer> at_invocation;  // of the operations in flight
+  for (EventIndex i = 0; i < history.size(); ++i) {
+    const OperationIndex o = history.operation_of(i);
+    if (o == none || history.outcome(o) != Outcome::ok) continue;
+    const Value& version = history.operation_extra(o, field);
+    if (!version.is_integer()) continue;
+    Answer& of_key = highest[history.key_id(i)];
+    if (history.type(i) == EventType::invoke) {
+      at_invocation[o] = of_key;
+      continue;
+    }
+    const Answer earlier = at_invocation.extract(o).mapped();
+    const bool found_no_key = history.value(i).is_null() && mapped::is_read(history.functions()[history.function(i)]);
+    if (version.as_integer() < earlier.version && !found_no_key) {
+      return fmt::format("the {} in answers, which goes back from {} (line {}) to {} (line {})", field, earlier.version,
+                         earlier.line, version.as_integer(), history.line(i));
+    }
+    if (version.as_integer() > of_key.version) of_key = {version.as_integer(), history.line(i)};
+  }
+  return std::nullopt;
 }
 
 struct DroppedAnswers {
   std::size_t nil_reads = 0, refusals = 0, short_replies = 0, found_flags = 0;
+  std::set<std::string_view> version_fields;
 };
 
 DroppedAnswers count_dropped(const History& history, const Verdict& verdict, const CheckOptions& options) {
@@ -35,9 +106,13 @@ DroppedAnswers count_dropped(const History& history, const Verdict& verdict, con
       if (!is_checked) ++dropped.refusals;
     }
     if (history.outcome(o) != Outcome::ok) continue;
-    if (has_transactions) {
-      if (step_count(history, completed) < step_count(history, history.invoked(o))) ++dropped.short_replies;
-      continue;
+    if ((has_transactions || (verdict.model == "multi-register" && f == "read")) && !answers_every_read(history, o))
+      ++dropped.short_replies;
+    if (has_transactions) continue;
+    if (!history.extra(completed).is_null() || !history.extra(history.invoked(o)).is_null()) {
+      for (const std::string_view field : {"version", "revision", "mod_revision"}) {
+        if (history.operation_extra(o, field).is_integer()) dropped.version_fields.insert(field);
+      }
     }
     if (options.nil_read == NilRead::unknown && mapped::is_read(f) && history.value(completed).is_null())
       ++dropped.nil_reads;
@@ -57,7 +132,14 @@ std::vector<std::string> unchecked_parts(const ReadResult& read, const Verdict& 
   add(dropped.nil_reads, "reads of nil, which match any value", "; --nil-read value checks them");
   add(dropped.refusals, "whether a cas that failed had seen another value",
       options.consistency.empty() ? "; if that is why they failed, pass --failed-cas observe" : "");
-  add(dropped.short_replies, "unanswered reads of transactions whose reply lacks steps", "");
+  add(dropped.short_replies, "unanswered reads of transactions whose reply lacks steps or is about another key", "");
+  if (verdict.model == "kv")
+    add(count_empty_texts(read.history), "whether a key was missing or held an empty text",
+        "; as read and write, the model cas-register tells them apart");
+  for (const std::string_view field : dropped.version_fields) {
+    if (verdict.model == mvcc_model || (verdict.model == "versioned-kv" && field == "version")) continue;
+    if (auto falling = falling_version(read.history, field)) parts.push_back(std::move(*falling));
+  }
   add(dropped.found_flags, "the field found", "; for reads, pass --fields absent.found=false");
   for (const std::string& text : verdict.ignored) {
     const std::size_t at = text.find(fmt::format(": {}", answers_not_judged));

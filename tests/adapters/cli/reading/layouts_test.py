@@ -1,9 +1,12 @@
-"""Histories with known verdicts, in random layouts with invented names. Each gets its verdict or a refusal."""
+"""Histories with known verdicts, in random layouts with invented names. Each gets its verdict or a refusal, and
+following the refusal leads to the verdict."""
 import collections
 import csv
 import io
 import json
+import os
 import random
+import re
 import subprocess
 
 from as_a_user import FAULTLINE, AsAUser
@@ -22,6 +25,22 @@ def operations(rng, is_valid):
             made.append({'op': 'cas', 'expected': 'v0' if kind == 'refuse' else held, 'value': f'v{n}', 'done': kind == 'swap'})
         held = held if kind in ('get', 'refuse') else f'v{n}'
     return made
+
+
+def file_text(rows, form):
+    if form != 'csv':
+        return ''.join(json.dumps(row) + '\n' for row in rows)
+    out = io.StringIO()
+    table = csv.DictWriter(out, list(dict.fromkeys(name for row in rows for name in row)))
+    table.writeheader()
+    table.writerows(rows)
+    return out.getvalue()
+
+
+def spelled(word, form):
+    if word is None or (word == '' and form == 'csv'):
+        return 'nil'
+    return word if word and isinstance(word, str) else json.dumps(word)
 
 
 class Layout:
@@ -52,18 +71,73 @@ class Layout:
         return [envelope | ({'input': asked, 'output': answer} if self.form == 'nested' else asked | answer)]
 
     def text(self, made):
-        rows = [row for n, operation in enumerate(made) for row in self.rows(n, operation)]
-        if self.form != 'csv':
-            return ''.join(json.dumps(row) + '\n' for row in rows)
-        out = io.StringIO()
-        table = csv.DictWriter(out, list(dict.fromkeys(name for row in rows for name in row)))
-        table.writeheader()
-        table.writerows(rows)
-        return out.getvalue()
+        return file_text([row for n, operation in enumerate(made) for row in self.rows(n, operation)], self.form)
+
+    def role_of(self, _):
+        return 'ignore'
+
+    def outcome_of(self, f, name, word):
+        refusal = 'nil' if self.omits_false and not self.no else spelled(self.no, self.form)
+        return 'fail' if f == 'cas' and name in (self.name, '') and word == refusal else None
 
     def entry(self):
         word = 'nil' if self.omits_false and not self.no else json.dumps(self.no)
         return f'cas.fail.{"output." if self.form == "nested" else ""}{self.name}={word}'
+
+
+def timed_out_operations(rng, is_valid):
+    """One after the other, on two keys. Some get no answer. An invalid store ends with a stale read."""
+    held, made = {}, []
+    steps = [('put', 'a', True), ('put', 'b', True), ('get', 'a', True), ('get', 'b', True)]
+    steps += [(rng.choice(['put', 'get']), rng.choice('ab'), rng.random() < 0.7) for _ in range(rng.randrange(20))]
+    for n, (f, key, is_answered) in enumerate([*steps, ('put', 'a', True), ('get', 'a', True)]):
+        made.append({'op': f, 'key': key, 'answered': is_answered})
+        if f == 'put':
+            made[-1]['value'] = f'v{n}'
+            held[key] = f'v{n}' if is_answered or rng.random() < 0.5 else held[key]
+        elif is_answered:
+            made[-1]['result'] = held[key]
+    if not is_valid:
+        made[-1]['result'] = 'v0'
+    return made
+
+
+class RenamedLayout:
+    """Records whose key, argument, result and outcome may each have an invented name, beside a field that means nothing."""
+
+    def __init__(self, rng):
+        def invented():
+            return ''.join(rng.choices('bcdfghklmpqvxz', k=6))
+        self.rng = rng
+        self.names = {role: rng.choice([role, invented()]) for role in ('key', 'value', 'result')}
+        self.yes, self.no = rng.choice([(True, False), (True, None), (False, True), (0, 1), (200, 504), (invented(), invented()), ('', invented())])
+        self.flag = rng.choice([invented(), 'ok']) if self.yes is True else invented()
+        self.noise, self.noises = invented(), rng.choice([[True, False], ['p', 'q', 'r'], range(1000, 9000)])
+        self.fills_all, self.form = rng.random() < 0.5, rng.choice(['flat', 'nested', 'csv'])
+
+    def text(self, made):
+        rows = []
+        for n, operation in enumerate(made):
+            key, asked, answer = ({name: operation.get(role, '')} if role in operation or self.fills_all else {} for role, name in self.names.items())
+            answer[self.flag] = self.yes if operation['answered'] else self.no
+            envelope = {'client': n % 3, 'call': 10 + 10 * n, 'return': 15 + 10 * n, 'op': operation['op'], self.noise: self.rng.choice(self.noises)}
+            rows.append(envelope | key | ({'input': asked, 'output': answer} if self.form == 'nested' else asked | answer))
+        return file_text(rows, self.form)
+
+    def role_of(self, name):
+        return next((role for role, own in self.names.items() if own == name), 'ignore')
+
+    def outcome_of(self, _, name, word):
+        return 'info' if name in (self.flag, '') and word == spelled(self.no, self.form) else None
+
+
+def filled_in(mapping, layout):
+    """What the author of the layout makes of a mapping by doing what its comments say, and nothing else."""
+    def outcome(entry):
+        meaning = layout.outcome_of(entry[1], entry[2].split('.')[-1], entry[3])
+        return entry[0].replace('OUTCOME', meaning) if meaning else ''
+    mapping = re.sub(r'FIELD=(\S+)', lambda entry: f'{layout.role_of(entry[1].split(".")[-1])}={entry[1]}', mapping)
+    return re.sub(r'(\w+)\.OUTCOME(\S*)=(\S+)', outcome, mapping)
 
 
 def exit_code(text, *options):
@@ -82,3 +156,26 @@ class Layouts(AsAUser):
             self.assertIn(code, (verdict, 64), f'seed {seed}\n{text}')
             self.assertEqual(exit_code(text, '--fields', layout.entry()), verdict, f'seed {seed}: {layout.entry()}\n{text}')
         self.assertEqual(set(seen), {0, 1, 64})
+
+    def test_the_mapping_of_a_refusal_gives_the_right_verdict_once_filled_in_and_never_the_opposite(self):
+        refused = collections.Counter()
+        for seed in range(int(os.environ.get('SEEDS', 240))):
+            rng, verdict = random.Random(seed), seed % 2
+            kind, history = (Layout, operations) if seed % 3 == 0 else (RenamedLayout, timed_out_operations)
+            layout = kind(rng)
+            text = layout.text(history(rng, verdict == 0))
+            first = subprocess.run([FAULTLINE, 'check', '-'], input=text, capture_output=True, text=True, check=False)
+            told = f'seed {seed}\n{text}{first.stderr}{first.stdout}'
+            if first.returncode == verdict:
+                continue
+            refused[kind, verdict] += 1
+            with self.subTest(seed=seed):
+                self.assertEqual(first.returncode, 64, told)
+                mapping = first.stderr.partition('--fields FILE:\n')[2]
+                self.assertEqual(mapping.count('#   line '), 3, told)
+                self.assertTrue(layout.noise in mapping or layout.noise not in text, told)
+                self.write('pasted', mapping)
+                self.assertIn(exit_code(text, '--fields', self.folder / 'pasted'), (verdict, 64), told)
+                self.write('edited', filled_in(mapping, layout))
+                self.assertEqual(exit_code(text, '--fields', self.folder / 'edited'), verdict, told)
+        self.assertEqual(len(refused), 4)
