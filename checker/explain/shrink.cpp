@@ -50,7 +50,7 @@ class Shrinker {
   std::optional<Core> run_from(const std::vector<std::uint32_t>& suspects) {
     KeptItems choice{.kept = std::vector<bool>(items_.size(), false)};
     for (const std::uint32_t i : suspects) choice.kept[i] = true;
-    if (!accept(std::move(choice))) return std::nullopt;
+    if (has_many_ways(choice) || !accept(std::move(choice))) return std::nullopt;
     const bool all_tried = try_singles();
     return result(all_tried);
   }
@@ -102,6 +102,19 @@ class Shrinker {
     const bool accepted = ask(choice) == Answer::accepted;
     if (accepted) choice_ = std::move(choice);
     return accepted;
+  }
+
+  // Where values repeat, a core without a start makes every earlier cas optional. They then lead from any value to any
+  // other, so it is hardly ever a proof, and the search that says so tries their combinations.
+  [[nodiscard]] bool has_many_ways(const KeptItems& choice) const {
+    constexpr std::size_t most_repeated = 30;
+    std::set<Value> targets;
+    std::size_t repeated = 0;
+    for (const Item& item : relaxed(model_, items_, choice)) {
+      const bool is_optional_cas = item.completed == none && item.call.f == "cas" && item.call.input.is_pair();
+      if (is_optional_cas && !targets.insert(item.call.input.as_list()[1]).second) ++repeated;
+    }
+    return repeated > most_repeated;
   }
 
   // Kept with this start: what was invoked after it returned, and what can be put in front of it.
@@ -204,7 +217,7 @@ class Shrinker {
     if (choice_.since == none) return;
     KeptItems choice = choice_;
     choice.since = none;
-    accept(std::move(choice));
+    if (!has_many_ways(choice)) accept(std::move(choice));
   }
 
   // Relaxes single operations of the small history. True if each was tried and made it legal.

@@ -121,10 +121,11 @@ class Registers {
     return count + (is_initial(value) ? 1 : 0) == 1;
   }
 
-  // But for these reads, the core consists of operations that put something in place.
+  // But for these reads, the core consists of operations that change the value.
   bool hinges_on(const std::vector<const Fact*>& reads) const {
     return std::all_of(core_.begin(), core_.end(), [&](const Fact* fact) {
-      return product(*fact).has_value() || std::find(reads.begin(), reads.end(), fact) != reads.end();
+      const bool changes = product(*fact) && product(*fact) != sight(*fact);
+      return changes || std::find(reads.begin(), reads.end(), fact) != reads.end();
     });
   }
 

@@ -134,7 +134,7 @@ bool may_hold(const Acts& acts, int value, int from, int to) {
     });
   };
   return (value == 0 && !is_overwritten(-1)) || std::ranges::any_of(acts, [&](const Act& act) {
-           return act.may_give(value) && act.begin < to && !is_overwritten(act.end);
+           return act.may_give(value) && act.needs != value && act.begin < to && !is_overwritten(act.end);
          });
 }
 
@@ -142,7 +142,7 @@ bool may_hold(const Acts& acts, int value, int from, int to) {
 Acts changes_with(const Acts& acts, int last, Acts chosen) {
   for (Act act : acts) {
     if (act.begin > last) act.end = forever;
-    if (act.gives != nothing && !act.has_failed) chosen.push_back(act);
+    if (act.gives != nothing && act.gives != act.needs && !act.has_failed) chosen.push_back(act);
   }
   return chosen;
 }
@@ -164,8 +164,9 @@ bool was_replaced(const Acts& acts, const Act& read, const Act& change) {
 // Whether the two cannot both succeed, even if every other change takes effect whatever it expected.
 bool exclude_each_other(const Acts& acts, const Act& a, const Act& b) {
   Acts plain{a, b};
-  for (Act act : changes_with(acts, forever, {})) {
-    if (act.begin == a.begin || act.begin == b.begin || (act.needs == a.needs && act.gives == a.needs)) continue;
+  for (Act act : acts) {
+    if (act.gives == nothing || act.has_failed || (act.needs == a.needs && act.gives == a.needs)) continue;
+    if (act.begin == a.begin || act.begin == b.begin) continue;
     act.needs = nothing;
     plain.push_back(act);
   }
@@ -198,7 +199,8 @@ void expect_true_class(const Acts& acts, const std::string& name, const Acts& na
     EXPECT_TRUE(change.is_acknowledged() && change.end < read.begin && change.gives != read.needs);
     EXPECT_TRUE(may_hold(acts, read.needs, -1, read.begin));
     EXPECT_TRUE(was_replaced(acts, read, change));
-    EXPECT_FALSE(has_order(changes_with(acts, forever, {read})));
+    const Acts observers = change.needs == change.gives ? Acts{read, change} : Acts{read};
+    EXPECT_FALSE(has_order(changes_with(acts, forever, observers)));
   } else if (name == "inversion") {
     const Act& second = named.at(1);
     EXPECT_LT(first.end, second.begin);

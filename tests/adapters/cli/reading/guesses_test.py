@@ -21,13 +21,13 @@ class Guesses(AsAUser):
 
     def test_an_unread_flag_is_decided_by_either_printed_entry(self):
         self.records(PUT, cas('p', 'q', won=False), GET | {'result': 'q'})
-        self.expect('faultline check h.jsonl', 64, r'h.jsonl:2.*cas.mismatch.won=WORD.*ignore=won')
+        self.expect('faultline check h.jsonl', 64, r'h.jsonl:2.*cas.OUTCOME.won=false.*ignore=won')
         self.sh('faultline check h.jsonl --fields cas.mismatch.won=false', 1)
         self.sh('faultline check h.jsonl --fields ignore=won')
 
     def test_a_word_in_the_result_may_be_a_refusal(self):
         self.records(PUT, cas('z', 'q', result='lost'), GET)
-        self.expect('faultline check h.jsonl', 64, 'cas.mismatch.result=WORD')
+        self.expect('faultline check h.jsonl', 64, 'cas.OUTCOME.result=lost')
         self.sh('faultline check h.jsonl --fields cas.mismatch.result=lost')
 
     def test_a_field_that_plain_writes_have_too_or_that_cannot_matter_leaves_the_verdict(self):
@@ -35,6 +35,42 @@ class Guesses(AsAUser):
         self.expect('faultline check h.jsonl --quiet', 0, 'not checked: fields: zone')
         self.records(PUT, GET | {'result': 'never'}, cas('p', 'q', won=False))
         self.sh('faultline check h.jsonl', 1)
+
+    def test_an_entry_for_one_word_of_a_flag_settles_no_other(self):
+        self.records(PUT, cas('p', 'q', won=False), GET | {'result': 'q'}, cas('q', 'r', won=True), cas('r', 's', won=None))
+        self.expect('faultline check h.jsonl --fields cas.info.won=nil', 64, 'cas.OUTCOME.won=false')
+        self.records(PUT, cas('z', 'q', how='no'), cas('p', 'r', how='late'), GET, cas('p', 's', how='done'))
+        self.expect('faultline check h.jsonl --fields cas.fail.how=no', 64, 'cas.OUTCOME.how=late')
+        self.sh('faultline check h.jsonl --fields cas.fail.how=no,cas.info.how=late')
+
+    def test_a_complete_mapping_gets_its_verdict(self):
+        self.records(PUT | {'ok': False}, GET | {'ok': True})
+        self.expect('faultline check h.jsonl', 64, 'put.OUTCOME=false')
+        self.expect('faultline check h.jsonl --fields put.OUTCOME=false', 64, 'not filled in')
+        self.expect('faultline check h.jsonl --fields call=call,return=return,process=client,f=op,key=key,value=value,result=result,status=ok',
+                    1, 'put.info=false: then the history passes')
+
+    def test_a_violation_stands_beside_fields_that_describe_its_circumstances(self):
+        rows = [PUT, GET, PUT | {'value': 'q'}, GET]
+        self.records(*[row | {'key': None, 'id': n, 'server': 'aaba'[n], 'attempt': n % 2, 'stale': n == 3} for n, row in enumerate(rows)])
+        self.expect('faultline check h.jsonl', 1, 'stale-read')
+
+    def test_size_does_not_decide_whether_a_flag_matters(self):
+        for keys in (2, 3000):
+            self.records(*[row | {'key': key} for key in range(keys) for row in (PUT, GET, cas('p', 'q', hue=key % 2 == 0))])
+            self.sh('faultline check h.jsonl')
+
+    def test_a_pass_names_answers_that_the_model_cannot_tell_from_right_ones(self):
+        self.records(PUT, GET | {'v': 5}, GET | {'v': 4})
+        self.expect('faultline check h.jsonl --quiet --fields version=v', 0, r'goes back from 5 \(line 2\) to 4 \(line 3\)')
+        self.records(PUT, GET | {'v': 5, 'return': 99}, GET | {'v': 4})
+        self.assertNotIn('not checked', self.sh('faultline check h.jsonl --quiet --fields version=v'))
+        self.records(PUT, GET, PUT | {'value': ''}, GET | {'result': None})
+        self.expect('faultline check h.jsonl --quiet', 0, 'not checked: .*missing or held an empty text')
+        self.sh('faultline check h.jsonl --fields f.read=get,f.write=put', 1)
+        self.events(('invoke', 0, 'txn', [['w', 1, 5]]), ('ok', 0, 'txn', [['w', 1, 5]]),
+                    ('invoke', 0, 'txn', [['r', 2, None]]), ('ok', 0, 'txn', [['r', 1, 5]]))
+        self.expect('faultline check h.jsonl --quiet', 0, 'not checked: .*another key')
 
     def test_a_level_of_sessions_needs_the_clients(self):
         self.records(PUT | {'client': None}, GET | {'client': None})
@@ -68,7 +104,10 @@ class Guesses(AsAUser):
         for header, code in (('start_us,took_ms', 0), ('start_us,took_us', 1), ('start,took', 1), ('start,took_ms', 64)):
             self.write('h.csv', f'{header},client,op,key,value\n{rows}')
             self.sh('faultline check h.csv', code)
-        self.write('h.csv', rows)
+        self.expect('faultline check h.csv', 64, 'time-unit=UNIT')
+        self.sh('faultline check h.csv --fields time-unit=us')
+        self.sh('faultline check h.csv --fields time-unit=us,duration-unit=us', 1)
+        self.write('h.csv', '\n' + rows.replace('\n', '\r\r\n\n'))
         self.expect('faultline check h.csv', 64, 'by their positions')
         self.expect('faultline check h.csv --fields call=1,duration=2,process=3,f=4,key=5,value=6', 1, '3 succeeded')
 
