@@ -45,6 +45,16 @@ Fields FileFields::of(OperationIndex operation) const {
     if (event == none || !history_.packed(event).empty() || !history_.value(event).is_map()) continue;
     fields.merge(fields_in(path_of(role, function_of(history_, operation)), history_.value(event)));
   }
+  const std::string& f = function_of(history_, operation);
+  if (completed == none || !mapped::is_read(f) || layout_.mapping.find(mapped::Role::call) == nullptr) return fields;
+  // The result of a record may be [value found], or a status beside the value.
+  const Value &asked = history_.value(invoked), &answer = history_.value(completed);
+  if (answer.is_pair() && answer.as_list()[1].is_boolean()) {
+    for (const std::size_t i : {0, 1})
+      fields.emplace(path_of(mapped::Role::result, f) + "." + std::to_string(i), answer.as_list()[i]);
+  }
+  if (!mapped::is_blank(asked) && !mapped::is_blank(answer) && asked != answer && !asked.is_map())
+    fields.emplace(path_of(mapped::Role::value, f), asked);
   return fields;
 }
 

@@ -23,7 +23,7 @@ class FileFields {
   [[nodiscard]] const History& history() const { return history_; }
   [[nodiscard]] const mapped::Layout& layout() const { return layout_; }
 
-  // The unread fields of both events, and the members of an argument or result that was read as a whole map.
+  // The unread fields of both events, the members of an argument or result that was read whole, and a read's argument.
   [[nodiscard]] Fields of(OperationIndex operation) const;
   // Those that may be part of the answer. What an event knew at the invocation is not, but a record has all there.
   [[nodiscard]] Fields of_answer(OperationIndex operation) const;

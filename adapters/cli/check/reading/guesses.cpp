@@ -79,7 +79,7 @@ bool doubts_values(const MappingProposal& proposal) {
 }
 
 MappingProposal completed(MappingProposal proposal, const FileFields& unread, OutcomeContext context) {
-  for (const std::string& path : possible_keys(unread)) proposal.open_fields.insert(path);
+  for (const std::string& path : possible_keys(unread, proposal.places)) proposal.open_fields.insert(path);
   proposal.open_fields.erase(proposal.places.argument);
   proposal.open_fields.erase(proposal.places.result);
   context.places = proposal.places;

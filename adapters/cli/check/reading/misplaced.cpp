@@ -28,8 +28,9 @@ struct Columns {
   [[nodiscard]] const std::unordered_set<Value>& as_read() const { return by_path.at(""); }
   // What was read is nothing, a wrapper, or a status.
   [[nodiscard]] bool may_be_elsewhere() const {
-    return std::ranges::all_of(as_read(),
-                               [](const Value& value) { return value.is_map() || mapped::usual_outcome(value); });
+    return std::ranges::all_of(as_read(), [](const Value& value) {
+      return value.is_map() || value.is_pair() || mapped::usual_outcome(value);
+    });
   }
 };
 
@@ -55,13 +56,15 @@ bool have_same_members(const Columns& arguments, const Columns& results) {
 }
 
 Places best_places(const Columns& arguments, const Columns& results, bool has_appends) {
-  const bool may_move_arguments = arguments.may_be_elsewhere(), may_move_results = results.may_be_elsewhere();
+  const bool may_move_arguments = arguments.may_be_elsewhere(),
+             may_move_results = results.may_be_elsewhere() || results.as_read().size() == 1;
   Places best;
   std::pair<bool, std::size_t> best_rank;
   for (const auto& [argument, written] : arguments.by_path) {
     if (!argument.empty() && (!may_move_arguments || names_circumstance(argument))) continue;
     for (const auto& [result, seen] : results.by_path) {
       if (!result.empty() && (!may_move_results || names_circumstance(result))) continue;
+      if (name_has_part(result, {"want", "expect", "last", "prev"})) continue;  // The test says what it wished for.
       // A number that writes have too, such as an id, equals a written value by chance.
       const auto on_writes = arguments.by_path.find(result);
       const bool counts = !result.empty() && result != argument && on_writes != arguments.by_path.end() &&
@@ -106,20 +109,22 @@ Places places_of_values(const FileFields& unread) {
     const Value& value = history.value(is_answer ? history.completed(o) : history.invoked(o));
     fields[""] = f == "cas" && value.is_pair() ? value.as_list()[1] : value;
     if ((is_answer ? arguments : results).as_read().contains(fields[""])) return {};
+    // The argument of a read may be its key.
+    if (is_answer && value == history.key(history.invoked(o))) fields.erase("");
     (is_answer ? results : arguments).add(fields);
   }
   if (have_same_members(arguments, results)) return {};
   return best_places(arguments, results, std::ranges::count(history.functions(), "append") > 0);
 }
 
-std::vector<std::string> possible_keys(const FileFields& unread) {
+std::vector<std::string> possible_keys(const FileFields& unread, const Places& places) {
   const History& history = unread.history();
   if (history.keys().size() > 1 || history.operation_count() == 0 || unread.layout().mapping.tells(mapped::Role::key))
     return {};
   std::map<std::string, std::unordered_set<Value>> columns;
   for (const auto& [path, value] : unread.of(0)) {
     const bool is_in_argument = path.starts_with(unread.path_of(mapped::Role::value, "") + ".");
-    const bool is_data = is_in_argument && !name_has_part(path, {"key"});
+    const bool is_data = is_in_argument && places.argument.empty() && !name_has_part(path, {"key"});
     if (!names_circumstance(path) && !is_data && columns.size() < most_columns) columns.try_emplace(path);
   }
   for (OperationIndex o = 0; o < history.operation_count() && !columns.empty(); ++o) {

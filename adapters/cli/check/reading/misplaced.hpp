@@ -22,7 +22,7 @@ Operation operation_with(const FileFields& unread, const Places& places, Operati
 Places places_of_values(const FileFields& unread);
 
 // In a history without keys: the fields that every operation has, and whose values repeat.
-std::vector<std::string> possible_keys(const FileFields& unread);
+std::vector<std::string> possible_keys(const FileFields& unread, const Places& places = {});
 
 // If operations of one name all lack an argument that they need: their unread fields, and those of reads without results.
 std::set<std::string> possible_arguments(const FileFields& unread);

@@ -182,7 +182,8 @@ class OutcomeSurvey {
     const std::string& f = function_of(history_, o);
     const Value& asked = history_.value(history_.invoked(o));
     if (answer == asked || (asked.is_pair() && std::ranges::count(asked.as_list(), answer) > 0)) return;
-    if (f != "cas" && (written_.contains(answer) || !suggests_failure("", answer))) return;
+    const bool may_be_status = answer.is_null() || (mapped::is_word(answer) && !written_.contains(answer));
+    if (f != "cas" && !may_be_status) return;
     WordColumn& column = successes_[f].columns[unread_.path_of(mapped::Role::result, f)];
     column.is_result = true;
     column.add(answer, o);
@@ -330,11 +331,18 @@ class OutcomeSurvey {
     if (plain.of_answered_reads.contains(word) && !is_filled_in) return false;
     if (suggests_failure(path, word)) return !name_has_part(path, {"swapped"});
     if (names_circumstance(path) || !plain.varies) return false;
+    if (column.is_result) return !column.is_data && !mapped::is_blank(word);
     if (column.is_data) return !column.has_numbers && column.by_word.size() > 1 && !mapped::is_blank(word);
+    if (name_has_part(path, {"code", "stat", "res", "repl"})) return true;
+    // The reads that got their answer show the word for success, and some writes must have it too.
+    const auto is_on_writes = [&](const Value& success) { return plain.of_writes.contains(success); };
+    const std::set<Value>& successes = plain.of_answered_reads;
+    if (!plain.of_writes.empty() && !std::ranges::all_of(successes, is_zero_value))
+      return successes.size() == 1 && std::ranges::all_of(successes, is_on_writes);
     const auto is_code = [](const auto& other) {
       return !other.first.is_integer() || other.first.as_integer() <= 1 || other.first.as_integer() >= 200;
     };
-    return name_has_part(path, {"code", "stat", "rc"}) || std::ranges::all_of(column.by_word, is_code);
+    return (successes.contains(0) && is_on_writes(0)) || std::ranges::all_of(column.by_word, is_code);
   }
 
   const FileFields& unread_;

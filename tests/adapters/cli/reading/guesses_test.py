@@ -52,8 +52,19 @@ class Guesses(AsAUser):
 
     def test_a_violation_stands_beside_fields_that_describe_its_circumstances(self):
         rows = [PUT, GET, PUT | {'value': 'q'}, GET]
-        self.records(*[row | {'key': None, 'id': n, 'server': 'aaba'[n], 'attempt': n % 2, 'stale': n == 3} for n, row in enumerate(rows)])
+        self.records(*[row | {'key': None, 'id': n, 'tag': f't{n}', 'server': 'aaba'[n], 'attempt': n % 2, 'stale': n == 3} for n, row in enumerate(rows)])
         self.expect('faultline check h.jsonl', 1, 'stale-read')
+
+    def test_a_correct_store_is_not_accused_because_of_where_its_answers_are(self):
+        other = PUT | {'value': 'q'}
+        nested = [{'key': None, 'op': 'put', 'input': {'slot': n, 'value': n + 5}} for n in (1, 2)]
+        for entry, rows in (('put.OUTCOME.grpc=14', [PUT | {'grpc': 0}, other | {'grpc': 14}, GET | {'grpc': 0}]),
+                            ('put.OUTCOME.result=MOVED', [PUT | {'result': 'STORED'}, other | {'result': 'MOVED'}, GET]),
+                            ('result=body', [PUT | {'result': 200}, GET | {'result': 200, 'body': 'p'}]),
+                            ('result=result.0', [PUT, GET | {'result': ['p', True]}]),
+                            ('FIELD=input.slot', [*nested, GET | {'key': None, 'input': {'slot': 1}, 'result': 6}])):
+            self.records(*rows)
+            self.expect('faultline check h.jsonl', 64, entry)
 
     def test_size_does_not_decide_whether_a_flag_matters(self):
         for keys in (2, 3000):

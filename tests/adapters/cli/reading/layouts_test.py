@@ -113,7 +113,7 @@ class RenamedLayout:
         self.yes, self.no = rng.choice([(True, False), (True, None), (False, True), (0, 1), (200, 504), (invented(), invented()), ('', invented())])
         self.flag = rng.choice([invented(), 'ok']) if self.yes is True else invented()
         self.noise, self.noises = invented(), rng.choice([[True, False], ['p', 'q', 'r'], range(1000, 9000)])
-        self.fills_all, self.form = rng.random() < 0.5, rng.choice(['flat', 'nested', 'csv'])
+        self.fills_all, self.form = rng.random() < 0.5, rng.choice(['flat', 'nested', 'wrapped', 'csv'])
 
     def text(self, made):
         rows = []
@@ -121,7 +121,8 @@ class RenamedLayout:
             key, asked, answer = ({name: operation.get(role, '')} if role in operation or self.fills_all else {} for role, name in self.names.items())
             answer[self.flag] = self.yes if operation['answered'] else self.no
             envelope = {'client': n % 3, 'call': 10 + 10 * n, 'return': 15 + 10 * n, 'op': operation['op'], self.noise: self.rng.choice(self.noises)}
-            rows.append(envelope | key | ({'input': asked, 'output': answer} if self.form == 'nested' else asked | answer))
+            fields = {'nested': key | {'input': asked, 'output': answer}, 'wrapped': {'input': key | asked, 'output': answer}}
+            rows.append(envelope | fields.get(self.form, key | asked | answer))
         return file_text(rows, self.form)
 
     def role_of(self, name):
