@@ -511,8 +511,7 @@ Result<Verdict> check(const History& history, std::string_view name, const Check
       make_model(model, {.initial = options.initial, .least_first = options.least_first, .capacity = options.capacity});
   if (!made) return made.error();
   auto verdict = check(history, made.value(), options);
-  if (verdict && verdict.value().kind == VerdictKind::invalid)
-    tell_hinges(history, model, with_explaining_deadline(options, verdict.value()), verdict.value());
+  if (verdict && verdict.value().kind == VerdictKind::invalid) tell_hinges(history, model, options, verdict.value());
   return verdict;
 }
 

@@ -2,6 +2,7 @@
 
 #include <faultline/tested.hpp>
 
+#include "explain/time_limit.hpp"
 #include "recording_hints.hpp"
 
 namespace faultline {
@@ -54,8 +55,9 @@ std::string hinge_of_direction(const History& history, std::string_view model, C
 
 void tell_hinges(const History& history, std::string_view model, const CheckOptions& options, Verdict& verdict) {
   if (!options.explain || history.operation_count() > most_operations) return;
-  const std::string hinge = hinge_of_direction(history, model, options);
-  if (hinge.empty()) return add_recording_hint(history, options, verdict);
+  const CheckOptions limited = with_explaining_deadline(options, verdict);
+  const std::string hinge = hinge_of_direction(history, model, limited);
+  if (hinge.empty()) return add_recording_hint(history, limited, verdict);
   verdict.reason += " " + hinge;
   if (!verdict.anomalies.empty()) verdict.anomalies.front().sentence += " " + hinge;
 }

@@ -11,7 +11,7 @@ SCRIPTS = ['tests/install/bare-root', 'tests/install/stand-ins', 'tests/kernel/r
            'tests/bench/registers', 'tests/bench/recorded']
 PARTS = ['debian-12', 'debian-13', 'stand-ins', 'kernel', 'deterministic', 'benchmarks']
 TESTS = ['bare-root bookworm', 'bare-root trixie', 'stand-ins build/bench/bin/faultline', 'run build/quick', 'SEEDS=15 deterministic', 'page',
-         'registers']
+         'registers', 'recorded']
 
 
 def packages_by_group():
@@ -56,7 +56,7 @@ class Extended(AsAUser):
 
     def test_a_part_ends_when_its_build_or_its_packages_fail(self):
         self.stub('bin/cmake', 1)
-        self.assertEqual(self.reached('tests/extended kernel benchmarks', 1), ['page', 'registers'])
+        self.assertEqual(self.reached('tests/extended kernel benchmarks', 1), ['page', 'registers', 'recorded'])
         self.stub('.ci/install', 3)
         self.assertEqual(self.reached('tests/extended', 1), [])
 

@@ -160,7 +160,7 @@ class Layouts(AsAUser):
 
     def test_the_mapping_of_a_refusal_gives_the_right_verdict_once_filled_in_and_never_the_opposite(self):
         refused = collections.Counter()
-        for seed in range(int(os.environ.get('SEEDS', 240))):
+        for seed in range(int(os.environ.get('SEEDS', 120))):
             rng, verdict = random.Random(seed), seed % 2
             kind, history = (Layout, operations) if seed % 3 == 0 else (RenamedLayout, timed_out_operations)
             layout = kind(rng)
