@@ -45,6 +45,9 @@ class Explainer {
 
  private:
   void find_prefix() {
+    // The search cannot be stopped, and takes long for a core that there was no time to shrink.
+    constexpr std::size_t most_when_late = 100;
+    if (core_.items.size() > most_when_late && !model_.keeps_changes && budget_.stopped()) return;
     const BruteForceResult found = model_.search(core_.items, max_prefix_steps);
     if (found.kind != VerdictKind::invalid) return;  // out of steps: what was found need not be the longest
     prefix_known_ = true;
@@ -293,7 +296,7 @@ Anomaly explain(const History& history, const ModelView& model, const Items& ite
   if (model.name == "register" || model.name == "cas-register") {
     if (auto widest = widest_stale_read(history, items); !widest.empty()) suspected.core = std::move(widest);
   }
-  if (suspected.core.empty()) suspected.died_at = first_failure(items, found.died_at, engine, budget);
+  if (suspected.core.empty()) suspected.died_at = first_failure(model, items, found.died_at, engine, budget);
   Core core = shrink(model, items, suspected, engine, budget);
   Anomaly anomaly = Explainer(history, model, items, core, engine, budget).run();
   if (auto other = core_with_relaxed_cas(history, model, items, core, anomaly, engine, budget);

@@ -305,13 +305,17 @@ EventIndex Core::last_completion() const {
   return last;
 }
 
-EventIndex first_failure(const Items& items, EventIndex died_at, const Engine& engine, const Budget& budget) {
+EventIndex first_failure(const ModelView& model, const Items& items, EventIndex died_at, const Engine& engine,
+                         const Budget& budget) {
   // Together these prefixes are shorter than the one that is known to fail.
   for (std::size_t length = 64; 2 * length < items.size() && items[2 * length].invoked < died_at; length *= 4) {
     std::uint64_t polls = 0;
     const Budget step{.stop = [&] { return ++polls > 50 + length / 20 || budget.stopped(); },
                       .memory_limit = budget.memory_limit};
-    const SearchResult found = engine(cut(items, items[length].invoked), step);
+    Items prefix = cut(items, items[length].invoked);
+    // Engines take no read without a result.
+    std::erase_if(prefix, [&](const Item& item) { return item.completed == none && model.observer(item.call); });
+    const SearchResult found = engine(prefix, step);
     if (found.kind == VerdictKind::invalid) return std::min(found.died_at, items[length].invoked);
     if (found.kind == VerdictKind::unknown) break;
   }

@@ -38,6 +38,7 @@ Core shrink(const ModelView& model, const Items& items, const SearchResult& foun
 
 // The completion with which the items first have no legal order, as far as short searches tell. An engine that refutes
 // a superset of all orders may die much later than that. REQUIRES: the items up to `died_at` have no legal order.
-EventIndex first_failure(const Items& items, EventIndex died_at, const Engine& engine, const Budget& budget);
+EventIndex first_failure(const ModelView& model, const Items& items, EventIndex died_at, const Engine& engine,
+                         const Budget& budget);
 
 }  // namespace faultline

@@ -122,20 +122,22 @@ std::vector<Remark> remarks_on(const History& history, std::span<const Mapping> 
 
 std::optional<Remark> missing_key_errors(const History& history, const Mapping& mapping) {
   Counts errors;
-  std::string pattern;
+  std::string error_entry, pattern;
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
     if (history.outcome(o) == Outcome::ok || !is_read(history.functions()[history.operation_function(o)])) continue;
-    const Value& error = history.operation_extra(o, "error");
+    const Value::Entry* other = history.operation_extra(o, "error").is_null() ? missing_key_field(history, o) : nullptr;
+    const Value& error = other == nullptr ? history.operation_extra(o, "error") : other->second;
     const std::string text = missing_key_text(error);
     const auto decides = [&](const Entry& entry) { return is_outcome(entry.role) && matches(entry.word, error); };
     if (text.empty() || std::ranges::any_of(mapping.entries, decides)) continue;
     errors.add(text);
+    if (pattern.empty() && other != nullptr) error_entry = fmt::format("error={},", quoted_word(word_of(other->first)));
     if (pattern.empty()) pattern = quoted_word(is_word(error) ? text : "*" + text + "*");
   }
   if (errors.total() == 0) return std::nullopt;
   return Remark{"missing-key-errors", errors.total(),
                 fmt::format("reads with the error {} are not checked; {} checks them as reads of a missing key",
-                            errors.summary(), mapping.advice("absent=" + clip(pattern, 200)))};
+                            errors.summary(), mapping.advice(error_entry + "absent=" + clip(pattern, 200)))};
 }
 
 }  // namespace faultline::mapped

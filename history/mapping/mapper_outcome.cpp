@@ -113,6 +113,13 @@ Mapper::Stated Mapper::with_flags(const Stated& stated, bool has_unknown_error) 
       stated.role == Role::info || (!stated.role && (has_unknown_error || (flagged && !has_returned())));
   const bool is_absent_by_default = stated.role == Role::absent && stated.word->is_boolean() && has_unknown_error;
   if (flagged == Role::info || is_absent_by_default) return Stated{Role::info};
+  // A word or code for a missing key is the answer of a read, whatever its status.
+  for (const Entry* entry : entries(Role::absent)) {
+    const bool is_unsuccessful_read = may_find_nothing(f_) && stated.role.value_or(Role::ok) != Role::ok;
+    const Value* word = is_unsuccessful_read && !entry->path.empty() ? row_.find(entry->path) : nullptr;
+    const bool is_reason = word != nullptr && !word->is_boolean() && !is_blank(*word) && *word != Value(0);
+    if (is_reason && matches(entry->word, *word)) return Stated{Role::absent, word};
+  }
   const auto is_explicit = [&](const Entry* entry) {
     const Value* found = entry->role == flagged ? row_.find(entry->path) : nullptr;
     return found != nullptr && !is_blank(*found) && *found != Value(false) && matches(entry->word, *found);
@@ -183,6 +190,7 @@ void Mapper::note_success(const std::string& path, const Value& word) {
 
 // Whether the entries for the flag's path say what this word means. One for true or false implies its opposite.
 bool Mapper::is_settled(const Entry& flag, const Value& word) {
+  if (word.is_map()) return true;
   for (const Entry& other : mapping_.entries) {
     if (other.path != flag.path || (!other.operation.empty() && other.operation != f_)) continue;
     if (!is_outcome(other.role) || matches(other.word, word)) return true;
@@ -214,6 +222,16 @@ std::vector<Value::Entry> Mapper::assumptions(const Stated& stated, const Conten
     }
   }
   if (!is_success) return assumed;
+  // Where answers are maps, a line without one may have got no answer.
+  for (const Entry* result : entries(Role::result)) {
+    const std::string parent = result->path.substr(0, result->path.find('.'));
+    if (stated.role || result->is_given || parent == result->path) continue;
+    if (const Value* answer = row_.find(parent); answer != nullptr && !answer->is_null()) {
+      note_success(parent, "*");
+    } else {
+      assumed.emplace_back(parent, Value());
+    }
+  }
   for (const Entry* flag : selected_->flags) {
     if (flag->role == Role::absent || flag->role == Role::invoke) continue;
     const Value* found = row_.find(flag->path);

@@ -87,4 +87,15 @@ std::string missing_key_text(const Value& error) {
   return is_listed(whole, word) || std::ranges::any_of(parts, is_part) ? word_of(error) : std::string();
 }
 
+const Value::Entry* missing_key_field(const History& history, OperationIndex operation) {
+  for (const EventIndex event : {history.completed(operation), history.invoked(operation)}) {
+    if (event == none || !history.extra(event).is_map()) continue;
+    for (const Value::Entry& field : history.extra(event).as_map()) {
+      if (field.first != Value("error") && is_word(field.second) && !missing_key_text(field.second).empty())
+        return &field;
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace faultline::mapped

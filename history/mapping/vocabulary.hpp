@@ -31,6 +31,9 @@ bool says_no_error(const Value& error);
 // The text within an error that says that the key does not exist, such as "ErrNoKey"; empty if there is none.
 std::string missing_key_text(const Value& error);
 
+// The first of an operation's other fields that holds such a text, with its name; null if there is none.
+const Value::Entry* missing_key_field(const History& history, OperationIndex operation);
+
 inline bool is_read(std::string_view f) { return f == "read" || f == "get"; }
 // Whether a correct system may answer the operation with "no".
 inline bool is_refusable(std::string_view f) { return is_listed(" cas cad acquire release transfer txn ", f); }

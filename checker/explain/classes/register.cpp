@@ -314,12 +314,21 @@ class Registers {
       const Fact* write = seal(value, *read);
       if (write == nullptr && hinges_on({read}) && facts_.was_right_before(*read, read->invoked))
         write = latest_other(value, *read);
-      if (write == nullptr) continue;
+      if (write == nullptr || is_written_anew(*write, *read)) continue;
       return make("stale-read", *read, write,
                   fmt::format("{}, although {} the read began.", capital(facts_.saw(*read)),
                               facts_.had_completed_before(*write, *read)));
     }
     return std::nullopt;
+  }
+
+  // A write of the value that was read began after the other operation and in time for the read, so the value is not an
+  // old one. A cas counts only if it was acknowledged.
+  bool is_written_anew(const Fact& other, const Fact& read) const {
+    return std::ranges::any_of(ever(*sight(read)), [&](const Fact* y) {
+      const bool writes = !is_cas(*y) || (y->certain() && sight(*y) != product(*y));
+      return writes && before(other, *y) && !before(read, *y);
+    });
   }
 
   const Fact* latest_other(const Value& value, const Fact& read) const {
@@ -341,7 +350,7 @@ class Registers {
         if (fresh == old) continue;
         const bool is_older = cannot_come_back(*newer, *older) ||
                               (hinges_on({newer, older}) && facts_.was_right_before(*older, newer->invoked));
-        if (!is_older) continue;
+        if (!is_older || is_written_anew(*newer, *older)) continue;
         return make("inversion", *older, newer, inversion_sentence(facts_, *newer, *older));
       }
     }

@@ -173,6 +173,13 @@ bool exclude_each_other(const Acts& acts, const Act& a, const Act& b) {
   return !has_order(plain);
 }
 
+bool is_written_between(const Acts& acts, const Act& other, const Act& read) {
+  return std::ranges::any_of(acts, [&](const Act& act) {
+    const bool gives_it = act.is_acknowledged() && act.gives == read.needs && act.needs != act.gives;
+    return gives_it && act.begin > other.end && act.begin < read.end;
+  });
+}
+
 Acts named_in(const Acts& acts, const std::string& sentence) {
   static const std::regex client(R"([Cc]lient (\d+))");
   Acts named;
@@ -198,11 +205,13 @@ void expect_true_class(const Acts& acts, const std::string& name, const Acts& na
     const Act& change = name == "stale-read" ? named.at(1) : first;
     EXPECT_TRUE(change.is_acknowledged() && change.end < read.begin && change.gives != read.needs);
     EXPECT_TRUE(may_hold(acts, read.needs, -1, read.begin));
+    EXPECT_FALSE(is_written_between(acts, change, read));
     EXPECT_TRUE(was_replaced(acts, read, change));
     const Acts observers = change.needs == change.gives ? Acts{read, change} : Acts{read};
     EXPECT_FALSE(has_order(changes_with(acts, forever, observers)));
   } else if (name == "inversion") {
     const Act& second = named.at(1);
+    EXPECT_FALSE(is_written_between(acts, first, second));
     EXPECT_LT(first.end, second.begin);
     EXPECT_TRUE(may_hold(acts, second.needs, -1, first.end));
   } else if (name == "lost-update") {
@@ -254,6 +263,17 @@ TEST(Claims, HoldInTheRecordedHistory) {
   for (const char* name : {"stale-read", "inversion", "lost-update", "never-written", "failed-write", "future-read",
                            "cas-impossible", "no-legal-order"})
     EXPECT_GT(classes[name], 0) << name;
+}
+
+TEST(Claims, AShorterPrefixIsTriedWhileReadsAreInFlight) {
+  History history;
+  for (int round = 0; round < 100; ++round) {
+    const auto get = history.invoke(1, "get");
+    history.ok(history.invoke(0, "put", "a"));
+    history.ok(history.invoke(0, "append", "b"));
+    history.ok(get, round < 99 ? "ab" : "c");
+  }
+  EXPECT_EQ(check(history, "kv", {}).value().anomalies.at(0).name, "never-written");
 }
 
 TEST(Claims, TwoCasFromOneValueAreALostUpdateWhoeverReadsThem) {

@@ -267,6 +267,13 @@ class Guesses {
     for (const OtherReading& reading : readings) {
       if (reading.changes.size() > likely.changes.size() && verdict_with(reading) != VerdictKind::invalid)
         return reading;
+      // Nor may the reported violation rest on an operation that was refused.
+      OtherReading refused = likely;
+      for (const OtherReading::Change& change : reading.changes) {
+        if (change.field->may_be_refusal && change.word->doubt == OutcomeWord::Doubt::possible)
+          refused.changes.push_back({change.field, change.word, mapped::Role::fail});
+      }
+      if (refused.changes.size() > likely.changes.size() && verdict_with(refused) == VerdictKind::valid) return refused;
     }
     return std::nullopt;
   }

@@ -151,7 +151,8 @@ class Rereading {
     if (errors == nullptr) return {};
     const auto found_no_key = [&](OperationIndex o) {
       return history_.outcome(o) != Outcome::ok && mapped::is_read(f_of(o)) &&
-             !mapped::missing_key_text(history_.operation_extra(o, "error")).empty();
+             (!mapped::missing_key_text(history_.operation_extra(o, "error")).empty() ||
+              mapped::missing_key_field(history_, o) != nullptr);
     };
     if (!is_refuted_if_absent(found_no_key)) return {};
     return Error::bad_input(

@@ -42,7 +42,8 @@ bool suggests_success(const std::string& path, const Value& word) {
 
 bool suggests_failure(const std::string& path, const Value& word) {
   if (suggests_success(path, word)) return false;
-  if (names_failure(path) || proves_nothing(word)) return true;
+  if (names_failure(path) || (!word.is_integer() && proves_nothing(word))) return true;
+  if (word.is_integer()) return word.as_integer() >= 400 && name_has_part(path, {"http", "code", "stat"});
   if (word == Value(false)) return names_success(path);
   return mapped::is_word(word) && (mapped::usual_outcome(word) || names_failure(mapped::word_of(word)));
 }
@@ -112,13 +113,15 @@ class OutcomeSurvey {
     for (OperationIndex o = 0; o < history_.operation_count(); ++o) note_argument(o);
     for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
       if (history_.outcome(o) == Outcome::ok) collect_success(o);
-      if (history_.outcome(o) == Outcome::fail) collect_failure(o);
+    }
+    for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
+      if (history_.outcome(o) == Outcome::fail || history_.outcome(o) == Outcome::info) collect_failure(o);
     }
     for (auto& [f, successes] : successes_) successes.add_missing();
     for (const auto& [f, successes] : successes_) {
       for (const auto& [path, column] : successes.columns) weigh(f, path, column);
     }
-    for (const auto& [f, words] : failures_) add_all(OutcomeField::Kind::failure, f, "", words);
+    for (const auto& [place, words] : failures_) add_all(OutcomeField::Kind::failure, place.first, place.second, words);
     for (const auto& [f, words] : markers_) add_all(OutcomeField::Kind::missing_key, f, "", words);
     for (const auto& [f, words] : error_results_) add_all(OutcomeField::Kind::unread, f, result_path(f), words);
     return std::move(found_);
@@ -202,19 +205,43 @@ class OutcomeSurvey {
     const bool says_nil =
         mapped::is_word(result) && mapped::is_listed(" nil null none ", mapped::squeezed(result.as_text()));
     const bool says_missing = mapped::is_word(result) && !mapped::missing_key_text(result).empty();
-    const bool is_marker = is_empty || says_nil || says_missing || result == Value("") || result == Value(-1);
+    // Protocols answer with words in capitals, such as END.
+    const bool is_reply = mapped::is_word(result) && result.as_text().size() > 2 && !suggests_failure("", result) &&
+                          result.as_text().find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == std::string_view::npos;
+    const bool is_marker =
+        is_empty || is_reply || says_nil || says_missing || result == Value("") || result == Value(-1);
     if (!is_marker && !(mapped::is_word(result) && suggests_failure("", result))) return;
     has_result_[o] = false;
     OperationsByWord& words = (is_marker ? markers_ : error_results_)[read.f];
     if (words.size() < most_words || words.contains(result)) words[result].push_back(o);
   }
 
+  // An unread field that is empty in all successes may say why an operation failed.
+  bool collect_reason(OperationIndex o) {
+    const std::string& f = function_of(history_, o);
+    for (const auto& [path, word] : unread_.of_answer(o)) {
+      if (!mapped::is_word(word) || mapped::is_blank(word) || names_circumstance(path)) continue;
+      const bool is_assumed = history_.outcome(o) == Outcome::fail && !assumptions(o).empty();
+      const bool may_be_absent = mapped::is_read(f) && !mapped::missing_key_text(word).empty();
+      const auto column = successes_[f].columns.find(path);
+      const auto is_blank = [](const auto& counted) { return mapped::is_blank(counted.first); };
+      const bool is_reason =
+          column == successes_[f].columns.end() || std::ranges::all_of(column->second.by_word, is_blank);
+      if (!may_be_absent && !(is_assumed && is_reason)) continue;
+      OperationsByWord& words = failures_[{f, path}];
+      if (words.size() == most_words && !words.contains(word)) continue;
+      words[word].push_back(o);
+      return true;
+    }
+    return false;
+  }
+
   // A file that marks unknown outcomes in another way shows that its failures are certain, unless their error denies it.
   void collect_failure(OperationIndex o) {
-    if (assumptions(o).empty()) return;
+    if (collect_reason(o) || history_.outcome(o) != Outcome::fail || assumptions(o).empty()) return;
     const Value& error = history_.operation_extra(o, "error");
     if (is_failed_precondition(error) || (has_unknown_outcomes_ && !proves_nothing(error))) return;
-    OperationsByWord& words = failures_[function_of(history_, o)];
+    OperationsByWord& words = failures_[{function_of(history_, o), ""}];
     const bool is_told_by_error = mapped::is_word(error) && (words.size() < most_words || words.contains(error));
     words[is_told_by_error ? error : assumptions(o).front().second].push_back(o);
   }
@@ -351,9 +378,10 @@ class OutcomeSurvey {
   std::vector<bool> has_result_;  // by operation: it is a read that returned a value
   std::unordered_set<Value> written_;
   bool has_unknown_outcomes_ = false;
-  std::map<std::string, Successes> successes_;  // These four are by the name of the operation.
-  std::map<std::string, OperationsByWord> failures_, markers_, error_results_;
-  std::map<std::string, PlainWords> plain_words_;  // by path
+  std::map<std::string, Successes> successes_;  // These three are by the name of the operation.
+  std::map<std::string, OperationsByWord> markers_, error_results_;
+  std::map<std::pair<std::string, std::string>, OperationsByWord> failures_;  // by operation and path
+  std::map<std::string, PlainWords> plain_words_;                             // by path
   std::vector<OutcomeField> found_;
 };
 

@@ -88,7 +88,7 @@ std::optional<std::string> falling_version(const History& history, std::string_v
 }
 
 struct DroppedAnswers {
-  std::size_t nil_reads = 0, refusals = 0, short_replies = 0, found_flags = 0;
+  std::size_t nil_reads = 0, refusals = 0, short_replies = 0, found_flags = 0, failed_reads = 0;
   std::set<std::string_view> version_fields;
 };
 
@@ -105,6 +105,7 @@ DroppedAnswers count_dropped(const History& history, const Verdict& verdict, con
           checks_refusals && (options.failed_cas == FailedCas::observe || is_failed_precondition(error));
       if (!is_checked) ++dropped.refusals;
     }
+    if (history.outcome(o) == Outcome::fail && mapped::is_read(f)) ++dropped.failed_reads;
     if (history.outcome(o) != Outcome::ok) continue;
     if ((has_transactions || (verdict.model == "multi-register" && f == "read")) && !answers_every_read(history, o))
       ++dropped.short_replies;
@@ -140,6 +141,8 @@ std::vector<std::string> unchecked_parts(const ReadResult& read, const Verdict& 
     if (verdict.model == mvcc_model || (verdict.model == "versioned-kv" && field == "version")) continue;
     if (auto falling = falling_version(read.history, field)) parts.push_back(std::move(*falling));
   }
+  if (std::ranges::count(read.remarks, "mapping", &Remark::kind) > 0)
+    add(dropped.failed_reads, "reads that failed", "; if their key was missing, add absent=WORD to --fields");
   add(dropped.found_flags, "the field found", "; for reads, pass --fields absent.found=false");
   for (const std::string& text : verdict.ignored) {
     const std::size_t at = text.find(fmt::format(": {}", answers_not_judged));
@@ -149,11 +152,13 @@ std::vector<std::string> unchecked_parts(const ReadResult& read, const Verdict& 
     const bool splits_client =
         !options.consistency.empty() && mapped::is_listed(" overlapping-client equal-times ", remark.kind);
     constexpr std::string_view dropping =
-        " unread-fields dropped-answers found-blanks skipped-operations ignored-errors false-reads missing-key-errors ";
+        " unread-fields dropped-answers found-blanks skipped-operations ignored-errors false-reads missing-key-errors "
+        "unanswered-reads ";
     if (!splits_client && !mapped::is_listed(dropping, remark.kind)) continue;
-    constexpr std::string_view repetition = " that are not checked";
     std::string& text = parts.emplace_back(remark.text);
-    if (const std::size_t at = text.find(repetition); at != std::string::npos) text.erase(at, repetition.size());
+    for (const std::string_view repetition : {" that are not checked", ", which are not checked"}) {
+      if (const std::size_t at = text.find(repetition); at != std::string::npos) text.erase(at, repetition.size());
+    }
   }
   return parts;
 }

@@ -60,11 +60,24 @@ class Guesses(AsAUser):
         nested = [{'key': None, 'op': 'put', 'input': {'slot': n, 'value': n + 5}} for n in (1, 2)]
         for entry, rows in (('put.OUTCOME.grpc=14', [PUT | {'grpc': 0}, other | {'grpc': 14}, GET | {'grpc': 0}]),
                             ('put.OUTCOME.result=MOVED', [PUT | {'result': 'STORED'}, other | {'result': 'MOVED'}, GET]),
+                            ('get.OUTCOME.result=nil', [PUT, GET | {'result': {'value': 'p'}}, GET | {'result': None}]),
+                            ('put.OUTCOME.why=hung', [PUT | {'ok': False, 'why': 'hung'}, GET | {'ok': True}]),
+                            ('get.absent=END', [GET | {'result': 'END'}, PUT, GET]),
                             ('result=body', [PUT | {'result': 200}, GET | {'result': 200, 'body': 'p'}]),
                             ('result=result.0', [PUT, GET | {'result': ['p', True]}]),
                             ('FIELD=input.slot', [*nested, GET | {'key': None, 'input': {'slot': 1}, 'result': 6}])):
             self.records(*rows)
             self.expect('faultline check h.jsonl', 64, entry)
+
+    def test_a_failed_read_may_say_in_any_field_that_its_key_is_missing(self):
+        self.records(PUT, GET, {'op': 'get', 'status': 'error', 'why': 'no such key'})
+        self.expect('faultline check h.jsonl', 64, 'error=why,absent=no such key')
+        self.sh("faultline check h.jsonl --fields 'absent.why=no such key'", 1)
+        self.expect('faultline check h.jsonl --quiet --fields ignore=why', 0, 'not checked: reads without a result')
+
+    def test_a_cas_that_may_have_been_refused_is_not_blamed_for_a_later_violation(self):
+        self.records(PUT, cas('z', 'q', did=0), cas('p', 'r', did=1), GET | {'result': 'never'})
+        self.expect('faultline check h.jsonl', 64, 'cas.fail.did=0')
 
     def test_size_does_not_decide_whether_a_flag_matters(self):
         for keys in (2, 3000):
