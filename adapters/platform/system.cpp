@@ -48,6 +48,12 @@ extern "C" void on_interrupt(int) {
   ::_exit(130);
 }
 
+// A closing terminal and its shell each send SIGHUP, which must not count as a second Ctrl-C.
+extern "C" void on_hang_up(int) {
+  int no_interrupt = 0;
+  interrupt_count.compare_exchange_strong(no_interrupt, 1);
+}
+
 }  // namespace
 
 std::string utc_text(std::int64_t seconds) { return formatted_utc("%Y-%m-%d %H:%M:%S UTC", seconds); }
@@ -150,6 +156,11 @@ void install_signal_handlers() {
   sigemptyset(&action.sa_mask);
   sigaction(SIGINT, &action, nullptr);
   sigaction(SIGTERM, &action, nullptr);
+  struct sigaction inherited{};
+  sigaction(SIGHUP, nullptr, &inherited);
+  const bool is_under_nohup = inherited.sa_handler == SIG_IGN;
+  action.sa_handler = on_hang_up;
+  if (!is_under_nohup) sigaction(SIGHUP, &action, nullptr);
   action.sa_handler = SIG_IGN;
   sigaction(SIGPIPE, &action, nullptr);
 }

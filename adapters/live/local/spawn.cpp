@@ -21,6 +21,7 @@
 #include <faultline/live/programs.hpp>
 #include <faultline/text.hpp>
 
+#include "end_processes.hpp"
 #include "secrets/secrets.hpp"
 
 namespace faultline::live {
@@ -311,7 +312,7 @@ Result<CommandResult> run_command(const std::vector<std::string>& command, const
   const auto released = child.value().release();
   const bool ended = released.ok() && drain(out.value().reader, err.value().reader, result, until, is_stopping);
   const pid_t pid = child.value().pid();
-  if (!ended) ::kill(-pid, SIGKILL);
+  if (!ended) end_process_group(pid);
   int status = 0;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }

@@ -58,7 +58,7 @@ std::vector<char*> pointers(std::vector<std::string>& texts) {
 }
 
 std::vector<std::string> environment_of(const ChildCommand& command) {
-  std::vector<std::string> variables;
+  std::vector<std::string> variables = command.variables;
   for (char** variable = environ; *variable != nullptr; ++variable) {
     const std::string_view text(*variable);
     if (!command.path_first.empty() && text.starts_with("PATH=")) {
@@ -86,13 +86,14 @@ Result<Child> Child::start(const ChildCommand& command) {
     return error;
   }
   const pid_t parent = ::getpid();
+  const int death_signal = command.ends_at_once ? SIGKILL : SIGTERM;
   sigset_t all, before;
   ::sigfillset(&all);
   ::pthread_sigmask(SIG_SETMASK, &all, &before);
   const pid_t pid = ::fork();
   if (pid == 0)
-    become(words[0].c_str(), word_list.data(), variable_list.data(), out, err, command.ends_at_once ? SIGKILL : SIGTERM,
-           parent, command.inherits_descriptors);
+    become(words[0].c_str(), word_list.data(), variable_list.data(), out, err,
+           command.outlives_parent ? 0 : death_signal, parent, command.inherits_descriptors);
   const int problem = errno;
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   ::close(out);
@@ -132,6 +133,12 @@ std::optional<ChildEnd> Child::ended() {
   drop();
   if (WIFSIGNALED(status)) return ChildEnd{128 + WTERMSIG(status), WTERMSIG(status)};
   return ChildEnd{WEXITSTATUS(status), 0};
+}
+
+bool Child::awaits_terminal() const {
+  siginfo_t stop{};
+  if (pid_ <= 0 || ::waitid(P_PID, static_cast<id_t>(pid_), &stop, WSTOPPED | WNOHANG) != 0) return false;
+  return stop.si_pid == pid_ && stop.si_status != SIGSTOP;
 }
 
 void Child::signal(int number) const {

@@ -24,6 +24,8 @@ struct ChildCommand {
   std::filesystem::path out, err;  // files for stdout and stderr
   bool ends_at_once = false;       // SIGKILL instead of SIGTERM when this process dies
   bool inherits_descriptors = true;
+  bool outlives_parent = false;             // it gets no signal when this process dies
+  std::vector<std::string> variables = {};  // NAME=value, in addition to those of this process
 };
 
 struct ChildEnd {
@@ -43,6 +45,9 @@ class Child {
 
   [[nodiscard]] std::optional<ChildEnd> ended();  // does not wait
   void signal(int number) const;                  // to its whole group
+  [[nodiscard]] pid_t pid() const { return pid_; }
+  // Whether job control has stopped it since the last call, as it does when a background job prompts for a password.
+  [[nodiscard]] bool awaits_terminal() const;
   [[nodiscard]] int watched() const {
     return pidfd_;
   }  // readable when it has ended; -1 if the kernel has no such thing
