@@ -12,8 +12,10 @@
 
 #include <array>
 #include <ctime>
+#include <filesystem>
 #include <fstream>
 #include <memory>
+#include <sstream>
 #include <vector>
 
 #include <faultline/text.hpp>
@@ -121,9 +123,7 @@ Error refusal(int reason, bool shows_certificate) {
   }
 }
 
-}  // namespace
-
-Result<std::shared_ptr<const Tls>> make_tls(const Certificates& files) {
+Result<Tls::Context> load_context(const Certificates& files) {
   if (files.cert.empty() != files.key.empty()) {
     return Error::bad_input(files.key.empty() ? "--cert requires --key" : "--key requires --cert",
                             "name both files, e.g. --cert healthcheck-client.crt --key healthcheck-client.key");
@@ -153,11 +153,40 @@ Result<std::shared_ptr<const Tls>> make_tls(const Certificates& files) {
       return unusable("key", files.key, error.message(),
                       "it must be a private key in PEM without a passphrase (openssl pkey -in KEY -out PLAIN)");
   }
-  return std::shared_ptr<const Tls>(std::make_shared<Tls>(std::move(context), !files.cert.empty()));
+  return std::make_shared<asio::ssl::context>(std::move(context));
+}
+
+}  // namespace
+
+Result<Tls::Context> Tls::context() const {
+  std::string text;
+  for (const std::string& file : {files_.cacert, files_.cert, files_.key}) {
+    if (std::error_code ignored; !std::filesystem::is_regular_file(file, ignored)) continue;
+    std::ostringstream content;
+    content << std::ifstream(file, std::ios::binary).rdbuf();
+    text += content.str();
+  }
+  const std::scoped_lock lock(mutex_);
+  if (context_ && text == loaded_text_) return context_;
+  auto loaded = load_context(files_);
+  if (!loaded && context_) return context_;
+  if (!loaded) return loaded;
+  loaded_text_ = std::move(text);
+  context_ = loaded.value();
+  return loaded;
+}
+
+Result<std::shared_ptr<const Tls>> make_tls(const Certificates& files) {
+  auto tls = std::make_shared<const Tls>(files);
+  if (const auto loaded = tls->context(); !loaded) return loaded.error();
+  return tls;
 }
 
 TlsStream::TlsStream(boost::beast::tcp_stream& socket, const Tls& tls, const std::string& host, bool announces_http2)
-    : stream_(socket, tls.context()), host_(host), shows_certificate_(tls.shows_certificate()) {
+    : context_(tls.context().value()),
+      stream_(socket, *context_),
+      host_(host),
+      shows_certificate_(tls.shows_certificate()) {
   SSL* const ssl = stream_.native_handle();
   constexpr unsigned char http2[] = {2, 'h', '2'};
   if (announces_http2) SSL_set_alpn_protos(ssl, http2, sizeof http2);

@@ -1,13 +1,14 @@
 // What this side of TLS connections knows and shows, and what is wrong with the other side, in words.
 //
 // Any authority of `cacert` is trusted, also one that another one signed, as etcd's own tools do it.
-// Thread rules: a Tls is read only, any thread; a TlsStream belongs to its connection.
+// Thread rules: a Tls is for any thread; a TlsStream belongs to its connection.
 #pragma once
 
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/ssl/stream.hpp>
 #include <boost/beast/core/tcp_stream.hpp>
 
+#include <mutex>
 #include <string>
 
 #include "server.hpp"
@@ -16,16 +17,20 @@ namespace faultline::http {
 
 class Tls {
  public:
-  explicit Tls(boost::asio::ssl::context context, bool shows_certificate)
-      : context_(std::move(context)), shows_certificate_(shows_certificate) {}
+  using Context = std::shared_ptr<boost::asio::ssl::context>;
 
-  [[nodiscard]] bool shows_certificate() const { return shows_certificate_; }
-  // Asio wants it mutable, to make a stream of it; it is not changed.
-  [[nodiscard]] boost::asio::ssl::context& context() const { return context_; }
+  explicit Tls(Certificates files) : files_(std::move(files)) {}
+
+  [[nodiscard]] bool shows_certificate() const { return !files_.cert.empty(); }
+  // Loads the files again if they have changed. While they are unusable, as between the renewal of a certificate and that
+  // of its key, the last context stays. So only the first call can fail.
+  [[nodiscard]] Result<Context> context() const;
 
  private:
-  mutable boost::asio::ssl::context context_;
-  bool shows_certificate_;
+  const Certificates files_;
+  mutable std::mutex mutex_;  // guards the next two
+  mutable std::string loaded_text_;
+  mutable Context context_;
 };
 
 // TLS over a socket that somebody else owns, for one connection.
@@ -45,6 +50,7 @@ class TlsStream {
   [[nodiscard]] bool is_about_certificates(const boost::system::error_code& error) const;
 
  private:
+  Tls::Context context_;
   boost::asio::ssl::stream<boost::beast::tcp_stream&> stream_;
   std::string host_;
   bool shows_certificate_;
