@@ -136,7 +136,8 @@ LocalEnd local_end(const ClientOptions& options) { return {.address = options.fr
 class GatewayClient final : public live::Client {
  public:
   GatewayClient(boost::asio::any_io_executor executor, ClientOptions options)
-      : options_(std::make_shared<ClientOptions>(std::move(options))),
+      : executor_(executor),
+        options_(std::make_shared<ClientOptions>(std::move(options))),
         connection_(std::make_shared<Connection>(executor, options_->endpoint, options_->reply_bytes_max,
                                                  local_end(*options_))),
         keeper_(
@@ -153,12 +154,28 @@ class GatewayClient final : public live::Client {
   GatewayClient& operator=(const GatewayClient&) = delete;
 
   awaitable<Event> perform(Event invocation) override {
+    if (options_->route) follow_route();
     if (are_held(options_->codec.objects)) return hold_one(connection_, options_, keeper_, std::move(invocation));
     if (invocation.f == "watch") return Watcher::perform(watcher_, std::move(invocation));
     return perform_one(connection_, options_, std::move(invocation));
   }
 
  private:
+  void follow_route() {
+    const auto [node, gateway] = options_->route();
+    const Gateway& former = options_->endpoint;
+    if (node == options_->node && gateway.endpoint == former.endpoint && gateway.tls == former.tls) return;
+    const auto moved = std::make_shared<ClientOptions>(*options_);
+    moved->node = node;
+    moved->endpoint = gateway;
+    options_ = moved;
+    connection_->abandon();
+    connection_ = std::make_shared<Connection>(executor_, gateway, options_->reply_bytes_max, local_end(*options_));
+    Keeper::move_to(keeper_, gateway);
+    watcher_->move_to(connection_, options_);
+  }
+
+  boost::asio::any_io_executor executor_;
   std::shared_ptr<const ClientOptions> options_;
   std::shared_ptr<Connection> connection_;
   std::shared_ptr<Keeper> keeper_;

@@ -21,7 +21,7 @@ bool Keeper::still(const Value& lock, const Holdings::Lock& held) const {
 boost::asio::awaitable<void> Keeper::go(std::shared_ptr<Keeper> self, std::shared_ptr<Connection> connection,
                                         Value lock, Holdings::Lock held) {
   const Duration third = held.ttl / 3;
-  while (self->still(lock, held)) {
+  while (self->still(lock, held) && !connection->is_abandoned()) {
     self->outside_->diligence.kept(lock, held.token, std::chrono::steady_clock::now() - self->outside_->origin);
     // Whatever is answered, it goes on holding: see client.hpp.
     const Request request = keep_alive_request(held.lease);
@@ -39,9 +39,19 @@ void Keeper::keep(const std::shared_ptr<Keeper>& self, const Value& lock) {
   boost::asio::co_spawn(self->executor_, go(self, connection, lock, held->second), boost::asio::detached);
 }
 
+void Keeper::move_to(const std::shared_ptr<Keeper>& self, Gateway gateway) {
+  self->gateway_ = std::move(gateway);
+  self->abandon_connections();
+  for (const auto& [lock, held] : self->holdings_.locks) keep(self, lock);
+}
+
 void Keeper::abandon() {
   abandoned_ = true;
   for (const auto& [lock, held] : holdings_.locks) outside_->diligence.released(lock, held.token);
+  abandon_connections();
+}
+
+void Keeper::abandon_connections() {
   for (const auto& weak : connections_) {
     if (const auto connection = weak.lock()) connection->abandon();
   }

@@ -28,9 +28,12 @@ class Keeper {
   [[nodiscard]] Holdings& holdings() { return holdings_; }
   // As long as holdings().locks has it. REQUIRES: it has it.
   static void keep(const std::shared_ptr<Keeper>& self, const Value& lock);
+  // Renews the leases through another node from now on.
+  static void move_to(const std::shared_ptr<Keeper>& self, Gateway gateway);
   void abandon();
 
  private:
+  void abandon_connections();
   static boost::asio::awaitable<void> go(std::shared_ptr<Keeper> self, std::shared_ptr<Connection> connection,
                                          Value lock, Holdings::Lock held);
   [[nodiscard]] bool still(const Value& lock, const Holdings::Lock& held) const;

@@ -16,4 +16,7 @@ inline std::string range_of(const std::string& prefix, const std::string& first 
   return fmt::format(R"("key":"{}","range_end":"{}")", to_base64(start), to_base64(end));
 }
 
+// The body of a request that creates the key, with an empty value.
+inline std::string put_of(const std::string& key) { return fmt::format(R"({{"key":"{}"}})", to_base64(key)); }
+
 }  // namespace faultline::etcd

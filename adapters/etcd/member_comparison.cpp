@@ -53,8 +53,12 @@ Result<KeyStates> ask_keys(const ComparedMember& member, const std::string& pref
 }
 
 struct StoreHash {
-  std::string basis;  // hashes are comparable only if this is equal
+  // Hashes are comparable only if these two are equal.
+  std::string release;
+  std::int64_t compacted = 0;
   std::int64_t hash = 0;
+
+  [[nodiscard]] std::string basis() const { return fmt::format("etcd {}, compaction point {}", release, compacted); }
 };
 
 // What the hash covers depends on the compaction point, and has changed between releases.
@@ -71,7 +75,7 @@ Result<StoreHash> ask_hashkv(const Gateway& gateway, std::int64_t revision) {
   const auto hash = integer_field(object.value().root(), "hash");
   const auto compacted = integer_field(object.value().root(), "compact_revision");
   if (!hash || !compacted) return Error::environment("its reply has no hash");
-  return StoreHash{fmt::format("etcd {}, compaction point {}", version.value(), *compacted), *hash};
+  return StoreHash{version.value(), *compacted, *hash};
 }
 
 // Names and client URLs are left out, because a member publishes them by itself, some time after its start.
@@ -89,8 +93,8 @@ std::string configuration_text(std::vector<Member> members) {
 class MemberComparison {
  public:
   MemberComparison(const std::vector<ComparedMember>& members, const std::string& prefix,
-                   const std::function<bool()>& is_stopping)
-      : members_(members), voters_(members), prefix_(prefix), is_stopping_(is_stopping) {
+                   const std::function<bool()>& is_stopping, const std::string& moment)
+      : members_(members), voters_(members), prefix_(prefix), is_stopping_(is_stopping), moment_(moment) {
     std::erase_if(voters_, [](const ComparedMember& member) { return member.is_learner; });
   }
 
@@ -106,6 +110,10 @@ class MemberComparison {
   }
 
  private:
+  // Each answer is a member's name and what it said.
+  using Answer = std::pair<std::string, std::string>;
+  using Hashes = std::map<std::string, Result<StoreHash>>;
+
   // Calls `compare` on each member until one differs, and notes how many it could compare.
   void each_member(std::string_view part, const std::vector<ComparedMember>& members,
                    const std::function<Result<void>(const ComparedMember&)>& compare) {
@@ -159,28 +167,70 @@ class MemberComparison {
       if (a == ours.end() && b == theirs.end()) return {};
       const std::string& key = a == ours.end() ? b->first : b == theirs.end() ? a->first : std::min(a->first, b->first);
       const auto state = [&key](const KeyStates& all) { return all.contains(key) ? all.at(key) : "no such key"; };
-      differ("different keys", fmt::format("disagree on key {} at revision {}", clip(key, 100), revision_),
-             {first->first, state(ours)}, {member.name, state(theirs)});
+      std::vector<Answer> answers{{first->first, state(ours)}, {member.name, state(theirs)}};
+      for (const ComparedMember& other : members_) {
+        if (std::ranges::count(answers, other.name, &Answer::first) > 0) continue;
+        if (const auto held = ask_keys(other, prefix_, revision_))
+          answers.emplace_back(other.name, state(held.value()));
+      }
+      compare_answers("different keys", fmt::format("disagree on key {} at revision {}", clip(key, 100), revision_),
+                      answers);
       return {};
     });
   }
 
+  [[nodiscard]] Hashes ask_hashes() const {
+    Hashes hashes;
+    for (const ComparedMember& member : voters_) {
+      hashes.emplace(member.name, is_stopping_() ? Error::environment("the run was stopped")
+                                                 : ask_hashkv(member.gateway, revision_));
+    }
+    return hashes;
+  }
+
+  static bool met_a_compaction(const Hashes& hashes) {
+    std::map<std::string, std::int64_t> points;  // by release
+    return std::ranges::any_of(hashes, [&](const auto& entry) {
+      if (!entry.second) return entry.second.error().message.ends_with("has been compacted");
+      const StoreHash& own = entry.second.value();
+      return points.try_emplace(own.release, own.compacted).first->second != own.compacted;
+    });
+  }
+
+  // Another client may compact at any time, as Kubernetes does.
+  Hashes ask_hashes_between_compactions() {
+    Hashes hashes = ask_hashes();
+    for (int retries = 2; retries > 0 && met_a_compaction(hashes); --retries) {
+      if (const auto now = ask_revision(voters_.front().gateway, prefix_, range_limit)) revision_ = now.value();
+      // A linearizable read brings a member up to that revision.
+      for (const ComparedMember& member : voters_) (void)ask_revision(member.gateway, prefix_, range_limit).ok();
+      hashes = ask_hashes();
+    }
+    return hashes;
+  }
+
   void compare_hashes() {
-    std::optional<std::pair<std::string, StoreHash>> first;
+    const Hashes hashes = ask_hashes_between_compactions();
+    std::map<std::string, std::vector<Answer>> by_basis;
+    for (const auto& [name, own] : hashes) {
+      if (!own) continue;
+      const std::string basis = own.value().basis();
+      by_basis[basis].emplace_back(name, fmt::format("HashKV {} ({})", own.value().hash, basis));
+    }
     each_member("HashKV", voters_, [&](const ComparedMember& member) -> Result<void> {
-      const auto own = ask_hashkv(member.gateway, revision_);
+      const Result<StoreHash>& own = hashes.at(member.name);
       if (!own) return own.error();
-      if (!first) first.emplace(member.name, own.value());
-      const auto& [name, other] = *first;
-      if (own.value().basis != other.basis)
-        return Error::environment(fmt::format("{}, but {} has {}", own.value().basis, name, other.basis));
-      const auto in_words = [](const StoreHash& one) { return fmt::format("HashKV {} ({})", one.hash, one.basis); };
-      if (own.value().hash != other.hash) {
-        differ("different HashKV", fmt::format("have different hashes of the whole store at revision {}", revision_),
-               {name, in_words(other)}, {member.name, in_words(own.value())});
-      }
+      const std::vector<Answer>& comparable = by_basis.at(own.value().basis());
+      if (comparable.size() < 2) return Error::environment("no other member answered with " + own.value().basis());
+      compare_answers("different HashKV",
+                      fmt::format("have different hashes of the whole store at revision {}", revision_), comparable);
       return {};
     });
+    const bool have_all_answered = std::ranges::all_of(hashes, [](const auto& entry) { return entry.second.ok(); });
+    if (!have_all_answered || met_a_compaction(hashes)) return;
+    const auto alone = left_out_.extract("HashKV");
+    if (by_basis.size() > 1)
+      left_out_[hashkv_across_releases] = alone ? alone.mapped() : "only members of one release were compared";
   }
 
   // A member answers from its own state, which a linearizable read brings up to date.
@@ -224,13 +274,22 @@ class MemberComparison {
     });
   }
 
-  // Each answer is a member's name and what it said.
-  using Answer = std::pair<std::string, std::string>;
+  // Reports a difference among the answers, if there is one, and names a member that alone differs from all others.
+  void compare_answers(const std::string& rule, const std::string& how, const std::vector<Answer>& answers) {
+    const auto votes = [&](const Answer& one) { return std::ranges::count(answers, one.second, &Answer::second); };
+    const Answer& usual = *std::ranges::max_element(answers, {}, votes);
+    const auto odd = std::ranges::find_if(answers, [&](const Answer& one) { return one.second != usual.second; });
+    if (odd == answers.end()) return;
+    const bool is_alone = answers.size() > 2 && votes(usual) == std::ssize(answers) - 1;
+    differ(rule, is_alone ? fmt::format("{}; {} alone differs", how, odd->first) : how, usual, *odd);
+    if (is_alone && failure_) failure_->outlier = odd->first;
+  }
+
   void differ(std::string rule, std::string_view how, const Answer& a, const Answer& b) {
     failure_ = {.kind = SystemEvent::Kind::diverged,
                 .nodes = {a.first, b.first},
                 .what = std::move(rule),
-                .line = fmt::format("At the end of the run, {} and {} {}", a.first, b.first, how),
+                .line = fmt::format("{}, {} and {} {}", moment_, a.first, b.first, how),
                 .log = {a.first + ": " + a.second, b.first + ": " + b.second}};
   }
 
@@ -238,6 +297,7 @@ class MemberComparison {
   std::vector<ComparedMember> voters_;
   const std::string& prefix_;
   const std::function<bool()>& is_stopping_;
+  const std::string& moment_;
   std::int64_t revision_ = 0;  // the highest that a member had when the comparison began
   std::vector<std::string> summary_;
   std::map<std::string, std::string> left_out_;
@@ -248,9 +308,9 @@ class MemberComparison {
 
 live::ReplicaReport compare_members(const std::vector<ComparedMember>& members, const std::string& prefix,
                                     bool with_hashkv, const std::function<bool()>& is_stopping,
-                                    const std::set<std::uint64_t>& removed) {
+                                    const std::set<std::uint64_t>& removed, const std::string& moment) {
   if (members.size() < 2) return {.summary = "none, as there is only one member"};
-  return MemberComparison(members, prefix, is_stopping).run(with_hashkv, removed);
+  return MemberComparison(members, prefix, is_stopping, moment).run(with_hashkv, removed);
 }
 
 }  // namespace faultline::etcd

@@ -44,6 +44,12 @@ void Watcher::end(const Exchange& ended) {
   watches_.close(ended.reply.status == 200 ? "the server ended the stream" : describe(ended.reply));
 }
 
+void Watcher::move_to(std::shared_ptr<Connection> connection, std::shared_ptr<const ClientOptions> options) {
+  stream_.reset();
+  connection_ = std::move(connection);
+  options_ = std::move(options);
+}
+
 void Watcher::abandon() {
   if (stream_) stream_->abandon();
 }

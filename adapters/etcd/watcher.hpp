@@ -17,6 +17,8 @@ class Watcher {
       : connection_(std::move(connection)), options_(std::move(options)), watches_(options_->codec.key_prefix) {}
 
   static boost::asio::awaitable<Event> perform(std::shared_ptr<Watcher> self, Event invocation);
+  // Breaks the stream, so that the workload opens the next one on the other node. REQUIRES: no operation is in flight.
+  void move_to(std::shared_ptr<Connection> connection, std::shared_ptr<const ClientOptions> options);
   void abandon();
 
  private:

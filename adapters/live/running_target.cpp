@@ -41,8 +41,13 @@ std::map<std::string, std::string> RunningTarget::unavailable_faults() const {
 
 Result<std::vector<RunningMember>> RunningTarget::healthy_members() {
   std::vector<RunningMember> members;
-  for (const NodeName& node : nodes()) members.push_back({node, client_endpoint(node).host});
+  for (const NodeName& node : nodes())
+    members.push_back({node, client_endpoint(node).host, false, client_endpoint(node).port});
   return members;
+}
+
+Result<bool> RunningTarget::is_member_at(const RunningMember& member, const Endpoint& address) {
+  return address.host == member.host && address.port == member.port;
 }
 
 Result<LeftKeys> RunningTarget::remove_left_keys(Duration pause) {

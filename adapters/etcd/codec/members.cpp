@@ -60,7 +60,12 @@ Result<MemberStatus> parse_status(const Reply& reply) {
   const auto leader = id_field(object->root(), "leader");
   const auto version = text_field(object->root(), "version");
   if (!member_id || !raft_term || !leader || !version) return not_understood("status", reply);
-  return MemberStatus{*member_id, *leader, *raft_term, *version, id_field(*header, "cluster_id").value_or(0)};
+  return MemberStatus{*member_id,
+                      *leader,
+                      *raft_term,
+                      *version,
+                      id_field(*header, "cluster_id").value_or(0),
+                      integer_field(object->root(), "db_size").value_or(0)};
 }
 
 Result<std::vector<Member>> parse_members(const Reply& reply) {

@@ -10,6 +10,8 @@
 namespace faultline::etcd {
 namespace {
 
+constexpr const char* tunnel_remedy = "; run faultline where it reaches the members' own URLs, such as in a pod";
+
 std::string member_name(const Member& member) {
   return member.name.empty() ? fmt::format("{:x}", member.id) : escape_controls(clip(member.name, 60));
 }
@@ -31,6 +33,21 @@ const Member* ClusterView::member_with(std::uint64_t id) const {
 
 bool ClusterView::is_reached(const Member& member) const {
   return std::ranges::any_of(endpoints_, [&](const ClusterEndpoint& one) { return one.status.member_id == member.id; });
+}
+
+bool ClusterView::is_served(const Member& member) const {
+  return std::ranges::any_of(
+      endpoints_, [&](const ClusterEndpoint& one) { return one.status.member_id == member.id && one.silence.empty(); });
+}
+
+bool ClusterView::is_forwarded(const ClusterEndpoint& endpoint) const {
+  const Member* member = member_with(endpoint.status.member_id);
+  if (member == nullptr || member->client_urls.empty() || !is_local_host(endpoint.url.given.host)) return false;
+  return std::ranges::none_of(member->client_urls, [&](const std::string& text) {
+    const auto url = http::parse_url(text, false);
+    const auto address = url ? http::resolve(url.value().given) : url.error();
+    return address && address.value().port == endpoint.url.given.port && is_local_host(address.value().host);
+  });
 }
 
 // A member that is added again in its old place has a new id, and no client URLs until it has started.
@@ -106,15 +123,25 @@ Result<ClusterEndpoint> ClusterView::find_endpoint_of(const Member& member, cons
 
 void ClusterView::add_listed_endpoints(const ClusterEndpoint& serving) {
   for (const Member& member : members_) {
-    if (is_reached(member)) continue;
+    if (is_served(member)) continue;
+    const auto own = std::ranges::find(endpoints_, member.id, [](const auto& one) { return one.status.member_id; });
+    if (own != endpoints_.end() && own->advertised == member.client_urls && !own->is_forwarded) continue;
     auto found = find_endpoint_of(member, serving);
     if (!found) {
-      why_unreached_[member.id] = found.error().message;
+      why_unreached_[member.id] = found.error().message + (serving.is_forwarded ? tunnel_remedy : "");
+      continue;
+    }
+    found.value().advertised = member.client_urls;
+    if (own != endpoints_.end()) {
+      found.value().name = own->name;
+      found.value().quota = own->quota;
+      *own = std::move(found).value();
       continue;
     }
     const auto is_same_url = [&](const ClusterEndpoint& known) { return known.url.given == found.value().url.given; };
     if (const auto known = std::ranges::find_if(endpoints_, is_same_url); known != endpoints_.end()) {
       known->status = found.value().status;
+      known->silence.clear();
       continue;
     }
     name_after_member(found.value());
@@ -137,9 +164,11 @@ Result<void> ClusterView::connect(Duration limit) {
   const auto voter = std::ranges::find(named, false, &ClusterEndpoint::is_learner);
   if (voter == named.end()) return refusal;
   list_members(*voter);
+  for (ClusterEndpoint& endpoint : named) endpoint.is_forwarded = is_forwarded(endpoint);
   first_members_ = members_;
   first_cluster_id_ = cluster_id_;
   // The listed URLs come first, since the user's may be a load balancer's.
+  if (follows_members_) seeds_ = named;
   endpoints_.clear();
   if (follows_members_) add_listed_endpoints(*voter);
   for (ClusterEndpoint& endpoint : named) {
@@ -148,37 +177,83 @@ Result<void> ClusterView::connect(Duration limit) {
     name_after_member(endpoint);
     compare_cluster_ids(*voter, endpoint);
     endpoint.quota = ask_quota(endpoint.gateway, probe_limit);
+    if (const Member* member = member_with(endpoint.status.member_id)) endpoint.advertised = member->client_urls;
     endpoints_.push_back(endpoint);
   }
   if (follows_members_) std::ranges::sort(endpoints_, {}, &ClusterEndpoint::name);
   return {};
 }
 
+// The address of one pod can pass to another. The endpoint then stays with its own member.
+void ClusterView::ask_again(ClusterEndpoint& endpoint) {
+  ClusterEndpoint asked = endpoint;
+  const auto reached = asked.reach(probe_limit);
+  const Member* own = member_with(endpoint.status.member_id);
+  const Member* answering = member_with(asked.status.member_id);
+  endpoint.access_remedy.clear();
+  if (!reached) {
+    endpoint.silence = reached.error().message;
+    // The only other error with a remedy is an unknown host, and a pod's name disappears with the pod.
+    if (endpoint.silence.find("cannot look up") == std::string::npos) endpoint.access_remedy = reached.error().remedy;
+  } else if (follows_members_ && own != nullptr && answering != nullptr && own != answering) {
+    endpoint.silence = fmt::format("{} now leads to {}", endpoint.url.text, member_name(*answering));
+    // The URL may also be a balancer's, so all of the member's URLs are tried again.
+    endpoint.advertised.clear();
+  } else {
+    endpoint = std::move(asked);
+    endpoint.silence.clear();
+    if (answering != nullptr) endpoint.advertised = answering->client_urls;
+  }
+}
+
+// If all members have moved at once, only a name or a balancer that the user has given still leads to them.
+std::optional<ClusterEndpoint> ClusterView::serving_seed() {
+  for (ClusterEndpoint& seed : seeds_) {
+    if (seed.reach(probe_limit) && !seed.is_learner) return seed;
+  }
+  return std::nullopt;
+}
+
+std::string ClusterView::obstacle_at(const ClusterEndpoint& silent) const {
+  if (!silent.access_remedy.empty()) return silent.silence + "; " + silent.access_remedy;
+  const Member* member = member_with(silent.status.member_id);
+  // A member publishes its URLs through the log, so it has been running.
+  if (member != nullptr && !silent.advertised.empty() && member->client_urls != silent.advertised) {
+    return fmt::format("it has moved to {}; {}", escape_controls(join(member->client_urls, ",")),
+                       follows_members_ ? "run faultline where that can be reached" : "add --cluster to follow it");
+  }
+  // A member that answers through the tunnel, although it does not serve, is at fault itself.
+  if (silent.is_forwarded && !ask_version(silent.gateway, probe_limit))
+    return silent.url.text + " is no URL of the member, and may be a tunnel that has ended" + tunnel_remedy;
+  return {};
+}
+
 void ClusterView::refresh() {
   std::optional<ClusterEndpoint> serving;
-  std::map<std::size_t, std::string> silent;
-  for (std::size_t n = 0; n < endpoints_.size(); ++n) {
-    ClusterEndpoint& endpoint = endpoints_[n];
-    if (const auto reached = endpoint.reach(probe_limit); !reached) {
-      silent[n] = reached.error().message;
-      continue;
-    }
-    endpoint.has_left = false;
+  for (ClusterEndpoint& endpoint : endpoints_) {
+    // Another etcd may get the address of a removed member. With --cluster, the list says when it is ours again.
+    if (endpoint.has_left && follows_members_ && endpoint.status.cluster_id == cluster_id_) continue;
+    ask_again(endpoint);
+    if (!endpoint.silence.empty()) continue;
     if (serving) compare_cluster_ids(*serving, endpoint);
     if (!serving && !endpoint.is_learner) serving = endpoint;
   }
-  // The list of another cluster says nothing about the members of this one.
-  if (serving && (serving->status.cluster_id == cluster_id_ || (silent.empty() && !split_))) {
+  if (!serving) serving = serving_seed();
+  // The list of another cluster says nothing about the members of this one, unless that has taken its place.
+  const auto is_of_former_cluster = [this](const ClusterEndpoint& one) {
+    return one.silence.empty() && one.status.cluster_id == cluster_id_;
+  };
+  const bool is_replaced = !split_ && std::ranges::none_of(endpoints_, is_of_former_cluster);
+  if (serving && (serving->status.cluster_id == cluster_id_ || is_replaced)) {
     list_members(*serving);
     if (follows_members_) add_listed_endpoints(*serving);
   }
-  why_not_all_serve_.clear();
-  for (const auto& [n, error] : silent) {
-    ClusterEndpoint& endpoint = endpoints_[n];
+  for (ClusterEndpoint& endpoint : endpoints_) {
+    const bool is_silent = !endpoint.silence.empty();
     const auto former = ever_listed_.find(endpoint.status.member_id);
-    endpoint.has_left =
-        former != ever_listed_.end() && member_with(former->first) == nullptr && !has_successor(former->second);
-    if (!endpoint.has_left) why_not_all_serve_ = endpoint.name + " does not serve: " + error;
+    endpoint.has_left = is_silent && former != ever_listed_.end() && member_with(former->first) == nullptr &&
+                        !has_successor(former->second);
+    endpoint.obstacle = is_silent && !endpoint.has_left ? obstacle_at(endpoint) : "";
   }
 }
 
@@ -216,31 +291,55 @@ std::vector<live::Unexamined> ClusterView::unexamined() const {
   }
   std::ranges::sort(gaps, {}, &live::Unexamined::name);
   for (const ClusterEndpoint& endpoint : endpoints_) {
-    if (endpoint.has_left) gaps.push_back({"the final state of " + endpoint.name, "it was removed from the cluster"});
+    if (endpoint.has_left)
+      gaps.push_back({"the final state of " + endpoint.name, "it was removed from the cluster", false, false});
   }
   return gaps;
 }
 
 Result<std::vector<live::RunningMember>> ClusterView::healthy_members() const {
   if (split_) return Error::environment(split_->line);
-  if (!why_not_all_serve_.empty()) return Error::environment(why_not_all_serve_);
+  for (const ClusterEndpoint& endpoint : endpoints_) {
+    if (!endpoint.silence.empty() && !endpoint.has_left)
+      return Error::environment(endpoint.name + " does not serve: " + endpoint.silence);
+  }
   if (!why_no_list_.empty()) return Error::environment("the members could not be listed: " + why_no_list_);
   if (!std::ranges::all_of(members_, std::bind_front(&ClusterView::is_reached, this))) {
     const live::Unexamined first = unexamined().front();
     return Error::environment(first.name + ": " + first.reason);
   }
-  const auto voters = [](const std::vector<Member>& all) {
-    return std::ranges::count(all, false, &Member::is_learner);
-  };
-  if (voters(members_) < voters(first_members_))
-    return Error::environment(fmt::format("only {} of {} voters are left", voters(members_), voters(first_members_)));
   std::vector<live::RunningMember> healthy;
   for (const ClusterEndpoint& endpoint : distinct_members()) {
     const Member* member = member_with(endpoint.status.member_id);
     if (member != nullptr && !member->is_learner)
-      healthy.push_back({member_name(*member), endpoint.url.given.host, endpoint.status.believes_it_leads()});
+      healthy.push_back({member_name(*member), endpoint.url.given.host, endpoint.status.believes_it_leads(),
+                         endpoint.url.given.port});
   }
   return healthy;
+}
+
+live::ClusterState ClusterView::state() const {
+  using Contact = live::MemberState::Contact;
+  live::ClusterState state{.id = cluster_id_};
+  for (const Member& member : members_) {
+    live::MemberState& seen = state.members.emplace_back(live::MemberState{.id = member.id,
+                                                                           .name = member_name(member),
+                                                                           .urls = join(member.client_urls, ","),
+                                                                           .is_learner = member.is_learner,
+                                                                           .has_started = !member.name.empty()});
+    for (const ClusterEndpoint& endpoint : endpoints_) {
+      if (endpoint.status.member_id != member.id || seen.contact == Contact::serves) continue;
+      seen.contact = endpoint.silence.empty() ? Contact::serves : Contact::silent;
+      seen.leads = endpoint.silence.empty() && endpoint.status.believes_it_leads();
+      seen.release = escape_controls(clip(endpoint.status.version, 40));
+      seen.database_bytes = endpoint.status.database_bytes;
+    }
+  }
+  std::ranges::sort(state.members, {}, &live::MemberState::name);
+  for (const ClusterEndpoint& endpoint : endpoints_) {
+    if (!endpoint.obstacle.empty()) state.obstacles[endpoint.name] = endpoint.obstacle;
+  }
+  return state;
 }
 
 }  // namespace faultline::etcd

@@ -19,7 +19,7 @@ class ClusterView {
   // Asks each endpoint who it is, and one of them for the members.
   void refresh();
 
-  // After connect(), endpoints are only appended.
+  // After connect(), an endpoint keeps its place in the list, also when its member moves to another URL.
   [[nodiscard]] const std::vector<ClusterEndpoint>& endpoints() const { return endpoints_; }
   // One for each member that has not left.
   [[nodiscard]] std::vector<ClusterEndpoint> distinct_members() const;
@@ -28,10 +28,16 @@ class ClusterView {
   // "m3 was removed; m4 has joined"; empty if the cluster and its members have the ids that they had at first.
   [[nodiscard]] std::string changes() const;
   [[nodiscard]] std::vector<live::Unexamined> unexamined() const;
-  // As of the last refresh: all members are reached and serve, and there are no fewer voters than at first.
+  // As of the last refresh: all members are reached and serve.
   [[nodiscard]] Result<std::vector<live::RunningMember>> healthy_members() const;
+  [[nodiscard]] live::ClusterState state() const;
 
  private:
+  [[nodiscard]] bool is_served(const Member& member) const;
+  [[nodiscard]] bool is_forwarded(const ClusterEndpoint& endpoint) const;
+  [[nodiscard]] std::string obstacle_at(const ClusterEndpoint& silent) const;
+  void ask_again(ClusterEndpoint& endpoint);
+  std::optional<ClusterEndpoint> serving_seed();
   [[nodiscard]] const Member* member_with(std::uint64_t id) const;
   [[nodiscard]] bool is_reached(const Member& member) const;
   [[nodiscard]] bool has_successor(const Member& former) const;
@@ -43,12 +49,13 @@ class ClusterView {
 
   EndpointFactory factory_;
   std::vector<ClusterEndpoint> endpoints_;
+  std::vector<ClusterEndpoint> seeds_;  // with --cluster: the URLs that the user has named
   bool follows_members_;
   std::vector<Member> members_, first_members_;
   std::map<std::uint64_t, Member> ever_listed_;
   std::uint64_t cluster_id_ = 0, first_cluster_id_ = 0;
   std::map<std::uint64_t, std::string> why_unreached_;  // by member
-  std::string why_no_list_, why_not_all_serve_;
+  std::string why_no_list_;
   std::optional<SystemEvent> split_;
 };
 

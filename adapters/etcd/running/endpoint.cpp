@@ -23,11 +23,19 @@ std::optional<Error> other_scheme(const ClusterEndpoint& node) {
   return std::nullopt;
 }
 
+// Only the listener for peers serves this path.
+bool is_peer_port(const Gateway& gateway) {
+  const auto reply = call(gateway, get("/raft/probing", gateway), probe_limit);
+  return reply && reply.value().status == 200 && reply.value().body.starts_with(R"({"OK":)");
+}
+
 }  // namespace
 
 Error ClusterEndpoint::explain(const Error& error) const {
   Error known = error;
-  if (error.remedy.empty()) known = other_scheme(*this).value_or(error);
+  if (error.remedy.empty() && is_peer_port(gateway))
+    known = Error::environment("that is etcd's peer port", "name its client port, which is usually 2379");
+  if (known.remedy.empty()) known = other_scheme(*this).value_or(error);
   if (known.remedy.empty())
     known.remedy = gateway.allows_grpc()
                        ? "check that etcd 3.4 or later runs there"

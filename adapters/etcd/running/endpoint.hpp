@@ -15,8 +15,13 @@ struct ClusterEndpoint {
   Gateway gateway;
   MemberStatus status = {};
   bool is_learner = false;
-  bool has_left = false;   // its member was properly removed
-  std::int64_t quota = 0;  // see ask_quota()
+  bool has_left = false;           // its member was properly removed
+  std::int64_t quota = 0;          // see ask_quota()
+  std::string silence = {};        // why it did not serve at the last refresh; empty if it did
+  std::string access_remedy = {};  // not empty: it answers, and a certificate or a login keeps this client out
+  std::string obstacle = {};       // see ClusterState::obstacles
+  bool is_forwarded = false;       // it is a port of this machine that no member advertises
+  std::vector<std::string> advertised = {};  // its member's client URLs when it last served
 
   // Asks who it is, and whether it serves. A learner passes without serving.
   Result<void> reach(Duration limit);

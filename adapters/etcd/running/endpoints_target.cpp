@@ -1,6 +1,7 @@
 // The target behind --endpoints. One thread follows the members, and another watches their space.
 #include <faultline/etcd/client.hpp>
 #include <faultline/etcd/target.hpp>
+#include <faultline/live/leftovers.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -12,8 +13,10 @@
 #include "cluster_view.hpp"
 #include "login.hpp"
 #include "member_comparison.hpp"
+#include "member_identity.hpp"
 #include "quota.hpp"
 #include "releases/release.hpp"
+#include "write_once_keys.hpp"
 
 namespace faultline::etcd {
 namespace {
@@ -27,23 +30,23 @@ std::jthread repeat_every(Duration pause, std::function<void()> work) {
   });
 }
 
-// Between two operations, it moves to the member that has taken over the clients of its own.
-class MovingClient final : public live::Client {
- public:
-  MovingClient(std::function<std::size_t()> place, std::function<std::unique_ptr<live::Client>(std::size_t)> open)
-      : place_(std::move(place)), open_(std::move(open)) {}
-
-  boost::asio::awaitable<Event> perform(Event invocation) override {
-    if (const std::size_t place = place_(); std::exchange(opened_at_, place) != place) client_ = open_(place);
-    return client_->perform(std::move(invocation));
+// Returns the endpoint for the clients of each node: its own, or while its member is removed, the voter with the fewest.
+std::vector<std::size_t> reassigned(std::vector<std::size_t> places, const std::vector<std::size_t>& homes,
+                                    const std::vector<ClusterEndpoint>& all) {
+  const auto is_voter = [&](std::size_t place) { return !all[place].has_left && !all[place].is_learner; };
+  const auto load = [&](std::size_t place) { return std::ranges::count(places, place); };
+  for (std::size_t node = 0; node < places.size(); ++node) {
+    if (is_voter(homes[node])) {
+      places[node] = homes[node];
+      continue;
+    }
+    for (std::size_t other = 0; other < all.size(); ++other) {
+      const bool is_better = !is_voter(places[node]) || load(other) + 1 < load(places[node]);
+      if (is_voter(other) && is_better) places[node] = other;
+    }
   }
-
- private:
-  std::function<std::size_t()> place_;
-  std::function<std::unique_ptr<live::Client>(std::size_t)> open_;
-  std::optional<std::size_t> opened_at_;
-  std::unique_ptr<live::Client> client_;
-};
+  return places;
+}
 
 class EndpointsTarget final : public live::RunningTarget {
  public:
@@ -92,19 +95,20 @@ class EndpointsTarget final : public live::RunningTarget {
 
   std::unique_ptr<live::Client> open_client(boost::asio::any_io_executor executor, Process,
                                             const NodeName& name) override {
-    const auto open = [this, executor](std::size_t place) {
-      const ClusterEndpoint endpoint = view()->endpoints()[place];
-      return make_client(
-          executor,
-          {.node = endpoint.name,
-           .endpoint = endpoint.gateway,
-           .codec = {.reads = reads_of(options_.reads), .objects = options_.objects, .key_prefix = key_prefix_},
-           .operation_timeout = options_.operation_timeout,
-           .outside = outside_,
-           .gate = gate_,
-           .stops_when_full = true});
+    const auto route = [this, name] {
+      const ClusterEndpoint endpoint = endpoint_of(name);
+      return std::pair(endpoint.name, endpoint.gateway);
     };
-    return std::make_unique<MovingClient>([this, name] { return place_of(name); }, open);
+    return make_client(
+        std::move(executor),
+        {.node = name,
+         .endpoint = endpoint_of(name).gateway,
+         .codec = {.reads = reads_of(options_.reads), .objects = options_.objects, .key_prefix = key_prefix_},
+         .operation_timeout = options_.operation_timeout,
+         .outside = outside_,
+         .gate = gate_,
+         .stops_when_full = true,
+         .route = route});
   }
 
   live::Endpoint client_endpoint(const NodeName& name) const override { return endpoint_of(name).gateway.endpoint; }
@@ -113,9 +117,10 @@ class EndpointsTarget final : public live::RunningTarget {
     std::map<std::string, std::string> facts{
         {"network", "a cluster that was already running"}, {"reads", options_.reads}, {"key prefix", key_prefix_}};
     const auto cluster = view();
-    std::set<std::string> protocols;
+    std::set<std::string> protocols, releases;
     for (const ClusterEndpoint& one : cluster->endpoints()) {
       if (one.status.version.empty()) return facts;
+      if (!one.has_left) releases.insert(one.status.version);
       protocols.insert(one.gateway.protocol->name());
       facts["node " + one.name] =
           fmt::format("{}, member {:x}, etcd {}", one.url.text, one.status.member_id, one.status.version);
@@ -124,12 +129,12 @@ class EndpointsTarget final : public live::RunningTarget {
             one.name + " is a learner: it gets no clients, and its keys are compared at the end";
     }
     facts["protocol"] = fmt::format("{}", fmt::join(protocols, ", "));
-    facts[live::replica_summary_key] = comparison_.summary;
+    facts[live::replica_summary_key] = final_summary_;
     facts["note on space"] = footprint();
     if (!cluster->changes().empty()) facts[live::identity_change_key] = cluster->changes();
     const std::scoped_lock lock(mutex_);
     facts.merge(describe_versions(versions_));
-    if (versions_.size() > 1)
+    if (releases.size() > 1)
       facts["note on the versions"] = "the members run different releases: " + escape_controls(facts["etcd"]);
     return facts;
   }
@@ -144,29 +149,71 @@ class EndpointsTarget final : public live::RunningTarget {
 
   std::vector<live::Unexamined> unexamined() const override {
     std::vector<live::Unexamined> gaps = view()->unexamined();
-    for (const auto& [part, why] : comparison_.left_out)
-      gaps.push_back({"the comparison of " + part, why, options_.follows_members && part == "revisions"});
+    const std::scoped_lock lock(mutex_);
+    for (const auto& [part, why] : comparison_.left_out) {
+      // What the cluster does not offer to this user is listed, and changes no exit code.
+      const bool is_denied = why.ends_with("permission denied");
+      const bool has_hash_failed = part == "HashKV" && !is_denied && !why.ends_with("does not serve this request");
+      std::string remedy;
+      if (part == "HashKV" && is_denied) remedy = "; only a user with the root role can compare all keys";
+      if (has_hash_failed) remedy = "; --skip-hashkv leaves it out";
+      gaps.push_back({"the comparison of " + part, why + remedy,
+                      options_.follows_members && (part == "revisions" || has_hash_failed)});
+    }
     if (options_.skips_hashkv)
       gaps.push_back({"the comparison of HashKV", "--skip-hashkv leaves out the keys of other clients"});
     return gaps;
   }
 
-  Result<void> check_final_state(const std::function<bool()>& is_stopping) override {
-    member_watch_ = {};
+  live::ClusterState state() const override { return view()->state(); }
+
+  Result<bool> is_member_at(const live::RunningMember& member, const live::Endpoint& address) override {
+    for (const ClusterEndpoint& known : view()->distinct_members()) {
+      if (known.url.given == live::Endpoint{member.host, member.port})
+        return is_same_member(known, address, side_prefix_);
+    }
+    return Error::environment("the member has moved meanwhile");
+  }
+
+  bool compare_data(const std::string& moment, const std::function<bool()>& is_stopping) override {
     const auto cluster = refresh();
-    if (cluster->split()) return {};
+    if (cluster->split() || have_members_differed_) return false;
     std::vector<ComparedMember> members;
     for (const ClusterEndpoint& one : cluster->distinct_members())
       members.push_back({one.name, one.gateway, one.is_learner});
     std::ranges::stable_sort(members, {}, &ComparedMember::is_learner);
-    comparison_ = compare_members(members, key_prefix_, !options_.skips_hashkv, is_stopping);
-    if (members.size() < 2 && !cluster->unexamined().empty())
-      comparison_.summary = "none, as only one member was reached";
+    live::ReplicaReport report = compare_members(members, key_prefix_, !options_.skips_hashkv, is_stopping, {}, moment);
+    if (members.size() < 2 && !cluster->unexamined().empty()) report.summary = "none, as only one member was reached";
+    have_members_differed_ = report.failure.has_value();
+    const std::scoped_lock lock(mutex_);
+    comparison_ = std::move(report);
+    return !have_members_differed_;
+  }
+
+  std::optional<std::string> start_write_once_keys(double rate) override {
+    std::vector<WriteOnceKeys::Route> routes;
+    routes.reserve(nodes_.size());
+    for (const NodeName& node : nodes_) routes.emplace_back([this, node] { return endpoint_of(node).gateway; });
+    write_once_keys_ = std::make_unique<WriteOnceKeys>(side_prefix_ + "once/", std::move(routes), gate_, rate);
+    return side_prefix_;
+  }
+
+  std::optional<live::WriteAudit> audit_writes() override {
+    if (!write_once_keys_) return std::nullopt;
+    if (view()->split()) return live::WriteAudit{.why_unread = "the endpoints are in two clusters"};
+    return write_once_keys_->audit();
+  }
+
+  Result<void> check_final_state(const std::function<bool()>& is_stopping) override {
+    member_watch_ = {};
+    if (write_once_keys_) write_once_keys_->stop();
+    compare_data("At the end of the run", is_stopping);
+    if (!view()->split()) final_summary_ = comparison_.summary;
     return {};
   }
 
   std::vector<SystemEvent> take_events(Instant now) override {
-    std::optional<SystemEvent> event = std::exchange(comparison_.failure, std::nullopt);
+    std::optional<SystemEvent> event = take_difference();
     if (!event && view()->split() && !std::exchange(has_reported_split_, true)) event = view()->split();
     if (!event) return {};
     event->time = now;
@@ -176,6 +223,7 @@ class EndpointsTarget final : public live::RunningTarget {
   // Any node of each cluster will do.
   Result<void> tear_down() override {
     member_watch_.request_stop();
+    if (write_once_keys_) write_once_keys_->stop();
     space_watch_ = {};
     member_watch_ = {};
     if (!std::exchange(is_up_, false)) return {};
@@ -184,7 +232,7 @@ class EndpointsTarget final : public live::RunningTarget {
     for (const auto cluster = view(); const ClusterEndpoint& one : cluster->endpoints()) {
       const std::uint64_t id = one.status.cluster_id;
       if (one.is_learner || one.has_left || cleaned.contains(id)) continue;
-      if (const auto deleted = delete_keys(one.gateway, key_prefix_, options_.ready_limit)) {
+      if (const auto deleted = delete_own_keys(one.gateway)) {
         cleaned.insert(id);
         errors.erase(id);
       } else {
@@ -194,7 +242,7 @@ class EndpointsTarget final : public live::RunningTarget {
     if (errors.empty()) return {};
     return Error::environment(
         "the keys of this run remain in the cluster, because no node could delete them:" + errors.begin()->second,
-        fmt::format("etcdctl del --prefix {}", key_prefix_));
+        "etcdctl del --prefix " + key_prefix_ + (write_once_keys_ ? "; etcdctl del --prefix " + side_prefix_ : ""));
   }
 
  private:
@@ -210,7 +258,6 @@ class EndpointsTarget final : public live::RunningTarget {
     const std::size_t place = place_of(node);
     return view()->endpoints()[place];
   }
-  // A client with a lease or a watch cannot change its member.
   [[nodiscard]] bool has_leases() const { return are_held(options_.objects) || options_.objects == Objects::revisions; }
 
   void begin_with(ClusterView cluster) {
@@ -221,21 +268,27 @@ class EndpointsTarget final : public live::RunningTarget {
       nodes_.push_back(cluster.endpoints()[place].name);
       places_.push_back(place);
     }
+    homes_ = places_;
     publish(std::move(cluster));
   }
 
-  // A voter without clients takes over those of a member that has left.
   void publish(ClusterView cluster) {
     const std::scoped_lock lock(mutex_);
     view_ = std::make_shared<const ClusterView>(std::move(cluster));
-    const std::vector<ClusterEndpoint>& all = view_->endpoints();
-    for (std::size_t place = 0; place < all.size(); ++place) {
-      if (!all[place].status.version.empty()) versions_.insert(all[place].status.version);
-      if (has_leases() || all[place].is_learner || all[place].has_left || std::ranges::count(places_, place) > 0)
-        continue;
-      const auto vacant = std::ranges::find_if(places_, [&](std::size_t old) { return all[old].has_left; });
-      if (vacant != places_.end()) *vacant = place;
+    for (const ClusterEndpoint& one : view_->endpoints()) {
+      if (!one.status.version.empty()) versions_.insert(one.status.version);
     }
+    places_ = reassigned(places_, homes_, view_->endpoints());
+  }
+
+  std::optional<SystemEvent> take_difference() {
+    const std::scoped_lock lock(mutex_);
+    return std::exchange(comparison_.failure, std::nullopt);
+  }
+
+  Result<std::int64_t> delete_own_keys(const Gateway& gateway) const {
+    auto deleted = delete_keys(gateway, key_prefix_, options_.ready_limit);
+    return deleted && write_once_keys_ ? delete_keys(gateway, side_prefix_, options_.ready_limit) : deleted;
   }
 
   std::shared_ptr<const ClusterView> refresh() {
@@ -290,14 +343,20 @@ class EndpointsTarget final : public live::RunningTarget {
 
   const std::shared_ptr<Outside> outside_ = std::make_shared<Outside>();
   const std::shared_ptr<ClientGate> gate_ = std::make_shared<ClientGate>();
-  std::vector<NodeName> nodes_;  // the voters at the start
-  live::ReplicaReport comparison_{.summary = "not reached"};
+  std::vector<NodeName> nodes_;     // the voters at the start
+  std::vector<std::size_t> homes_;  // by node: its endpoint at the start
+  // The keys beside those of the workload have a folder of their own, because `mvcc` reads and watches all of its folder.
+  const std::string side_prefix_ = "faultline/" + live::fresh_run_id() + "/";
+  std::string final_summary_ = "not reached";
+  std::atomic<bool> have_members_differed_ = false;
   bool is_up_ = false, has_reported_split_ = false;
   std::mutex refreshing_;
-  mutable std::mutex mutex_;  // guards the next three
+  mutable std::mutex mutex_;  // guards the next four
+  live::ReplicaReport comparison_;
   std::shared_ptr<const ClusterView> view_;
   std::vector<std::size_t> places_;  // by node: the endpoint that has its clients
   std::set<std::string> versions_;
+  std::unique_ptr<WriteOnceKeys> write_once_keys_;
   std::jthread space_watch_, member_watch_;
 };
 

@@ -1,6 +1,6 @@
 // A client of one node's v3 API, for one process.
 //
-// gRPC or HTTP/1.1 over one connection, opened on first use and again after it broke, always to the same node.
+// gRPC or HTTP/1.1 over one connection, opened on first use and again after it broke, to the same node unless it is rerouted.
 // Nothing is retried: an operation sends each of its requests once, or twice if etcd refused it unread for want of a fresh token. One deadline covers the whole operation,
 // connecting included. A connection is thrown away after any error, when the server asks for it, and whenever bytes are
 // left that no request is waiting for, so that no operation can read another one's reply.
@@ -50,6 +50,8 @@ struct ClientOptions {
   std::shared_ptr<Outside> outside;  // needed for locks and leases
   std::shared_ptr<ClientGate> gate = std::make_shared<ClientGate>();
   bool stops_when_full = false;  // the first NOSPACE error stops all clients of the gate
+  // Asked before each operation. If it names another node or address, the client moves there with its leases.
+  std::function<std::pair<NodeName, Gateway>()> route = {};
 };
 
 std::unique_ptr<live::Client> make_client(boost::asio::any_io_executor executor, ClientOptions options);

@@ -149,6 +149,7 @@ struct MemberStatus {
   std::int64_t raft_term = 0;
   std::string version;
   std::uint64_t cluster_id = 0;
+  std::int64_t database_bytes = 0;
 
   [[nodiscard]] bool believes_it_leads() const { return leader != 0 && leader == member_id; }
 };

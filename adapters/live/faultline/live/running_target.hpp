@@ -5,6 +5,7 @@
 #pragma once
 
 #include <faultline/live/certificates.hpp>
+#include <faultline/live/cluster_state.hpp>
 #include <faultline/live/target.hpp>
 #include <faultline/workload.hpp>
 
@@ -37,12 +38,14 @@ struct RunningMember {
   NodeName name;
   std::string host;
   bool leads = false;
+  std::uint16_t port = 0;
 };
 
 // A member, or a comparison of members, that a run has not covered.
 struct Unexamined {
   std::string name, reason;
   bool is_required = false;
+  bool hides_data = true;  // the members could differ there
 };
 
 // The key in Target::describe() of what has changed in the identity of the cluster or its members, if anything has.
@@ -57,8 +60,21 @@ class RunningTarget : public Target, public FaultPort {
   [[nodiscard]] virtual Result<std::vector<RunningMember>> healthy_members();
   // Those of nodes() that were properly removed from the cluster, and whose clients have no other. Any thread; never waits.
   [[nodiscard]] virtual std::vector<NodeName> departed() const { return {}; }
-  // At the end of the run.
+  // As of the last comparison of the members. Any thread.
   [[nodiscard]] virtual std::vector<Unexamined> unexamined() const { return {}; }
+  // As it was last seen; without members if the system does not list them. Any thread; never waits.
+  [[nodiscard]] virtual ClusterState state() const { return {}; }
+  // Whether the server at this address is that very member. The error: it gave no answer. Any thread; it may wait.
+  [[nodiscard]] virtual Result<bool> is_member_at(const RunningMember& member, const Endpoint& address);
+  // Compares the members' data while the clients work. If it differs, this returns false, and take_events() has a
+  // sentence that begins with `moment`. Any thread; it may wait.
+  virtual bool compare_data(const std::string& /*moment*/, const std::function<bool()>& /*is_stopping*/) {
+    return true;
+  }
+  // Starts to write so many keys a second, each once, and returns their folder; nothing if the system cannot do that.
+  virtual std::optional<std::string> start_write_once_keys(double /*rate*/) { return std::nullopt; }
+  // Reads those keys back. Any thread; it may wait.
+  virtual std::optional<WriteAudit> audit_writes() { return std::nullopt; }
 
   [[nodiscard]] std::vector<NodeName> nodes() const override = 0;
   Result<void> enter_client_network() final { return {}; }
