@@ -70,7 +70,7 @@ std::string operations_text(const ReportInput& input, const Anomaly* anomaly) {
 }
 
 void add_origin(std::vector<Fact>& list, const ReportInput& input) {
-  if (input.run) add(list, "effect", lookup(input.run->versions, "effect"));
+  if (input.run && input.properties.empty()) add(list, "effect", lookup(input.run->versions, "effect"));
   if (input.properties.empty()) add(list, "excused", joined(excused_failures(*input.history), " · "));
   if (input.run) add(list, "seed", fmt::format("{}", input.run->seed));
   add(list, "started", outside(input.utc));

@@ -5,6 +5,7 @@
 #include <faultline/wrong_reads.hpp>
 
 #include "causes/symptoms.hpp"
+#include "run/member_notes.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -66,6 +67,19 @@ std::vector<Finding> findings_of_history(const ReportInput& input) {
   return found;
 }
 
+// After a rollback, reads are stale and revisions fall. Only what went wrong before it is a finding of its own.
+std::vector<Finding> led_by_rollback(std::vector<Finding> found, Instant first_lost) {
+  // The workload's first lost write may be a little older than the first lost key.
+  constexpr Duration between_keys = std::chrono::seconds(1);
+  std::erase_if(found, [&](const Finding& one) {
+    const bool is_wrong_answer = !one.is_of_nodes() || one.detector == "revision" || one.detector == "lost-write";
+    const bool is_earlier = one.time != no_time && one.time + between_keys < first_lost;
+    return is_wrong_answer && !is_earlier && one.cause != rollback_cause;
+  });
+  std::ranges::stable_partition(found, [](const Finding& one) { return one.cause == rollback_cause; });
+  return found;
+}
+
 }  // namespace
 
 bool is_about_missed_write(const Anomaly& anomaly) {
@@ -80,11 +94,17 @@ std::string reported_cause(const Finding& finding) {
   return finding.signature.empty() ? finding.detector : finding.detector + ": " + finding.signature;
 }
 
+const Finding* rollback_in(const ReportInput& input) {
+  const auto rollback = std::ranges::find(input.observed, rollback_cause, &Finding::cause);
+  return rollback == input.observed.end() ? nullptr : &*rollback;
+}
+
 const Finding* leading_node_finding(const ReportInput& input) {
   if (!input.verdict || input.observed.empty()) return nullptr;
   for (const Finding& finding : input.observed) {
     if (finding.is_of_nodes() && reported_cause(finding) == input.focus) return &finding;
   }
+  if (const Finding* rollback = rollback_in(input)) return rollback;
   const Finding& first = input.observed.front();
   return first.is_of_nodes() && !has_invalid_history(input) ? &first : nullptr;
 }
@@ -113,6 +133,7 @@ std::vector<Finding> findings(const ReportInput& input) {
     finding.cause = reported_cause(seen);
   }
   found = with_symptoms_marked(*input.history, std::move(found));
+  if (const Finding* rollback = rollback_in(input)) found = led_by_rollback(std::move(found), rollback->time);
   const auto focused = std::ranges::find(found, input.focus, &Finding::cause);
   if (focused != found.end() && focused->origin != Origin::simulator) std::rotate(found.begin(), focused, focused + 1);
   return found;
@@ -155,6 +176,8 @@ std::string probe_hint(const ReportInput& input) {
   // A single server has no roles, and an exact run has its failure trace.
   if (input.run && (input.run->nodes == 1 || input.run->exact_repeat)) return {};
   if (!input.run && history.notes().empty()) return {};
+  // No status probe is used on a running cluster.
+  if (input.run && input.run->versions.contains("key prefix")) return {};
   if (!caveat(input).empty() || !system_events(history, SystemEvent::Kind::status).empty()) return {};
   return "a status probe (node.status in a description) would tell the causes of missed writes apart";
 }

@@ -186,13 +186,14 @@ std::string node_headline(const Finding& finding) {
       {"diverged", "✗ Replicas diverged"},  {"invariant", "✗ Raft invariant broken"},
       {"asserted", "✗ Assertion failed"},   {"stalled", "✗ Did not recover"},
       {"revision", "✗ Revisions conflict"}, {"no-failover", "✗ No failover"},
-      {"outage", "✗ Outage too long"}};
+      {"outage", "✗ Outage too long"},      {"voters", "✗ Wrong number of voters"}};
   const auto found = std::ranges::find(headlines, finding.detector, [](const auto& row) { return row.first; });
   return found != std::end(headlines) ? found->second : "✗ " + capitalised(outside(finding.detector));
 }
 
 std::string evidence_title(const Finding& finding) {
   if (finding.detector == "stalled") return "Last answer to each probe";
+  if (finding.detector == "voters") return "The members before and after";
   if (finding.detector == "outage") return "The longest outage of each member";
   if (finding.detector == "no-failover") return "Last answer to a write";
   if (finding.detector == "lost-write") return "The first lost " + outside(finding.signature);
@@ -238,7 +239,7 @@ std::string counters_text(const ReportInput& input) {
 }
 
 std::string still_holding(const ReportInput& input) {
-  if (!is_invalid(input) || !input.verdict->still_holds) return {};
+  if (!is_invalid(input) || !input.verdict->still_holds || rollback_in(input) != nullptr) return {};
   std::string text;
   for (const std::string& level : *input.verdict->still_holds)
     text += (text.empty() ? "" : " and ") + std::string(consistency_words(level));

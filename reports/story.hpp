@@ -110,4 +110,7 @@ struct Command {
 // empty.
 std::vector<Command> commands(const ReportInput& input);
 
+// The finding that a running cluster went back to older data, or null.
+const Finding* rollback_in(const ReportInput& input);
+
 }  // namespace faultline::reports

@@ -12,8 +12,7 @@
 #include <algorithm>
 
 #include "adapters/live/secrets/masking.hpp"
-#include "deployment/mark_effects.hpp"
-#include "deployment/operator.hpp"
+#include "deployment/deployment_run.hpp"
 #include "episodes/playing.hpp"
 #include "history/base/phrases.hpp"
 #include "marks.hpp"
@@ -88,10 +87,10 @@ class LiveRun {
       if (auto watched = target_.events()->watch(plan_.events); !watched) return watched.error();
     }
     target_.take_file_calls();  // those of the setup
-    if (config_.deployment.acts() || config_.deployment.max_outage)
-      operator_ = std::make_unique<Operator>(config_, *running_, recovery.value().before, directory_.path());
+    deployment_.begin(recovery.value().before, directory_.path());
+    operator_ = deployment_.active_operator();
     RunResult result = run(plan(recovery.value()), live, options(live, journal.value()));
-    if (operator_) probes_.of_deployment = operator_->finish(console_);
+    deployment_.finish();
     if (auto noted = note_last_events(result, live, journal.value()); !noted && !result.failure)
       result.failure = noted.error();
     if (auto flushed = journal.value().flush(live.now()); !flushed && !result.failure) result.failure = flushed.error();
@@ -131,26 +130,6 @@ class LiveRun {
     if (!workload) return workload.error();
     plan_.workload = std::move(workload).value();
     return {};
-  }
-
-  // Completes the goals of a running cluster and of marks, and returns their findings.
-  std::vector<SystemEvent> judge_deployment(const History& history) {
-    const DeploymentConfig& deployment = config_.deployment;
-    if (deployment.acts() || !config_.faults.marks.empty()) {
-      EffectEvidence evidence =
-          effect_evidence(deployment, mark_effects(history), target_.describe()[live::identity_change_key]);
-      probes_.effect = std::move(evidence.text);
-      std::ranges::move(evidence.goals, std::back_inserter(probes_.of_deployment));
-    }
-    for (const live::Unexamined& gap : running_ != nullptr ? running_->unexamined() : std::vector<live::Unexamined>())
-      probes_.of_deployment.push_back({TestGoal::Area::probe, gap.name, 1, 0, gap.reason,
-                                       gap.is_required ? TestGoal::Need::required : TestGoal::Need::noted});
-    if (!operator_) return {};
-    std::vector<SystemEvent> events;
-    for (const SystemEvent& stall : system_events(history, SystemEvent::Kind::stalled)) {
-      if (const auto explained = operator_->with_log(stall)) events.push_back(*explained);
-    }
-    return events;
   }
 
   // Probes the cluster before the run's clock starts, in a world of its own.
@@ -250,7 +229,7 @@ class LiveRun {
         notes.back().time = now;
       }
     }
-    std::ranges::transform(judge_deployment(result.history), std::back_inserter(notes), to_note);
+    std::ranges::transform(deployment_.conclude(result.history, world.now(), probes_), std::back_inserter(notes), to_note);
     if (const auto facts = target_.describe(); config_.system.description && facts.contains("leader"))
       console_.note("the leader was " + facts.at("leader"));
     if (auto noted = append_notes(std::move(notes), now, result.history, journal); !noted) return noted;
@@ -299,6 +278,7 @@ class LiveRun {
       // Nobody performs decisions any more: nothing need wait for them.
       if (phase != Phase::main && plan_.events) plan_.events->close();
       if (phase == Phase::recovery) probes_.has_probed_recovery = true;
+      if (phase != Phase::main) deployment_.end_workload();
       console_.phase(to_string(phase));
       progress_.phase(to_string(phase));
     };
@@ -316,7 +296,7 @@ class LiveRun {
     options.notes = [this, &world, marks = std::move(marks)]() mutable {
       std::vector<Event> notes = take_events(world.now());
       std::ranges::move(take_waits(world.now()), std::back_inserter(notes));
-      if (operator_) std::ranges::move(operator_->take_notes(console_), std::back_inserter(notes));
+      std::ranges::move(deployment_.take_notes(world.now()), std::back_inserter(notes));
       if (marks) std::ranges::move(marks->take(world.now()), std::back_inserter(notes));
       return notes;
     };
@@ -341,6 +321,7 @@ class LiveRun {
   // Making the line costs a tenth of what a quick operation does, so it is not made for each.
   void show_progress(Instant now) {
     next_progress_ = now + std::chrono::milliseconds(10);
+    if (operator_ && operator_->shares_terminal()) return;
     console_.progress(fmt::format("{} / {}  {} operations{}", to_text(now.time_since_epoch()),
                                   to_text(config_.time_limit), completed_, faults_text_));
   }
@@ -395,7 +376,8 @@ class LiveRun {
   std::string faults_text_;
   std::unique_ptr<OnlineWatch> watch_;
   std::shared_ptr<service::ServiceWatch> service_;
-  std::unique_ptr<Operator> operator_;
+  DeploymentRun deployment_{config_, target_, console_};
+  Operator* operator_ = nullptr;  // of `deployment_`
   RaftInvariants invariants_;
   std::size_t told_ = 0;       // violations of the watch
   bool has_finding_ = false;   // of the nodes

@@ -83,6 +83,8 @@ struct DeploymentConfig {
   ActionsFile actions = {};
   std::optional<Duration> max_outage = {};
   bool allows_no_effect = false;  // of these, and of marks
+  std::optional<Duration> quiet_for = {};
+  std::optional<std::size_t> expected_voters = {};  // at the end; without it, no fewer than at the start
 
   [[nodiscard]] bool acts() const { return !command.empty() || !actions.actions.empty(); }
 };

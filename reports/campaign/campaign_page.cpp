@@ -65,6 +65,11 @@ void write_facts(HtmlWriter& html, const CampaignReport& report) {
   fact(html, "operations", grouped(report.coverage.operations));
   fact(html, "began", outside(report.utc));
   for (const auto& [target, version] : report.versions) fact(html, outside(target, 40), outside(version));
+  std::optional<Duration> longest_outage;
+  for (const Property& property : report.properties) {
+    if (property.id == "outage") longest_outage = std::max(longest_outage.value_or(Duration()), property.slowest);
+  }
+  if (longest_outage) fact(html, "longest outage", *longest_outage > Duration() ? to_text(*longest_outage) : "none");
   for (const auto& [name, text] : report.tool) {
     if (name != "compiler") fact(html, "faultline " + name, outside(text));
   }

@@ -15,8 +15,10 @@
 #include "isolation.hpp"
 #include "page_data/page_data.hpp"
 #include "palette.hpp"
+#include "pictures/member_lanes_svg.hpp"
 #include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
+#include "run/member_notes.hpp"
 #include "shell.hpp"
 #include "story.hpp"
 #include "style_sheet.hpp"
@@ -51,9 +53,11 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   for (const std::string& gap : gap_lines_without_properties(input))
     html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
   // The evidence of a finding must fit the first screen.
-  const bool has_finding = t == Tone::bad;
-  if (!has_finding) write_properties(html, run_properties(input));
-  if (!invalid) write_account(html, input);
+  const bool is_deployment = !member_notes(*input.history).empty();
+  const bool opens_with_list = t != Tone::bad || is_deployment;
+  if (opens_with_list) write_properties(html, run_properties(input));
+  if (is_deployment) write_member_lanes(html, *input.history);
+  if (!invalid && !is_deployment) write_account(html, input);
   write_facts(html, input);
   if (invalid) {
     write_evidence(html, *input.history, *leading_anomaly(input), "main", true);
@@ -62,9 +66,9 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
     write_coverage(html, input);
     html.close("div");
   }
-  if (invalid) write_account(html, input);
+  if (invalid && !is_deployment) write_account(html, input);
   write_node_evidence(html, input);
-  if (has_finding) write_properties(html, run_properties(input));
+  if (!opens_with_list) write_properties(html, run_properties(input));
   write_reproduce(html, input);
   write_node_findings(html, input);
   if (input.account.steps.size() < 2) write_story(html, input);

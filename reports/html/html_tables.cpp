@@ -207,6 +207,7 @@ void write_others(HtmlWriter& html, const ReportInput& input) {
   std::vector<const Anomaly*> others = ordered_anomalies(input);
   std::erase(others, leading_anomaly(input));
   if (effective_verdict(input) != VerdictKind::invalid || others.empty()) return;
+  if (rollback_in(input) != nullptr && std::ranges::all_of(findings(input), &Finding::is_of_nodes)) return;
   html.open("section", {{"aria-labelledby", "others"}});
   html.element("h2", {{"id", "others"}},
                leading_anomaly(input) != nullptr ? "Other contradictions" : "Contradictions in the history");
@@ -256,7 +257,10 @@ std::vector<FaultRow> fault_rows(const ReportInput& input) {
 }  // namespace
 
 void write_faults(HtmlWriter& html, const ReportInput& input) {
-  const std::vector<FaultRow> rows = fault_rows(input);
+  std::vector<FaultRow> rows = fault_rows(input);
+  // The list of properties has the effect of marks.
+  if (input.run && input.run->versions.contains("effect"))
+    std::erase_if(rows, [](const FaultRow& row) { return row.kind == "mark"; });
   if (rows.empty()) return;
   html.open("section", {{"aria-labelledby", "faults"}}).open("h2", {{"id", "faults"}}).text("Faults ");
   if (input.run && input.run->leader_changes > 0) {

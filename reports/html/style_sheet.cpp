@@ -119,6 +119,7 @@ svg.timeline{width:100%;height:auto;overflow:visible}
 .timeline .ok .shape{fill:var(--ok-fill);stroke:var(--ok);stroke-width:1.3}
 .timeline .open .fill{fill:var(--open-fill);stroke:none}
 .timeline .open .shape{fill:none;stroke:var(--open);stroke-width:1.3;stroke-dasharray:5 3}
+.timeline .absence{fill:var(--open-fill);stroke:var(--open);stroke-width:1.3;stroke-dasharray:3 2}
 .timeline .runs-off{fill:var(--open);font-weight:700}
 .timeline .fail .shape{fill:none;stroke:var(--fail);stroke-width:1.3}
 .timeline .hatch{stroke:var(--fail);stroke-width:1.2}

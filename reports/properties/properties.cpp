@@ -25,6 +25,7 @@ constexpr auto usual_claims = std::to_array<PropertyWord>({
     {"crashes", "No node crashes"},
     {"catch-up", "Followers catch up with the leader"},
     {"replicas", "Replicas hold the same data"},
+    {"voters", "The cluster has all its voters"},
     {"raft", "Terms only rise, with one leader each"},
     {"assertions", "The system's own checks pass"},
     {"episodes", "The episodes pass their audits"},

@@ -54,6 +54,8 @@ std::vector<std::string> property_details(const Property& property) {
   if (!property.findings.empty()) {
     const std::set<std::string> distinct(property.findings.begin(), property.findings.end());
     lines.push_back("broken: " + outside(fmt::to_string(fmt::join(distinct, ", ")), 500));
+    const bool has_evidence_against = property.count == 0 && property.unit.empty() && !property.evidence.empty();
+    if (has_evidence_against) lines.back() += "; " + spoken(property.evidence);
   } else if (!property.doubt.empty()) {
     lines.push_back("undecided: " + spoken(property.doubt));
   } else if (property.count > 0) {

@@ -21,7 +21,7 @@ Property& property_in(std::vector<Property>& list, std::string_view id) {
 }
 
 // A hunt adds " in WORKLOAD" to the names of some goals.
-std::string_view property_of_goal(const TestGoal& goal) {
+std::string_view property_of_goal(const TestGoal& goal, const std::vector<Property>& list) {
   constexpr std::pair<std::string_view, std::string_view> by_name[] = {
       {"model", "consistency"},     {"recovery", "recovery"},         {"final state", "observation"},
       {"durability", "durability"}, {"failover", "failover"},         {"episodes", "episodes"},
@@ -30,12 +30,19 @@ std::string_view property_of_goal(const TestGoal& goal) {
   for (const auto& [name, id] : by_name) {
     if (goal.name.substr(0, goal.name.find(" in ")) == name) return id;
   }
+  constexpr std::pair<std::string_view, std::string_view> of_deployments[] = {
+      {"the command", "command"},  {"a healthy cluster", "command"},  {"action ", "command"},
+      {"an effect of ", "effect"}, {"a fault of your own", "effect"}, {"the comparison of ", "replicas"},
+      {"member ", "replicas"}};
+  for (const auto& [beginning, id] : of_deployments) {
+    if (goal.name.starts_with(beginning) && std::ranges::count(list, id, &Property::id) > 0) return id;
+  }
   return goal.area == TestGoal::Area::fault ? "faults" : "observation";
 }
 
 void add_gaps(std::vector<Property>& list, const std::vector<TestGoal>& goals) {
   for (const TestGoal& goal : goals) {
-    if (goal.is_shown()) property_in(list, property_of_goal(goal)).gaps.push_back(goal);
+    if (goal.is_shown()) property_in(list, property_of_goal(goal, list)).gaps.push_back(goal);
   }
 }
 
@@ -108,6 +115,9 @@ std::vector<Property> run_properties(const ReportInput& input) {
   add_history_verdict(list, input);
   const std::vector<Finding> found = findings(input);
   for (const Finding& finding : found) add_finding(list, finding, outside(finding.detector));
+  if (Property& consistency = property_in(list, "consistency");
+      input.verdict->kind == VerdictKind::invalid && consistency.findings.empty() && !found.empty())
+    consistency.findings.push_back(outside(found.front().detector));  // The anomalies follow from that finding.
   // A run that has its finding may have stopped before the rest was tried.
   if (found.empty()) add_gaps(list, test_goals(input));
   if (auto excused = excused_failures(*input.history); !excused.empty())

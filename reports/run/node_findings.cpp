@@ -14,6 +14,7 @@
 
 #include "experience.hpp"
 #include "faults.hpp"
+#include "member_notes.hpp"
 #include "words.hpp"
 
 namespace faultline {
@@ -79,6 +80,8 @@ std::string quote_of(const SystemEvent& event) {
 Finding stall_finding(const SystemEvent& event) {
   if (event.what == "outage")
     return {.detector = "outage", .sentence = reports::outside(event.line, 600), .signature = "writes"};
+  if (event.what == "voters")
+    return {.detector = "voters", .sentence = reports::outside(event.line, 600), .signature = "count"};
   if (event.what == "failover")
     return {.detector = "no-failover", .sentence = reports::outside(event.line, 600), .signature = "writes"};
   const std::string what = reports::outside(event.what);
@@ -372,7 +375,8 @@ std::vector<Finding> observed_findings(const History& history, const std::vector
   const auto applies = [&](Analysis analysis) { return std::ranges::count(analyses, analysis) > 0; };
   std::vector<SystemEvent> events = system_events(history);
   std::erase_if(events, [&](const SystemEvent& event) {
-    return !applies(event.kind == EventKind::lost_writes ? Analysis::durability : Analysis::nodes);
+    const bool is_of_workload = event.kind == EventKind::lost_writes && event.line != reports::write_once_signature;
+    return !applies(is_of_workload ? Analysis::durability : Analysis::nodes);
   });
   if (applies(Analysis::raft)) std::ranges::move(broken_invariants(history), std::back_inserter(events));
   return findings_of_events(history, std::move(events));

@@ -124,7 +124,7 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
     for (const std::string& sentence : excused_failures(*input.history))
       text += paint.dim("excused:") + " " + sentence + "\n";
   }
-  if (input.run && input.run->versions.contains("effect"))
+  if (properties.empty() && input.run && input.run->versions.contains("effect"))
     text += paint.dim("effect:") + " " + outside(input.run->versions.at("effect"), 1000) + "\n";
   text += paint.dim("operations:") + " " + outcomes_text(*input.history) + "\n";
   if (!counters(input).empty()) text += paint.dim("exercised:") + " " + counters_text(input) + "\n";

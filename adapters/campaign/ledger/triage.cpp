@@ -90,6 +90,9 @@ void Triage::add(const Record& record) {
     if (excused.example.empty()) excused.example = record.measured.directory;
   }
   if (!record.version.empty()) report_.versions[cell.target] = record.version;
+  for (const std::string option : {"endpoints", "actions-file"}) {
+    if (run.options.contains(option)) report_.versions[option + " of " + cell.target] = run.options.at(option);
+  }
   if (record.measured.attempts > 1) add_note(report_.retried, record, record.measured.earlier);
   switch (record.outcome) {
     case Outcome::valid: ++cell.valid; break;

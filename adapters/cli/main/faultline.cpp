@@ -1,5 +1,6 @@
 // faultline, with every verb.
 #include "adapters/deterministic/guest.hpp"
+#include "adapters/runner/deployment/action_guard.hpp"
 #include "commands.hpp"
 #include "sim/targets.hpp"
 #include "simulated_targets.hpp"
@@ -7,6 +8,7 @@
 int main(int argc, char** argv) {
   using namespace faultline::cli;
   if (faultline::deterministic::is_guest_init(argc, argv)) return faultline::deterministic::guest_main();
+  if (const auto code = faultline::runner::run_as_action_guard(argc, argv)) return *code;
   offer_simulated(simulated_targets());
   const auto shrink = [](const Settings& settings, Console& console) {
     return shrink_command(settings, console, [&] { return shrink_live(settings, console); });

@@ -88,6 +88,21 @@ std::vector<std::string> with_command(std::vector<std::string> words) {
   return words;
 }
 
+// `-- 'a && b'` would look for a program of that name.
+bool has_script_as_program(const std::vector<std::string>& words) {
+  const auto dashes = std::ranges::find(words, "--");
+  if (words.end() - dashes != 2 || words.back().find_first_of(" ;&|") == std::string::npos) return false;
+  std::error_code ignored;
+  return !std::filesystem::exists(words.back(), ignored);
+}
+
+// What may have been meant by an argument of `run` that is no configuration file.
+std::string advice_for_argument(const VerbSpec& verb, const std::string& word, bool has_endpoints) {
+  if (std::ranges::count(split(find_option(verb, "target")->choices, '|'), word) > 0)
+    return "; to test that system, write --target " + word;
+  return has_endpoints && !word.ends_with(".toml") ? "; to test while a command runs, put it last, after --" : "";
+}
+
 // `--endpoints` without a value takes those of etcdctl. They are never taken unasked: who types `faultline run` means a cluster of its own.
 std::vector<std::string> with_endpoints(std::vector<std::string> words) {
   const char* const known = std::getenv("ETCDCTL_ENDPOINTS");
@@ -356,6 +371,11 @@ Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::st
   if (verb.name == "run" || verb.name == "doctor" || verb.name == "hunt" || verb.name == "replay")
     app.add_option("--set", sets)->allow_extra_args(false);
 
+  if (verb.name == "run" && has_script_as_program(words)) {
+    return Error::bad_input("faultline run: error: -- takes a program and its arguments, not one quoted line",
+                            "give a line for the shell as --command 'LINE' --yes");
+  }
+
   Settings settings(verb);
   std::vector<std::string> problems;
   try {
@@ -380,8 +400,9 @@ Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::st
     }
   }
   if (verb.name == "run" && !settings.arguments_.empty()) {
+    const std::string advice = advice_for_argument(verb, settings.arguments_[0], options["endpoints"]->count() > 0);
     if (!std::filesystem::exists(settings.arguments_[0])) {
-      problems.push_back(fmt::format("{}: error: no such configuration file", settings.arguments_[0]));
+      problems.push_back(fmt::format("{}: error: no such configuration file{}", settings.arguments_[0], advice));
     } else {
       settings.read_file(settings.arguments_[0], problems);
     }

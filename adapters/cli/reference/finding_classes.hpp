@@ -24,8 +24,11 @@ inline constexpr ReferenceRow finding_classes[] = {
      "`fails-over-within`"},
     {"Nodes of a live run", "outage",
      "No write through any of the `--endpoints` succeeded for longer than `--max-outage`"},
+    {"Nodes of a live run", "voters",
+     "A running etcd ends with fewer voters than it had, or with another number than `--expect-voters`"},
     {"Nodes of a live run", "lost-write",
-     "An acknowledged append or addition is in no final read. Signature: `appends` or `additions`"},
+     "An acknowledged append, addition or new key is in no final read. Signature: `appends`, `additions` or `keys "
+     "written once`"},
     {"Nodes of a live run", "invariant",
      "The status probe shows two leaders in a term, or a term or commit index that went back. Signature: which of "
      "these"},

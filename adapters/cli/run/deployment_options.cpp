@@ -33,8 +33,8 @@ Result<void> refuse_ignored_with_endpoints(const Settings& settings) {
   if (is_chosen(settings, "nodes") && settings.number("nodes") != settings.list("endpoints").size())
     return refuse("nodes", "name each node there, or add --cluster");
   if (settings.given("actions") && !settings.given("actions-file")) return refuse("actions", "add --actions-file");
-  for (const char* name : {"cluster", "skip-hashkv"}) {
-    if (settings.flag(name) && target_row(settings).facts.name != "etcd")
+  for (const char* name : {"cluster", "skip-hashkv", "expect-voters"}) {
+    if (is_chosen(settings, name) && target_row(settings).facts.name != "etcd")
       return Error::bad_input(fmt::format("--{} applies only to etcd", name), "remove it");
   }
   return {};
@@ -46,6 +46,8 @@ Result<void> check_deployment_pairs(const Settings& settings) {
       {"command", {"endpoints"}},
       {"actions-file", {"endpoints"}},
       {"max-outage", {"endpoints"}},
+      {"expect-voters", {"endpoints"}},
+      {"quiet-for", {"command", "actions-file"}},
       {"with", {"actions-file"}},
       {"dry-run", {"command", "actions-file"}},
       {"allow-no-effect", {"command", "actions-file", "mark"}}};
@@ -107,7 +109,11 @@ Result<runner::DeploymentConfig> settle_deployment(Settings& settings) {
   if (auto fitting = check_deployment_pairs(settings); !fitting) return fitting.error();
   runner::DeploymentConfig deployment{.command = settings.text("command"),
                                       .max_outage = settings.optional_duration("max-outage"),
-                                      .allows_no_effect = settings.flag("allow-no-effect")};
+                                      .allows_no_effect = settings.flag("allow-no-effect"),
+                                      .quiet_for = settings.optional_duration("quiet-for")};
+  if (settings.given("expect-voters")) deployment.expected_voters = settings.number("expect-voters");
+  if (deployment.quiet_for && *deployment.quiet_for < std::chrono::seconds(2))
+    return Error::bad_input("--quiet-for must be at least 2s", "raise it: the members are sampled once a second");
   if (auto settled = deployment.max_outage ? settle_outage_clients(settings) : Result<void>(); !settled)
     return settled.error();
   if (auto settled = settings.given("command") ? settle_command(settings) : Result<void>(); !settled)

@@ -19,8 +19,9 @@ class ActionsReader {
   explicit ActionsReader(std::string path) : path_(std::move(path)) {}
 
   Result<ActionsFile> read(const toml::table& top) {
-    allow_keys(top, {"healthy", "logs", "parameters", "actions"});
-    ActionsFile file{.healthy = text(top.get("healthy")), .logs = text(top.get("logs"))};
+    allow_keys(top, {"identify", "healthy", "logs", "parameters", "actions"});
+    ActionsFile file{
+        .healthy = text(top.get("healthy")), .logs = text(top.get("logs")), .identify = text(top.get("identify"))};
     for (const auto& [name, value] : table(top.get("parameters"))) {
       const bool is_ours = std::ranges::count(split("member host members hosts", ' '), name.str()) > 0;
       if (is_ours || name.empty() || name.str().find_first_not_of("abcdefghijklmnopqrstuvwxyz_") != std::string::npos)
@@ -122,6 +123,7 @@ std::string ActionsFile::plan() const {
     for (const std::string& line : split(command, '\n')) text += line.empty() ? "" : "\n      " + line;
   };
   for (const auto& [name, value] : parameters) text += value.empty() ? "" : fmt::format("\n  {}={}", name, value);
+  add("first, for each member, to prove that it is of this cluster", identify);
   add("before each action, this must succeed", healthy);
   for (const ClusterAction& action : actions) {
     add(fmt::format("{} (on: {})", action.name, victim_words.at(static_cast<std::size_t>(action.on))), action.run);

@@ -22,7 +22,7 @@ struct ClusterAction {
 struct ActionsFile {
   std::vector<ClusterAction> actions = {};
   std::map<std::string, std::string> parameters = {};  // variables of all its commands
-  std::string healthy = {}, logs = {};
+  std::string healthy = {}, logs = {}, identify = {};
 
   // All that may be executed, for the user's consent.
   [[nodiscard]] std::string plan() const;

@@ -9,6 +9,7 @@
 #include "history/base/phrases.hpp"
 #include "nemesis/episodes/fields.hpp"
 #include "reports/run/experience.hpp"
+#include "reports/run/member_notes.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -21,15 +22,10 @@ struct Answers {
 
   void add(const History& history, OperationIndex o) {
     const NodeName node = stored_fields::as_string(history.operation_extra(o, "node"));
-    const std::string error = stored_fields::as_string(history.operation_extra(o, "error"));
-    const auto is_in_error = [&](const char* word) { return error.find(word) != std::string::npos; };
     term = std::max(term, stored_fields::as_count(history.operation_extra(o, "raft_term")));
-    if (std::ranges::any_of(std::array{"onnect", "look up", "Broken pipe"}, is_in_error)) {
-      broken.insert(node);
-    } else if (history.outcome(o) == Outcome::info ||
-               std::ranges::any_of(std::array{"timeout", "timed out", "leader"}, is_in_error)) {
-      unavailable.insert(node);
-    }
+    const auto trouble = reports::trouble_in(history.type(history.completed(o)), history.operation_extra(o, "error"));
+    if (trouble == reports::NodeTrouble::broken_connection) broken.insert(node);
+    if (trouble == reports::NodeTrouble::unavailable) unavailable.insert(node);
     if (history.functions()[history.operation_function(o)] != "watch")
       slowest[node] = std::max(slowest[node], history.time(history.completed(o)) - history.time(history.invoked(o)));
   }
@@ -73,11 +69,17 @@ std::vector<MarkEffect> mark_effects(const History& history) {
     term = std::max(term, stretches[n].term);
     effects[n].seen = effects_in(stretches[n + 1], stretches.front(), term);
   }
+  for (const reports::MemberNote& note : reports::member_notes(history)) {
+    const auto marks_before =
+        static_cast<std::size_t>(std::ranges::upper_bound(beginnings, note.time) - beginnings.begin());
+    if (note.change.empty() || marks_before == 0) continue;
+    std::vector<std::string>& seen = effects[marks_before - 1].seen;
+    if (std::ranges::count(seen, note.change) == 0) seen.push_back(note.change);
+  }
   return effects;
 }
 
-EffectEvidence effect_evidence(const DeploymentConfig& deployment, const std::vector<MarkEffect>& effects,
-                               const std::string& identity_change) {
+EffectEvidence effect_evidence(const DeploymentConfig& deployment, const std::vector<MarkEffect>& effects) {
   constexpr std::size_t most_told = 6;
   const TestGoal::Need need = deployment.allows_no_effect ? TestGoal::Need::noted : TestGoal::Need::required;
   const auto goal_of = [&](std::string name, const std::string& prefix) {
@@ -85,12 +87,16 @@ EffectEvidence effect_evidence(const DeploymentConfig& deployment, const std::ve
     for (const MarkEffect& effect : effects) {
       if (!effect.mark.starts_with(prefix)) continue;
       ++goal.attempts;
-      if (!effect.seen.empty() || !identity_change.empty()) ++goal.count;
+      if (!effect.seen.empty()) ++goal.count;
     }
-    if (goal.count == 0)
+    // The first action without an effect ends the run.
+    const bool are_actions = !deployment.actions.actions.empty();
+    if (goal.count == 0 || (are_actions && goal.count < goal.attempts))
       goal.reason = goal.attempts == 0 ? "nothing was marked"
                                        : "no effect was seen: no new term, broken connection or member behind";
-    if (goal.makes_unknown()) goal.reason += "; --allow-no-effect accepts that";
+    if (goal.makes_unknown())
+      goal.reason += are_actions ? "; check that it strikes the cluster behind --endpoints"
+                                 : "; if it is meant to have none, add --allow-no-effect";
     return goal;
   };
   EffectEvidence evidence;
@@ -106,7 +112,6 @@ EffectEvidence effect_evidence(const DeploymentConfig& deployment, const std::ve
     told.push_back(effects.size() == 1 ? seen : clip(effect.mark, 60) + ": " + seen);
   }
   if (effects.size() > most_told) told.push_back(fmt::format("and {} more", effects.size() - most_told));
-  if (!identity_change.empty()) told.push_back(identity_change);
   evidence.text = join(told, "; ");
   return evidence;
 }

@@ -20,8 +20,6 @@ struct EffectEvidence {
   std::vector<TestGoal> goals;
 };
 
-// `identity_change` is what the target has seen change among the members during the whole run.
-EffectEvidence effect_evidence(const DeploymentConfig& deployment, const std::vector<MarkEffect>& effects,
-                               const std::string& identity_change);
+EffectEvidence effect_evidence(const DeploymentConfig& deployment, const std::vector<MarkEffect>& effects);
 
 }  // namespace faultline::runner

@@ -2,13 +2,18 @@
 
 #include <fmt/format.h>
 
-#include <faultline/live/leftovers.hpp>
+#include <csignal>
+
+#include <faultline/checker.hpp>
 #include <faultline/node_cause.hpp>
 #include <faultline/text.hpp>
 
 #include "adapters/live/local/spawn.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/phrases.hpp"
+#include "identity.hpp"
+#include "terminal_loan.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -16,7 +21,8 @@ namespace {
 // The clients work for this long before and after each strike, so that there is data to lose and a calm to compare with.
 constexpr Duration calm_time = std::chrono::seconds(2);
 
-bool never_holds() { return false; }
+// This outlasts the usual pause between two pods of a rollout.
+constexpr Duration usual_quiet_after_command = std::chrono::seconds(15);
 
 // The cluster chooses its names, and one such as `--all` must not reach kubectl.
 bool is_plain_word(const std::string& word) {
@@ -26,11 +32,35 @@ bool is_plain_word(const std::string& word) {
   return !word.empty() && word.front() != '-' && std::ranges::all_of(word, is_plain);
 }
 
-Result<std::string> output_of_shell(const std::string& key, const std::string& command,
-                                    const std::map<std::string, std::string>& variables) {
-  return live::output_of(live::run_command(shell_command(command, variables), "", "", std::chrono::minutes(1),
-                                           [] { return interrupts() > 0; }),
-                         key);
+Result<std::string> output_of_shell(const std::string& key, const std::string& command, const Variables& variables) {
+  auto ran = live::run_command(shell_command(command, variables), "", "", std::chrono::minutes(1),
+                               [] { return interrupts() > 0; });
+  if (!ran || ran.value().status == 0) return live::output_of(std::move(ran), key);
+  const auto& [status, output, errors] = ran.value();
+  return Error::environment(fmt::format("{} of the actions file exited with {}{}", key, status,
+                                        quoted_output(errors.empty() ? output : errors)));
+}
+
+// Replicas need not have converged before the end, and a search that is not quick is left to the check after the run.
+bool shows_violation(const History& history, const RunConfig& config) {
+  if (config.check.consistency == "eventual") return false;
+  const Stopwatch watch;
+  const auto verdict = check(history, config.workload.model,
+                             {.time_limit = std::chrono::seconds(5),
+                              .memory_limit = config.check.memory_limit / 4,
+                              .elapsed = [&] { return watch.elapsed(); },
+                              .cancelled = [] { return interrupts() > 0; },
+                              .stop_at_first = true,
+                              .explain = false,
+                              .consistency = config.check.consistency});
+  if (verdict && verdict.value().kind == VerdictKind::invalid) return true;
+  const auto check_replies = config.mvcc ? nullptr : config.system.row->check_replies;
+  return check_replies != nullptr && !check_replies(history, config.system.reads).empty();
+}
+
+TestGoal required_goal(std::string name, std::uint64_t attempts, std::string reason, std::string sentence = {}) {
+  return {TestGoal::Area::fault, std::move(name),          attempts,           0,
+          std::move(reason),     TestGoal::Need::required, std::move(sentence)};
 }
 
 }  // namespace
@@ -39,17 +69,26 @@ Operator::Operator(const RunConfig& config, live::RunningTarget& target, Availab
                    const std::filesystem::path& directory)
     : config_(config),
       target_(target),
-      nodes_(target.nodes()),
-      must_all_serve_(before.writes == Availability::Level::everywhere),
-      shell_(directory / "nodes/command/output.log", [this](const std::string& line) { print("| " + line); }),
+      directory_(directory),
+      settling_(config, target, before),
+      log_(directory / "nodes/command/output.log"),
       rng_(Rng(config.seed).fork("actions")),
+      needs_history_(config.deployment.acts()),
       thread_([this] { work(); }) {}
 
 void Operator::see(const Event& event) {
-  if (event.process < 0 || event.type != EventType::ok || event.f == "watch") return;
+  settling_.see(event);
   const std::scoped_lock lock(mutex_);
-  served_.insert(nodes_[static_cast<std::size_t>(event.process) % config_.concurrency % nodes_.size()]);
-  has_written_ = has_written_ || shows_recovery(event.f);
+  if (needs_history_) unread_.push_back(event);
+}
+
+const History& Operator::history_so_far() {
+  std::unique_lock lock(mutex_);
+  const std::vector<Event> events = std::exchange(unread_, {});
+  lock.unlock();
+  // The run's own history has accepted each of them.
+  for (const Event& event : events) (void)history_.append(event).ok();
+  return history_;
 }
 
 std::vector<Event> Operator::take_notes(Progress& console) {
@@ -58,11 +97,13 @@ std::vector<Event> Operator::take_notes(Progress& console) {
   return std::exchange(notes_, {});
 }
 
-std::vector<TestGoal> Operator::finish(Progress& console) {
+OperatorRecord Operator::finish(Progress& console) {
   is_ending_ = have_clients_stopped_ = true;
+  settling_.cancel();
+  for (; !is_done_; std::this_thread::sleep_for(std::chrono::milliseconds(20))) take_notes(console);
   thread_.join();
   take_notes(console);
-  return goals_;
+  return record_;
 }
 
 void Operator::print(std::string line) {
@@ -72,36 +113,119 @@ void Operator::print(std::string line) {
 
 void Operator::mark(const std::string& text) {
   if (text != "end") print("$ " + text);
+  record_.has_struck = true;
+  last_line_.clear();
   const std::scoped_lock lock(mutex_);
   notes_.push_back({.type = EventType::info, .process = nemesis_process, .f = "mark", .value = clip(text, 200)});
 }
 
-bool Operator::wait_until(const std::function<bool()>& holds, Duration limit) const {
-  for (const Stopwatch watch; !holds(); std::this_thread::sleep_for(std::chrono::milliseconds(20))) {
-    if (watch.elapsed() >= limit || have_clients_stopped_ || interrupts() > 0) return false;
+// Waits a moment for the child's end, and prints its new output.
+std::optional<ChildEnd> Operator::follow(Child& child) {
+  wait_for_any({&child}, std::chrono::milliseconds(50));
+  const auto end = child.ended();
+  for (const std::string& line : log_.new_lines(end.has_value())) {
+    print("| " + line);
+    last_line_ = ": " + line;
   }
-  return true;
+  return end;
 }
 
-// The rest of the limit is left to the recovery check, which makes the finding.
-bool Operator::await_service() {
-  {
-    const std::scoped_lock lock(mutex_);
-    served_.clear();
-    has_written_ = false;
+std::vector<std::string> Operator::member_ports() const {
+  std::vector<std::string> ports;
+  for (const NodeName& node : target_.nodes()) ports.push_back(std::to_string(target_.client_endpoint(node).port));
+  return ports;
+}
+
+bool Operator::is_ending() const { return is_ending_ || interrupts() > 0; }
+
+Result<void> Operator::check_that_it_can_pass(const std::string& moment) {
+  if (shows_violation(history_so_far(), config_)) return Error::environment("the history already has a violation");
+  if (const auto writes = target_.audit_writes(); writes && writes->lost > 0)
+    return Error::environment("acknowledged writes are lost");
+  if (!target_.compare_data(moment, [] { return interrupts() > 0; })) return Error::environment("the members differ");
+  for (const live::Unexamined& gap : target_.unexamined()) {
+    if (gap.is_required)
+      return Error::environment(fmt::format("{} cannot be tested: {}", gap.name, shown_line(gap.reason)));
   }
-  const auto is_served = [this] {
-    const std::vector<NodeName> departed = target_.departed();
-    const std::scoped_lock lock(mutex_);
-    served_.insert(departed.begin(), departed.end());
-    return has_written_ && (!must_all_serve_ || served_.size() >= std::min(nodes_.size(), config_.concurrency));
+  if (config_.deployment.expected_voters && target_.state().members.empty())
+    return Error::environment("--expect-voters needs the list of members, which cannot be read");
+  if (is_ending()) return Error::environment("the run has a finding, or was stopped");
+  return {};
+}
+
+bool Operator::await_quiet(Duration time, Duration time_left) {
+  const Duration limit = std::max(time_left, time + config_.system.recovery_limit);
+  const Settling::Outcome outcome = settling_.await_quiet(time, limit);
+  record_.quiet_for = outcome == Settling::Outcome::quiet ? std::optional(time) : std::nullopt;
+  record_.unrest =
+      outcome == Settling::Outcome::unrecovered
+          ? "a member was still missing; --recovers-within sets how long to wait"
+          : fmt::format("the run ended before {} had passed without a change; raise --time-limit", to_text(time));
+  return record_.quiet_for.has_value();
+}
+
+// A command that has to end gets time to bring back a member that it has stopped.
+Result<void> Operator::execute_command() {
+  TerminalLoan terminal;
+  shares_terminal_ = terminal.is_possible();
+  auto started = start_logged({"/bin/sh", "-c", config_.deployment.command}, log_.file(), /*outlives_faultline=*/true);
+  if (!started) return started.error();
+  Child& child = started.value();
+  const auto cut_short = [&](const std::string& why) {
+    has_cut_command_ = record_.has_cut_command = true;
+    print("ending the command, which may leave its work half done");
+    end_command(child, child.pid(), member_ports());
+    return Error::environment(why + ", and may have left its work half done");
   };
-  const Duration limit = config_.system.recovery_limit * 4 / 5;
-  if (!wait_until(is_served, limit)) waited_ = limit;
-  return waited() == Duration();
+  std::optional<Stopwatch> overtime;
+  for (const Stopwatch watch;;) {
+    if (const auto end = follow(child)) {
+      record_.command_time = watch.elapsed();
+      // While the command has the terminal, Ctrl-C goes to it alone.
+      if (end->signal == SIGINT) (void)std::raise(SIGINT);
+      if (end->exit_code == 0) return {};
+      return Error::environment(fmt::format("it exited with {}{}", end->exit_code, last_line_));
+    }
+    if (child.awaits_terminal() && !terminal.lend_to(child.pid()))
+      return cut_short("it prompted for input while faultline was a background job");
+    if (watch.elapsed() < config_.time_limit && interrupts() == 0) continue;
+    const bool is_out_of_time = overtime && overtime->elapsed() >= config_.system.recovery_limit;
+    if (interrupts() > 1 || is_out_of_time || settling_.is_whole_now()) {
+      if (interrupts() > 0) return cut_short("it was interrupted");
+      return cut_short(fmt::format("it was ended at its limit of {} (time-limit)", to_text(config_.time_limit)));
+    }
+    if (overtime) continue;
+    overtime.emplace();
+    print(fmt::format("a member is away, so the command gets up to {} more; a second Ctrl-C ends it now",
+                      to_text(config_.system.recovery_limit)));
+  }
 }
 
-Operator::Variables Operator::variables_for(const live::RunningMember* victim) const {
+void Operator::run_command() {
+  const bool is_served = settling_.await_service();
+  settling_.pause(calm_time);
+  const Result<void> possible = is_served ? check_that_it_can_pass("Before the command")
+                                          : Error::environment("not every member served the clients");
+  needs_history_ = false;
+  if (!possible) {
+    const std::string why = "not started, because " + possible.error().message;
+    record_.goals = {required_goal("the command", 1, "it was " + why, "The command was " + why + ".")};
+    return print("the command was " + why);
+  }
+  mark(shown_line(config_.deployment.command));
+  const auto ran = execute_command();
+  shares_terminal_ = false;
+  mark("end");
+  TestGoal& goal = record_.goals.emplace_back(required_goal("the command", 1, ran ? "" : ran.error().message));
+  goal.count = ran ? 1 : 0;
+  if (!ran) goal.sentence = "No violation was found, but the command failed: " + goal.reason + ".";
+  const Duration quiet = config_.deployment.quiet_for.value_or(ran ? usual_quiet_after_command : calm_time);
+  if (interrupts() == 0)
+    print(fmt::format("watching until the cluster has been quiet for {} (--quiet-for)", to_text(quiet)));
+  await_quiet(quiet, config_.time_limit - record_.command_time);
+}
+
+Variables Operator::variables_for(const live::RunningMember* victim) const {
   Variables variables = config_.deployment.actions.parameters;
   for (const live::RunningMember& member : members_) {
     const char* space = &member == &members_.front() ? "" : " ";
@@ -110,77 +234,79 @@ Operator::Variables Operator::variables_for(const live::RunningMember* victim) c
   }
   variables["member"] = victim == nullptr ? "" : victim->name;
   variables["host"] = victim == nullptr ? "" : victim->host;
+  // An older file may have a parameter of this name.
+  variables.try_emplace("port", victim == nullptr ? "" : std::to_string(victim->port));
   return variables;
 }
 
-Result<void> Operator::check_health() {
+Result<void> Operator::list_healthy_members() {
   auto members = target_.healthy_members();
-  if (!members) return members.error();
+  if (!members) return Error::environment("the cluster is not healthy: " + shown_line(members.error().message));
   for (const live::RunningMember& member : members.value()) {
     if (!is_plain_word(member.name) || !is_plain_word(member.host))
       return Error::environment(fmt::format("the name or host of member '{}' is not safe in a command", member.name));
   }
   members_ = std::move(members).value();
-  const std::string& check = config_.deployment.actions.healthy;
-  const auto checked = check.empty() ? std::string() : output_of_shell("`healthy`", check, variables_for(nullptr));
-  return checked ? Result<void>() : checked.error();
+  return {};
+}
+
+Result<void> Operator::identify_members() {
+  const std::string& command = config_.deployment.actions.identify;
+  if (command.empty() || record_.identified > 0) return {};
+  for (const live::RunningMember& member : members_) {
+    const auto same = identify_member(target_, member, command, variables_for(&member), directory_ / "identify.log");
+    if (!same) {
+      return Error::environment(
+          fmt::format("`identify` of the actions file did not confirm {}: {}; check --with and --endpoints",
+                      member.name, same.error().message));
+    }
+  }
+  record_.identified = members_.size();
+  return {};
+}
+
+Result<void> Operator::retry(const std::function<Result<void>()>& attempt) {
+  for (const Stopwatch watch;;) {
+    auto result = attempt();
+    if (result || is_ending() || watch.elapsed() >= config_.system.recovery_limit || !settling_.pause(calm_time))
+      return result;
+  }
 }
 
 Result<void> Operator::await_health() {
-  if (!await_service()) return Error::environment("not every member serves the clients");
-  Result<void> health;
-  wait_until(
-      [&] {
-        wait_until(never_holds, calm_time);
-        health = check_health();
-        return health.ok() || is_ending_;
-      },
-      config_.system.recovery_limit);
-  return health;
+  if (auto listed = retry([this] { return list_healthy_members(); }); !listed) return listed;
+  if (auto identified = identify_members(); !identified) return identified;
+  const std::string& command = config_.deployment.actions.healthy;
+  return retry([&]() -> Result<void> {
+    const auto checked =
+        command.empty() ? std::string() : output_of_shell("`healthy`", command, variables_for(nullptr));
+    return checked ? Result<void>() : checked.error();
+  });
 }
 
-TestGoal Operator::run_command() {
-  TestGoal goal{.area = TestGoal::Area::fault, .name = "the command", .attempts = 1, .need = TestGoal::Need::required};
-  const bool is_served = await_service();
-  wait_until(never_holds, calm_time);
-  if (!is_served || is_ending_ || interrupts() > 0) {
-    goal.reason = is_served ? "the run ended before it was started"
-                            : "it was not started, since not every member served the clients";
-    print("the command was not started");
-    return goal;
+Result<void> Operator::execute_guarded(const GuardedAction& guarded) {
+  const std::filesystem::path error_file = directory_ / "action-error.txt";
+  auto guard = start_action_guard(guarded, error_file);
+  if (!guard) return guard.error();
+  std::optional<ChildEnd> end;
+  while (!end) {
+    // Only an interrupt cuts short an action that has no undo to repair that.
+    if (interrupts() > 0 || (have_clients_stopped_ && !guarded.action.undo.empty())) guard.value().signal(SIGTERM);
+    end = follow(guard.value());
   }
-  mark(shown_line(config_.deployment.command));
-  const auto ran = shell_.run({"/bin/sh", "-c", config_.deployment.command}, config_.time_limit, 1);
-  mark("end");
-  goal.count = ran ? 1 : 0;
-  if (!ran) goal.reason = ran.error().message;
-  if (!ran) goal.sentence = "No violation was found, but the command failed: " + goal.reason + ".";
-  // A command may return just before its effect begins.
-  wait_until(never_holds, calm_time);
-  if (await_service()) wait_until(never_holds, calm_time / 2);
-  return goal;
-}
-
-Result<void> Operator::run_and_undo(const ClusterAction& action, const std::string& label, const Variables& variables) {
-  const auto run = [&] {
-    auto ran = shell_.run(shell_command(action.run, variables), action.limit, 1);
-    if (ran) wait_until(never_holds, action.lasts);
-    return ran;
-  };
-  if (action.undo.empty()) return run();
-  const std::vector<std::string> undo = shell_command(action.undo, variables);
-  const auto journal = live::Leftovers::open(live::fresh_run_id());
-  const auto intent = journal ? journal.value()->intend_undo("reverted " + label, undo) : journal.error();
-  if (!intent) return intent.error();
-  auto ran = run();
-  if (const auto undone = shell_.run(undo, action.limit, 2); !undone)
-    return Error::environment("its undo failed, and `faultline doctor --heal` repeats that: " + undone.error().message);
-  journal.value()->healed(intent.value());
-  return ran;
+  const auto error = read_file(error_file);
+  std::error_code ignored;
+  std::filesystem::remove(error_file, ignored);
+  if (end->exit_code == 0) return {};
+  if (error && !error.value().empty()) return Error::environment(error.value() + last_line_);
+  return Error::environment(
+      "its guard process was ended; `faultline doctor --heal` performs an undo that is still due");
 }
 
 Result<void> Operator::perform(const ClusterAction& action) {
   using On = ClusterAction::On;
+  // The checks since the last listing may have taken minutes.
+  if (auto listed = retry([this] { return list_healthy_members(); }); !listed) return listed;
   Members candidates = members_;
   if (action.on == On::leader || action.on == On::follower) {
     if (std::ranges::none_of(members_, &live::RunningMember::leads))
@@ -188,52 +314,65 @@ Result<void> Operator::perform(const ClusterAction& action) {
     std::erase_if(candidates, [&](const live::RunningMember& one) { return one.leads != (action.on == On::leader); });
   }
   if (candidates.empty()) return Error::environment("no member has that role");
+  if (is_ending()) return Error::environment("it was not performed");
   const live::RunningMember* victim = action.on == On::cluster ? nullptr : &candidates[rng_.below(candidates.size())];
   const std::string label = action.name + (victim == nullptr ? " on the cluster" : " on " + victim->name);
   mark(label);
-  auto done = run_and_undo(action, label, variables_for(victim));
+  auto done = execute_guarded({action, label, variables_for(victim), member_ports(), log_.file()});
   mark("end");
   return done;
 }
 
-// Each action comes once, and then in turn until the time limit.
-std::vector<TestGoal> Operator::run_actions() {
+// Returns whether another action may follow.
+bool Operator::perform_and_watch(const ClusterAction& action, TestGoal& goal) {
+  const auto done = perform(action);
+  ++goal.attempts;
+  goal.count += done ? 1 : 0;
+  goal.reason = done ? "" : done.error().message;
+  if (!done) print(goal.name + ": " + goal.reason);
+  if (!await_quiet(config_.deployment.quiet_for.value_or(calm_time), {}) || !done) return false;
+  const std::vector<MarkEffect> effects = mark_effects(history_so_far());
+  if (config_.deployment.allows_no_effect || (!effects.empty() && !effects.back().seen.empty())) return true;
+  print(goal.name + " had no effect, so nothing more is struck");
+  return false;
+}
+
+// Each action comes once, and then in turn until the time limit. The error says why the next one was not begun.
+Result<void> Operator::take_turns() {
   const std::vector<ClusterAction>& actions = config_.deployment.actions.actions;
-  std::vector<TestGoal> goals;
-  goals.reserve(actions.size());
-  for (const ClusterAction& action : actions)
-    goals.push_back(
-        {TestGoal::Area::fault, "action " + action.name, 0, 0, "it was not performed", TestGoal::Need::required});
   const Stopwatch watch;
+  if (!settling_.await_service())
+    return Error::environment("the cluster is not healthy: not every member serves the clients");
+  settling_.pause(calm_time);
   const std::size_t first = rng_.below(actions.size());
-  for (std::size_t n = 0;; ++n) {
-    if (const auto health = await_health(); !health) {
-      const std::string why = shown_line(health.error().message);
-      const char* const opening = n == 0 ? "Nothing was struck, because the cluster is not healthy: "
-                                         : "The cluster did not become healthy again: ";
-      goals.insert(goals.begin(), {TestGoal::Area::fault, "a healthy cluster", 1, 0, why, TestGoal::Need::required,
-                                   opening + why + "."});
-      return goals;
-    }
-    if (is_ending_ || interrupts() > 0 || (n >= actions.size() && watch.elapsed() >= config_.time_limit)) return goals;
-    const auto done = perform(actions[(first + n) % actions.size()]);
-    TestGoal& goal = goals[(first + n) % actions.size()];
-    ++goal.attempts;
-    goal.count += done ? 1 : 0;
-    goal.reason = done ? "" : done.error().message;
-    if (!done) print(goal.name + ": " + goal.reason);
-    if (!done) strike_no_more();
+  for (std::size_t n = 0; !is_ending(); ++n) {
+    if (auto health = await_health(); !health) return health;
+    if (n >= actions.size() && watch.elapsed() >= config_.time_limit) break;
+    if (auto possible = check_that_it_can_pass(n == 0 ? "Before the first action" : "After an action"); !possible)
+      return possible;
+    const std::size_t turn = (first + n) % actions.size();
+    if (!perform_and_watch(actions[turn], record_.goals[turn])) break;
   }
+  return {};
+}
+
+void Operator::run_actions() {
+  for (const ClusterAction& action : config_.deployment.actions.actions)
+    record_.goals.push_back(required_goal("action " + action.name, 0, "it was not performed"));
+  const auto finished = take_turns();
+  if (finished) return;
+  record_.refusal = finished.error().message;
+  print(refusal_sentence(record_));
 }
 
 void Operator::work() {
   if (!config_.deployment.command.empty()) {
-    goals_ = {run_command()};
+    run_command();
   } else if (config_.deployment.acts()) {
-    goals_ = run_actions();
+    run_actions();
   } else {
-    wait_until([this] { return is_ending_ && config_.check.is_online; }, config_.time_limit);
-    await_service();
+    settling_.wait_until([this] { return is_ending_ && config_.check.is_online; }, config_.time_limit);
+    settling_.await_service();
   }
   is_done_ = true;
 }
@@ -250,9 +389,9 @@ std::optional<SystemEvent> Operator::with_log(SystemEvent stall) const {
   for (std::string& line : lines) line = clip(shown_line(line), 600);
   const auto panic = std::ranges::find_if(lines, [](const std::string& line) { return line.starts_with("panic: "); });
   if (panic != lines.end()) lines.erase(panic + 1, lines.end());
-  stall.cause = stall_cause(stall, {.node_names = nodes_});
+  stall.cause = stall_cause(stall, {.node_names = target_.nodes()});
   if (output) {
-    stall.cause = "stalled: a member does not come back; log says: " + message_template(lines.back(), nodes_);
+    stall.cause = "stalled: a member does not come back; log says: " + message_template(lines.back(), target_.nodes());
     stall.detail = fmt::format("The log of {} ends with: {}", member->name, lines.back());
   }
   for (const std::string& line : std::span(lines).last(std::min(lines.size(), most_lines)))

@@ -1,20 +1,18 @@
 // Operator: performs the user's command or actions on a running cluster, and decides when the workload ends.
 //
-// It strikes only once the clients are served, and the workload goes on until they are served again, so that the history
-// has the whole outage. Each strike is a mark on the timeline. Only an interrupt or its limit ends a command: half an
-// upgrade would be worse than a late verdict. It has a thread of its own; all public functions are for the run's thread.
+// It strikes only while the run can still pass, and the workload goes on until the cluster is quiet again, so that the
+// history has the whole outage. Each strike is a mark on the timeline. No finding ends a command: half an upgrade would be
+// worse than a late verdict. It has a thread of its own; all public functions are for the run's thread.
 #pragma once
 
 #include <atomic>
 #include <mutex>
 #include <thread>
 
-#include <faultline/goals.hpp>
-#include <faultline/recovery.hpp>
-
+#include "action_guard.hpp"
 #include "adapters/platform/progress.hpp"
-#include "run_config.hpp"
-#include "shell.hpp"
+#include "deployment_record.hpp"
+#include "settling.hpp"
 
 namespace faultline::runner {
 
@@ -33,49 +31,62 @@ class Operator {
   std::vector<Event> take_notes(Progress& console);
   void strike_no_more() { is_ending_ = true; }
   [[nodiscard]] bool is_done() const { return is_done_; }
+  // While this holds, a line of progress could overwrite a prompt of the command.
+  [[nodiscard]] bool shares_terminal() const { return shares_terminal_; }
+  [[nodiscard]] bool has_cut_command() const { return has_cut_command_; }
   // How long its last wait for the cluster took, if that was in vain.
-  [[nodiscard]] Duration waited() const { return waited_; }
+  [[nodiscard]] Duration waited() const { return settling_.waited(); }
 
-  // Waits for a command that still runs, and for its undo. Returns a goal for the command or for each action.
-  std::vector<TestGoal> finish(Progress& console);
+  // Waits for a command that still runs, and for an undo.
+  OperatorRecord finish(Progress& console);
   // Returns the stall with what the `logs` command shows of its first node. REQUIRES: it has finished.
   [[nodiscard]] std::optional<SystemEvent> with_log(SystemEvent stall) const;
 
  private:
   using Members = std::vector<live::RunningMember>;
-  using Variables = std::map<std::string, std::string>;
 
   void work();
-  bool wait_until(const std::function<bool()>& holds, Duration limit) const;
-  bool await_service();
-  Result<void> await_health();
-  Result<void> check_health();
-  [[nodiscard]] Variables variables_for(const live::RunningMember* victim) const;
   void mark(const std::string& text);
   void print(std::string line);
-  TestGoal run_command();
-  std::vector<TestGoal> run_actions();
+  std::optional<ChildEnd> follow(Child& child);
+  [[nodiscard]] std::vector<std::string> member_ports() const;
+  [[nodiscard]] bool is_ending() const;
+  Result<void> check_that_it_can_pass(const std::string& moment);
+  bool await_quiet(Duration time, Duration time_left);
+
+  void run_command();
+  Result<void> execute_command();
+
+  void run_actions();
+  Result<void> take_turns();
+  bool perform_and_watch(const ClusterAction& action, TestGoal& goal);
+  Result<void> await_health();
+  Result<void> list_healthy_members();
+  Result<void> identify_members();
+  Result<void> retry(const std::function<Result<void>()>& attempt);
+  [[nodiscard]] Variables variables_for(const live::RunningMember* victim) const;
   Result<void> perform(const ClusterAction& action);
-  Result<void> run_and_undo(const ClusterAction& action, const std::string& label, const Variables& variables);
+  Result<void> execute_guarded(const GuardedAction& guarded);
+  const History& history_so_far();
 
   const RunConfig& config_;
   live::RunningTarget& target_;
-  const std::vector<NodeName> nodes_;
-  const bool must_all_serve_;
+  const std::filesystem::path directory_;
+  Settling settling_;
   // These belong to its thread.
-  Shell shell_;
+  CommandLog log_;
+  std::string last_line_;  // of the current command, behind a colon
   Rng rng_;
   Members members_;
-  std::vector<TestGoal> goals_;
+  History history_;
+  OperatorRecord record_;
 
-  std::mutex mutex_;  // guards the next four
-  std::set<NodeName> served_;
-  bool has_written_ = false;
-  std::vector<Event> notes_;
+  std::mutex mutex_;  // guards the next three
+  std::vector<Event> unread_, notes_;
   std::vector<std::string> lines_;
 
-  std::atomic<bool> is_ending_ = false, is_done_ = false, have_clients_stopped_ = false;
-  std::atomic<Duration> waited_{};
+  std::atomic<bool> is_ending_ = false, is_done_ = false, shares_terminal_ = false, has_cut_command_ = false;
+  std::atomic<bool> needs_history_, have_clients_stopped_ = false;
   std::jthread thread_;
 };
 

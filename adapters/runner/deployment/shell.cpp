@@ -1,23 +1,42 @@
 #include "shell.hpp"
 
-#include <fmt/format.h>
+#include <unistd.h>
 
-#include <csignal>
 #include <fstream>
 
 #include <faultline/live/daemon.hpp>
 #include <faultline/text.hpp>
 
+#include "adapters/live/local/end_processes.hpp"
+#include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/live/secrets/secret_search.hpp"
-#include "adapters/platform/process/process.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "adapters/platform/system.hpp"
 #include "history/base/phrases.hpp"
 
 namespace faultline::runner {
+namespace {
 
-std::vector<std::string> shell_command(const std::string& command, std::map<std::string, std::string> variables) {
+bool listens_on_any(pid_t pid, const std::vector<std::string>& ports) {
+  return std::ranges::any_of(live::listening_of(pid), [&](const std::string& address) {
+    return std::ranges::count(ports, address.substr(address.rfind(':') + 1)) > 0;
+  });
+}
+
+std::vector<pid_t> all_but_members(pid_t root, const std::vector<std::string>& member_ports) {
+  std::vector<pid_t> found = live::family_of(root);
+  std::ranges::copy(live::group_members(root), std::back_inserter(found));
+  std::vector<pid_t> spared{::getpid()};
+  for (const pid_t pid : found) {
+    if (listens_on_any(pid, member_ports)) std::ranges::copy(live::family_of(pid), std::back_inserter(spared));
+  }
+  std::erase_if(found, [&](pid_t pid) { return std::ranges::count(spared, pid) > 0; });
+  return found;
+}
+
+}  // namespace
+
+std::vector<std::string> shell_command(const std::string& command, Variables variables) {
   // An undo that a later process takes from the journal must reach the same cluster.
   for (const char* name : {"PATH", "KUBECONFIG"}) {
     const char* value = std::getenv(name);
@@ -31,50 +50,52 @@ std::string shown_line(const std::string& text) {
   return harmless_line(live::mask_logged_secrets(text, *live::declared_secrets()));
 }
 
-void Shell::follow_log(bool has_ended) {
-  const live::LogChunk chunk = live::lines_from(log_, offset_, has_ended);
-  if (std::exchange(offset_, chunk.end) == chunk.end) return;
-  const Duration now = std::chrono::system_clock::now().time_since_epoch();
-  std::ofstream(log_.string() + ".arrivals", std::ios::app) << offset_ << ' ' << now.count() << '\n';
-  for (const std::string& line : split(chunk.text, '\n')) {
-    if (line.empty()) continue;
-    last_line_ = clip(shown_line(line), 300);
-    on_line_(last_line_);
-  }
+std::string quoted_output(const std::string& output) {
+  constexpr std::ptrdiff_t most_lines = 2;
+  std::vector<std::string> lines = split(output, '\n');
+  std::erase(lines, "");
+  lines.erase(std::unique(lines.begin(), lines.end()), lines.end());
+  lines.erase(lines.begin(), lines.end() - std::min(std::ssize(lines), most_lines));
+  return lines.empty() ? "" : ": " + clip(shown_line(join(lines, "; ")), 400);
 }
 
-Result<void> Shell::run(const std::vector<std::string>& words, Duration limit, int interrupts_to_end) {
-  constexpr Duration grace = std::chrono::seconds(10);
+Result<Child> start_logged(const std::vector<std::string>& words, const std::filesystem::path& log,
+                           bool outlives_faultline) {
   std::error_code ignored;
-  std::filesystem::create_directories(log_.parent_path(), ignored);
+  std::filesystem::create_directories(log.parent_path(), ignored);
+  // An undo has to run even if the log cannot be opened any more.
+  constexpr const char* redirection = R"(command exec >>"$0" 2>&1; exec "$@")";
   ChildCommand command{.program = "/bin/sh",
-                       .words = {"-c", R"(exec "$@" >>"$0" 2>&1)", log_.string()},
+                       .words = {"-c", redirection, log.string()},
                        .out = "/dev/null",
                        .err = "/dev/null",
-                       .inherits_descriptors = false};
+                       .inherits_descriptors = false,
+                       .outlives_parent = outlives_faultline};
   command.words.insert(command.words.end(), words.begin(), words.end());
-  auto child = Child::start(command);
-  if (!child) return child.error();
-  last_line_.clear();
-  const Stopwatch watch;
-  std::optional<Duration> stopped_at;
-  std::optional<ChildEnd> end;
-  while (!end) {
-    if (!stopped_at && (watch.elapsed() >= limit || interrupts() >= interrupts_to_end)) {
-      stopped_at = watch.elapsed();
-      child.value().signal(SIGTERM);
-    }
-    if (stopped_at && watch.elapsed() - *stopped_at > grace) child.value().signal(SIGKILL);
-    wait_for_any({&child.value()}, std::chrono::milliseconds(50));
-    end = child.value().ended();
-    follow_log(end.has_value());
-  }
-  if (stopped_at)
-    return Error::environment(*stopped_at >= limit ? "it was ended at its limit of " + to_text(limit)
-                                                   : "it was interrupted");
-  if (end->exit_code == 0) return {};
-  return Error::environment(
-      fmt::format("it exited with {}{}", end->exit_code, last_line_.empty() ? "" : ": " + last_line_));
+  return Child::start(command);
+}
+
+bool end_all_but_members(pid_t root, const std::vector<std::string>& member_ports) {
+  constexpr Duration grace = std::chrono::seconds(10);
+  return live::end_processes([&] { return all_but_members(root, member_ports); }, grace);
+}
+
+void end_command(Child& command, pid_t root, const std::vector<std::string>& member_ports) {
+  end_all_but_members(root, member_ports);
+  // The destructor of a child that is not reaped would kill the members in its group.
+  wait_for_any({&command}, std::chrono::seconds(1));
+  (void)command.ended();
+}
+
+std::vector<std::string> CommandLog::new_lines(bool has_ended) {
+  const live::LogChunk chunk = live::lines_from(file_, offset_, has_ended);
+  if (std::exchange(offset_, chunk.end) == chunk.end) return {};
+  const Duration now = std::chrono::system_clock::now().time_since_epoch();
+  std::ofstream(file_.string() + ".arrivals", std::ios::app) << offset_ << ' ' << now.count() << '\n';
+  std::vector<std::string> lines = split(chunk.text, '\n');
+  std::erase(lines, "");
+  for (std::string& line : lines) line = clip(shown_line(line), 300);
+  return lines;
 }
 
 }  // namespace faultline::runner

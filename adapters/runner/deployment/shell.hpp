@@ -1,37 +1,46 @@
-// Shell: runs the user's commands against a running cluster, with their output in a log on the run's timeline. One thread.
+// The user's shell commands against a running cluster, as child processes with their output in a log. One thread.
 #pragma once
 
 #include <filesystem>
-#include <functional>
 #include <map>
 
-#include <faultline/result.hpp>
-#include <faultline/time.hpp>
+#include "adapters/platform/process/process.hpp"
 
 namespace faultline::runner {
 
+using Variables = std::map<std::string, std::string>;
+
 // The words that run a command of the shell in the current directory, with these variables, from wherever they are started.
-std::vector<std::string> shell_command(const std::string& command, std::map<std::string, std::string> variables);
+std::vector<std::string> shell_command(const std::string& command, Variables variables);
 
 // One line for a person, without secrets.
 std::string shown_line(const std::string& text);
+// The last lines of a command's output as one such line, behind a colon. Empty if there was no output.
+std::string quoted_output(const std::string& output);
 
-class Shell {
+// Starts the words in a process group of their own. Both of their outputs are appended to the log.
+Result<Child> start_logged(const std::vector<std::string>& words, const std::filesystem::path& log,
+                           bool outlives_faultline = false);
+
+// Ends `root` unless it is this process, its process group and its descendants. A server on one of the ports stays,
+// because it is a member that a command has started. Returns false if a process could not be ended.
+bool end_all_but_members(pid_t root, const std::vector<std::string>& member_ports);
+
+// The same for a command that still runs. `root` is its own pid, or that of this process.
+void end_command(Child& command, pid_t root, const std::vector<std::string>& member_ports);
+
+// Reads the log of the commands as it grows, and records when each part arrived, for the run's timeline.
+class CommandLog {
  public:
-  Shell(std::filesystem::path log, std::function<void(std::string)> on_line)
-      : log_(std::move(log)), on_line_(std::move(on_line)) {}
+  explicit CommandLog(std::filesystem::path file) : file_(std::move(file)) {}
 
-  // Fails unless it exits with 0. It is ended at the limit, or after so many interrupts of this process. What it leaves
-  // running in the background stays, since that may be a member that it has started.
-  Result<void> run(const std::vector<std::string>& words, Duration limit, int interrupts_to_end);
+  [[nodiscard]] const std::filesystem::path& file() const { return file_; }
+  // An unfinished last line is returned only once the command has ended.
+  std::vector<std::string> new_lines(bool has_ended);
 
  private:
-  void follow_log(bool has_ended);
-
-  std::filesystem::path log_;
-  std::function<void(std::string)> on_line_;
+  std::filesystem::path file_;
   std::uint64_t offset_ = 0;
-  std::string last_line_;
 };
 
 }  // namespace faultline::runner

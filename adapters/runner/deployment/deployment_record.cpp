@@ -1,0 +1,236 @@
+#include "deployment_record.hpp"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <faultline/text.hpp>
+
+#include "history/base/phrases.hpp"
+#include "reports/run/member_notes.hpp"
+#include "reports/words.hpp"
+#include "shell.hpp"
+
+namespace faultline::runner {
+namespace {
+
+// The list of a cluster in which no member serves is an old one.
+bool is_current(const live::ClusterState& state) {
+  return std::ranges::count(state.members, live::MemberState::Contact::serves, &live::MemberState::contact) > 0;
+}
+
+bool has_wrong_voters(const DeploymentConfig& config, const DeploymentRecord& record) {
+  const bool was_refused = config.acts() && !record.operated.has_struck;
+  if (!is_current(record.after) || record.was_cut_short || was_refused) return false;
+  if (config.expected_voters) return record.after.voters() != *config.expected_voters;
+  return record.after.voters() < record.before.voters();
+}
+
+// "3 → 2: m3 was removed"
+std::string voters_text(const DeploymentRecord& record) {
+  std::vector<std::string> changes;
+  for (const live::MemberState& former : record.before.members) {
+    if (former.votes() && std::ranges::count(record.after.members, former.name, &live::MemberState::name) == 0)
+      changes.push_back(former.name + " was removed");
+  }
+  for (const live::MemberState& member : record.after.members) {
+    if (!member.votes()) changes.push_back(member.name + (member.has_started ? " is a learner" : " has not started"));
+  }
+  return fmt::format("{} → {}{}{}", record.before.voters(), record.after.voters(), changes.empty() ? "" : ": ",
+                     join(changes, ", "));
+}
+
+// "3.7.4", or "3.6.17 (m1) and 3.7.4 (m2 m3)"
+std::string releases_in(const live::ClusterState& state) {
+  std::map<std::string, std::vector<std::string>> members;
+  for (const live::MemberState& member : state.members) {
+    if (!member.release.empty()) members[member.release].push_back(member.name);
+  }
+  if (members.size() == 1) return members.begin()->first;
+  std::vector<std::string> parts;
+  parts.reserve(members.size());
+  for (const auto& [release, names] : members) parts.push_back(fmt::format("{} ({})", release, join(names, " ")));
+  return join(parts, " and ");
+}
+
+Property identity_property(const RunConfig& config, const OperatorRecord& operated) {
+  const bool can_identify = !config.deployment.actions.identify.empty();
+  return {.id = "identity",
+          .claim = "The actions reach this cluster",
+          .is_required = can_identify,
+          .count = operated.identified,
+          .unit = "member",
+          .evidence = "identified",
+          .lack = can_identify ? "`identify` has not succeeded" : "add `identify` to the actions file"};
+}
+
+Property command_property(const DeploymentConfig& config, const OperatorRecord& operated) {
+  Property property{.id = "command", .claim = "The command succeeds", .is_required = true};
+  for (const TestGoal& goal : operated.goals) {
+    property.count += goal.count;
+    property.attempts += goal.attempts;
+    if (goal.count < goal.attempts) property.doubt = (config.command.empty() ? goal.name + ": " : "") + goal.reason;
+  }
+  if (!config.command.empty()) {
+    const std::string command = clip(shown_line(config.command), 200);
+    property.evidence = fmt::format("{}: exit 0 after {}", command, to_text(operated.command_time));
+    if (!property.doubt.empty()) property.doubt = command + ": " + property.doubt;
+    return property;
+  }
+  std::vector<std::string> names;
+  std::ranges::transform(config.actions.actions, std::back_inserter(names), &ClusterAction::name);
+  property.claim = "The actions succeed";
+  property.unit = "time";
+  property.evidence = "(" + join(names, ", ") + ")";
+  property.lack = operated.refusal.empty() ? "none was performed" : operated.refusal;
+  return property;
+}
+
+Property effect_property(const DeploymentRecord& record) {
+  Property property{
+      .id = "effect", .claim = "There is an effect", .evidence = record.effect.text, .lack = "none was seen"};
+  for (const TestGoal& goal : record.effect.goals) property.count += goal.count;
+  return property;
+}
+
+Property quiet_property(const OperatorRecord& operated) {
+  return {.id = "quiet",
+          .claim = "The cluster is quiet afterwards",
+          .is_required = true,
+          .count = operated.quiet_for ? 1U : 0U,
+          .evidence = fmt::format("for {} (quiet-for)", to_text(operated.quiet_for.value_or(Duration()))),
+          .lack = operated.unrest};
+}
+
+Property voters_property(const DeploymentConfig& config, const DeploymentRecord& record) {
+  Property property = usual_property("voters");
+  property.is_required = config.expected_voters.has_value();
+  const std::size_t expected = config.expected_voters.value_or(record.before.voters());
+  if (!is_current(record.after)) {
+    property.lack = "the members could not be listed at the end";
+  } else if (has_wrong_voters(config, record) || record.after.voters() < expected) {
+    property.evidence = voters_text(record);
+    property.lack = "the run ended early, with " + property.evidence;
+  } else {
+    property.count = 1;
+    property.evidence = fmt::format("{} of {} voters", record.after.voters(), expected);
+    if (record.after.voters() != record.before.voters()) property.evidence = voters_text(record);
+  }
+  return property;
+}
+
+// A mix of releases is no failure, since it may be one step of a longer upgrade.
+Property releases_property(const DeploymentRecord& record) {
+  const std::string before = releases_in(record.before), after = releases_in(record.after);
+  return {.id = "releases",
+          .claim = "The members report their releases",
+          .count = is_current(record.after) ? 1U : 0U,
+          .evidence = before == after ? before + ", before and after" : before + " → " + after,
+          .lack = "no member answered at the end"};
+}
+
+std::string lost_keys_text(const live::WriteAudit& writes) {
+  return fmt::format("{}{} of {} acknowledged keys, each written once, {} gone",
+                     writes.is_lower_bound ? "At least " : "", reports::grouped(writes.lost),
+                     reports::grouped(writes.acknowledged), writes.lost == 1 ? "is" : "are");
+}
+
+Property written_keys_property(const live::WriteAudit& writes) {
+  Property property = usual_property("durability");
+  property.is_required = true;
+  if (writes.lost > 0) {
+    property.evidence = lost_keys_text(writes);
+  } else if (!writes.why_unread.empty()) {
+    property.lack = "the keys could not be read back: " + writes.why_unread;
+  } else {
+    property.count = writes.acknowledged;
+    property.unit = "key";
+    property.evidence = "written once, all read back";
+    property.lack = "no write of a new key was acknowledged";
+  }
+  return property;
+}
+
+Property same_data_property(const DeploymentRecord& record) {
+  Property property{
+      .id = "replicas", .claim = "Members hold the same data", .lack = "they were not compared at the end"};
+  const auto gap = std::ranges::find(record.unexamined, true, &live::Unexamined::hides_data);
+  if (gap != record.unexamined.end()) {
+    property.lack = fmt::format("{} ({})", gap->name, gap->reason);
+  } else if (record.has_compared_members) {
+    property.count = 1;
+    property.evidence = record.operated.has_struck ? "before and after" : "at the end";
+  }
+  return property;
+}
+
+SystemEvent voters_finding(const DeploymentConfig& config, const DeploymentRecord& record) {
+  SystemEvent event{.kind = SystemEvent::Kind::stalled, .time = record.end, .what = "voters", .cause = "voters"};
+  event.line =
+      fmt::format("The cluster has {} instead of {} ({}). If that is intended, give --expect-voters {}.",
+                  reports::counted(record.after.voters(), "voter"),
+                  config.expected_voters.value_or(record.before.voters()), voters_text(record), record.after.voters());
+  for (const auto& [moment, state] : {std::pair("before", &record.before), std::pair("after", &record.after)}) {
+    for (const live::MemberState& member : state->members)
+      event.log.push_back(
+          fmt::format("{}: {}, member {:x}{}", moment, member.name, member.id, member.votes() ? "" : ", no vote"));
+  }
+  return event;
+}
+
+SystemEvent lost_keys_finding(const live::WriteAudit& writes, Instant first_lost) {
+  const char* const explanation = writes.is_rollback ? ": the cluster went back to older data" : "";
+  return {.kind = SystemEvent::Kind::lost_writes,
+          .time = first_lost,
+          .what = lost_keys_text(writes) + explanation,
+          .line = reports::write_once_signature,
+          .log = writes.examples,
+          .cause = writes.is_rollback ? reports::rollback_cause : "",
+          .detail = fmt::format("They were written within {}, and other clients' writes of that time may be gone too.",
+                                to_text(writes.last_lost - writes.first_lost))};
+}
+
+}  // namespace
+
+std::string refusal_sentence(const OperatorRecord& operated) {
+  return fmt::format("Nothing {}was struck, because {}.", operated.has_struck ? "more " : "", operated.refusal);
+}
+
+std::vector<TestGoal> deployment_goals(const DeploymentRecord& record) {
+  std::vector<TestGoal> goals = record.operated.goals;
+  // A missing effect is the reason why later actions were not performed, unless an action has failed.
+  const bool has_failed = std::ranges::any_of(goals, [](const TestGoal& one) { return one.count < one.attempts; });
+  goals.insert(has_failed ? goals.end() : goals.begin(), record.effect.goals.begin(), record.effect.goals.end());
+  if (!record.operated.refusal.empty()) {
+    goals.insert(goals.begin(), {TestGoal::Area::fault, "a healthy cluster", 1, 0, record.operated.refusal,
+                                 TestGoal::Need::required, refusal_sentence(record.operated)});
+  }
+  for (const live::Unexamined& gap : record.unexamined) {
+    goals.push_back({TestGoal::Area::probe, gap.name, 1, 0, gap.reason,
+                     gap.is_required ? TestGoal::Need::required : TestGoal::Need::noted});
+  }
+  return goals;
+}
+
+std::vector<Property> deployment_properties(const RunConfig& config, const DeploymentRecord& record) {
+  const DeploymentConfig& deployment = config.deployment;
+  std::vector<Property> list;
+  if (!deployment.actions.actions.empty()) list.push_back(identity_property(config, record.operated));
+  if (deployment.acts()) list.push_back(command_property(deployment, record.operated));
+  if (!record.effect.goals.empty()) list.push_back(effect_property(record));
+  if (record.operated.has_struck) list.push_back(quiet_property(record.operated));
+  if (!record.before.members.empty() || deployment.expected_voters) list.push_back(voters_property(deployment, record));
+  if (!record.before.members.empty()) list.push_back(releases_property(record));
+  if (record.writes) list.push_back(written_keys_property(*record.writes));
+  if (record.after.members.size() > 1) list.push_back(same_data_property(record));
+  return list;
+}
+
+std::vector<SystemEvent> deployment_findings(const DeploymentConfig& config, const DeploymentRecord& record) {
+  std::vector<SystemEvent> events;
+  if (record.writes && record.writes->lost > 0)
+    events.push_back(lost_keys_finding(*record.writes, record.first_lost_write));
+  if (has_wrong_voters(config, record)) events.push_back(voters_finding(config, record));
+  return events;
+}
+
+}  // namespace faultline::runner

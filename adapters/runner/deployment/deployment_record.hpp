@@ -1,0 +1,40 @@
+// What was done to a running cluster, and what became of it: the facts, and the properties and findings that follow. Pure.
+#pragma once
+
+#include <faultline/properties.hpp>
+
+#include "mark_effects.hpp"
+
+namespace faultline::runner {
+
+struct OperatorRecord {
+  std::vector<TestGoal> goals = {};  // one for the command, or for each action
+  std::string refusal = {};          // why the next action was not begun
+  bool has_struck = false;
+  std::size_t identified = 0;  // members
+  Duration command_time{};
+  bool has_cut_command = false;
+  std::optional<Duration> quiet_for = {};  // at the end
+  std::string unrest = {};                 // why it was not quiet
+};
+
+// "Nothing was struck, because …". REQUIRES: there is a refusal.
+std::string refusal_sentence(const OperatorRecord& operated);
+
+struct DeploymentRecord {
+  live::ClusterState before = {}, after = {};
+  OperatorRecord operated = {};
+  EffectEvidence effect = {};
+  std::optional<live::WriteAudit> writes = {};
+  Instant first_lost_write = no_time, end = no_time;
+  bool has_compared_members = false;
+  std::vector<live::Unexamined> unexamined = {};
+  bool was_cut_short = false;  // by an interrupt, an error, or the end that Faultline put to the command
+};
+
+std::vector<TestGoal> deployment_goals(const DeploymentRecord& record);
+std::vector<Property> deployment_properties(const RunConfig& config, const DeploymentRecord& record);
+// Missing voters and lost writes.
+std::vector<SystemEvent> deployment_findings(const DeploymentConfig& config, const DeploymentRecord& record);
+
+}  // namespace faultline::runner

@@ -1,0 +1,82 @@
+#include "deployment_run.hpp"
+
+#include <fmt/format.h>
+
+#include "adapters/platform/system.hpp"
+
+namespace faultline::runner {
+
+void DeploymentRun::begin(Availability before, const std::filesystem::path& directory) {
+  constexpr double most_keys_a_second = 50;
+  if (running_ == nullptr) return;
+  record_.before = running_->state();
+  const bool needs_operator = config_.deployment.acts() || config_.deployment.max_outage;
+  if (!needs_operator && config_.faults.marks.empty()) return;
+  notes_members_ = true;
+  const double rate = config_.rate > 0 ? std::min(config_.rate, most_keys_a_second) : most_keys_a_second;
+  if (const auto folder = running_->start_write_once_keys(rate))
+    console_.note(fmt::format("to count lost writes, it also creates {} keys a second under {}, and removes them", rate,
+                              *folder));
+  if (needs_operator) operator_ = std::make_unique<Operator>(config_, *running_, before, directory);
+}
+
+std::vector<Event> DeploymentRun::take_notes(Instant now) {
+  std::vector<Event> notes = operator_ ? operator_->take_notes(console_) : std::vector<Event>();
+  if (running_ == nullptr || now < next_look_) return notes;
+  const bool is_first_look = next_look_ == Instant();
+  next_look_ = now + std::chrono::milliseconds(100);
+  const live::ClusterState state = running_->state();
+  look_for_own_fault(state, now);
+  if (!notes_members_) return notes;
+  for (const reports::MemberNote& note : changes_.see(state)) notes.push_back(to_note(note));
+  if (is_first_look && record_.before.members.empty()) {
+    for (const NodeName& node : running_->nodes()) notes.push_back(to_note(reports::MemberNote{node, "node"}));
+  }
+  return notes;
+}
+
+void DeploymentRun::look_for_own_fault(const live::ClusterState& state, Instant now) {
+  constexpr Duration age_of_state = std::chrono::seconds(2);
+  if (own_fault_ && own_fault_->is_final) return;
+  if (operator_ && operator_->has_cut_command()) {
+    own_fault_ = {"faultline ended the command before it had finished", now, true};
+  } else if (state.obstacles.empty()) {
+    own_fault_.reset();
+  } else {
+    const auto& [node, obstacle] = *state.obstacles.begin();
+    // While no node can be reached, the clients see an outage that the cluster may not have.
+    own_fault_ = {.reason = fmt::format("faultline cannot reach {}: {}", node, obstacle),
+                  .since = own_fault_ ? own_fault_->since : now - age_of_state,
+                  .is_final = state.obstacles.size() >= running_->nodes().size()};
+  }
+}
+
+void DeploymentRun::finish() {
+  if (operator_) record_.operated = operator_->finish(console_);
+}
+
+std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant now, ProbeRecord& probes) {
+  const auto run_began = std::chrono::steady_clock::now() - now.time_since_epoch();
+  record_.end = now;
+  if (config_.deployment.acts() || !config_.faults.marks.empty())
+    record_.effect = effect_evidence(config_.deployment, mark_effects(history));
+  if (running_ != nullptr) {
+    record_.after = running_->state();
+    record_.unexamined = running_->unexamined();
+    record_.has_compared_members = probes.has_compared_members;
+    record_.was_cut_short = interrupts() > 0 || running_->lost() || record_.operated.has_cut_command;
+    if (interrupts() == 0) record_.writes = running_->audit_writes();
+    if (record_.writes)
+      record_.first_lost_write = Instant(std::max<Duration>(record_.writes->first_lost - run_began, {}));
+  }
+  probes.effect = record_.effect.text;
+  probes.of_deployment = deployment_goals(record_);
+  probes.of_deployment_properties = deployment_properties(config_, record_);
+  std::vector<SystemEvent> events = deployment_findings(config_.deployment, record_);
+  for (const SystemEvent& stall : system_events(history, SystemEvent::Kind::stalled)) {
+    if (const auto explained = operator_ ? operator_->with_log(stall) : std::nullopt) events.push_back(*explained);
+  }
+  return events;
+}
+
+}  // namespace faultline::runner

@@ -1,0 +1,51 @@
+// DeploymentRun: the part of a live run that concerns a running cluster and the user's own faults. For any other run it
+// does nothing. Main thread only.
+#pragma once
+
+#include "member_changes.hpp"
+#include "operator.hpp"
+#include "record/probe_goals.hpp"
+
+namespace faultline::runner {
+
+// From that time on, a node that does not serve may not be the cluster's fault.
+struct OwnFault {
+  std::string reason;
+  Instant since;
+  bool is_final = false;  // otherwise it is withdrawn when the node is reached again
+};
+
+class DeploymentRun {
+ public:
+  // The references outlive it.
+  DeploymentRun(const RunConfig& config, live::Target& target, Progress& console)
+      : config_(config), running_(dynamic_cast<live::RunningTarget*>(&target)), console_(console) {}
+
+  // Called just before the workload begins. `before` is what the cluster served then.
+  void begin(Availability before, const std::filesystem::path& directory);
+  // Null unless an operator decides when the workload ends.
+  [[nodiscard]] Operator* active_operator() const { return operator_.get(); }
+  // Returns the new marks, and the changes of the members until end_workload().
+  std::vector<Event> take_notes(Instant now);
+  void end_workload() { notes_members_ = false; }
+  [[nodiscard]] const std::optional<OwnFault>& own_fault() const { return own_fault_; }
+  // Waits for a command that still runs, and for an undo.
+  void finish();
+  // After the final checks: adds its goals and properties to `probes`, and returns its findings.
+  std::vector<SystemEvent> conclude(const History& history, Instant now, ProbeRecord& probes);
+
+ private:
+  void look_for_own_fault(const live::ClusterState& state, Instant now);
+
+  const RunConfig& config_;
+  live::RunningTarget* const running_;
+  Progress& console_;
+  DeploymentRecord record_;
+  MemberChanges changes_;
+  std::optional<OwnFault> own_fault_;
+  bool notes_members_ = false;
+  Instant next_look_{};
+  std::unique_ptr<Operator> operator_;
+};
+
+}  // namespace faultline::runner

@@ -1,0 +1,63 @@
+#include "identity.hpp"
+
+#include <csignal>
+
+#include "action_guard.hpp"
+#include "adapters/http/urls.hpp"
+#include "adapters/platform/read_file.hpp"
+#include "adapters/platform/system.hpp"
+#include "history/base/phrases.hpp"
+
+namespace faultline::runner {
+namespace {
+
+// An address has to be a whole line, since an error message may name that of some other server.
+std::vector<live::Endpoint> addresses_in(const std::string& output) {
+  std::vector<live::Endpoint> addresses;
+  for (const std::string& line : split(output.substr(0, output.rfind('\n') + 1), '\n')) {
+    if (const auto url = http::parse_url(line, false)) addresses.push_back(url.value().given);
+  }
+  return addresses;
+}
+
+Result<void> examine_addresses(live::RunningTarget& target, const live::RunningMember& member, Child& command,
+                               const std::filesystem::path& output_file) {
+  Duration limit = std::chrono::minutes(1);
+  std::size_t tried = 0;
+  std::string no_answer;
+  for (const Stopwatch watch;;) {
+    wait_for_any({&command}, std::chrono::milliseconds(50));
+    const auto end = command.ended();
+    const auto read = read_file(output_file);
+    const std::string output = (read ? read.value() : "") + (end ? "\n" : "");
+    for (const auto addresses = addresses_in(output); tried < addresses.size(); ++tried) {
+      const auto is_same = target.is_member_at(member, addresses[tried]);
+      if (is_same && is_same.value()) return {};
+      if (is_same) return Error::environment("what the actions would strike is another cluster, or another member");
+      no_answer = "what the actions would strike gave no answer: " + shown_line(is_same.error().message);
+      limit = watch.elapsed() + std::chrono::seconds(5);
+    }
+    if (!end && watch.elapsed() < limit && interrupts() == 0) continue;
+    if (!no_answer.empty()) return Error::environment(no_answer);
+    if (end && end->exit_code != 0) return Error::environment("its command failed" + quoted_output(output));
+    return Error::environment("it printed no line HOST:PORT" + quoted_output(output));
+  }
+}
+
+}  // namespace
+
+Result<void> identify_member(live::RunningTarget& target, const live::RunningMember& member, const std::string& command,
+                             const Variables& variables, const std::filesystem::path& scratch_file) {
+  // The guard ends a tunnel even if Faultline is killed.
+  auto guard =
+      start_action_guard({.action = {.run = command}, .variables = variables, .log = scratch_file}, "/dev/null");
+  if (!guard) return guard.error();
+  auto identified = examine_addresses(target, member, guard.value(), scratch_file);
+  guard.value().signal(SIGTERM);
+  while (guard.value().pid() > 0 && !guard.value().ended()) wait_for_any({&guard.value()}, std::chrono::seconds(1));
+  std::error_code ignored;
+  std::filesystem::remove(scratch_file, ignored);
+  return identified;
+}
+
+}  // namespace faultline::runner

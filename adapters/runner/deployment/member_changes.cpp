@@ -1,0 +1,58 @@
+#include "member_changes.hpp"
+
+#include <fmt/format.h>
+
+namespace faultline::runner {
+namespace {
+
+std::string role_of_member(const live::MemberState& member) {
+  if (member.contact == live::MemberState::Contact::no_endpoint) return "";
+  if (member.contact == live::MemberState::Contact::silent) return "away";
+  if (member.is_learner) return "learner";
+  return member.leads ? "leader" : "follower";
+}
+
+std::string change_of_member(const live::MemberState& before, const live::MemberState& now) {
+  if (!before.release.empty() && now.release != before.release) return now.name + " changed its release";
+  if (before.is_learner && !now.is_learner) return now.name + " was promoted";
+  if (now.urls != before.urls) return now.name + " changed its URL";
+  if (now.database_bytes > 0 && now.database_bytes < before.database_bytes)
+    return fmt::format("the database of {} shrank", now.name);
+  return {};
+}
+
+// Behind a balancer, each sample shows only one of the members.
+void keep_last_contact(live::MemberState& member, const live::MemberState& before) {
+  member.contact = before.contact;
+  member.leads = before.leads;
+  member.release = before.release;
+  member.database_bytes = before.database_bytes;
+}
+
+}  // namespace
+
+std::vector<reports::MemberNote> MemberChanges::see(live::ClusterState state) {
+  // A member has no name until it has started.
+  std::erase_if(state.members, [](const live::MemberState& member) { return !member.has_started; });
+  const bool is_first = last_.members.empty(), is_other_cluster = !is_first && state.id != last_.id;
+  std::vector<reports::MemberNote> notes;
+  for (const live::MemberState& former : last_.members) {
+    if (std::ranges::count(state.members, former.id, &live::MemberState::id) == 0)
+      notes.push_back({former.name, "removed", "", is_other_cluster ? "" : "member " + former.name + " was removed"});
+  }
+  for (live::MemberState& member : state.members) {
+    const auto before = std::ranges::find(last_.members, member.id, &live::MemberState::id);
+    std::string change = is_first ? "" : "member " + member.name + " was added";
+    if (before != last_.members.end()) {
+      if (member.contact == live::MemberState::Contact::no_endpoint) keep_last_contact(member, *before);
+      change = change_of_member(*before, member);
+      if (change.empty() && role_of_member(member) == role_of_member(*before)) continue;
+    }
+    if (is_other_cluster) change = "the cluster id changed";
+    notes.push_back({member.name, role_of_member(member), member.release, change});
+  }
+  last_ = std::move(state);
+  return notes;
+}
+
+}  // namespace faultline::runner

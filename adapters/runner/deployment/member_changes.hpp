@@ -1,0 +1,19 @@
+// MemberChanges: turns the successive states of a running cluster into a note for each member that has changed. Pure.
+#pragma once
+
+#include <faultline/live/cluster_state.hpp>
+
+#include "reports/run/member_notes.hpp"
+
+namespace faultline::runner {
+
+class MemberChanges {
+ public:
+  // The first state gives a note for every member, without a change.
+  std::vector<reports::MemberNote> see(live::ClusterState state);
+
+ private:
+  live::ClusterState last_;
+};
+
+}  // namespace faultline::runner

@@ -1,0 +1,105 @@
+#include "settling.hpp"
+
+#include <thread>
+
+#include "adapters/platform/system.hpp"
+#include "nemesis/episodes/fields.hpp"
+#include "reports/run/member_notes.hpp"
+
+namespace faultline::runner {
+
+Settling::Settling(const RunConfig& config, live::RunningTarget& target, Availability before)
+    : config_(config),
+      target_(target),
+      nodes_(target.nodes()),
+      must_all_serve_(before.writes == Availability::Level::everywhere),
+      first_voters_(target.state().voters()) {}
+
+void Settling::see(const Event& event) {
+  if (event.process < 0 && event.f == reports::member_note_function) is_disturbed_ = true;
+  if (event.process < 0 || event.type == EventType::invoke || event.f == "watch") return;
+  const NodeName& node = nodes_[static_cast<std::size_t>(event.process) % config_.concurrency % nodes_.size()];
+  const std::scoped_lock lock(mutex_);
+  if (const std::uint64_t term = stored_fields::as_count(event.extra.get("raft_term")); term > term_) {
+    term_ = term;
+    is_disturbed_ = true;
+  }
+  if (event.type == EventType::ok) {
+    served_.insert(node);
+    ever_served_.insert(node);
+    failing_.erase(node);
+    has_written_ = has_written_ || shows_recovery(event.f);
+    return;
+  }
+  // Where only the leader serves, a refusal by another node is no news.
+  const reports::NodeTrouble trouble = reports::trouble_in(event.type, event.error());
+  const bool is_expected = trouble == reports::NodeTrouble::unavailable && !must_all_serve_;
+  if (trouble == reports::NodeTrouble::no_sign || is_expected) return;
+  if (ever_served_.contains(node) && failing_.insert(node).second) is_disturbed_ = true;
+}
+
+bool Settling::wait_until(const std::function<bool()>& holds, Duration limit) const {
+  for (Duration waited{}; !holds();) {
+    if (waited >= limit || is_cancelled_ || interrupts() > 0) return false;
+    const Stopwatch step;
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+    waited += std::min<Duration>(step.elapsed(), std::chrono::milliseconds(200));
+  }
+  return true;
+}
+
+bool Settling::pause(Duration time) const {
+  wait_until([] { return false; }, time);
+  return !is_cancelled_ && interrupts() == 0;
+}
+
+// The rest of the limit is left to the recovery check, which makes the finding.
+bool Settling::await_service() {
+  {
+    const std::scoped_lock lock(mutex_);
+    served_.clear();
+    has_written_ = false;
+  }
+  const auto is_served = [this] {
+    const std::vector<NodeName> departed = target_.departed();
+    const std::scoped_lock lock(mutex_);
+    served_.insert(departed.begin(), departed.end());
+    return has_written_ && (!must_all_serve_ || served_.size() >= std::min(nodes_.size(), config_.concurrency));
+  };
+  const Duration limit = config_.system.recovery_limit * 4 / 5;
+  if (!wait_until(is_served, limit)) waited_ = limit;
+  return waited() == Duration();
+}
+
+bool Settling::is_whole() const {
+  using Contact = live::MemberState::Contact;
+  const live::ClusterState state = target_.state();
+  const auto is_missing = [this](const live::MemberState& member) {
+    return member.contact == Contact::silent ||
+           (member.contact == Contact::no_endpoint && config_.system.access.follows_members);
+  };
+  const std::size_t least_voters = config_.deployment.expected_voters.value_or(first_voters_);
+  const std::scoped_lock lock(mutex_);
+  const bool are_clients_served = failing_.empty() || !must_all_serve_ || is_cancelled_;
+  return are_clients_served && state.voters() >= least_voters && std::ranges::none_of(state.members, is_missing);
+}
+
+bool Settling::is_whole_now() {
+  if (!is_whole()) return false;
+  (void)target_.healthy_members().ok();
+  return is_whole();
+}
+
+Settling::Outcome Settling::await_quiet(Duration time, Duration limit) {
+  for (const Stopwatch watch; watch.elapsed() < limit;) {
+    if (!await_service()) return Outcome::unrecovered;
+    if (!wait_until([this] { return is_whole(); }, config_.system.recovery_limit)) return Outcome::unrecovered;
+    is_disturbed_ = false;
+    const bool was_disturbed = wait_until([this] { return is_disturbed_ || !is_whole(); }, time);
+    if (is_cancelled_ || interrupts() > 0) return Outcome::restless;
+    if (!was_disturbed) return Outcome::quiet;
+  }
+  return Outcome::restless;
+}
+
+}  // namespace faultline::runner

@@ -1,0 +1,55 @@
+// Settling: the operator's waits for a running cluster to serve its clients and to be quiet. They only pace the run; the
+// findings come from its checks. see() and cancel() are for the run's thread, and the waits for one other.
+#pragma once
+
+#include <atomic>
+#include <mutex>
+
+#include <faultline/recovery.hpp>
+
+#include "run_config.hpp"
+
+namespace faultline::runner {
+
+class Settling {
+ public:
+  enum class Outcome : std::uint8_t { quiet, unrecovered, restless };
+
+  // The references outlive it. `before` is what the cluster served before the run.
+  Settling(const RunConfig& config, live::RunningTarget& target, Availability before);
+
+  void see(const Event& event);
+  // Ends all waits, as an interrupt does.
+  void cancel() { is_cancelled_ = true; }
+
+  // Time in which this process was stopped does not count towards the limit.
+  bool wait_until(const std::function<bool()>& holds, Duration limit) const;
+  bool pause(Duration time) const;
+  // Waits until a write has succeeded, and every node has served a client, since the call.
+  bool await_service();
+  // Waits until the cluster is whole, and no member has failed a request, changed or been elected for `time`.
+  Outcome await_quiet(Duration time, Duration limit);
+  // Whether every member that has an endpoint serves, and no voter is missing.
+  [[nodiscard]] bool is_whole() const;
+  // The same after asking the members, which takes a moment. It works also once the clients have stopped.
+  [[nodiscard]] bool is_whole_now();
+  // How long its last wait for service took, if that was in vain.
+  [[nodiscard]] Duration waited() const { return waited_; }
+
+ private:
+  const RunConfig& config_;
+  live::RunningTarget& target_;
+  const std::vector<NodeName> nodes_;
+  const bool must_all_serve_;
+  const std::size_t first_voters_;
+
+  mutable std::mutex mutex_;  // guards the next three lines
+  std::set<NodeName> served_, ever_served_, failing_;
+  bool has_written_ = false;
+  std::uint64_t term_ = 0;
+
+  std::atomic<bool> is_disturbed_ = false, is_cancelled_ = false;
+  std::atomic<Duration> waited_{};
+};
+
+}  // namespace faultline::runner
