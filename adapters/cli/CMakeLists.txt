@@ -43,6 +43,6 @@ set_target_properties(faultline-local faultline_cli_run PROPERTIES FAULTLINE_BUI
 faultline_program(faultline-check "main/check.cpp;main/heap.cpp" UNINSTALLED FIRST history checker DEPENDS cli_check PRIVATE ${FAULTLINE_HEAP})
 
 # `--actions-file kubectl` looks beside the program's own directory, in a build as in an installation.
-foreach(name kubectl.toml systemctl.toml cronjob.yaml)
+foreach(name kubectl.toml systemctl.toml cronjob.yaml Dockerfile)
   configure_file(actions/${name} ${CMAKE_BINARY_DIR}/share/faultline/actions/${name} COPYONLY)
 endforeach()

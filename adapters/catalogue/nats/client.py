@@ -1,6 +1,7 @@
 """JetStream client. A key is a subject of the run's own stream: a set is all its messages, a register the last one.
 
-From 2.11 on, the server that a client is connected to answers from its own replica. Before that, the leader does.
+From 2.11 on, the server that a client is connected to answers from its own replica, unless that lags: then another
+server may answer. Before 2.11, the leader does.
 """
 import base64
 import http.client

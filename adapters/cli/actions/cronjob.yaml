@@ -2,9 +2,9 @@
 #
 #   kubectl --context CONTEXT --namespace NAMESPACE apply -f cronjob.yaml
 #
-# Applying it is your consent. First set the image, which needs faultline and kubectl, and the names of your pods. For TLS, mount the
-# client's Secret and set ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY. The Job's log has the verdict; to keep the reports too, make
-# `work` a claim.
+# Applying it is your consent. First set the image (see the Dockerfile beside this file), ENDPOINT and the names of your pods. For TLS,
+# mount the client's Secret and set ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY. The Job's log has the verdict; to keep the reports too,
+# make `work` a claim. To run it now: kubectl create job now --from cronjob/faultline
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: faultline}
@@ -15,6 +15,7 @@ metadata: {name: faultline}
 rules:
   - {apiGroups: [""], resources: [pods], resourceNames: [etcd-0, etcd-1, etcd-2], verbs: [get, list, watch, delete]}
   - {apiGroups: [""], resources: [pods/log], resourceNames: [etcd-0, etcd-1, etcd-2], verbs: [get]}
+  - {apiGroups: [""], resources: [pods/portforward], resourceNames: [etcd-0, etcd-1, etcd-2], verbs: [get, create]}
   # Each of these lets the Job run any image with etcd's rights, so add them only with the action that needs them.
   # rolling-restart:
   # - {apiGroups: [apps], resources: [statefulsets], resourceNames: [etcd], verbs: [get, list, watch, patch]}
@@ -39,6 +40,8 @@ spec:
       backoffLimit: 0
       activeDeadlineSeconds: 3600
       template:
+        metadata:
+          labels: {etcd-client: "true"} # a closed NetworkPolicy of Bitnami's chart admits these pods
         spec:
           serviceAccountName: faultline
           restartPolicy: Never
@@ -51,6 +54,10 @@ spec:
               volumeMounts: [{name: work, mountPath: /work}]
               workingDir: /work
               env:
+                - {name: ENDPOINT, value: "http://etcd-0.etcd:2379"} # with Bitnami's chart: etcd-0.etcd-headless
+                # If etcd has users:
+                # - {name: ETCDCTL_USER, value: root}
+                # - {name: ETCDCTL_PASSWORD, valueFrom: {secretKeyRef: {name: etcd, key: etcd-root-password}}}
                 - {name: HOME, value: /work}
                 - {name: TMPDIR, value: /work}
                 - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -62,5 +69,5 @@ spec:
                   kubectl config set-cluster own --server "https://$api:$KUBERNETES_SERVICE_PORT" --certificate-authority $account/ca.crt
                   kubectl config set users.own.tokenFile $account/token
                   kubectl config set-context own --cluster own --user own
-                  exec faultline run --endpoints http://etcd-0.etcd:2379 --cluster --max-outage 10s --recovers-within 5m --time-limit 5m \
+                  exec faultline run --endpoints "$ENDPOINT" --cluster --max-outage 10s --recovers-within 5m --time-limit 5m \
                     --actions-file kubectl --with "context=own,namespace=$NAMESPACE" --actions delete-pod,delete-leader --yes

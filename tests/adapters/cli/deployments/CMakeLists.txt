@@ -1,1 +1,1 @@
-faultline_user_tests(deployments operating nights)
+faultline_user_tests(deployments operating nights harm outcomes)

@@ -1,12 +1,9 @@
 """What operators do to a running etcd while faultline tests it."""
 import json
-import pathlib
-import shutil
 
 from as_a_user import AsAUser, needs_root
+from running_etcd import ALL, ONE, RunningEtcd
 
-ONE = 'faultline run --endpoints m1:2379'
-ALL = f'{ONE},m2:2379,m3:2379'
 SYSTEMCTL = '--actions-file systemctl --with user=root,unit=etcd --time-limit 1s'
 
 
@@ -14,14 +11,20 @@ class Options(AsAUser):
     def test_an_option_that_would_be_ignored_is_refused(self):
         for options, message in (('--fails-over-within 3s', 'use --max-outage'), ('--network proxy', 'no effect'), ('--nodes 5', 'no effect'),
                                  ('--actions stop', 'add --actions-file'), ('--dry-run', 'requires --command'), ('--with a=b', 'requires'),
-                                 ('--max-outage 1s --rate 5/s', 'at least 20/s'), ('--target redis --cluster', 'only to etcd'), ('--', 'needs a value')):
+                                 ('--max-outage 1s --rate 5/s', 'at least 20/s'), ('--target redis --cluster', 'only to etcd'), ('--', 'needs a value'),
+                                 ('--quiet-for 5s', 'requires --command'), ('--target redis --expect-voters 2', 'only to etcd')):
             self.expect(f'{ONE} {options}', 64, message)
         self.expect('faultline run -- true', 64, 'requires --endpoints')
+
+    def test_a_misplaced_command_or_target_gets_advice(self):
+        self.expect(f'{ONE} --cluster helm upgrade', 64, 'put it last, after --')
+        self.expect('faultline run etcd', 64, 'write --target etcd')
+        self.expect(f"{ONE} -- 'a && b'", 64, "--command 'LINE'")
 
     def test_actions_need_their_parameters_and_consent_and_a_dry_run_shows_them(self):
         kubectl = f'{ONE} --actions-file kubectl --actions delete-pod'
         self.expect(kubectl, 64, 'add --with context=…,namespace=…')
-        self.expect(f'{kubectl} --with context=a,namespace=b --dry-run', 0, r'context=a .*delete pod "\$member"')
+        self.expect(f'{kubectl} --with context=a,namespace=b --dry-run', 0, r'context=a .*delete pod "\$statefulset-')
         self.assertNotIn('rollout', self.said)
         self.expect(f'{kubectl} --with context=a,namespace=b', 64, 'nothing was touched')
         self.write('own.toml', '[actions.a]\nrun = "true"\nfor = 5\non = "boss"\nundoo = ""')
@@ -30,20 +33,7 @@ class Options(AsAUser):
 
 
 @needs_root
-class Cluster(AsAUser):
-    def setUp(self):
-        super().setUp()
-        self.addCleanup(shutil.rmtree, self.folder / 'state/agreed', ignore_errors=True)
-        for name in ('members', 'systemctl'):
-            shutil.copy(pathlib.Path(__file__).with_name('members'), self.folder / name)
-        self.environment['PATH'] = f'{self.folder}:{self.environment["PATH"]}'
-        self.write('hosts', ''.join(f'127.0.0.1{n} m{n}\n' for n in range(1, 7)))
-        holder = self.start("unshare --net --mount --pid --kill-child --mount-proc bash -ec "
-                            "'ip link set lo up; mount --bind hosts /etc/hosts; touch inside; sleep infinity & wait'")
-        self.eventually((self.folder / 'inside').exists)
-        self.prefix = ['nsenter', '--target', self.sh(f'pgrep -P {holder.pid}').strip(), '--net', '--mount', '--pid', f'--wdns={self.folder}']
-        self.sh('for step in start ready; do for n in 1 2 3; do members $step $n; done; done')
-
+class Cluster(RunningEtcd):
     def test_real_a_member_without_an_endpoint_is_named_and_cluster_requires_it(self):
         self.sh('members ctl 1 put /owner alice-alice; members ready 3; members ctl 3 defrag; members stop 3; members ready 1')
         self.expect(f'{ONE} --cluster --time-limit 2s', 2, 'not tested: member m3 .*refused')
@@ -61,16 +51,16 @@ class Cluster(AsAUser):
 
     def test_real_a_member_is_followed_to_its_new_address(self):
         self.write('move', 'echo "<moving>"; members stop 3; sleep 1; sed s/.13/.23/ hosts >new; cat new >hosts; members start 3')
-        self.expect(f'{ALL} --max-outage 30s -- sh move', 0, r'\| <moving>.* effect: .*broken connections to m3')
+        self.expect(f'{ALL} --max-outage 30s -- sh move', 0, r'\| <moving>.* an effect .*broken connections to m3')
         self.assertRegex(self.read('runs/latest/report.html'), '(?s)Outages of each member.*m3')
         self.assertEqual(self.read('runs/latest/nodes/command/output.log'), '<moving>\n')
         self.expect('faultline replay runs/latest', 64, 'need your consent')
 
-    def test_real_a_removed_member_is_no_failure_and_a_stopped_one_is(self):
+    def test_real_a_replaced_member_is_no_failure_and_a_stopped_one_is(self):
         self.expect(f'{ALL} --recovers-within 5s -- members stop 3', 1, 'Did not recover m3')
         self.sh('members start 3; members ready 3')
         self.expect(f'{ALL} -- members replace 3 1 3', 0, '3 of 3 members agree.* member m3 was removed, member m3 was added')
-        self.expect(f'{ALL} -- members replace 3 1', 0, r'not tested: the final state of m3 \(it was removed')
+        self.expect(f'{ALL} --expect-voters 2 -- members replace 3 1', 0, r'not tested: the final state of m3 \(it was removed')
 
     def test_real_the_clients_follow_when_every_member_is_replaced(self):
         self.expect(f"{ONE} --cluster -- sh -ec 'for n in 1 2 3; do members replace $n $((n + 1)) $((n + 3)); sleep 2; done'", 0, 'keys: 3 of 3')
@@ -92,14 +82,15 @@ class Cluster(AsAUser):
         self.expect('faultline check runs/latest/history.jsonl --model register', 1, 'Outage too long')
 
     def test_real_each_shipped_action_of_systemctl_has_an_effect(self):
+        self.expect(f'{ONE} --cluster {SYSTEMCTL.replace("=etcd", "=events")} --yes', 2, 'Nothing was struck.*does not belong to /events.service')
         result = json.loads(self.sh(f'{ONE} --cluster {SYSTEMCTL} --yes --json'))
         self.assertEqual([goal['count'] for goal in result['tested'] if goal['name'].startswith('an effect of')], [1] * 4)
         self.assertRegex(result['versions']['effect'], r'restart-leader on m\d: a new term')
 
-    def test_real_an_undo_survives_a_kill_and_follows_an_interrupt(self):
+    def test_real_an_undo_survives_a_kill_of_its_guard_and_follows_an_interrupt(self):
         self.write('own.toml', '[actions.hold]\nrun = "touch held"\nfor = "1h"\nundo = "rm held"')
         strike = f'{ALL} --actions-file own.toml $yes >said 2>&1 & until [ -e held ]; do sleep 0.1; kill -0 $!; done'
-        self.sh(f'yes=--yes; {strike}; kill -9 $!; wait; test -e held')
+        self.sh(f'yes=--yes; {strike}; kill -STOP $!; kill -9 $(pgrep -P $!) $!; wait; test -e held')
         self.expect('cd /; faultline doctor --heal', None, r'reverted hold on m\d')
         self.sh(f'test ! -e held; {strike}; kill $!; wait; test ! -e held')
 
@@ -112,4 +103,5 @@ class Cluster(AsAUser):
         self.expect(campaign, 64, 'need your consent')
         self.expect(f'{campaign} --shard 1/2', 64, 'cannot be sharded')
         self.expect(f'FAULTLINE_YES=1 {campaign}', 0, '2 valid')
+        self.assertRegex(self.read('night/index.html'), r'(?s)\(hold\).*endpoints of ours.*m1:2379.*longest outage')
         self.expect(campaign, 64, 'say nothing about the cluster now')

@@ -1,0 +1,85 @@
+"""The verdict on a deployment says what became of the cluster, and does not blame it for Faultline's own view."""
+import re
+
+from as_a_user import needs_root
+from running_etcd import ALL, ONE, RunningEtcd
+
+CLUSTER = f'{ONE} --cluster --quiet-for 2s'
+
+
+@needs_root
+class Outcomes(RunningEtcd):
+    def test_real_fewer_voters_fail_unless_they_are_expected(self) -> None:
+        self.expect(f'{CLUSTER} --recovers-within 8s -- members replace 3 1', 1, '✗ The cluster has all its voters .*3 → 2: m3 was removed')
+        self.assertEqual(self.causes(), ['voters'])
+        self.expect(f'{CLUSTER} --expect-voters 1 --workload mvcc -- members replace 2 1', 0, '✓ The cluster has all its voters 2 → 1')
+        self.assertNotIn('No read succeeded', self.said)
+
+    def test_real_a_restore_is_one_finding_with_the_number_of_lost_writes(self) -> None:
+        self.write('restore', """
+            count() { members ctl 1 get --prefix --keys-only faultline/ | grep -c /once/; }
+            members ctl 1 snapshot save old.db; kept=$(count)
+            until [ "$(count)" -gt $((kept + 30)) ]; do sleep 0.1; done
+            for n in 1 2 3; do members stop $n; done; rm -r m?.etcd
+            for n in 1 2 3; do
+              etcdctl snapshot restore old.db --name m$n --initial-advertise-peer-urls http://127.0.0.1$n:2380 \\
+                --initial-cluster m1=http://127.0.0.11:2380,m2=http://127.0.0.12:2380,m3=http://127.0.0.13:2380
+              members start $n
+            done""")
+        for workload in ('register', 'mvcc'):
+            self.sh(f'{CLUSTER} --workload {workload} -- sh -e restore', 1)
+            self.assertEqual(self.causes(), ['lost: the cluster went back to older data'])
+            lost, written = map(int, re.findall(r'(\d+) of (\d+) acknowledged keys', self.said)[0])
+            self.assertTrue(27 < lost < written, self.said)
+            self.assertNotRegex(self.said, 'stale-read|eventually consistent|description')
+        self.assertEqual(self.sh('members ctl 1 get --prefix faultline/'), '')
+
+    def test_real_the_keys_that_are_written_once_stay_bounded(self) -> None:
+        self.write('await-removal', """
+            count() { members ctl 1 get --prefix --keys-only faultline/ | grep -c /once/; }
+            most=0; while now=$(count); [ "$now" -ge $most ]; do most=$now; test $most -le 6010; sleep 2; done""")
+        self.expect(f'{CLUSTER} --allow-no-effect -- sh -e await-removal', 0, r'[56],\d{3} keys written once, all read back')
+
+    def test_real_a_rollout_that_continues_after_its_command_is_watched(self) -> None:
+        self.write('roll', '(members stop 3; members start 3; members ready 3; sleep 8; members stop 2) >/dev/null 2>&1 &')
+        self.expect(f'{ONE} --cluster --recovers-within 10s -- sh roll', 1, 'Did not recover m2')
+        page = self.read('runs/latest/report.html')
+        self.assertLess(page.index('class="properties"'), page.index('<svg'))
+        lanes = dict(re.findall(r'data-lane="([^"]+)"(.*)', page))
+        self.assertEqual([name for name, spans in lanes.items() if '<title>away' in spans], ['m2', 'm3'])
+        self.assertEqual(list(lanes)[:2], ['command', 'm1'])
+
+    def test_real_what_cannot_pass_is_refused_before_the_command(self) -> None:
+        self.expect('faultline run --endpoints m1:2380', 3, 'peer port')
+        self.sh('members ctl 1 put /owner alice-alice; members ctl 1 defrag; members stop 1; members ready 2')
+        self.expect(f'{ALL} --cluster -- touch touched', 2, 'not started, because member m1')
+        self.sh('LC_ALL=C sed -i s/alice-alice/mabel-mabel/g m1.etcd/member/snap/db; members start 1; members ready 1')
+        self.expect(f'{CLUSTER} -- touch touched', 1, 'Before the command, .* m1 alone differs')
+        self.sh('test ! -e touched')
+
+    def test_real_a_defragmentation_is_an_effect(self) -> None:
+        self.sh('for n in 1 2 3 4; do head -c 900000 /dev/zero | tr "\\0" x | members ctl 1 put big; done; members ctl 1 compact 5 --physical')
+        self.expect(f'{CLUSTER} -- members ctl 2 defrag', 0, 'the database of m2 shrank')
+
+    def test_real_all_clients_follow_a_new_url_and_without_cluster_it_is_no_finding(self) -> None:
+        self.write('move', 'members stop 3; ADVERTISE=$1 members start 3')
+        for workload, host in (('register', 'm4'), ('mvcc', 'm5'), ('lease', 'm3')):
+            self.expect(f'{CLUSTER} --workload {workload} -- sh move {host}', 0, 'm3 changed its URL')
+        self.expect(f'{ALL} --recovers-within 15s -- sh move m6', 2, 'add --cluster to follow it')
+
+
+@needs_root
+class Certificates(RunningEtcd):
+    def start_members(self) -> None:
+        for name in ('old', 'new'):
+            self.sh(f'openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /O={name} -keyout {name}.key -out {name}.crt '
+                    '-addext subjectAltName=DNS:m1,DNS:m2,DNS:m3,IP:127.0.0.11,IP:127.0.0.12,IP:127.0.0.13')
+        self.sh('cp old.crt own.crt; cp old.key own.key')
+        self.environment.update(SCHEME='https', ETCD_CERT_FILE='own.crt', ETCD_KEY_FILE='own.key', ETCD_TRUSTED_CA_FILE='own.crt',
+                                ETCDCTL_CERT='own.crt', ETCDCTL_KEY='own.key', ETCDCTL_CACERT='own.crt')
+        super().start_members()
+
+    def test_real_certificates_are_read_again_and_stale_ones_are_no_finding(self) -> None:
+        self.write('rotate', 'cp $1.crt own.crt; cp $1.key own.key; for n in 1 2 3; do members stop $n; members start $n; members ready $n; done')
+        self.sh(f'{CLUSTER} -- sh -e rotate new')
+        self.expect(f'{CLUSTER} --cacert new.crt --max-outage 8s --recovers-within 15s -- sh -e rotate old', 2, 'faultline cannot reach .*certificate')
