@@ -53,8 +53,9 @@ std::optional<GuardedAction> decode_task(const char* text) {
   return guarded;
 }
 
-std::atomic<bool> is_action_cancelled = false;
-extern "C" void cancel_action(int) { is_action_cancelled = true; }
+std::atomic<int> guard_signals = 0;
+extern "C" void cancel_action(int) { ++guard_signals; }
+bool is_action_cancelled() { return guard_signals > 0; }
 
 void pause_while(const std::function<bool()>& holds, Duration limit) {
   for (const Stopwatch watch; watch.elapsed() < limit && holds();)
@@ -82,7 +83,7 @@ class ActionGuard {
     pause_while([] { return live::family_of(::getpid()).size() > 1; }, std::chrono::seconds(2) - since_run.elapsed());
     const bool have_all_ended = end_all_but_members(::getpid(), guarded_.member_ports);
     while (::waitpid(-1, nullptr, WNOHANG) > 0) continue;
-    if (const auto undone = execute(action.undo, false); !undone)
+    if (const auto undone = undo(); !undone)
       return Error::environment("its undo failed, and `faultline doctor --heal` repeats that: " +
                                 undone.error().message);
     if (!have_all_ended)
@@ -92,12 +93,21 @@ class ActionGuard {
   }
 
  private:
+  // A service manager or a CI runner signals all processes of a job, the undo among them.
+  Result<void> undo() {
+    const int signals_before = guard_signals;
+    auto undone = execute(guarded_.action.undo, false);
+    if (undone) return undone;
+    pause_while([&] { return guard_signals == signals_before; }, std::chrono::milliseconds(200));
+    return guard_signals == signals_before ? undone : execute(guarded_.action.undo, false);
+  }
+
   void await_end_of_action() const {
-    pause_while([] { return !is_action_cancelled; }, guarded_.action.lasts);
+    pause_while([] { return !is_action_cancelled(); }, guarded_.action.lasts);
   }
 
   Result<void> execute(const std::string& command, bool can_be_cancelled) {
-    if (can_be_cancelled && is_action_cancelled) return Error::environment("it was interrupted");
+    if (can_be_cancelled && is_action_cancelled()) return Error::environment("it was interrupted");
     auto child = start_logged(shell_command(command, guarded_.variables), guarded_.log);
     if (!child) return child.error();
     const auto cut_short = [&](const std::string& why) {
@@ -112,7 +122,7 @@ class ActionGuard {
         return Error::environment(fmt::format("it exited with {}", end->exit_code));
       }
       reap_orphans(child.value());
-      if (can_be_cancelled && is_action_cancelled) return cut_short("it was interrupted");
+      if (can_be_cancelled && is_action_cancelled()) return cut_short("it was interrupted");
       if (watch.elapsed() >= limit) return cut_short("it was ended at its limit of " + to_text(limit));
       if (child.value().awaits_terminal()) return cut_short("it prompted for input, which an action cannot get");
     }
@@ -145,6 +155,11 @@ Result<Child> start_action_guard(const GuardedAction& guarded, const std::filesy
                        .err = "/dev/null",
                        .inherits_descriptors = false,
                        .variables = {fmt::format("{}={}", guard_task_variable, encode_task(guarded))}});
+}
+
+// A signal to the guard's whole group could hit the undo, which is in that group for a moment after its fork.
+void cut_action_short(const Child& guard) {
+  if (guard.pid() > 0) ::kill(guard.pid(), SIGTERM);
 }
 
 std::optional<int> run_as_action_guard(int argc, char** argv) {

@@ -19,6 +19,8 @@ struct GuardedAction {
 
 // The guard exits with 0, or writes to `error_file` what went wrong.
 Result<Child> start_action_guard(const GuardedAction& guarded, const std::filesystem::path& error_file);
+// The guard still performs the undo. It may be called repeatedly.
+void cut_action_short(const Child& guard);
 
 // For main(): performs the guard's work and returns its exit code, if this process was started as one.
 std::optional<int> run_as_action_guard(int argc, char** argv);

@@ -1,7 +1,5 @@
 #include "identity.hpp"
 
-#include <csignal>
-
 #include "action_guard.hpp"
 #include "adapters/http/urls.hpp"
 #include "adapters/platform/read_file.hpp"
@@ -53,7 +51,7 @@ Result<void> identify_member(live::RunningTarget& target, const live::RunningMem
       start_action_guard({.action = {.run = command}, .variables = variables, .log = scratch_file}, "/dev/null");
   if (!guard) return guard.error();
   auto identified = examine_addresses(target, member, guard.value(), scratch_file);
-  guard.value().signal(SIGTERM);
+  cut_action_short(guard.value());
   while (guard.value().pid() > 0 && !guard.value().ended()) wait_for_any({&guard.value()}, std::chrono::seconds(1));
   std::error_code ignored;
   std::filesystem::remove(scratch_file, ignored);

@@ -291,7 +291,7 @@ Result<void> Operator::execute_guarded(const GuardedAction& guarded) {
   std::optional<ChildEnd> end;
   while (!end) {
     // Only an interrupt cuts short an action that has no undo to repair that.
-    if (interrupts() > 0 || (have_clients_stopped_ && !guarded.action.undo.empty())) guard.value().signal(SIGTERM);
+    if (interrupts() > 0 || (have_clients_stopped_ && !guarded.action.undo.empty())) cut_action_short(guard.value());
     end = follow(guard.value());
   }
   const auto error = read_file(error_file);

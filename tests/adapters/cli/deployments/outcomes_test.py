@@ -5,6 +5,9 @@ from as_a_user import needs_root
 from running_etcd import ALL, ONE, RunningEtcd
 
 CLUSTER = f'{ONE} --cluster --quiet-for 2s'
+# Debian's etcd has these bugs.
+MVCC = ('mvcc --avoid refused-write-applied,revision-went-back,watch-missed-event,watch-missed-compacted-delete,watch-out-of-order,'
+        'watch-event-before-start,progress-before-events,progress-went-back,progress-before-start,progress-overtaken')
 
 
 @needs_root
@@ -12,7 +15,7 @@ class Outcomes(RunningEtcd):
     def test_real_fewer_voters_fail_unless_they_are_expected(self) -> None:
         self.expect(f'{CLUSTER} --recovers-within 8s -- members replace 3 1', 1, '✗ The cluster has all its voters .*3 → 2: m3 was removed')
         self.assertEqual(self.causes(), ['voters'])
-        self.expect(f'{CLUSTER} --expect-voters 1 --workload mvcc -- members replace 2 1', 0, '✓ The cluster has all its voters 2 → 1')
+        self.expect(f'{CLUSTER} --expect-voters 1 --workload {MVCC} -- members replace 2 1', 0, '✓ The cluster has all its voters 2 → 1')
         self.assertNotIn('No read succeeded', self.said)
 
     def test_real_a_restore_is_one_finding_with_the_number_of_lost_writes(self) -> None:
@@ -26,7 +29,7 @@ class Outcomes(RunningEtcd):
                 --initial-cluster m1=http://127.0.0.11:2380,m2=http://127.0.0.12:2380,m3=http://127.0.0.13:2380
               members start $n
             done""")
-        for workload in ('register', 'mvcc'):
+        for workload in ('register', MVCC):
             self.sh(f'{CLUSTER} --workload {workload} -- sh -e restore', 1)
             self.assertEqual(self.causes(), ['lost: the cluster went back to older data'])
             lost, written = map(int, re.findall(r'(\d+) of (\d+) acknowledged keys', self.said)[0])
@@ -50,7 +53,7 @@ class Outcomes(RunningEtcd):
         self.assertEqual(list(lanes)[:2], ['command', 'm1'])
 
     def test_real_what_cannot_pass_is_refused_before_the_command(self) -> None:
-        self.expect('faultline run --endpoints m1:2380', 3, 'peer port')
+        self.expect('faultline run --endpoints m1:2380 --protocol json', 3, 'peer port')
         self.sh('members ctl 1 put /owner alice-alice; members ctl 1 defrag; members stop 1; members ready 2')
         self.expect(f'{ALL} --cluster -- touch touched', 2, 'not started, because member m1')
         self.sh('LC_ALL=C sed -i s/alice-alice/mabel-mabel/g m1.etcd/member/snap/db; members start 1; members ready 1')
@@ -63,7 +66,7 @@ class Outcomes(RunningEtcd):
 
     def test_real_all_clients_follow_a_new_url_and_without_cluster_it_is_no_finding(self) -> None:
         self.write('move', 'members stop 3; ADVERTISE=$1 members start 3')
-        for workload, host in (('register', 'm4'), ('mvcc', 'm5'), ('lease', 'm3')):
+        for workload, host in (('register', 'm4'), (MVCC, 'm5'), ('lease', 'm3')):
             self.expect(f'{CLUSTER} --workload {workload} -- sh move {host}', 0, 'm3 changed its URL')
         self.expect(f'{ALL} --recovers-within 15s -- sh move m6', 2, 'add --cluster to follow it')
 
