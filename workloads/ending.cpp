@@ -132,6 +132,8 @@ WorkerSet check_recovery(Loop& loop, const RecoveryPlan& recovery, const RunOpti
                           : explain_failed_recovery(loop, nodes, recovery, options);
     has_recovered = !failure;
   }
+  if (const std::string& reason = watch.reason_for_distrust(); failure && !reason.empty())
+    failure = {.kind = EventKind::inconclusive, .what = "Not every node served at the end, but " + reason + "."};
   if (failure) {
     failure->time = watch.stalled_since().value_or(began);
     if (is_refusal_of_damaged_nodes(*failure, loop.history())) {

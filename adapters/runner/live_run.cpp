@@ -229,7 +229,8 @@ class LiveRun {
         notes.back().time = now;
       }
     }
-    std::ranges::transform(deployment_.conclude(result.history, world.now(), probes_), std::back_inserter(notes), to_note);
+    std::ranges::transform(deployment_.conclude(result.history, world.now(), probes_), std::back_inserter(notes),
+                           to_note);
     if (const auto facts = target_.describe(); config_.system.description && facts.contains("leader"))
       console_.note("the leader was " + facts.at("leader"));
     if (auto noted = append_notes(std::move(notes), now, result.history, journal); !noted) return noted;
@@ -297,6 +298,7 @@ class LiveRun {
       std::vector<Event> notes = take_events(world.now());
       std::ranges::move(take_waits(world.now()), std::back_inserter(notes));
       std::ranges::move(deployment_.take_notes(world.now()), std::back_inserter(notes));
+      if (const auto own = deployment_.own_fault()) service_->distrust(own->reason, own->since);
       if (marks) std::ranges::move(marks->take(world.now()), std::back_inserter(notes));
       return notes;
     };

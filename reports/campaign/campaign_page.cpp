@@ -69,7 +69,8 @@ void write_facts(HtmlWriter& html, const CampaignReport& report) {
   for (const Property& property : report.properties) {
     if (property.id == "outage") longest_outage = std::max(longest_outage.value_or(Duration()), property.slowest);
   }
-  if (longest_outage) fact(html, "longest outage", *longest_outage > Duration() ? to_text(*longest_outage) : "none");
+  if (longest_outage)
+    fact(html, "longest outage", *longest_outage > Duration() ? to_text(*longest_outage) : "under 500 ms");
   for (const auto& [name, text] : report.tool) {
     if (name != "compiler") fact(html, "faultline " + name, outside(text));
   }

@@ -53,6 +53,7 @@ class ServiceWatch {
   // The clients could not reach the cluster from that time on, for a reason of our own. A limit that ran out later is
   // undecided. It may be called up to finish().
   void distrust(std::string reason, Instant since);
+  [[nodiscard]] const std::string& reason_for_distrust() const { return distrust_; }
 
   // One step is awaited at a time. It is `undecided` once its limit has passed, and end_step() records what came of it.
   void begin_step(StepWait step);

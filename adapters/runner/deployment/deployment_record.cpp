@@ -163,6 +163,13 @@ Property same_data_property(const DeploymentRecord& record) {
   return property;
 }
 
+Property unlimited_outage_property(Duration longest) {
+  Property property = usual_property("outage");
+  property.slowest = longest;
+  property.lack = "it has no limit; set --max-outage";
+  return property;
+}
+
 SystemEvent voters_finding(const DeploymentConfig& config, const DeploymentRecord& record) {
   SystemEvent event{.kind = SystemEvent::Kind::stalled, .time = record.end, .what = "voters", .cause = "voters"};
   event.line =
@@ -222,6 +229,7 @@ std::vector<Property> deployment_properties(const RunConfig& config, const Deplo
   if (!record.before.members.empty()) list.push_back(releases_property(record));
   if (record.writes) list.push_back(written_keys_property(*record.writes));
   if (record.after.members.size() > 1) list.push_back(same_data_property(record));
+  if (record.longest_outage) list.push_back(unlimited_outage_property(*record.longest_outage));
   return list;
 }
 

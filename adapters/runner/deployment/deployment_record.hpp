@@ -27,6 +27,7 @@ struct DeploymentRecord {
   EffectEvidence effect = {};
   std::optional<live::WriteAudit> writes = {};
   Instant first_lost_write = no_time, end = no_time;
+  std::optional<Duration> longest_outage = {};  // only without --max-outage, whose check has a property of its own
   bool has_compared_members = false;
   std::vector<live::Unexamined> unexamined = {};
   bool was_cut_short = false;  // by an interrupt, an error, or the end that Faultline put to the command

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "adapters/platform/system.hpp"
+#include "reports/run/experience.hpp"
 
 namespace faultline::runner {
 
@@ -27,7 +28,7 @@ std::vector<Event> DeploymentRun::take_notes(Instant now) {
   next_look_ = now + std::chrono::milliseconds(100);
   const live::ClusterState state = running_->state();
   look_for_own_fault(state, now);
-  if (!notes_members_) return notes;
+  if (!notes_members_ || has_workload_ended_) return notes;
   for (const reports::MemberNote& note : changes_.see(state)) notes.push_back(to_note(note));
   if (is_first_look && record_.before.members.empty()) {
     for (const NodeName& node : running_->nodes()) notes.push_back(to_note(reports::MemberNote{node, "node"}));
@@ -51,6 +52,10 @@ void DeploymentRun::look_for_own_fault(const live::ClusterState& state, Instant 
   }
 }
 
+std::optional<OwnFault> DeploymentRun::own_fault() const {
+  return own_fault_ && (own_fault_->is_final || has_workload_ended_) ? own_fault_ : std::nullopt;
+}
+
 void DeploymentRun::finish() {
   if (operator_) record_.operated = operator_->finish(console_);
 }
@@ -68,6 +73,11 @@ std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant
     if (interrupts() == 0) record_.writes = running_->audit_writes();
     if (record_.writes)
       record_.first_lost_write = Instant(std::max<Duration>(record_.writes->first_lost - run_began, {}));
+  }
+  if (record_.operated.has_struck && !config_.deployment.max_outage) {
+    const std::vector<reports::Outage> outages = reports::outages(history, Duration());
+    const auto longest = std::ranges::find(outages, false, &reports::Outage::of_reads);
+    record_.longest_outage = longest == outages.end() ? Duration() : longest->lasted;
   }
   probes.effect = record_.effect.text;
   probes.of_deployment = deployment_goals(record_);

@@ -27,8 +27,9 @@ class DeploymentRun {
   [[nodiscard]] Operator* active_operator() const { return operator_.get(); }
   // Returns the new marks, and the changes of the members until end_workload().
   std::vector<Event> take_notes(Instant now);
-  void end_workload() { notes_members_ = false; }
-  [[nodiscard]] const std::optional<OwnFault>& own_fault() const { return own_fault_; }
+  void end_workload() { has_workload_ended_ = true; }
+  // Returns only one that is final, or that lasts beyond the workload.
+  [[nodiscard]] std::optional<OwnFault> own_fault() const;
   // Waits for a command that still runs, and for an undo.
   void finish();
   // After the final checks: adds its goals and properties to `probes`, and returns its findings.
@@ -43,7 +44,7 @@ class DeploymentRun {
   DeploymentRecord record_;
   MemberChanges changes_;
   std::optional<OwnFault> own_fault_;
-  bool notes_members_ = false;
+  bool notes_members_ = false, has_workload_ended_ = false;
   Instant next_look_{};
   std::unique_ptr<Operator> operator_;
 };

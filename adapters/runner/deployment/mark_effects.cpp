@@ -8,7 +8,6 @@
 
 #include "history/base/phrases.hpp"
 #include "nemesis/episodes/fields.hpp"
-#include "reports/run/experience.hpp"
 #include "reports/run/member_notes.hpp"
 
 namespace faultline::runner {

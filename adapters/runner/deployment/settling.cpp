@@ -53,7 +53,8 @@ bool Settling::pause(Duration time) const {
   return !is_cancelled_ && interrupts() == 0;
 }
 
-// The rest of the limit is left to the recovery check, which makes the finding.
+// A fifth of the limit is left to the recovery check, which makes the finding. After a strike the whole limit is waited all
+// the same, so that a member that is just in time is still followed by the wait for quiet.
 bool Settling::await_service() {
   {
     const std::scoped_lock lock(mutex_);
@@ -67,7 +68,7 @@ bool Settling::await_service() {
     return has_written_ && (!must_all_serve_ || served_.size() >= std::min(nodes_.size(), config_.concurrency));
   };
   const Duration limit = config_.system.recovery_limit * 4 / 5;
-  if (!wait_until(is_served, limit)) waited_ = limit;
+  if (!wait_until(is_served, config_.deployment.acts() ? config_.system.recovery_limit : limit)) waited_ = limit;
   return waited() == Duration();
 }
 
