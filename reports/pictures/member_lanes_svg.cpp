@@ -68,7 +68,6 @@ std::vector<LaneSpan> member_spans(const std::vector<MemberNote>& notes, const s
       const bool has_just_ended = absence.to <= note.time && note.time - absence.to < std::chrono::seconds(2);
       if (has_just_ended && !spans.empty() && spans.back().from < absence.to) span.from = absence.to;
     }
-    if (!spans.empty() && spans.back().text == span.text) continue;
     if (!spans.empty()) spans.back().to = span.from;
     spans.push_back(std::move(span));
   }
@@ -83,7 +82,7 @@ std::vector<LaneSpan> member_spans(const std::vector<MemberNote>& notes, const s
 
 std::vector<MemberLane> member_lanes(const History& history, Instant end) {
   constexpr std::size_t most_members = 24;
-  MemberLane commands{"command"}, writes{"no writes"};
+  MemberLane commands{"command"}, writes{"writes"};
   for (const FaultRecord& fault : fault_records(history)) {
     if (fault.kind == FaultKind::mark)
       commands.spans.push_back(
@@ -91,8 +90,7 @@ std::vector<MemberLane> member_lanes(const History& history, Instant end) {
   }
   for (const Outage& outage : outages(history)) {
     if (!outage.of_reads)
-      writes.spans.push_back(
-          {outage.from, outage.from + outage.lasted, LaneSpan::Look::outage, to_text(outage.lasted)});
+      writes.spans.push_back({outage.from, outage.from + outage.lasted, LaneSpan::Look::outage, "outage"});
   }
   std::map<std::string, std::vector<MemberNote>> notes;
   for (const MemberNote& note : member_notes(history)) {

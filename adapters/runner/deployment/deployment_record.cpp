@@ -89,6 +89,10 @@ Property effect_property(const DeploymentRecord& record) {
   Property property{
       .id = "effect", .claim = "There is an effect", .evidence = record.effect.text, .lack = "none was seen"};
   for (const TestGoal& goal : record.effect.goals) property.count += goal.count;
+  // A mix of releases is no failure, since it may be one step of a longer upgrade.
+  const std::string before = releases_in(record.before), after = releases_in(record.after);
+  if (!before.empty() && !after.empty())
+    property.evidence += before == after ? "; release " + before + " before and after" : "; " + before + " → " + after;
   return property;
 }
 
@@ -116,16 +120,6 @@ Property voters_property(const DeploymentConfig& config, const DeploymentRecord&
     if (record.after.voters() != record.before.voters()) property.evidence = voters_text(record);
   }
   return property;
-}
-
-// A mix of releases is no failure, since it may be one step of a longer upgrade.
-Property releases_property(const DeploymentRecord& record) {
-  const std::string before = releases_in(record.before), after = releases_in(record.after);
-  return {.id = "releases",
-          .claim = "The members report their releases",
-          .count = is_current(record.after) ? 1U : 0U,
-          .evidence = before == after ? before + ", before and after" : before + " → " + after,
-          .lack = "no member answered at the end"};
 }
 
 std::string lost_keys_text(const live::WriteAudit& writes) {
@@ -226,7 +220,6 @@ std::vector<Property> deployment_properties(const RunConfig& config, const Deplo
   if (!record.effect.goals.empty()) list.push_back(effect_property(record));
   if (record.operated.has_struck) list.push_back(quiet_property(record.operated));
   if (!record.before.members.empty() || deployment.expected_voters) list.push_back(voters_property(deployment, record));
-  if (!record.before.members.empty()) list.push_back(releases_property(record));
   if (record.writes) list.push_back(written_keys_property(*record.writes));
   if (record.after.members.size() > 1) list.push_back(same_data_property(record));
   if (record.longest_outage) list.push_back(unlimited_outage_property(*record.longest_outage));

@@ -13,7 +13,7 @@ std::string role_of_member(const live::MemberState& member) {
 }
 
 std::string change_of_member(const live::MemberState& before, const live::MemberState& now) {
-  if (!before.release.empty() && now.release != before.release) return now.name + " changed its release";
+  if (!before.release.empty() && now.release != before.release) return "another release";
   if (before.is_learner && !now.is_learner) return now.name + " was promoted";
   if (now.urls != before.urls) return now.name + " changed its URL";
   if (now.database_bytes > 0 && now.database_bytes < before.database_bytes)

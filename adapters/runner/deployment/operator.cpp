@@ -161,6 +161,7 @@ bool Operator::await_quiet(Duration time, Duration time_left) {
       outcome == Settling::Outcome::unrecovered
           ? "a member was still missing; --recovers-within sets how long to wait"
           : fmt::format("the run ended before {} had passed without a change; raise --time-limit", to_text(time));
+  if (have_clients_stopped_ || interrupts() > 0) record_.unrest = "the run was stopped";
   return record_.quiet_for.has_value();
 }
 
@@ -220,7 +221,7 @@ void Operator::run_command() {
   goal.count = ran ? 1 : 0;
   if (!ran) goal.sentence = "No violation was found, but the command failed: " + goal.reason + ".";
   const Duration quiet = config_.deployment.quiet_for.value_or(ran ? usual_quiet_after_command : calm_time);
-  if (interrupts() == 0)
+  if (!have_clients_stopped_ && interrupts() == 0)
     print(fmt::format("watching until the cluster has been quiet for {} (--quiet-for)", to_text(quiet)));
   await_quiet(quiet, config_.time_limit - record_.command_time);
 }
