@@ -24,6 +24,7 @@ PropertyMark mark_of(const Property& property) {
 
 // "92 of 93 times; slowest 900 ms"
 std::string property_evidence(const Property& property) {
+  if (property.id == "outage") return "longest " + to_text(property.slowest);
   std::string text;
   if (!property.unit.empty()) {
     text = counted(std::max(property.count, property.attempts), outside(property.unit));
@@ -63,6 +64,9 @@ std::vector<std::string> property_details(const Property& property) {
   } else if (!property.lack.empty() && property.gaps.empty()) {
     lines.push_back("not tested: " + spoken(property.lack));
   }
+  const bool has_unshown_outage = property.id == "outage" && property.state() != Property::State::held;
+  if (has_unshown_outage && property.slowest > Duration() && !lines.empty())
+    lines.back() += "; " + property_evidence(property);
   if (property.doubt.empty()) std::ranges::move(property_gaps(property.gaps), std::back_inserter(lines));
   for (const std::string& excuse : property.excused) lines.push_back("excused: " + excuse);
   return lines;

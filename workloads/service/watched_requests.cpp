@@ -60,8 +60,10 @@ void ServiceWatch::see_invocation(const Event& invocation) {
   Request request{*need, node_named_in(invocation, addressee_field, own_node), is_addressed(invocation), now_, duty_};
   if (invocation.f == "delete") written_keys_.erase(invocation.key);
   if (*need == Need::writes && unserved_since_ == no_time) unserved_since_ = now_;
-  if (*need == Need::writes && options_.limits.outage) {
-    if (!outage_ || outage_->has_ended()) outage_ = std::make_shared<Wait>(Wait{{{}, outage_duty_, now_}});
+  // The final probes are repeated only on the nodes that fail them, so they can prolong an outage, but not begin one.
+  const bool is_in_outage = outage_ && !outage_->has_ended();
+  if (*need == Need::writes && options_.limits.outage && (is_in_outage || step_words_.property != "recovery")) {
+    if (!is_in_outage) outage_ = std::make_shared<Wait>(Wait{{{}, outage_duty_, now_}});
     request.waits.push_back(outage_);
   }
   if (is_owed(request, invocation)) {

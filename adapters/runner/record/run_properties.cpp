@@ -95,9 +95,10 @@ void add_wait(Property& property, const SystemEvent& wait) {
   if (wait.result == WaitResult::not_owed || property.id == "episodes") return;
   const bool is_timed = property.id == "failover" || property.id == "recovery";
   if (is_timed) ++property.attempts;
+  if (property.id == "outage") property.slowest = std::max(property.slowest, wait.waited);
   if (wait.result != WaitResult::met) return;
   ++property.count;
-  if (is_timed || property.id == "outage") property.slowest = std::max(property.slowest, wait.waited);
+  if (is_timed) property.slowest = std::max(property.slowest, wait.waited);
 }
 
 void add_keys_read_back(Property& property, const RunConfig& config, const History& history) {
@@ -138,8 +139,6 @@ void add_observations(Property& property, const RunConfig& config, const History
     add_keys_read_back(property, config, history);
   } else if (id == "failover" && !config.system.failover_limit) {
     property.count = property.attempts = 0;
-  } else if (id == "outage") {
-    property.evidence = "writes were answered";
   } else if (id == "recovery") {
     // Only the check at the end names no nodes. Without it, the last fault may be the one that the cluster did not survive.
     const auto is_final_check = [&](const SystemEvent& wait) { return wait.what == id && wait.nodes.empty(); };

@@ -45,7 +45,8 @@ class Outcomes(RunningEtcd):
 
     def test_real_a_rollout_that_continues_after_its_command_is_watched(self) -> None:
         self.write('roll', '(members stop 3; members start 3; members ready 3; sleep 8; members stop 2) >/dev/null 2>&1 &')
-        self.expect(f'{ONE} --cluster --recovers-within 10s -- sh roll', 1, 'Did not recover m2')
+        self.expect(f'{ONE} --cluster --max-outage 7s -- sh roll', 1, 'Did not recover m2')
+        self.assertIn('✓ No outage is longer than 7 s', self.said)
         page = self.read('runs/latest/report.html')
         self.assertLess(page.index('class="properties"'), page.index('<svg'))
         lanes = dict(re.findall(r'data-lane="([^"]+)"(.*)', page))
