@@ -1,6 +1,6 @@
 // faultline, with every verb.
 #include "adapters/deterministic/guest.hpp"
-#include "adapters/runner/deployment/action_guard.hpp"
+#include "adapters/runner/deployment/commands/action_guard.hpp"
 #include "commands.hpp"
 #include "sim/targets.hpp"
 #include "simulated_targets.hpp"

@@ -6,7 +6,7 @@
 
 #include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/platform/read_file.hpp"
-#include "adapters/runner/deployment/shell.hpp"
+#include "adapters/runner/deployment/commands/shell.hpp"
 #include "history/base/sha256.hpp"
 #include "options/shipped.hpp"
 #include "options/units.hpp"
@@ -128,9 +128,8 @@ std::string deployment_plan(const runner::RunConfig& config) {
   const runner::DeploymentConfig& deployment = config.deployment;
   std::vector<std::string> lines =
       split(deployment.command.empty() ? deployment.actions.plan() : "\n  " + deployment.command, '\n');
-  std::erase(lines, "");
   std::ranges::transform(lines, lines.begin(), runner::shown_line);
-  return fmt::format("While it tests {}, faultline executes:\n{}", join(config.system.access.urls, ","),
+  return fmt::format("While it tests {}, faultline executes:{}", join(config.system.access.urls, ","),
                      join(lines, "\n"));
 }
 

@@ -21,7 +21,7 @@
 #include <faultline/live/programs.hpp>
 #include <faultline/text.hpp>
 
-#include "end_processes.hpp"
+#include "leftovers/end_processes.hpp"
 #include "secrets/secrets.hpp"
 
 namespace faultline::live {

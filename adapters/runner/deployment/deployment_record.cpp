@@ -5,10 +5,10 @@
 
 #include <faultline/text.hpp>
 
+#include "commands/shell.hpp"
 #include "history/base/phrases.hpp"
 #include "reports/run/member_notes.hpp"
 #include "reports/words.hpp"
-#include "shell.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -101,7 +101,8 @@ Property quiet_property(const OperatorRecord& operated) {
           .claim = "The cluster is quiet afterwards",
           .is_required = true,
           .count = operated.quiet_for ? 1U : 0U,
-          .evidence = fmt::format("for {} (quiet-for)", to_text(operated.quiet_for.value_or(Duration()))),
+          .evidence = fmt::format("for {} (quiet-for){}", to_text(operated.quiet_for.value_or(Duration())),
+                                  operated.has_left_processes ? ", but the command has left processes running" : ""),
           .lack = operated.unrest};
 }
 
@@ -118,6 +119,10 @@ Property voters_property(const DeploymentConfig& config, const DeploymentRecord&
     property.count = 1;
     property.evidence = fmt::format("{} of {} voters", record.after.voters(), expected);
     if (record.after.voters() != record.before.voters()) property.evidence = voters_text(record);
+    for (const live::MemberState& member : record.after.members) {
+      if (member.contact == live::MemberState::Contact::silent)
+        property.evidence += "; " + member.name + " does not serve";
+    }
   }
   return property;
 }

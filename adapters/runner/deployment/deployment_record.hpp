@@ -13,7 +13,8 @@ struct OperatorRecord {
   bool has_struck = false;
   std::size_t identified = 0;  // members
   Duration command_time{};
-  bool has_cut_command = false;
+  bool has_unfinished_strike = false;  // it was cut short without an undo, or its undo failed
+  bool has_left_processes = false;
   std::optional<Duration> quiet_for = {};  // at the end
   std::string unrest = {};                 // why it was not quiet
 };

@@ -39,8 +39,11 @@ std::vector<Event> DeploymentRun::take_notes(Instant now) {
 void DeploymentRun::look_for_own_fault(const live::ClusterState& state, Instant now) {
   constexpr Duration age_of_state = std::chrono::seconds(2);
   if (own_fault_ && own_fault_->is_final) return;
-  if (operator_ && operator_->has_cut_command()) {
-    own_fault_ = {"faultline ended the command before it had finished", now, true};
+  if (operator_ && operator_->has_unfinished_strike()) {
+    const char* const reason = config_.deployment.command.empty()
+                                   ? "an action was not undone, and may still be in force"
+                                   : "faultline ended the command before it had finished";
+    own_fault_ = {reason, now, true};
   } else if (state.obstacles.empty()) {
     own_fault_.reset();
   } else {
@@ -69,8 +72,8 @@ std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant
     record_.after = running_->state();
     record_.unexamined = running_->unexamined();
     record_.has_compared_members = probes.has_compared_members;
-    record_.was_cut_short = interrupts() > 0 || running_->lost() || record_.operated.has_cut_command;
-    if (interrupts() == 0) record_.writes = running_->audit_writes();
+    record_.was_cut_short = interrupts() > 0 || running_->lost() || record_.operated.has_unfinished_strike;
+    if (interrupts() < 2) record_.writes = running_->audit_writes();
     if (record_.writes)
       record_.first_lost_write = Instant(std::max<Duration>(record_.writes->first_lost - run_began, {}));
   }
@@ -78,6 +81,9 @@ std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant
     const std::vector<reports::Outage> outages = reports::outages(history, Duration());
     const auto longest = std::ranges::find(outages, false, &reports::Outage::of_reads);
     record_.longest_outage = longest == outages.end() ? Duration() : longest->lasted;
+  }
+  for (TestGoal& goal : record_.effect.goals) {
+    if (record_.was_cut_short && !goal.is_met()) goal.reason = "the run was cut short";
   }
   probes.effect = record_.effect.text;
   probes.of_deployment = deployment_goals(record_);

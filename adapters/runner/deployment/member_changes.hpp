@@ -1,7 +1,7 @@
 // MemberChanges: turns the successive states of a running cluster into a note for each member that has changed. Pure.
 #pragma once
 
-#include <faultline/live/cluster_state.hpp>
+#include <faultline/live/running_target.hpp>
 
 #include "reports/run/member_notes.hpp"
 

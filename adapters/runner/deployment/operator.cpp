@@ -11,9 +11,9 @@
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
+#include "commands/identity.hpp"
+#include "commands/terminal_loan.hpp"
 #include "history/base/phrases.hpp"
-#include "identity.hpp"
-#include "terminal_loan.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -166,16 +166,28 @@ bool Operator::await_quiet(Duration time, Duration time_left) {
 }
 
 // A command that has to end gets time to bring back a member that it has stopped.
+bool Operator::may_cut_now(std::optional<Stopwatch>& overtime) {
+  const Duration limit = config_.system.recovery_limit;
+  if (interrupts() > 1 || (overtime && overtime->elapsed() >= limit) || settling_.is_whole_now()) return true;
+  if (overtime) return false;
+  overtime.emplace();
+  print(fmt::format("a member is away, so the command gets up to {} {}", to_text(limit),
+                    interrupts() > 0 ? "more; a second Ctrl-C ends it now" : "beyond --time-limit"));
+  return false;
+}
+
 Result<void> Operator::execute_command() {
   TerminalLoan terminal;
   shares_terminal_ = terminal.is_possible();
   auto started = start_logged({"/bin/sh", "-c", config_.deployment.command}, log_.file(), /*outlives_faultline=*/true);
   if (!started) return started.error();
   Child& child = started.value();
+  command_group_ = child.pid();
   const auto cut_short = [&](const std::string& why) {
-    has_cut_command_ = record_.has_cut_command = true;
+    has_unfinished_strike_ = record_.has_unfinished_strike = true;
     print("ending the command, which may leave its work half done");
     end_command(child, child.pid(), member_ports());
+    follow(child);
     return Error::environment(why + ", and may have left its work half done");
   };
   std::optional<Stopwatch> overtime;
@@ -190,15 +202,18 @@ Result<void> Operator::execute_command() {
     if (child.awaits_terminal() && !terminal.lend_to(child.pid()))
       return cut_short("it prompted for input while faultline was a background job");
     if (watch.elapsed() < config_.time_limit && interrupts() == 0) continue;
-    const bool is_out_of_time = overtime && overtime->elapsed() >= config_.system.recovery_limit;
-    if (interrupts() > 1 || is_out_of_time || settling_.is_whole_now()) {
-      if (interrupts() > 0) return cut_short("it was interrupted");
-      return cut_short(fmt::format("it was ended at its limit of {} (time-limit)", to_text(config_.time_limit)));
-    }
-    if (overtime) continue;
-    overtime.emplace();
-    print(fmt::format("a member is away, so the command gets up to {} more; a second Ctrl-C ends it now",
-                      to_text(config_.system.recovery_limit)));
+    if (!may_cut_now(overtime)) continue;
+    if (interrupts() > 0) return cut_short("it was interrupted");
+    return cut_short(fmt::format("it was ended at its limit of {} (time-limit)", to_text(config_.time_limit)));
+  }
+}
+
+// They may be the rest of the command's work, or a helper that never ends.
+void Operator::await_background_processes() {
+  const auto have_ended = [this] { return all_but_members(command_group_, member_ports()).empty(); };
+  for (const Stopwatch watch; !have_ended() && settling_.pause(std::chrono::milliseconds(500));) {
+    record_.has_left_processes = watch.elapsed() >= config_.system.recovery_limit;
+    if (record_.has_left_processes) return;
   }
 }
 
@@ -220,6 +235,7 @@ void Operator::run_command() {
   TestGoal& goal = record_.goals.emplace_back(required_goal("the command", 1, ran ? "" : ran.error().message));
   goal.count = ran ? 1 : 0;
   if (!ran) goal.sentence = "No violation was found, but the command failed: " + goal.reason + ".";
+  if (ran) await_background_processes();
   const Duration quiet = config_.deployment.quiet_for.value_or(ran ? usual_quiet_after_command : calm_time);
   if (!have_clients_stopped_ && interrupts() == 0)
     print(fmt::format("watching until the cluster has been quiet for {} (--quiet-for)", to_text(quiet)));
@@ -290,11 +306,14 @@ Result<void> Operator::execute_guarded(const GuardedAction& guarded) {
   auto guard = start_action_guard(guarded, error_file);
   if (!guard) return guard.error();
   std::optional<ChildEnd> end;
-  while (!end) {
-    // Only an interrupt cuts short an action that has no undo to repair that.
-    if (interrupts() > 0 || (have_clients_stopped_ && !guarded.action.undo.empty())) cut_action_short(guard.value());
-    end = follow(guard.value());
+  std::optional<Stopwatch> overtime;
+  for (bool is_cut = false; !end; end = follow(guard.value())) {
+    if (is_cut) continue;
+    is_cut =
+        guarded.finishes_alone ? interrupts() > 0 && may_cut_now(overtime) : interrupts() > 0 || have_clients_stopped_;
+    if (is_cut) cut_action_short(guard.value());
   }
+  if (end->exit_code >= action_remains_exit) has_unfinished_strike_ = record_.has_unfinished_strike = true;
   const auto error = read_file(error_file);
   std::error_code ignored;
   std::filesystem::remove(error_file, ignored);
@@ -319,7 +338,7 @@ Result<void> Operator::perform(const ClusterAction& action) {
   const live::RunningMember* victim = action.on == On::cluster ? nullptr : &candidates[rng_.below(candidates.size())];
   const std::string label = action.name + (victim == nullptr ? " on the cluster" : " on " + victim->name);
   mark(label);
-  auto done = execute_guarded({action, label, variables_for(victim), member_ports(), log_.file()});
+  auto done = execute_guarded({action, label, variables_for(victim), member_ports(), log_.file(), action.undo.empty()});
   mark("end");
   return done;
 }

@@ -9,8 +9,9 @@
 #include <mutex>
 #include <thread>
 
-#include "action_guard.hpp"
 #include "adapters/platform/progress.hpp"
+#include "adapters/platform/system.hpp"
+#include "commands/action_guard.hpp"
 #include "deployment_record.hpp"
 #include "settling.hpp"
 
@@ -33,7 +34,7 @@ class Operator {
   [[nodiscard]] bool is_done() const { return is_done_; }
   // While this holds, a line of progress could overwrite a prompt of the command.
   [[nodiscard]] bool shares_terminal() const { return shares_terminal_; }
-  [[nodiscard]] bool has_cut_command() const { return has_cut_command_; }
+  [[nodiscard]] bool has_unfinished_strike() const { return has_unfinished_strike_; }
   // How long its last wait for the cluster took, if that was in vain.
   [[nodiscard]] Duration waited() const { return settling_.waited(); }
 
@@ -56,6 +57,8 @@ class Operator {
 
   void run_command();
   Result<void> execute_command();
+  bool may_cut_now(std::optional<Stopwatch>& overtime);
+  void await_background_processes();
 
   void run_actions();
   Result<void> take_turns();
@@ -76,6 +79,7 @@ class Operator {
   // These belong to its thread.
   CommandLog log_;
   std::string last_line_;  // of the current command, behind a colon
+  pid_t command_group_ = 0;
   Rng rng_;
   Members members_;
   History history_;
@@ -85,7 +89,7 @@ class Operator {
   std::vector<Event> unread_, notes_;
   std::vector<std::string> lines_;
 
-  std::atomic<bool> is_ending_ = false, is_done_ = false, shares_terminal_ = false, has_cut_command_ = false;
+  std::atomic<bool> is_ending_ = false, is_done_ = false, shares_terminal_ = false, has_unfinished_strike_ = false;
   std::atomic<bool> needs_history_, have_clients_stopped_ = false;
   std::jthread thread_;
 };

@@ -31,8 +31,18 @@ class Harm(RunningEtcd):
         self.assertRegex(self.read('order'), r'\A(struck\n)+undone\n\Z')
 
     def test_real_a_member_that_an_action_has_started_stays(self) -> None:
-        self.write('own.toml', '[actions.a]\nrun = "members stop 3; members start 3; members ready 3"\nundo = "true"')
-        self.sh(f'{ACT} --time-limit 1s')
+        self.write('own.toml', '[actions.a]\nrun = "members stop 3; ln -sf /dev/stdout m3.log; members start 3 | cat >piped & members ready 3"\nundo = "true"')
+        self.sh(f'{ACT} --time-limit 1s; members ctl 3 defrag; pgrep -x cat')
+
+    def test_real_a_failed_undo_is_not_blamed_on_the_cluster(self) -> None:
+        self.write('own.toml', '[actions.a]\nrun = "members stop 3"\nundo = "test -e repaired"')
+        self.expect(f'{ACT} --recovers-within 5s', 2, 'may still be in force.*its undo failed')
+        self.expect('touch repaired; faultline doctor --heal', None, 'reverted a')
+
+    def test_real_an_action_without_undo_may_bring_its_member_back(self) -> None:
+        self.write('own.toml', 'actions.a.run = "members stop 3; touch away; sleep 3; members start 3"')
+        for signal in ('TERM', 'KILL'):
+            self.sh(f'{ACT} >said 2>&1 & until rm away; do sleep 0.1; kill -0 $!; done; kill -{signal} $!; wait; members ready 3')
 
     def test_real_nothing_more_is_struck_after_no_effect_or_a_broken_property(self) -> None:
         pause = 'run = "echo >>strikes; members signal 1 STOP; members signal 2 STOP"\nfor = "6s"\nundo = "members signal 1 CONT; members signal 2 CONT"'

@@ -1,7 +1,8 @@
 #include "identity.hpp"
 
+#include <charconv>
+
 #include "action_guard.hpp"
-#include "adapters/http/urls.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "history/base/phrases.hpp"
@@ -9,11 +10,22 @@
 namespace faultline::runner {
 namespace {
 
+// "m1:2379" or "[::1]:2379"
+std::optional<live::Endpoint> as_address(const std::string& line) {
+  const std::size_t colon = line.rfind(':');
+  if (colon == std::string::npos || line.find_first_of(" \t/") != std::string::npos) return std::nullopt;
+  live::Endpoint address{line.substr(0, colon), 0};
+  std::erase_if(address.host, [](char c) { return c == '[' || c == ']'; });
+  const char* const end = line.data() + line.size();
+  const bool has_port = std::from_chars(line.data() + colon + 1, end, address.port).ptr == end && address.port != 0;
+  return has_port && !address.host.empty() ? std::optional(address) : std::nullopt;
+}
+
 // An address has to be a whole line, since an error message may name that of some other server.
 std::vector<live::Endpoint> addresses_in(const std::string& output) {
   std::vector<live::Endpoint> addresses;
   for (const std::string& line : split(output.substr(0, output.rfind('\n') + 1), '\n')) {
-    if (const auto url = http::parse_url(line, false)) addresses.push_back(url.value().given);
+    if (const auto address = as_address(line)) addresses.push_back(*address);
   }
   return addresses;
 }

@@ -7,7 +7,7 @@
 #include <faultline/live/daemon.hpp>
 #include <faultline/text.hpp>
 
-#include "adapters/live/local/end_processes.hpp"
+#include "adapters/live/leftovers/end_processes.hpp"
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/live/secrets/secret_search.hpp"
@@ -23,18 +23,34 @@ bool listens_on_any(pid_t pid, const std::vector<std::string>& ports) {
   });
 }
 
-std::vector<pid_t> all_but_members(pid_t root, const std::vector<std::string>& member_ports) {
-  std::vector<pid_t> found = live::family_of(root);
-  std::ranges::copy(live::group_members(root), std::back_inserter(found));
-  std::vector<pid_t> spared{::getpid()};
-  for (const pid_t pid : found) {
-    if (listens_on_any(pid, member_ports)) std::ranges::copy(live::family_of(pid), std::back_inserter(spared));
-  }
-  std::erase_if(found, [&](pid_t pid) { return std::ranges::count(spared, pid) > 0; });
-  return found;
+bool reads_output_of(pid_t reader, pid_t writer) {
+  const auto open_file = [](pid_t pid, const char* descriptor) {
+    std::error_code gone;
+    return std::filesystem::read_symlink("/proc/" + std::to_string(pid) + "/fd/" + descriptor, gone).string();
+  };
+  const std::string input = open_file(reader, "0");
+  return input.starts_with("pipe:") && (input == open_file(writer, "1") || input == open_file(writer, "2"));
 }
 
 }  // namespace
+
+std::vector<pid_t> all_but_members(pid_t root, const std::vector<std::string>& member_ports) {
+  std::vector<pid_t> found = live::family_of(root);
+  std::ranges::copy(live::group_members(root), std::back_inserter(found));
+  std::vector<pid_t> spared;
+  for (const pid_t pid : found) {
+    if (listens_on_any(pid, member_ports)) std::ranges::copy(live::family_of(pid), std::back_inserter(spared));
+  }
+  // Without the `tee` of `etcd | tee`, the member would die of its next log line.
+  for (std::size_t n = 0; n < spared.size(); ++n) {
+    for (const pid_t pid : found) {
+      if (std::ranges::count(spared, pid) == 0 && reads_output_of(pid, spared[n])) spared.push_back(pid);
+    }
+  }
+  spared.push_back(::getpid());
+  std::erase_if(found, [&](pid_t pid) { return std::ranges::count(spared, pid) > 0; });
+  return found;
+}
 
 std::vector<std::string> shell_command(const std::string& command, Variables variables) {
   // An undo that a later process takes from the journal must reach the same cluster.

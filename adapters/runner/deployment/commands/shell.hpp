@@ -22,8 +22,10 @@ std::string quoted_output(const std::string& output);
 Result<Child> start_logged(const std::vector<std::string>& words, const std::filesystem::path& log,
                            bool outlives_faultline = false);
 
-// Ends `root` unless it is this process, its process group and its descendants. A server on one of the ports stays,
-// because it is a member that a command has started. Returns false if a process could not be ended.
+// Returns `root` unless it is this process, its process group and its descendants. A server on one of the ports is left
+// out, with the readers of its output, because it is a member that a command has started.
+std::vector<pid_t> all_but_members(pid_t root, const std::vector<std::string>& member_ports);
+// Ends those processes. Returns false if one could not be ended.
 bool end_all_but_members(pid_t root, const std::vector<std::string>& member_ports);
 
 // The same for a command that still runs. `root` is its own pid, or that of this process.

@@ -7,8 +7,8 @@
 #include <faultline/live/leftovers.hpp>
 
 #include "history/base/descriptor.hpp"
-#include "pidfd.hpp"
-#include "procfs.hpp"
+#include "local/pidfd.hpp"
+#include "local/procfs.hpp"
 
 namespace faultline::live {
 namespace {

@@ -83,7 +83,9 @@ class ActionGuard {
     pause_while([] { return live::family_of(::getpid()).size() > 1; }, std::chrono::seconds(2) - since_run.elapsed());
     const bool have_all_ended = end_all_but_members(::getpid(), guarded_.member_ports);
     while (::waitpid(-1, nullptr, WNOHANG) > 0) continue;
-    if (const auto undone = undo(); !undone)
+    const auto undone = undo();
+    remains_in_force_ = !undone || !have_all_ended;
+    if (!undone)
       return Error::environment("its undo failed, and `faultline doctor --heal` repeats that: " +
                                 undone.error().message);
     if (!have_all_ended)
@@ -91,6 +93,8 @@ class ActionGuard {
     journal_->healed(intent.value());
     return ran;
   }
+
+  [[nodiscard]] bool remains_in_force() const { return remains_in_force_; }
 
  private:
   // A service manager or a CI runner signals all processes of a job, the undo among them.
@@ -111,6 +115,7 @@ class ActionGuard {
     auto child = start_logged(shell_command(command, guarded_.variables), guarded_.log);
     if (!child) return child.error();
     const auto cut_short = [&](const std::string& why) {
+      remains_in_force_ = true;
       end_command(child.value(), ::getpid(), guarded_.member_ports);
       return Error::environment(why);
     };
@@ -138,12 +143,17 @@ class ActionGuard {
 
   const GuardedAction guarded_;
   live::Leftovers* const journal_;  // null for an action without undo
+  bool remains_in_force_ = false;
 };
 
-Result<void> guard_action(const GuardedAction& guarded) {
-  if (guarded.action.undo.empty()) return ActionGuard(guarded, nullptr).perform();
-  const auto journal = live::Leftovers::open(live::fresh_run_id());
-  return journal ? ActionGuard(guarded, journal.value().get()).perform() : journal.error();
+int guard_action(const GuardedAction& guarded) {
+  Result<std::unique_ptr<live::Leftovers>> journal = std::unique_ptr<live::Leftovers>();
+  if (!guarded.action.undo.empty()) journal = live::Leftovers::open(live::fresh_run_id());
+  ActionGuard guard(guarded, journal ? journal.value().get() : nullptr);
+  const Result<void> done = journal ? guard.perform() : journal.error();
+  if (done) return 0;
+  (void)std::fputs(done.error().message.c_str(), stdout);
+  return guard.remains_in_force() ? action_remains_exit : 1;
 }
 
 }  // namespace
@@ -154,6 +164,7 @@ Result<Child> start_action_guard(const GuardedAction& guarded, const std::filesy
                        .out = error_file,
                        .err = "/dev/null",
                        .inherits_descriptors = false,
+                       .outlives_parent = guarded.finishes_alone,
                        .variables = {fmt::format("{}={}", guard_task_variable, encode_task(guarded))}});
 }
 
@@ -171,9 +182,7 @@ std::optional<int> run_as_action_guard(int argc, char** argv) {
   // Whatever the action starts remains a descendant of the guard, also in a session of its own.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   ::prctl(PR_SET_NAME, "action-guard");
-  const auto done = guard_action(*guarded);
-  if (!done) (void)std::fputs(done.error().message.c_str(), stdout);
-  return done ? 0 : 1;
+  return guard_action(*guarded);
 }
 
 }  // namespace faultline::runner

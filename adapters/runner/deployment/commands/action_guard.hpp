@@ -4,7 +4,7 @@
 // action's processes and then performing the undo. For that one, the undo is also in the journal of leftovers.
 #pragma once
 
-#include "actions_file.hpp"
+#include "adapters/runner/deployment/actions_file.hpp"
 #include "shell.hpp"
 
 namespace faultline::runner {
@@ -15,7 +15,11 @@ struct GuardedAction {
   Variables variables;
   std::vector<std::string> member_ports;  // see end_all_but_members()
   std::filesystem::path log;
+  bool finishes_alone = false;  // the death of Faultline does not cut it short
 };
+
+// The exit code of a guard whose action may still be in force: its undo has failed, or it has none and was cut short.
+inline constexpr int action_remains_exit = 2;
 
 // The guard exits with 0, or writes to `error_file` what went wrong.
 Result<Child> start_action_guard(const GuardedAction& guarded, const std::filesystem::path& error_file);
