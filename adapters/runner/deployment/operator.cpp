@@ -21,8 +21,9 @@ namespace {
 // The clients work for this long before and after each strike, so that there is data to lose and a calm to compare with.
 constexpr Duration calm_time = std::chrono::seconds(2);
 
-// This outlasts the usual pause between two pods of a rollout.
 constexpr Duration usual_quiet_after_command = std::chrono::seconds(15);
+// Kubernetes was seen to pause for twice its minReadySeconds between two pods.
+constexpr Duration quiet_during_rollout = std::chrono::minutes(1);
 
 // The cluster chooses its names, and one such as `--all` must not reach kubectl.
 bool is_plain_word(const std::string& word) {
@@ -235,11 +236,29 @@ void Operator::run_command() {
   TestGoal& goal = record_.goals.emplace_back(required_goal("the command", 1, ran ? "" : ran.error().message));
   goal.count = ran ? 1 : 0;
   if (!ran) goal.sentence = "No violation was found, but the command failed: " + goal.reason + ".";
-  if (ran) await_background_processes();
-  const Duration quiet = config_.deployment.quiet_for.value_or(ran ? usual_quiet_after_command : calm_time);
+  watch_after_command(ran.ok());
+}
+
+void Operator::watch_after_command(bool has_succeeded) {
+  const Stopwatch since_command;
+  const auto time_left = [&] { return config_.time_limit - record_.command_time - since_command.elapsed(); };
+  if (has_succeeded) await_background_processes();
+  const Duration quiet = config_.deployment.quiet_for.value_or(has_succeeded ? usual_quiet_after_command : calm_time);
   if (!have_clients_stopped_ && interrupts() == 0)
     print(fmt::format("watching until the cluster has been quiet for {} (--quiet-for)", to_text(quiet)));
-  await_quiet(quiet, config_.time_limit - record_.command_time);
+  while (await_quiet(quiet, time_left()) && has_succeeded && !config_.deployment.quiet_for) {
+    // A command that starts a rollout returns at about the time at which the first member stops.
+    if (!settling_.is_half_rolled(since_command.elapsed() + std::chrono::seconds(1))) return;
+    print("a rollout may be half done, so the cluster has to be quiet for " + to_text(quiet_during_rollout));
+    if (!settling_.await_disturbance(quiet_during_rollout - quiet)) {
+      if (!have_clients_stopped_ && interrupts() == 0) record_.quiet_for = quiet_during_rollout;
+      return;
+    }
+    if (time_left() > Duration()) continue;
+    record_.quiet_for.reset();
+    record_.unrest = "a rollout was still under way; raise --time-limit";
+    return;
+  }
 }
 
 Variables Operator::variables_for(const live::RunningMember* victim) const {

@@ -58,6 +58,7 @@ class Operator {
   void run_command();
   Result<void> execute_command();
   bool may_cut_now(std::optional<Stopwatch>& overtime);
+  void watch_after_command(bool has_succeeded);
   void await_background_processes();
 
   void run_actions();

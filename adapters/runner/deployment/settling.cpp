@@ -35,6 +35,7 @@ void Settling::see(const Event& event) {
   const reports::NodeTrouble trouble = reports::trouble_in(event.type, event.error());
   const bool is_expected = trouble == reports::NodeTrouble::unavailable && !must_all_serve_;
   if (trouble == reports::NodeTrouble::no_sign || is_expected) return;
+  if (trouble == reports::NodeTrouble::broken_connection && ever_away_.insert(node).second) since_last_went_away_ = {};
   if (ever_served_.contains(node) && failing_.insert(node).second) is_disturbed_ = true;
 }
 
@@ -91,12 +92,21 @@ bool Settling::is_whole_now() {
   return is_whole();
 }
 
+bool Settling::is_half_rolled(Duration age) const {
+  const std::scoped_lock lock(mutex_);
+  return !ever_away_.empty() && ever_away_.size() < nodes_.size() && since_last_went_away_.elapsed() <= age;
+}
+
+bool Settling::await_disturbance(Duration time) {
+  return wait_until([this] { return is_disturbed_ || !is_whole(); }, time);
+}
+
 Settling::Outcome Settling::await_quiet(Duration time, Duration limit) {
   for (const Stopwatch watch; watch.elapsed() < limit;) {
     if (!await_service()) return Outcome::unrecovered;
     if (!wait_until([this] { return is_whole(); }, config_.system.recovery_limit)) return Outcome::unrecovered;
     is_disturbed_ = false;
-    const bool was_disturbed = wait_until([this] { return is_disturbed_ || !is_whole(); }, time);
+    const bool was_disturbed = await_disturbance(time);
     if (is_cancelled_ || interrupts() > 0) return Outcome::restless;
     if (!was_disturbed) return Outcome::quiet;
   }

@@ -7,6 +7,7 @@
 
 #include <faultline/recovery.hpp>
 
+#include "adapters/platform/system.hpp"
 #include "run_config.hpp"
 
 namespace faultline::runner {
@@ -29,6 +30,10 @@ class Settling {
   bool await_service();
   // Waits until the cluster is whole, and no member has failed a request, changed or been elected for `time`.
   Outcome await_quiet(Duration time, Duration limit);
+  // Whether some nodes have gone away and others not, the last of them at most `age` ago.
+  [[nodiscard]] bool is_half_rolled(Duration age) const;
+  // Returns whether the quiet that await_quiet() has just seen ends within `time`.
+  bool await_disturbance(Duration time);
   // Whether every member that has an endpoint serves, and no voter is missing.
   [[nodiscard]] bool is_whole() const;
   // The same after asking the members, which takes a moment. It works also once the clients have stopped.
@@ -43,8 +48,9 @@ class Settling {
   const bool must_all_serve_;
   const std::size_t first_voters_;
 
-  mutable std::mutex mutex_;  // guards the next three lines
-  std::set<NodeName> served_, ever_served_, failing_;
+  mutable std::mutex mutex_;  // guards the next four lines
+  std::set<NodeName> served_, ever_served_, failing_, ever_away_;
+  Stopwatch since_last_went_away_;
   bool has_written_ = false;
   std::uint64_t term_ = 0;
 

@@ -45,13 +45,13 @@ class Cluster(RunningEtcd):
 
     def test_real_a_second_cluster_id_is_the_cause_and_both_clusters_are_cleaned(self):
         self.write('found-alone', 'members stop 3; rm -r m3.etcd; members start 3 --initial-cluster m3=http://127.0.0.13:2380; members ready 3')
-        for run in (f'{ALL} --json -- sh found-alone', f'{ONE} --cluster --json -- touch touched'):
+        for run in (f'{ALL} --json --quiet-for 2s -- sh found-alone', f'{ONE} --cluster --json -- touch touched'):
             self.assertEqual(json.loads(self.sh(run, 1))['findings'][0]['cause'], 'diverged: different cluster ids')
         self.assertEqual(self.sh('test ! -e touched; for n in 1 3; do members ctl $n get --prefix faultline/; done'), '')
 
     def test_real_a_member_is_followed_to_its_new_address(self):
         self.write('move', 'echo "<moving>"; members stop 3; sleep 1; sed s/.13/.23/ hosts >new; cat new >hosts; members start 3')
-        self.expect(f'{ALL} --max-outage 30s -- sh move', 0, r'\| <moving>.* an effect .*broken connections to m3')
+        self.expect(f'{ALL} --max-outage 30s --quiet-for 2s -- sh move', 0, r'\| <moving>.* an effect .*broken connections to m3')
         self.assertRegex(self.read('runs/latest/report.html'), '(?s)Outages of each member.*m3')
         self.assertEqual(self.read('runs/latest/nodes/command/output.log'), '<moving>\n')
         self.expect('faultline replay runs/latest', 64, 'need your consent')
@@ -59,8 +59,8 @@ class Cluster(RunningEtcd):
     def test_real_a_replaced_member_is_no_failure_and_a_stopped_one_is(self):
         self.expect(f'{ALL} --recovers-within 5s -- members stop 3', 1, 'Did not recover m3')
         self.sh('members start 3; members ready 3')
-        self.expect(f'{ALL} -- members replace 3 1 3', 0, '3 of 3 members agree.* member m3 was removed, member m3 was added')
-        self.expect(f'{ALL} --expect-voters 2 -- members replace 3 1', 0, r'not tested: the final state of m3 \(it was removed')
+        self.expect(f'{ALL} --quiet-for 2s -- members replace 3 1 3', 0, '3 of 3 members agree.* member m3 was removed, member m3 was added')
+        self.expect(f'{ALL} --expect-voters 2 --quiet-for 2s -- members replace 3 1', 0, r'not tested: the final state of m3 \(it was removed')
 
     def test_real_the_clients_follow_when_every_member_is_replaced(self):
         self.expect(f"{ONE} --cluster -- sh -ec 'for n in 1 2 3; do members replace $n $((n + 1)) $((n + 3)); sleep 2; done'", 0, 'keys: 3 of 3')

@@ -44,7 +44,7 @@ class Outcomes(RunningEtcd):
         self.expect(f'{CLUSTER} --allow-no-effect -- sh -e await-removal', 0, r'[56],\d{3} keys written once, all read back')
 
     def test_real_a_rollout_that_continues_after_its_command_is_watched(self) -> None:
-        self.write('roll', '(members stop 3; members start 3; members ready 3; sleep 8; members stop 2) >/dev/null 2>&1 &')
+        self.write('roll', 'setsid sh -c "members stop 3; sleep 1; members start 3; members ready 3; sleep 22; members stop 2" >/dev/null 2>&1 &')
         self.expect(f'{ONE} --cluster --max-outage 7s -- sh roll', 1, 'Did not recover m2')
         self.assertIn('✓ No outage is longer than 7 s', self.said)
         page = self.read('runs/latest/report.html')
