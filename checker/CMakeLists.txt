@@ -10,7 +10,7 @@ endif()
 faultline_room(checker EXPORTED SANITIZED SOURCES_FROM . models search search/foresight register monitors monitors/containers monitors/counters
                                              monitors/sets proof explain explain/classes online txn txn/verifier weak mvcc mvcc/assignment
                                              mvcc/verifier cumulative program
-               APART ${large_templates} proof txn/verifier+mvcc/verifier+weak/verify.cpp+weak/convergence_verify.cpp
+               APART ${large_templates} proof txn/verifier+mvcc/verifier+weak/verify.cpp+weak/convergence_verify.cpp+weak/log_verify.cpp
                      engines.cpp+search+register+monitors/sets monitors+txn+weak explain+recording_hints.cpp+mvcc
                DEPENDS history
                PRIVATE fmt::fmt Threads::Threads $<BUILD_INTERFACE:nlohmann_json::nlohmann_json>)

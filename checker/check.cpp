@@ -496,12 +496,13 @@ Result<Verdict> check(const History& history, std::string_view name, const Check
   const bool asks_for_less = !options.consistency.empty() && options.consistency != consistency_levels[0] &&
                              !keeps_bank_total(model, options.consistency);
   if (model == mvcc_model && !asks_for_less) return mvcc::verdict_of(history, options);
-  if (model == transactions_model || asks_for_less || std::ranges::count(convergence_models, model) > 0) {
+  if (model == transactions_model || asks_for_less || std::ranges::count(convergence_models, model) > 0 ||
+      weak::has_messages(model)) {
     if (model != transactions_model && !options.consistency.empty()) {
       if (auto known = refuse_level(model, options.consistency); !known) return known.error();
     }
     auto verdict = model == transactions_model ? txn::judge(history, options) : weak::judge(history, model, options);
-    if (verdict && verdict.value().kind == VerdictKind::invalid) {
+    if (verdict && verdict.value().kind == VerdictKind::invalid && !weak::has_messages(model)) {
       add_recording_hint(history, options, verdict.value());
       add_level_hint(verdict.value());
     }

@@ -18,7 +18,10 @@ inline constexpr std::array<std::string_view, 5> convergence_models{"broadcast",
                                                                     "total-queue"};
 inline constexpr std::string_view at_least_once = "at-least-once";
 
-// "sequentially consistent". REQUIRES: one of the consistency_levels, or at_least_once.
+// Models of messages, which have rules of their own. The only level of each has the model's name.
+inline constexpr std::array<std::string_view, 2> message_models{"log", "echo"};
+
+// "sequentially consistent". REQUIRES: one of the consistency_levels or message_models, or at_least_once.
 std::string_view consistency_words(std::string_view level);
 bool has_weaker_levels(std::string_view model);
 // Whether this is `bank-total` or its variant, and an isolation level that keeps the total: snapshot isolation or more.

@@ -145,7 +145,8 @@ std::string_view canonical_model(std::string_view name) {
                                                                        {"txn-rw-register", transactions_model},
                                                                        {"long-fork", transactions_model},
                                                                        {"lin-kv", CasRegister::name},
-                                                                       {"set-full", "g-set"}};
+                                                                       {"set-full", "g-set"},
+                                                                       {"kafka", "log"}};
   for (const auto& [alias, model] : aliases) {
     if (alias == name) return model;
   }
@@ -237,6 +238,7 @@ Result<AnyModel> make_model(std::string_view name, const ModelOptions& options) 
     all.insert(all.end(), cumulative_models.begin(), cumulative_models.end());
     all.insert(all.end(), {transactions_model, mvcc_model});
     all.insert(all.end(), convergence_models.begin(), convergence_models.end());
+    all.insert(all.end(), message_models.begin(), message_models.end());
     const std::string_view guess = nearest(name, all);
     return Error::bad_input(
         fmt::format("unknown model {}", escape_controls(name)),

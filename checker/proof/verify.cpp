@@ -417,7 +417,8 @@ Result<Verification> verify_certificate(const History& history, const Certificat
       return mvcc::verify_partial_causes(history, *certificate.mvcc, options);
     return mvcc::verifier::verify(history, *certificate.mvcc, certificate.kind, options);
   }
-  if (certificate.isolation && (has_weaker_levels(certificate.model) || weak::has_updates(certificate.model)))
+  if (certificate.isolation && (has_weaker_levels(certificate.model) || weak::has_updates(certificate.model) ||
+                                weak::has_messages(certificate.model)))
     return weak::verify_stored(history, certificate, options);
   if (certificate.isolation && certificate.model == transactions_model)
     return txn::verifier::verify(history, *certificate.isolation, certificate.kind, certificate.initial, /*all=*/true,

@@ -69,6 +69,16 @@ std::set<OperationIndex> cited_by(const Accesses& accesses, const LevelProof& pr
 
 }  // namespace
 
+static std::string place_in_file(const History& history, EventIndex event) {
+  const std::uint32_t line = history.line(event);
+  return fmt::format("({} {})", line != 0 ? "line" : "event", line != 0 ? line : event);
+}
+
+std::string client_did(const History& history, OperationIndex o, std::string_view action) {
+  const EventIndex invoked = history.invoked(o);
+  return fmt::format("client {} {} {}", client_text(history, invoked), action, place_in_file(history, invoked));
+}
+
 std::string deed_text(const History& history, OperationIndex o) {
   const Operation deed = history.operation(o);
   const bool reads = deed.f == "read" || deed.f == "get" || deed.f == "dequeue";
@@ -77,8 +87,7 @@ std::string deed_text(const History& history, OperationIndex o) {
           ? ""
           : escape_controls(clip(deed.key.is_string() ? std::string(deed.key.as_text()) : deed.key.to_string(), 40)) +
                 " = ";
-  const std::uint32_t line = history.line(deed.invoked);
-  const std::string place = fmt::format("({} {})", line != 0 ? "line" : "event", line != 0 ? line : deed.invoked);
+  const std::string place = place_in_file(history, deed.invoked);
   if (deed.f == "dequeue" && (!deed.is_ok() || deed.output.is_null())) return "found the queue empty " + place;
   return fmt::format("{} {}{} {}", past_tense(deed.f), key, clip((reads ? deed.output : deed.input).to_string(), 40),
                      place);

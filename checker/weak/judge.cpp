@@ -8,6 +8,7 @@
 #include <faultline/tested.hpp>
 #include <faultline/text.hpp>
 
+#include "log.hpp"
 #include "updates.hpp"
 #include "weak.hpp"
 
@@ -76,9 +77,47 @@ Result<Verdict> judge_updates(const History& history, std::string_view model, co
   return with_counts(std::move(verdict), history);
 }
 
+Result<Decision> decide_messages(const History& history, std::string_view model, const CheckOptions& options) {
+  if (!options.initial.is_null() || options.capacity || options.least_first) {
+    return Error::bad_input(fmt::format("--initial, --capacity and --least-first do not apply to the model {}", model),
+                            "remove them");
+  }
+  if (model == "echo") return decide_echo(history);
+  const auto log = Log::of(history);
+  if (!log) return log.error();
+  return decide_log(log.value(), stop_of(options));
+}
+
+Result<Verdict> judge_messages(const History& history, std::string_view model, const CheckOptions& options) {
+  const auto decided = decide_messages(history, model, options);
+  if (!decided) return decided.error();
+  const auto& [kind, reason, refutation] = decided.value();
+  Verdict verdict{.model = std::string(model),
+                  .engine = std::string(model),
+                  .reason = reason,
+                  .operations = history.operation_count(),
+                  .keys = 1,
+                  .consistency = Isolation{std::string(model)}};
+  verdict.kind = kind;
+  if (kind != VerdictKind::unknown) verdict.consistency->proofs = {{verdict.model, refutation}};
+  if (refutation) {
+    verdict.anomalies.push_back({.key = history.key(history.invoked(refutation->transactions[0])),
+                                 .name = refutation->anomaly,
+                                 .sentence = reason,
+                                 .culprit = refutation->transactions[0],
+                                 .core = refutation->transactions,
+                                 .doubt = "the proof cites these operations"});
+    std::ranges::sort(verdict.anomalies[0].core);
+  }
+  return with_counts(std::move(verdict), history);
+}
+
 }  // namespace
 
+bool has_messages(std::string_view model) { return std::ranges::count(message_models, model) > 0; }
+
 Result<Verdict> judge(const History& history, std::string_view model, const CheckOptions& options) {
+  if (has_messages(model)) return judge_messages(history, model, options);
   if (has_updates(model)) return judge_updates(history, model, options);
   constexpr std::uint64_t bytes_of_an_operation = 800;
   const std::string& level = options.consistency;
@@ -129,7 +168,8 @@ Result<Verification> verify_stored(const History& history, const Certificate& ce
                              .returns = certificate.returns,
                              .consistency = claim.asked};
   auto result = verify(history, certificate.model, meaning, claim, certificate.kind, options);
-  if (!result || result.value().outcome != Verification::Outcome::rejected || has_updates(certificate.model))
+  if (!result || result.value().outcome != Verification::Outcome::rejected || has_updates(certificate.model) ||
+      has_messages(certificate.model))
     return result;
   const Accesses accesses = Accesses::of(history, certificate.model, meaning).value();
   if (verify(accesses.with_sessions_cut(), claim, certificate.kind, options).outcome !=
@@ -144,6 +184,8 @@ Result<Verification> verify_stored(const History& history, const Certificate& ce
 
 std::string_view consistency_words(std::string_view level) {
   if (level == at_least_once) return "delivered at least once";
+  if (level == "log") return "a consistent log";
+  if (level == "echo") return "echoed correctly";
   constexpr std::array words{"linearizable", "sequentially consistent", "causally consistent",
                              "regular",      "session consistent",      "eventually consistent"};
   return words.at(static_cast<std::size_t>(std::ranges::find(consistency_levels, level) - consistency_levels.begin()));
@@ -156,6 +198,7 @@ std::vector<std::string_view> levels_of_model(std::string_view model) {
   if (model == "register" || model == "cas-register" || model == "kv")
     return {consistency_levels.begin(), consistency_levels.end()};
   if (model == "set" || model == "counter") return {"linearizable", "eventual"};
+  if (weak::has_messages(model)) return {model};
   return {model == "total-queue" ? at_least_once : weak::has_updates(model) ? "eventual" : "linearizable"};
 }
 

@@ -4,6 +4,7 @@
 
 #include <faultline/consistency.hpp>
 
+#include "log.hpp"
 #include "txn/verifier/verify.hpp"
 #include "updates.hpp"
 #include "weak.hpp"
@@ -150,6 +151,24 @@ Objection objection_to(const Accesses& accesses, const Isolation& claim, Verdict
              : "the history does not show it";
 }
 
+Result<std::string> objection_to_messages(const History& history, std::string_view model, const Isolation& claim,
+                                          VerdictKind kind, const VerifyOptions& options) {
+  if (claim.asked != model || claim.proofs.size() != 1) return std::string("it proves nothing");
+  const LevelProof& proof = claim.proofs[0];
+  if (proof.refutation.has_value() != (kind == VerdictKind::invalid))
+    return std::string("a proof gives another verdict");
+  if (model == "log") {
+    const auto log = Log::of(history);
+    if (!log) return log.error();
+    return objection_to_log(log.value(), proof, options.stop);
+  }
+  // No proof about echoes is simpler than comparing them again.
+  const auto again = decide_echo(history);
+  if (!again) return again.error();
+  const bool is_same = again.value().kind == kind && again.value().refutation == proof.refutation;
+  return std::string(is_same ? "" : "the history does not show it");
+}
+
 }  // namespace
 
 Verification verification_of(const std::string& objection, std::string_view level, VerdictKind kind) {
@@ -166,6 +185,11 @@ Verification verify(const Accesses& accesses, const Isolation& proofs, VerdictKi
 
 Result<Verification> verify(const History& history, std::string_view model, const CheckOptions& meaning,
                             const Isolation& proofs, VerdictKind kind, const VerifyOptions& options) {
+  if (has_messages(model)) {
+    const auto objection = objection_to_messages(history, model, proofs, kind, options);
+    if (!objection) return objection.error();
+    return verification_of(objection.value(), proofs.asked, kind);
+  }
   if (has_updates(model)) {
     const auto updates = Updates::of(history, model, meaning);
     if (!updates) return updates.error();

@@ -10,7 +10,16 @@
 
 namespace faultline::weak {
 
-// See check(). REQUIRES: has_weaker_levels(model), or has_updates(model).
+// What the checker of one of the message_models found.
+struct Decision {
+  VerdictKind kind = VerdictKind::unknown;
+  std::string reason;                    // unless it is valid
+  std::optional<Refutation> refutation;  // if it is invalid
+};
+bool has_messages(std::string_view model);
+Result<Decision> decide_echo(const History& history);
+
+// See check(). REQUIRES: has_weaker_levels(model), has_updates(model) or has_messages(model).
 Result<Verdict> judge(const History& history, std::string_view model, const CheckOptions& options);
 // Empty: undecided. `effort`: how many operations it may look at while it tries sources.
 std::vector<LevelProof> decide(const Accesses& accesses, std::string_view level, std::uint64_t effort,
@@ -26,5 +35,7 @@ Result<Verification> verify_stored(const History& history, const Certificate& ce
 Anomaly tell(const Accesses& accesses, const Isolation& claim);
 // "read x = 1 (line 4)"
 std::string deed_text(const History& history, OperationIndex o);
+// "client 2 ACTION (line 4)"
+std::string client_did(const History& history, OperationIndex o, std::string_view action);
 
 }  // namespace faultline::weak

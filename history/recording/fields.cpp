@@ -40,11 +40,33 @@ std::string_view looks_like(std::string_view name) {
 }
 
 bool is_usual_extra(std::string_view name) {
-  constexpr std::array<std::string_view, 26> usual{
-      "error",         "node",      "process",   "version",   "revision",      "mod_revision", "create_revision",
-      "member_id",     "raft_term", "lost",      "found",     "harness_error", "exception",    "clock-offsets",
-      "clock_offsets", "line",      "decision",  "on",        "leader",        "clock",        "debug",
-      "link",          "final?",    "read-path", "continues", "client-number"};
+  constexpr std::array<std::string_view, 27> usual{"error",
+                                                   "node",
+                                                   "process",
+                                                   "version",
+                                                   "revision",
+                                                   "mod_revision",
+                                                   "create_revision",
+                                                   "member_id",
+                                                   "raft_term",
+                                                   "lost",
+                                                   "found",
+                                                   "harness_error",
+                                                   "exception",
+                                                   "clock-offsets",
+                                                   "clock_offsets",
+                                                   "line",
+                                                   "decision",
+                                                   "on",
+                                                   "leader",
+                                                   "clock",
+                                                   "debug",
+                                                   "link",
+                                                   "final?",
+                                                   "read-path",
+                                                   "continues",
+                                                   "client-number",
+                                                   "seek-to-beginning?"};
   return name == mapped::assumed_outcome || std::find(usual.begin(), usual.end(), name) != usual.end();
 }
 

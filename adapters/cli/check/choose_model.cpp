@@ -76,6 +76,20 @@ bool has_transactions(const History& history) {
   return word == "r" || word == "w" || (first.f == "txn" && word != "read" && word != "write");
 }
 
+// A queue may also call its operations send and poll, but does not list them as steps.
+bool has_log_steps(const History& history) {
+  for (OperationIndex o = 0; o < history.operation_count(); ++o) {
+    const std::string_view f = history.functions()[history.operation_function(o)];
+    if (f != "send" && f != "poll") continue;
+    const Value& steps = history.value(history.invoked(o));
+    if (!steps.is_list() || steps.as_list().empty()) continue;
+    const Value& step = steps.as_list()[0];
+    return step.is_list() && !step.as_list().empty() &&
+           (step.as_list()[0] == Value(f) || step.as_list()[0] == Value::keyword(f));
+  }
+  return false;
+}
+
 // A put of {"key":…} alone may as well be one of a key-value store.
 bool has_revisions(const History& history) {
   for (OperationIndex o = 0; o < history.operation_count(); ++o) {
@@ -164,9 +178,11 @@ Error with_naming_advice(Error error, const History& history, std::string_view m
 
 Result<std::string> choose_model(const History& history) {
   if (has_revisions(history)) return std::string(mvcc_model);
+  if (has_log_steps(history)) return std::string("log");
   if (has_transactions(history)) return std::string(transactions_model);
   const Signs signs = signs_of(history);
   if (std::ranges::count(signs.functions, "broadcast") > 0) return std::string("broadcast");
+  if (signs.functions.size() == 1 && signs.functions[0] == "echo") return std::string("echo");
   const auto suitable = suitable_models(signs);
   if (!suitable.empty()) return std::string(suitable.front());
   return Error::bad_input(

@@ -70,7 +70,8 @@ std::string language_choices() {
 }
 std::string model_choices() {
   return gathered(model_names(), [](std::string_view name) { return name; }) + "|" +
-         gathered(cumulative_models, std::identity()) + "|txn|mvcc|" + gathered(convergence_models, std::identity());
+         gathered(cumulative_models, std::identity()) + "|txn|mvcc|" + gathered(convergence_models, std::identity()) +
+         "|" + gathered(message_models, std::identity());
 }
 std::string level_choices() {
   std::vector<std::string_view> names(consistency_levels.begin(), consistency_levels.end());

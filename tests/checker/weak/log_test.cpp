@@ -1,0 +1,204 @@
+// The models `log` and `echo`. The twin of `log` tries every way to place the messages at offsets.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <faultline/certificate.hpp>
+#include <faultline/rng.hpp>
+
+namespace faultline::test {
+namespace {
+
+using Polled = std::vector<std::pair<int, int>>;  // offsets and messages
+
+struct LogScript {
+  History history;
+
+  LogScript& send(int process, int message, int offset, Outcome outcome = Outcome::ok) {
+    const auto steps = [](const Value& last) { return Value::list({Value::list({"send", 7, last})}); };
+    const auto operation = history.invoke(process, "send", steps(message));
+    if (outcome == Outcome::ok) history.ok(operation, steps(Value::list({offset, message})));
+    if (outcome == Outcome::fail) history.fail(operation);
+    if (outcome == Outcome::info) history.info(operation);
+    return *this;
+  }
+  LogScript& poll(int process, const Polled& records) {
+    std::vector<Value> pairs;
+    for (const auto& [offset, message] : records) pairs.push_back(Value::list({offset, message}));
+    history.ok(history.invoke(process, "poll"),
+               Value::list({Value::list({"poll", Value::map({{"7", Value::list(pairs)}})})}));
+    return *this;
+  }
+  LogScript& failed_poll(int process) {
+    history.fail(history.invoke(process, "poll"));
+    return *this;
+  }
+  LogScript& move(int process, const char* f, bool to_beginning = false) {
+    const Event event{.process = process, .f = f, .value = Value::list({7})};
+    FL_ASSERT(history.append(event.with("seek-to-beginning?", to_beginning)).ok());
+    history.ok(static_cast<OperationIndex>(history.operation_count() - 1));
+    return *this;
+  }
+};
+
+bool is_verified(const History& history, const Verdict& verdict) {
+  return verify(history, verdict, {}).value().outcome == Verification::Outcome::confirmed;
+}
+
+// The class of the anomaly, or else the verdict. The verifier must confirm it, and must not confirm another.
+std::string verified_result(const History& history, std::string_view model = "log") {
+  const Verdict verdict = check(history, model).value();
+  EXPECT_TRUE(verdict.kind == VerdictKind::unknown || is_verified(history, verdict)) << verdict.reason;
+  Verdict forged = verdict;
+  forged.kind = verdict.kind == VerdictKind::valid ? VerdictKind::invalid : VerdictKind::valid;
+  forged.consistency->proofs = {{verdict.consistency->asked}};
+  if (forged.kind == VerdictKind::invalid)
+    forged.consistency->proofs[0].refutation =
+        Refutation{"poll-skip", "7", {static_cast<OperationIndex>(history.operation_count() - 1)}};
+  EXPECT_FALSE(is_verified(history, forged));
+  return verdict.anomalies.empty() ? std::string(to_string(verdict.kind)) : verdict.anomalies[0].name;
+}
+
+// Three sends, and polls of one consumer, with a few wrong answers.
+class TinyLog {
+ public:
+  explicit TinyLog(std::uint64_t seed) : rng_(seed) {
+    Polled stored;
+    for (int message = 0; message < 3; ++message) {
+      const Outcome outcome = rng_.below(4) > 0 ? Outcome::ok : rng_.below(2) > 0 ? Outcome::info : Outcome::fail;
+      const int offset = 2 * message + draw(2);
+      if (outcome == Outcome::ok || draw(2) == 0) stored.emplace_back(offset, message);
+      const Sent& sent =
+          sends_.emplace_back(Sent{outcome == Outcome::ok ? draw(2) : 2 + message, blurred(offset), outcome});
+      script.send(sent.process, message, sent.offset, outcome);
+    }
+    for (int scans = 1 + draw(2); scans > 0; --scans) scan(stored);
+  }
+
+  // Whether a log exists that explains every answer.
+  [[nodiscard]] bool has_log() const {
+    constexpr int choices = offsets + 1;  // The last one leaves a message out.
+    for (int code = 0; code < choices * choices * choices; ++code) {
+      if (explains({code % choices, code / choices % choices, code / choices / choices})) return true;
+    }
+    return false;
+  }
+
+  // REQUIRES: has_log().
+  [[nodiscard]] std::string expected() const {
+    std::set<int> polled;
+    for (const auto& scan : scans_) {
+      for (const auto& record : scan.second) polled.insert(record.first);
+    }
+    if (polled.empty()) return "unknown";
+    std::string result = "valid";
+    for (const Sent& sent : sends_) {
+      if (sent.outcome != Outcome::ok || polled.contains(sent.offset)) continue;
+      if (sent.offset < *polled.rbegin()) return "lost-message";
+      result = "unknown";
+    }
+    return result;
+  }
+
+  LogScript script;
+
+ private:
+  struct Sent {
+    int process, offset;
+    Outcome outcome;
+  };
+  static constexpr int offsets = 6, consumer = 9;
+
+  int draw(int bound) { return static_cast<int>(rng_.below(static_cast<std::uint64_t>(bound))); }
+  int blurred(int number) { return draw(20) == 0 ? draw(offsets) : number; }
+
+  void scan(const Polled& stored) {
+    auto& [is_from_beginning, records] = scans_.emplace_back(draw(2) == 0, Polled());
+    script.move(consumer, "assign", is_from_beginning);
+    Polled batch;
+    for (const auto& [offset, message] : stored) {
+      for (int times = draw(5) > 0 ? 1 : draw(3); times > 0; --times) {
+        const int shown = blurred(offset);
+        batch.push_back(records.emplace_back(shown, blurred(message)));
+        if (draw(2) == 0) script.poll(consumer, std::exchange(batch, {}));
+      }
+    }
+    script.poll(consumer, batch);
+  }
+
+  [[nodiscard]] bool explains(const std::array<int, 3>& places) const {
+    std::map<int, int> by_offset, last_by_process;
+    for (std::size_t i = 0; i < places.size(); ++i) {
+      const Sent& sent = sends_[i];
+      if (sent.outcome == Outcome::ok &&
+          (places[i] != sent.offset || std::exchange(last_by_process[sent.process], sent.offset) > sent.offset))
+        return false;
+      if (places[i] == offsets) continue;
+      if (sent.outcome == Outcome::fail || !by_offset.emplace(places[i], static_cast<int>(i)).second) return false;
+    }
+    const Polled log(by_offset.begin(), by_offset.end());
+    return std::ranges::all_of(scans_, [&](const auto& scan) {
+      const auto found = std::search(log.begin(), log.end(), scan.second.begin(), scan.second.end());
+      return scan.second.empty() || (found != log.end() && (!scan.first || found == log.begin()));
+    });
+  }
+
+  Rng rng_;
+  std::vector<Sent> sends_;
+  std::vector<std::pair<bool, Polled>> scans_;
+};
+
+TEST(Logs, TheVerdictIsThatOfTryingEveryLog) {
+  std::set<std::string> results;
+  for (std::uint64_t seed = 0; seed < 2000; ++seed) {
+    const TinyLog tiny(seed);
+    const std::string result = verified_result(tiny.script.history);
+    ASSERT_TRUE(tiny.has_log() ? result == tiny.expected() : result != "valid" && result != "unknown")
+        << "seed " << seed << ": " << result;
+    results.insert(result);
+  }
+  EXPECT_EQ(results, (std::set<std::string>{"valid", "unknown", "lost-message", "poll-skip", "non-monotonic-poll",
+                                            "non-monotonic-send", "inconsistent-offset", "duplicate-message",
+                                            "unwritten-read"}));
+}
+
+TEST(Logs, AConsumerMayMoveOnlyAfterAnAssignOrAFailedPollOrIfItSubscribed) {
+  const auto after_one = [] { return LogScript().send(0, 1, 5).poll(1, {{5, 1}}); };
+  EXPECT_EQ(verified_result(after_one().poll(1, {{5, 1}}).history), "non-monotonic-poll");
+  EXPECT_EQ(verified_result(after_one().move(1, "assign").poll(1, {{5, 1}}).history), "valid");
+  EXPECT_EQ(verified_result(after_one().failed_poll(1).poll(1, {{5, 1}}).history), "valid");
+  EXPECT_EQ(verified_result(after_one().move(1, "subscribe").poll(1, {{5, 1}}).poll(1, {{5, 1}}).history), "valid");
+  EXPECT_EQ(verified_result(after_one().move(1, "subscribe").poll(1, {{5, 1}, {5, 1}}).history), "non-monotonic-poll");
+}
+
+TEST(Logs, AMessageThatAFailedPollMayHaveConsumedIsNotCalledLost) {
+  LogScript script;
+  EXPECT_EQ(verified_result(script.send(0, 1, 0).send(0, 2, 1).failed_poll(1).poll(1, {{1, 2}}).history), "unknown");
+  EXPECT_EQ(verified_result(script.move(1, "assign", true).poll(1, {{1, 2}}).history), "poll-skip");
+}
+
+TEST(Logs, APollCannotReturnWhatIsSentLater) {
+  EXPECT_EQ(verified_result(LogScript().poll(1, {{0, 1}}).send(0, 1, 0).history), "future-read");
+}
+
+TEST(Logs, AMessageMayBeSentAgainOnlyAfterAFailure) {
+  EXPECT_EQ(verified_result(LogScript().send(0, 1, 0, Outcome::fail).send(0, 1, 0).poll(1, {{0, 1}}).history), "valid");
+  EXPECT_FALSE(check(LogScript().send(2, 1, 0, Outcome::info).send(0, 1, 0).history, "log").ok());
+}
+
+TEST(Echo, EveryReplyMustHoldItsPayload) {
+  History history;
+  history.info(history.invoke(1, "echo", "unanswered"));
+  EXPECT_EQ(verified_result(history, "echo"), "unknown");
+  history.ok(history.invoke(0, "echo", "a"), "a");
+  history.ok(history.invoke(0, "echo", "b"), Value::map({{Value::keyword("echo"), "b"}}));
+  EXPECT_EQ(verified_result(history, "echo"), "valid");
+  history.ok(history.invoke(0, "echo", "c"), Value::map({{"echo", "b"}}));
+  history.ok(history.invoke(0, "echo", "d"), "d");
+  EXPECT_EQ(verified_result(history, "echo"), "wrong-echo");
+}
+
+}  // namespace
+}  // namespace faultline::test
