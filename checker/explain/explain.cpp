@@ -329,8 +329,8 @@ Value argument_of(const History& history, OperationIndex operation) {
 }  // namespace
 
 History minimal_history(const History& history, const Anomaly& anomaly) {
-  if (!anomaly.level.empty() || anomaly.revisions)
-    return anomaly.excerpt.empty() ? history : txn::history_of(anomaly.excerpt);
+  if (!anomaly.excerpt.empty()) return txn::history_of(anomaly.excerpt);
+  if (!anomaly.level.empty() || anomaly.revisions) return history;
   enum class Part : std::uint8_t { absent, as_it_was, relaxed };
   std::vector<Part> parts(history.operation_count(), Part::absent);
   for (const OperationIndex operation : anomaly.core) parts[operation] = Part::as_it_was;

@@ -91,7 +91,7 @@ Result<Decision> decide_messages(const History& history, std::string_view model,
 Result<Verdict> judge_messages(const History& history, std::string_view model, const CheckOptions& options) {
   const auto decided = decide_messages(history, model, options);
   if (!decided) return decided.error();
-  const auto& [kind, reason, refutation] = decided.value();
+  const auto& [kind, reason, refutation, excerpt] = decided.value();
   Verdict verdict{.model = std::string(model),
                   .engine = std::string(model),
                   .reason = reason,
@@ -106,7 +106,8 @@ Result<Verdict> judge_messages(const History& history, std::string_view model, c
                                  .sentence = reason,
                                  .culprit = refutation->transactions[0],
                                  .core = refutation->transactions,
-                                 .doubt = "the proof cites these operations"});
+                                 .doubt = "the proof cites these operations",
+                                 .excerpt = excerpt});
     std::ranges::sort(verdict.anomalies[0].core);
   }
   return with_counts(std::move(verdict), history);

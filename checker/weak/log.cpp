@@ -20,6 +20,7 @@ class LogReader {
     for (OperationIndex o = 0; o < history_.operation_count(); ++o) {
       if (auto added = add(history_.operation(o)); !added) return added.error();
     }
+    for (auto& entry : log_.partitions) complete_offsets(entry.second);
     return std::move(log_);
   }
 
@@ -30,13 +31,20 @@ class LogReader {
     std::map<std::string, std::size_t> scans;  // by key: the one that its next poll continues
   };
 
-  // JSON has only strings as the keys of a map, so 3 and "3" are one key.
-  static std::string name_of(const Value& word) {
-    return word.is_string() || word.is_keyword() ? std::string(word.as_text()) : word.to_string();
+  static void complete_offsets(Log::Partition& partition) {
+    std::map<Value, Log::Send*> unplaced;
+    for (Log::Send& send : partition.sends) {
+      if (send.is_ok && !send.offset) unplaced[send.message] = &send;
+    }
+    for (const Log::Scan& scan : partition.scans) {
+      for (const Log::Record& record : scan.records) {
+        if (const auto found = unplaced.extract(record.message)) found.mapped()->offset = record.offset;
+      }
+    }
   }
 
   static bool is_step(const Value& step, std::string_view f, std::size_t size) {
-    return step.is_list() && step.as_list().size() == size && name_of(step.as_list()[0]) == f;
+    return step.is_list() && step.as_list().size() == size && Log::name_of(step.as_list()[0]) == f;
   }
 
   [[nodiscard]] Error malformed(EventIndex event, std::string_view expected) const {
@@ -62,12 +70,13 @@ class LogReader {
   }
 
   Result<void> reposition(const Operation& operation, Consumer& consumer) const {
+    if (operation.outcome == Outcome::fail) return {};
     const bool is_assigned = operation.f == "assign" && operation.is_ok();
     consumer = {.is_subscribed = !is_assigned && (consumer.is_subscribed || operation.f == "subscribe")};
     if (!is_assigned || history_.operation_extra(operation.index, "seek-to-beginning?") != Value(true)) return {};
     if (!operation.input.is_null() && !fits(Shape::elements, operation.input))
       return malformed(operation.invoked, "a list of keys");
-    for (const Value& key : Updates::elements(operation.input)) consumer.rewound.insert(name_of(key));
+    for (const Value& key : Updates::elements(operation.input)) consumer.rewound.insert(Log::name_of(key));
     return {};
   }
 
@@ -81,7 +90,7 @@ class LogReader {
     for (std::size_t i = 0; i < steps.size(); ++i) {
       if (!is_step(steps[i], "send", 3)) return malformed(operation.invoked, request);
       if (operation.outcome == Outcome::fail) continue;
-      const std::string key = name_of(steps[i].as_list()[1]);
+      const std::string key = Log::name_of(steps[i].as_list()[1]);
       Log::Send send{operation.index, steps[i].as_list()[2], operation.is_ok()};
       if (!take_offset(results.as_list()[i], key, send)) return malformed(operation.completed, reply);
       if (!sent_.emplace(key, send.message).second) {
@@ -97,12 +106,13 @@ class LogReader {
 
   // Returns whether the step is the result of that send.
   static bool take_offset(const Value& step, const std::string& key, Log::Send& send) {
-    if (!is_step(step, "send", 3) || name_of(step.as_list()[1]) != key) return false;
+    if (!is_step(step, "send", 3) || Log::name_of(step.as_list()[1]) != key) return false;
     const Value& placed = step.as_list()[2];
     if (placed == send.message) return true;
     if (!placed.is_pair() || placed.as_list()[1] != send.message) return false;
-    if (placed.as_list()[0].is_integer()) send.offset = placed.as_list()[0].as_integer();
-    return send.offset || placed.as_list()[0].is_null();
+    const Value& offset = placed.as_list()[0];
+    if (offset.is_integer() && offset.as_integer() != -1) send.offset = offset.as_integer();
+    return offset.is_integer() || offset.is_null();
   }
 
   Result<void> add_polls(const Operation& operation, Consumer& consumer) {
@@ -121,7 +131,8 @@ class LogReader {
       // A rebalance can move a subscriber between any two polls.
       if (consumer.is_subscribed) consumer.scans.clear();
       for (const auto& [key, pairs] : by_key.as_map()) {
-        if (!add_records(operation.index, name_of(key), pairs, consumer)) return malformed(operation.completed, reply);
+        if (!add_records(operation.index, Log::name_of(key), pairs, consumer))
+          return malformed(operation.completed, reply);
       }
     }
     return {};

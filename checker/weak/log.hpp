@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "weak.hpp"
 
@@ -15,7 +16,7 @@ struct Log {
     OperationIndex operation = none;
     Value message;
     bool is_ok = false;
-    std::optional<std::int64_t> offset;  // only if it is ok
+    std::optional<std::int64_t> offset;  // only if it is ok: by its reply, or else by a poll
   };
   struct Record {
     OperationIndex operation = none;
@@ -38,7 +39,14 @@ struct Log {
 
   // Bad input: a function or value that the model does not know, or a message that was sent twice.
   static Result<Log> of(const History& history);
+  // JSON has only strings as the keys of a map, so 3 and "3" are one key.
+  static std::string name_of(const Value& word) {
+    return word.is_string() || word.is_keyword() ? std::string(word.as_text()) : word.to_string();
+  }
 };
+
+// The history as if only these messages of this key had existed.
+std::vector<Event> log_excerpt(const Log& log, const std::string& key, const std::set<Value>& messages);
 
 Decision decide_log(const Log& log, const std::function<bool()>& stop);
 // Why the proof does not hold; empty if it does.

@@ -51,20 +51,22 @@ class PartitionCheck {
     const bool is_send = history_.operation(record.operation).f == "send";
     return client_did(history_, record.operation,
                       fmt::format("{} {} {} offset {}", is_send ? "sent" : "polled",
-                                  clip(record.message.to_string(), 40), is_send ? "and got" : "at", record.offset));
+                                  clip(record.message.to_string(), 40), is_send ? "to" : "at", record.offset));
   }
 
   // The last of the records is the wrong one.
   [[nodiscard]] Decision refuted(const char* anomaly, std::string_view opening,
                                  std::initializer_list<Log::Record> records) const {
     Refutation wrong{anomaly, key_};
+    std::set<Value> messages;
     std::string sentence = fmt::format("In the log {}, {}", escape_controls(clip(key_, 40)), opening);
     for (const Log::Record& record : records) {
       sentence += (wrong.transactions.empty() ? ": " : "; ") + told(record);
+      messages.insert(record.message);
       std::erase(wrong.transactions, record.operation);
       wrong.transactions.insert(wrong.transactions.begin(), record.operation);
     }
-    return {VerdictKind::invalid, sentence + ".", std::move(wrong)};
+    return {VerdictKind::invalid, sentence + ".", std::move(wrong), log_excerpt(log_, key_, messages)};
   }
 
   Finding place(const Log::Record& record, Message& message) {
@@ -160,9 +162,10 @@ Decision decide_log(const Log& log, const std::function<bool()>& stop) {
   }
   if (unseen > 0) {
     return {VerdictKind::unknown,
-            fmt::format("Undecided: {} acknowledged {} never polled, and may be lost: {}. End with polls that read "
-                        "each key from its beginning to its end.",
-                        unseen, unseen == 1 ? "message was" : "messages were", example)};
+            fmt::format(
+                "Undecided: {} acknowledged {} never polled, and may be lost: {}. To decide it, send a last message to "
+                "each key, and poll from the beginning until that arrives.",
+                unseen, unseen == 1 ? "message was" : "messages were", example)};
   }
   if (!is_tested) return {VerdictKind::unknown, "Nothing was tested: no poll returned a message."};
   return {VerdictKind::valid};

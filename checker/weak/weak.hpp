@@ -15,6 +15,7 @@ struct Decision {
   VerdictKind kind = VerdictKind::unknown;
   std::string reason;                    // unless it is valid
   std::optional<Refutation> refutation;  // if it is invalid
+  std::vector<Event> excerpt;            // see Anomaly
 };
 bool has_messages(std::string_view model);
 Result<Decision> decide_echo(const History& history);

@@ -6,6 +6,7 @@
 #include <set>
 
 #include <faultline/certificate.hpp>
+#include <faultline/explain.hpp>
 #include <faultline/rng.hpp>
 
 namespace faultline::test {
@@ -51,6 +52,8 @@ bool is_verified(const History& history, const Verdict& verdict) {
 std::string verified_result(const History& history, std::string_view model = "log") {
   const Verdict verdict = check(history, model).value();
   EXPECT_TRUE(verdict.kind == VerdictKind::unknown || is_verified(history, verdict)) << verdict.reason;
+  for (const Anomaly& anomaly : verdict.anomalies)
+    EXPECT_EQ(check(minimal_history(history, anomaly), model).value().anomalies.at(0).name, anomaly.name);
   Verdict forged = verdict;
   forged.kind = verdict.kind == VerdictKind::valid ? VerdictKind::invalid : VerdictKind::valid;
   forged.consistency->proofs = {{verdict.consistency->asked}};
@@ -177,6 +180,12 @@ TEST(Logs, AMessageThatAFailedPollMayHaveConsumedIsNotCalledLost) {
   LogScript script;
   EXPECT_EQ(verified_result(script.send(0, 1, 0).send(0, 2, 1).failed_poll(1).poll(1, {{1, 2}}).history), "unknown");
   EXPECT_EQ(verified_result(script.move(1, "assign", true).poll(1, {{1, 2}}).history), "poll-skip");
+}
+
+TEST(Logs, ASendWithoutAnOffsetTakesItFromAPoll) {
+  const auto after_two = [] { return LogScript().send(0, 1, -1).send(0, 2, -1); };
+  EXPECT_EQ(verified_result(after_two().poll(1, {{0, 1}, {1, 2}}).history), "valid");
+  EXPECT_EQ(verified_result(after_two().poll(1, {{0, 2}, {1, 1}}).history), "non-monotonic-send");
 }
 
 TEST(Logs, APollCannotReturnWhatIsSentLater) {
