@@ -210,7 +210,13 @@ std::string campaign_headline(const CampaignReport& report) {
   const auto is_in_doubt = [](const Property& property) { return !property.doubt.empty(); };
   if (are_runs_decided && std::ranges::any_of(report.properties, is_in_doubt))
     return "? A property may have been broken";
-  if (are_runs_decided && !required_gaps(report).empty()) return "? Not everything that was requested was tested";
+  // Without a valid run no episode can have passed, which says nothing more.
+  const auto is_untested = [&](const Property& property) {
+    return property.makes_unknown() && property.id != "runs" &&
+           (property.id != "episodes" || counts.valid > 0 || !report.hunt);
+  };
+  if (are_runs_decided && std::ranges::any_of(campaign_properties(report), is_untested))
+    return "? Not everything that was requested was tested";
   if (report.hunt) return "? Too few runs with faults were decided";
   if (counts.not_run == 0 && counts.unknown == 0) return "? Nothing was run";
   std::string text = "? ";

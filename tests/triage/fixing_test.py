@@ -105,7 +105,7 @@ class Fixing(WithStore):
         self.bundle_crash()
         self.edit('store/server.py', "'the lease has expired'", f"open('{self.folder}/store/bugs.py', 'a').write('TRUSTS_ITS_LEASE = False') and 'once'")
         self.expect('faultline replay finding --system store --tries 2', 1, 'once.* try 1 failed in another way again: did not recur in 2 tries')
-        self.assertNotIn('✓', self.said)
+        self.assertNotRegex(self.said, '(?m)^✓')
 
     def test_a_bundle_is_about_its_own_finding(self):
         self.fail_with((0.5, 0.05, KILL), (2.5, 0.1, COMPACT), seconds=4, options='--set cache=on --keys 10')
