@@ -1,6 +1,7 @@
 #include "fault_state.hpp"
 
 #include <algorithm>
+#include <functional>
 
 namespace faultline::service {
 namespace {
