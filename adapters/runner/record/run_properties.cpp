@@ -172,6 +172,13 @@ void add_observations(Property& property, const RunConfig& config, const History
   }
 }
 
+// A system without a leader cannot have these, so their absence is no gap.
+bool is_inapplicable(const Property& property, const SystemConfig& system) {
+  const bool needs_leader = property.id == "catch-up" || property.id == "raft";
+  return needs_leader && system.description && system.description->node.is_leaderless && property.count == 0 &&
+         property.doubt.empty();
+}
+
 }  // namespace
 
 service::WatchOptions watch_options(const RunConfig& config, std::vector<NodeName> nodes, Availability before_faults) {
@@ -204,7 +211,7 @@ std::vector<Property> run_properties(const RunConfig& config, const History& his
       if (wait.what == property.id) add_wait(property, wait);
     }
     add_observations(property, config, history, record);
-    list.push_back(std::move(property));
+    if (!is_inapplicable(property, config.system)) list.push_back(std::move(property));
   }
   return list;
 }
