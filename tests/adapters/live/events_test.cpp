@@ -115,6 +115,9 @@ struct WatchedCluster {
   void start(const std::shared_ptr<EventBoard>& board) {
     const auto up = cluster.set_up();
     ASSERT_TRUE(up.ok()) << up.error().to_string();
+    watch(board);
+  }
+  void watch(const std::shared_ptr<EventBoard>& board) {
     board->open([] { return steady_now(); }, [] {});
     const auto watched = cluster.watch(board);
     ASSERT_TRUE(watched.ok()) << watched.error().to_string();
@@ -152,9 +155,11 @@ TEST(RoleEvents, ALeaderIsSeenByAskingAndTheNextOne) {
       std::make_shared<EventBoard>(Schedule{.seed = 1,
                                             .decisions = {decision(1, role("n1", 1)), decision(2, role("n2", 1)),
                                                           decision(3, role("", 2)), decision(4, role("n1", 2))}});
-  ASSERT_NO_FATAL_FAILURE(run.start(board));
+  ASSERT_TRUE(run.cluster.set_up().ok());
+  // Each node starts alone, and may believe for a moment that it leads. That must not count as the next leader.
+  ASSERT_TRUE(eventually([&] { return run.cluster.primaries() == std::vector<NodeName>{"n1"}; }));
+  ASSERT_NO_FATAL_FAILURE(run.watch(board));
   ASSERT_TRUE(eventually([&] { return board->when(1).has_value(); })) << "the first to lead";
-  // It starts alone, so others may believe for a moment that they lead; from here on it is n1.
   const Fault kill{.kind = "kill", .nodes = {"n1"}, .grudge = {}, .parameters = {}};
   ASSERT_TRUE(run.cluster.apply(kill).ok());
   EXPECT_TRUE(eventually([&] { return board->when(2).has_value() && board->when(3).has_value(); }));
