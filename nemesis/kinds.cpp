@@ -28,6 +28,7 @@ constexpr std::array<Evidence, 3> membership{
     {{"removed", "members removed"}, {"added", "members added"}, {"requested", "changes requested once"}}};
 constexpr std::array<Evidence, 2> load{
     {{"throttled", "times silenced or slowed"}, {"burst_writes", "writes in bursts"}}};
+constexpr std::array<Evidence, 2> gate{{{"gated_messages", "messages stopped"}, {"lost_messages", "messages lost"}}};
 constexpr std::array<Evidence, 1> clog{{{"held_packets", "packets held back"}}};
 constexpr std::array<Evidence, 6> packet{{{"delayed_packets", "packets delayed"},
                                           {"lost_packets", "packets lost"},
@@ -160,7 +161,10 @@ action::Any read_membership(Parameters& p) {
   const action::Membership membership{.grows = needed_word(p, "change", TwoWords{"shrink", "grow"}) == 1,
                                       .keeps_running = p.flag("keeps_running"),
                                       .once = p.flag("once"),
-                                      .non_voter = p.flag("non_voter")};
+                                      .non_voter = p.flag("non_voter"),
+                                      .contact = p.node("contact")};
+  if (!membership.contact.empty() && (membership.grows || !membership.once))
+    p.refuse(Error::bad_input("'contact' applies only to a removal that is requested once", "remove it"));
   if (membership.non_voter && (!membership.grows || membership.once))
     p.refuse(Error::bad_input("'non_voter' applies only to a member that is added and started", "remove it"));
   if (membership.once && membership.keeps_running)
@@ -313,6 +317,9 @@ constexpr KindRow kind_rows[] = {
      read_action},
     {{"load", "black", "silences or slows the clients, or sends a burst of writes to one node", shows::load, "load"},
      read_load},
+    {{"gate", "orange", "lets a test of the Raft suite pass, delay or lose each message between nodes", shows::gate,
+      "partition"},
+     without_parameters<action::Gate>},
 };
 static_assert(std::size(kind_rows) == std::variant_size_v<action::Any>, "every action has one row");
 

@@ -200,6 +200,12 @@ std::string Parameters::identifier(std::string_view name) {
   return {};
 }
 
+NodeName Parameters::node(std::string_view name) {
+  const Value& value = ask(name);
+  const bool is_node = value.is_string() && (nodes_.empty() || std::ranges::count(nodes_, value.as_text()) > 0);
+  return expect(name, is_node ? std::optional(NodeName(value.as_text())) : std::nullopt, "node", "n1").value_or("");
+}
+
 std::string Parameters::file() {
   const std::string_view glob = string_in(ask("file"));
   if (glob.empty()) expect<bool>("file", std::nullopt, "pattern of files", "\"wal/*\"");

@@ -37,6 +37,7 @@ class Parameters {
   std::optional<std::uint64_t> throughput(std::string_view name);  // "1MB/s"
   bool flag(std::string_view name);                                // true or false
   std::string identifier(std::string_view name);                   // "fail-over"
+  NodeName node(std::string_view name);                            // "n2"
   std::string file();                                              // "wal/*"
   std::vector<action::Link> links();                               // [["n1","n2"],["c0","n1"]]
   std::vector<action::SwizzleClog::Turn> clogs();                  // [{"node":"n1","from":"0.3s","to":"2.1s"}]

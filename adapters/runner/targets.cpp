@@ -77,6 +77,8 @@ live::NetworkNeeds network_needs(const FaultConfig& faults, std::size_t concurre
     needs.packets = needs.packets || (package && live::is_traffic_fault(package.value()->kind));
   }
   if (!faults.schedule) return needs;
+  needs.gate =
+      std::ranges::any_of(faults.schedule->episodes, [](const auto& episode) { return !episode.test.empty(); });
   needs.frames = !triggers_of<FrameTrigger>(faults).empty();
   for (const Decision& decision : faults.schedule->decisions) {
     needs.packets = needs.packets || live::is_traffic_fault(decision.fault.kind);

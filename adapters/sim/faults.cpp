@@ -81,6 +81,7 @@ struct Application {
   Result<Value> operator()(const action::Upgrade&) { FL_ASSERT(false && "Engine::accept refuses it"); }
   Result<Value> operator()(const action::Administer&) { FL_ASSERT(false && "Engine::accept refuses it"); }
   Result<Value> operator()(const action::Load&) { FL_ASSERT(false && "Engine::accept refuses it"); }
+  Result<Value> operator()(const action::Gate&) { FL_ASSERT(false && "Engine::accept refuses it"); }
   Result<Value> operator()(const action::Pause& asked);
   Result<Value> operator()(const action::Clock& asked);
   Result<Value> operator()(const action::BitFlip& asked);

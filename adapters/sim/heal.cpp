@@ -106,6 +106,7 @@ struct Healing {
   void operator()(const action::Upgrade&) {}     // it is never applied
   void operator()(const action::Administer&) {}  // nor is this
   void operator()(const action::Load&) {}        // nor this
+  void operator()(const action::Gate&) {}        // nor this
   void operator()(const action::Pause&) {
     Fields resumed;
     std::uint64_t held = 0;

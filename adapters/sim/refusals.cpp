@@ -56,6 +56,9 @@ struct Refusal {
   Result<void> operator()(const action::Load&) const {
     return Error::bad_input("fault 'load' is not available in the simulator", "run it live");
   }
+  Result<void> operator()(const action::Gate&) const {
+    return Error::bad_input("fault 'gate' is not available in the simulator", "use `faultline suite`");
+  }
   Result<void> operator()(const action::Membership& membership) const {
     if (membership.once)
       return Error::bad_input("a member change cannot be requested only once in the simulator", "remove 'once'");

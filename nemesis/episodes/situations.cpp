@@ -1,5 +1,7 @@
 #include "situations.hpp"
 
+#include <algorithm>
+
 #include "drawing/draw.hpp"
 #include "fields.hpp"
 
@@ -7,6 +9,15 @@ namespace faultline::composed {
 namespace {
 
 using namespace stored_fields;
+
+constexpr std::array<std::string_view, 3> reach_words{"reached", "missed", "inapplicable"};
+
+TestResult test_result_in(const Value& fields) {
+  TestResult result{.detail = as_string(fields.get("detail"))};
+  const auto* const word = std::ranges::find(reach_words, as_string(fields.get("reach")));
+  if (word != reach_words.end()) result.reach = static_cast<TestResult::Reach>(word - reach_words.begin());
+  return result;
+}
 
 Event note_of(const char* f, Value fields) {
   return {.type = EventType::info, .process = nemesis_process, .f = f, .value = std::move(fields)};
@@ -39,6 +50,13 @@ Event election_note(Duration took) {
   return note_of("election", Value::map({{"ms", took / std::chrono::milliseconds(1)}}));
 }
 
+Event test_step_note(const std::string& text) { return note_of("test-step", Value::map({{"text", text}})); }
+
+Event test_result_note(const TestResult& result) {
+  const std::string reach(reach_words.at(static_cast<std::size_t>(result.reach)));
+  return note_of("test-result", Value::map({{"reach", reach}, {"detail", result.detail}}));
+}
+
 Event episode_end_note() { return note_of("episode-end", {}); }
 
 std::vector<EpisodeRecord> episode_records(const History& history) {
@@ -58,6 +76,8 @@ std::vector<EpisodeRecord> episode_records(const History& history) {
       record.strike = {as_string(fields.get("name")), as_count(fields.get("calls")), fields.get("hit") == Value(true)};
     if (f == "election")
       record.elections.emplace_back(std::chrono::milliseconds(as_count(fields.get("ms")) % INT32_MAX));
+    if (f == "test-step") record.test_steps.push_back({history.time(note), as_string(fields.get("text"))});
+    if (f == "test-result") record.test_result = test_result_in(fields);
     if (f == "episode-end") record.ended = history.time(note);
   }
   return records;

@@ -49,6 +49,8 @@ using Link = std::pair<std::string, std::string>;
 struct Partition {
   std::vector<std::pair<NodeName, std::size_t>> clients;  // a node, and a worker that is cut off from it
 };
+// Every message between nodes waits for a script of the Raft suite to decide its fate.
+struct Gate {};
 struct Clog {
   std::vector<Link> links;
   bool passes_acks = false;  // as in Packet::Rules
@@ -99,6 +101,7 @@ struct Membership {
   // The fault's node is asked once, to remove itself or to add a spare that is never started. No other node is asked.
   bool once = false;
   bool non_voter = false;  // the new member is not promoted, and stays after the fault has ended
+  NodeName contact = {};   // with `once`: this node is asked instead, to remove the fault's node
 };
 struct Clock {
   enum class Change : std::uint8_t { jump, rate, strobe, freeze };
@@ -171,7 +174,7 @@ struct Load {
 
 using Any =
     std::variant<Partition, Clog, SwizzleClog, Packet, Kill, Restart, Upgrade, Pause, Pressure, Membership, Clock,
-                 CrashPoint, IoError, FsyncError, FullDisk, SlowDisk, BitFlip, Truncate, Wipe, Administer, Load>;
+                 CrashPoint, IoError, FsyncError, FullDisk, SlowDisk, BitFlip, Truncate, Wipe, Administer, Load, Gate>;
 
 // The fault need not be resolved, and its target or shape is not looked at: see validate(). `nodes`: those that it may name; empty: any.
 // Bad input: an unknown kind, parameter or node, a value of the wrong type or out of range, a parameter that is missing.

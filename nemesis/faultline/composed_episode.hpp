@@ -62,6 +62,8 @@ struct ComposedEpisode {
   std::uint64_t writes = 0;     // before a snapshot; 0: as many as the run has found necessary
   std::uint64_t seed = 0;
   Preload preload = {};
+  // Not empty: the episode is this test of the Raft suite. Only its restart, compaction, writes and seed then have an effect.
+  std::string test = {}, variant = {};
 
   // Whether the victim keeps running while it is away.
   [[nodiscard]] bool cuts_links() const {

@@ -4,6 +4,7 @@
 #include "faults/clock.hpp"
 #include "faults/daemons.hpp"
 #include "faults/disk_calls.hpp"
+#include "faults/gate.hpp"
 #include "faults/load.hpp"
 #include "faults/members.hpp"
 #include "faults/network.hpp"
@@ -125,6 +126,12 @@ std::vector<SystemEvent> LocalCluster::take_events(Instant now) {
   std::vector<SystemEvent> events = cluster_->supervisor->take();
   for (SystemEvent& event : events) event.time = std::max(Instant(), now - (steady_now() - event.time));
   return events;
+}
+
+Gate* LocalCluster::gate() { return cluster_->network->gate(); }
+
+void LocalCluster::request_status(const NodeName&) {
+  if (gate() != nullptr) gate()->announce();
 }
 
 std::vector<NodeView> LocalCluster::view_nodes(Instant now) const {

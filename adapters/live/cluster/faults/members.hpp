@@ -16,7 +16,8 @@ class Handler<action::Membership> final : public FaultHandler {
         grows_(asked.grows),
         keeps_running_(asked.keeps_running),
         once_(asked.once),
-        non_voter_(asked.non_voter) {}
+        non_voter_(asked.non_voter),
+        contact_(asked.contact) {}
 
   Result<void> check() const override {
     if (cluster_.options.membership) return machines_can(Ability::joining);
@@ -36,7 +37,7 @@ class Handler<action::Membership> final : public FaultHandler {
     // The cluster looks for its non-voter in the last place.
     if (non_voter_ && !taken_.empty()) taken_ = {cluster_.nodes.size() - 1};
     if (taken_.empty()) return Error::environment("no spare node is left to be added");
-    if (once_) return request_once(aimed_at().front());
+    if (once_) return request_once(contact_.empty() ? aimed_at().front() : cluster_.index_of(contact_));
     return move_taken(grows_, grows_ ? "added" : "removed");
   }
 
@@ -70,6 +71,7 @@ class Handler<action::Membership> final : public FaultHandler {
   }
 
   bool grows_, keeps_running_, once_, non_voter_;
+  NodeName contact_;
 };
 
 // The daemon is killed and its data removed. What it had promised is forgotten, so nobody may start it as the member it was: it is in

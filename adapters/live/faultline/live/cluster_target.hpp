@@ -62,6 +62,8 @@ class ClusterTarget : public Target {
   void examine_stuck_nodes(const std::vector<SystemEvent>& events) override { cluster_->examine_stuck_nodes(events); }
   std::vector<SystemEvent> take_events(Instant now) override { return cluster_->take_events(now); }
   [[nodiscard]] std::vector<NodeView> view_nodes(Instant now) const override { return cluster_->view_nodes(now); }
+  [[nodiscard]] Gate* gate() override { return cluster_->gate(); }
+  void request_status(const NodeName& node) override { cluster_->request_status(node); }
   FileCalls take_file_calls() override { return cluster_->take_file_calls(); }
   Result<void> tear_down() override { return cluster_->tear_down(); }
   [[nodiscard]] std::optional<Error> damage() const override {

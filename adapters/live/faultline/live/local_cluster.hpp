@@ -177,6 +177,8 @@ class LocalCluster final : public FaultPort, public EventPort {
   std::vector<SystemEvent> take_events(Instant now);
   FileCalls take_file_calls();
   [[nodiscard]] std::vector<NodeView> view_nodes(Instant now) const;
+  [[nodiscard]] Gate* gate();
+  void request_status(const NodeName& node);
 
   // Opens the leftovers journal, builds the network, starts every daemon and waits until each is ready. The error names the node, its
   // log file and the last lines of it. What was built is removed by tear_down().

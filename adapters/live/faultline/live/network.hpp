@@ -39,6 +39,7 @@
 
 namespace faultline::live {
 
+class Gate;
 class Leftovers;
 
 struct Endpoint {
@@ -136,6 +137,8 @@ struct Network {
   [[nodiscard]] virtual Result<void> can_watch_frames() const;
   // These and no others. REQUIRES: can_watch_frames().
   virtual Result<void> watch(std::vector<FrameWatch> frames);
+  // The gate that all messages between nodes pass; null without NetworkNeeds::gate. Any thread may call this.
+  [[nodiscard]] virtual Gate* gate() { return nullptr; }
   // How the client of a worker reaches the node.
   [[nodiscard]] virtual ClientRoute client_route(const NodeName& node, std::size_t worker) const = 0;
   // Sends a train of `count` probes, one each `pace`, from one node to another as their packets (frames) go.
@@ -172,6 +175,7 @@ struct NetworkNeeds {
   std::size_t more_ports = 0;  // of each node, beside those for peers and clients; the proxy does not stand before them
   bool has_one_port = false;   // peers use the port for clients, so the proxy leads there
   bool only_peers_connect = false;  // to the port for peers, so any connection that the proxy did not make bypasses it
+  bool gate = false;                // tests of the Raft suite decide the fate of single messages
 };
 
 struct NetworkOptions {

@@ -63,6 +63,10 @@ struct Target {
   virtual std::vector<SystemEvent> take_events(Instant /*now*/) { return {}; }
   // The latest of each node of a supervised cluster, spares last, on the same clock. Waits for no fault.
   [[nodiscard]] virtual std::vector<NodeView> view_nodes(Instant /*now*/) const { return {}; }
+  // See Network::gate(). REQUIRES: set_up() succeeded.
+  [[nodiscard]] virtual Gate* gate() { return nullptr; }
+  // Has the node's status sampled at once, and then calls Gate::announce(). Never waits.
+  virtual void request_status(const NodeName& /*node*/) {}
   // The calls of all daemons with supervised disks since this was last asked. Waits for a fault that is being applied.
   virtual FileCalls take_file_calls() { return {}; }
   // Stops daemons, removes namespaces, rules and scratch folders; logs stay. Idempotent; also after a half-done set_up.

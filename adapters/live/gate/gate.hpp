@@ -1,0 +1,55 @@
+// Gate: the place where messages between nodes wait until a script of the Raft suite lets them pass or loses them.
+//
+// A transport submits each message while the gate is engaged, which is the fault `gate`. The run loop takes the new ones,
+// and decides each sooner or later. Any thread may call it; callbacks run without its lock, and must return at once.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <mutex>
+
+#include "nemesis/suite/message.hpp"
+
+namespace faultline::live {
+
+class Gate {
+ public:
+  using Decided = std::function<void(bool passes)>;
+  struct Counters {
+    std::int64_t passed = 0, lost = 0;
+  };
+  // A message that finds so many waiting is lost at once.
+  static constexpr std::size_t most_waiting = 2048;
+
+  // A transport need not submit anything while this is false.
+  [[nodiscard]] bool is_engaged() const { return is_engaged_; }
+  // Sets the message's id. `decided` is called once, from any thread and perhaps before this returns.
+  void submit(suite::GatedMessage message, Decided decided);
+
+  void engage();
+  // All waiting messages pass, in the order of their arrival. Returns the counts since engage().
+  Counters release();
+
+  // The messages that were submitted since the last call. Their time of arrival is `now`.
+  std::vector<suite::GatedMessage> take_arrivals(Instant now);
+  // An id that no longer waits is ignored.
+  void decide(std::uint64_t id, bool passes);
+
+  // `wake` is called for each arrival and each announce(). It is not called after it has been replaced.
+  void on_news(std::function<void()> wake);
+  // Says that a status which the script has asked for is there.
+  void announce();
+  // Whether there was an arrival or an announcement since the last call.
+  bool take_news() { return has_news_.exchange(false); }
+
+ private:
+  std::atomic<bool> is_engaged_ = false, has_news_ = false;
+  std::mutex mutex_;  // guards the rest
+  std::uint64_t last_id_ = 0;
+  std::map<std::uint64_t, Decided> waiting_;
+  std::vector<suite::GatedMessage> arrivals_;
+  Counters counters_;
+  std::function<void()> wake_;
+};
+
+}  // namespace faultline::live

@@ -1,0 +1,28 @@
+// GatedMessage: a message between two nodes that waits at the gate for its fate. Its content is never parsed. Pure.
+#pragma once
+
+#include <faultline/fault.hpp>
+#include <faultline/time.hpp>
+
+namespace faultline::suite {
+
+struct GatedMessage {
+  std::uint64_t id = 0;  // the gate counts from 1
+  NodeName from, to;
+  // Not 0: the TCP connection that carries it. The next message in the same direction arrives only after this one has
+  // passed, and a lost message takes its connection with it. A datagram or a line has none, and can be overtaken.
+  std::uint64_t connection = 0;
+  // Whether it answers a request, as far as the transport can tell: it travels to the node that opened the connection,
+  // and the message before it went the other way.
+  bool is_reply = false;
+  std::size_t size = 0;  // in bytes
+  Instant arrived = {};
+};
+
+// What a script wants of the gate.
+struct GateOrders {
+  std::vector<std::uint64_t> pass, lose;  // the ids of waiting messages
+  std::vector<NodeName> ask;              // these nodes' status is wanted at once
+};
+
+}  // namespace faultline::suite
