@@ -11,6 +11,7 @@
 
 #include <algorithm>
 
+#include "adapters/live/gate/gate.hpp"
 #include "adapters/live/secrets/masking.hpp"
 #include "deployment/deployment_run.hpp"
 #include "episodes/playing.hpp"
@@ -89,7 +90,10 @@ class LiveRun {
     target_.take_file_calls();  // those of the setup
     deployment_.begin(recovery.value().before, directory_.path());
     operator_ = deployment_.active_operator();
+    live::Gate* const gate = target_.gate();
+    if (gate != nullptr) gate->on_news([&live] { live.interrupt(); });
     RunResult result = run(plan(recovery.value()), live, options(live, journal.value()));
+    if (gate != nullptr) gate->on_news({});
     deployment_.finish();
     if (auto noted = note_last_events(result, live, journal.value()); !noted && !result.failure)
       result.failure = noted.error();
@@ -250,7 +254,8 @@ class LiveRun {
   }
 
   PlayedCluster played_cluster() {
-    return {target_.nodes(), target_.faults().spares(), std::bind_front(&live::Target::view_nodes, &target_)};
+    return {target_.nodes(), target_.faults().spares(), std::bind_front(&live::Target::view_nodes, &target_),
+            target_.gate(), std::bind_front(&live::Target::request_status, &target_)};
   }
 
   Plan plan(const RecoveryPlan& recovery) {

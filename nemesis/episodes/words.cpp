@@ -8,6 +8,7 @@
 #include <set>
 
 #include "history/base/phrases.hpp"
+#include "nemesis/suite/catalogue.hpp"
 #include "strict.hpp"
 
 namespace faultline {
@@ -22,9 +23,26 @@ bool loses_power(const Parts& e) {
          e.restart == Parts::Restart::power || e.sequel == Parts::Sequel::thin_quorum;
 }
 
+// A test of the Raft suite has a script instead of most parts.
+template <class Fields, class Visit>
+void visit_parts_of_test(Fields& e, Visit visit) {
+  visit("test", true, e.test, {});
+  visit("variant", true, e.variant, {});
+  visit("restart", true, e.restart, {"none", "kill", "power"});
+  visit("compaction", true, e.compaction, {});
+  visit("writes", true, e.writes, {});
+  visit("seed", true, e.seed, {});
+}
+
+Result<suite::Needs> needs_of_test(const Parts& episode) {
+  const auto test = suite::find_test(episode.test);
+  return test ? suite::needs_of(*test.value(), episode.variant) : test.error();
+}
+
 // Calls `visit(name, has_effect, field, words)` for each part. Whether a part has an effect depends only on earlier ones.
 template <class Fields, class Visit>
 void visit_parts(Fields& e, Visit visit) {
+  if (!e.test.empty()) return visit_parts_of_test(e, visit);
   visit("preload", true, e.preload, {"none", "rollover"});
   visit(
       "condition", true, e.condition,
@@ -91,7 +109,7 @@ std::string group_of_action(const std::string& name) {
 }  // namespace
 
 std::vector<std::string_view> part_names() {
-  std::vector<std::string_view> names;
+  std::vector<std::string_view> names{"test", "variant"};
   const Parts any;
   visit_parts(any, [&](std::string_view name, bool, const auto&, Words) { names.push_back(name); });
   return names;
@@ -108,6 +126,7 @@ Recipe recipe_of(const ComposedEpisode& episode) {
 
 Result<ComposedEpisode> episode_of(const Recipe& recipe) {
   ComposedEpisode episode;
+  if (recipe.contains("test")) episode.test = recipe.at("test");
   std::optional<Error> error;
   visit_parts(episode, [&]<class Field>(const char* name, bool has_effect, Field& field, Words words) {
     if (!has_effect || !recipe.contains(name)) return;
@@ -116,6 +135,7 @@ Result<ComposedEpisode> episode_of(const Recipe& recipe) {
     if (!read && !error) error = read.error();
   });
   if (error) return *error;
+  if (const auto needs = episode.test.empty() ? suite::Needs() : needs_of_test(episode); !needs) return needs.error();
   if (episode.command == Parts::Command::action) episode.action = recipe.at("command");
   if (episode.strike == Parts::Strike::error) episode.call = std::max<std::uint64_t>(episode.call, 1);
   if (episode.disruption == Parts::Disruption::absent && episode.strikes_at(Parts::Transition::comeback))
@@ -167,6 +187,9 @@ std::vector<std::string> groups_of(const ComposedEpisode& episode) {
   if (episode.changes_members()) groups.insert("membership");
   if (episode.command == Parts::Command::action) groups.insert(composed::group_of_action(episode.action));
   if (!episode.compaction.empty()) groups.insert(composed::group_of_action(episode.compaction));
+  if (!episode.test.empty()) {
+    if (auto needs = composed::needs_of_test(episode)) groups.merge(needs.value().groups);
+  }
   groups.erase("");
   return {groups.begin(), groups.end()};
 }

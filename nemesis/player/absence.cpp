@@ -81,7 +81,7 @@ void Player::end_condition_unless(std::function<bool()> makes_progress) {
 void Player::give_command(const NodeName& preferred) {
   if (episode_.command != Parts::Command::action) {
     at_.request = nemesis_.start(faults_.command({preferred}));
-    if (episode_.command == Parts::Command::remove_member) at_.doubtful = preferred;
+    if (episode_.command == Parts::Command::remove_member) at_.doubtful = {preferred};
     return script_.await([this] { return nemesis_.is_settled(at_.request); }, faults_.time("gap", 10, 60));
   }
   Rng rng = faults_.chance("repetitions");

@@ -11,7 +11,7 @@ namespace faultline::composed {
 Nodes Player::silent_members() const {
   Nodes silent = members();
   std::erase_if(silent, [this](const NodeName& node) {
-    return node == at_.doubtful || (sees_positions_ ? status_of(node) != nullptr : !is_down(node));
+    return at_.doubtful.contains(node) || (sees_positions_ ? status_of(node) != nullptr : !is_down(node));
   });
   return silent;
 }
@@ -34,11 +34,14 @@ void Player::audit() {
     std::vector<std::uint64_t> keys = at_.keys;
     Rng rng = faults_.chance("old keys").fork(begun_);
     for (int n = 0; n < 2 && !old_keys_.empty(); ++n) keys.push_back(rng.pick(old_keys_));
+    std::set<std::uint64_t> seen;
+    std::erase_if(keys, [&](std::uint64_t key) { return !seen.insert(key).second; });
     require_service(Request::Kind::read, keys);
   });
   script_.then([this] { require_service(Request::Kind::put, {clients_.fresh_key()}); });
   // A node may keep a member change that was never committed until the leader has written again.
-  if (episode_.changes_members()) then(&Player::compare_replicas);
+  const bool has_test_changed_members = !episode_.test.empty() && !stage_.state().member_changes.empty();
+  if (episode_.changes_members() || has_test_changed_members) then(&Player::compare_replicas);
   script_.then([this] { watch_.see_passed_audit(); });
 }
 
@@ -46,8 +49,8 @@ void Player::compare_replicas() {
   if (!sees_status_) return;
   // Digests can be compared only at one position.
   const auto is_level = [this, since = now_](const NodeName& node) {
-    return node == at_.doubtful || (position_of(node) == position_of(leader_) && status_of(node) != nullptr &&
-                                    views_.at(node).sampled >= since);
+    return at_.doubtful.contains(node) || (position_of(node) == position_of(leader_) && status_of(node) != nullptr &&
+                                           views_.at(node).sampled >= since);
   };
   script_.await([this, is_level] { return std::ranges::all_of(members(), is_level); }, election_time_,
                 [this](bool) {
@@ -68,7 +71,7 @@ void Player::require_service(Request::Kind kind, const std::vector<std::uint64_t
   const bool is_read = kind == Request::Kind::read;
   const bool must_all_serve = watch_.does_every_node_serve(is_read ? service::Need::reads : service::Need::writes);
   Nodes nodes = options_.nodes;
-  std::erase(nodes, at_.doubtful);
+  std::erase_if(nodes, [this](const NodeName& node) { return at_.doubtful.contains(node); });
   // Clients do not follow a redirect to the spare node.
   const bool can_all_serve = must_all_serve && std::ranges::count(options_.spares, leader_) == 0;
   for (const std::uint64_t key : keys) {

@@ -46,6 +46,7 @@ class EpisodeClients {
   void complete(const Event& completion);
 
   [[nodiscard]] bool is_done() const { return awaited_ == 0; }
+  [[nodiscard]] bool has_sent_all() const { return waiting_.empty(); }
   [[nodiscard]] bool needs_workload() const { return !has_operations_ && awaited_ > 0; }
   [[nodiscard]] bool has_operations() const { return has_operations_; }
   [[nodiscard]] std::size_t in_flight(const NodeName& node, ClientRequest::Kind kind) const;

@@ -73,17 +73,25 @@ std::optional<Duration> Player::workload_interval() const {
   return load_ == Parts::Load::silence ? std::nullopt : std::optional(election_time_ / 4);
 }
 
-void Player::begin_episode() {
-  if (begun_ == episodes_.size()) return;
+void Player::update_election_time() {
   std::ranges::sort(measured_elections_);
   if (!measured_elections_.empty())
     election_time_ = std::max(rounded(measured_elections_[(measured_elections_.size() - 1) / 2]), shortest_election);
   election_time_ = std::min(election_time_, options_.longest_election);
+}
+
+void Player::begin_episode() {
+  if (begun_ == episodes_.size()) return;
+  update_election_time();
   episode_ = episodes_[begun_++];
   if (episode_.writes == 0) episode_.writes = snapshot_writes_;
   faults_ = EpisodeFaults(episode_, election_time_, options_.files);
   at_ = {};
   notes_.push_back(episode_note(episode_, election_time_));
+  if (!episode_.test.empty()) {
+    then(&Player::play_test);
+    return then(&Player::end_episode);
+  }
 
   then(&Player::preload);
   then(&Player::prepare);

@@ -18,6 +18,7 @@
 #include "episode_clients.hpp"
 #include "nemesis/episodes/episode_faults.hpp"
 #include "nemesis/episodes/situations.hpp"
+#include "nemesis/suite/stage.hpp"
 #include "nemesis_calls.hpp"
 #include "script.hpp"
 #include "workloads/service/service_watch.hpp"
@@ -52,6 +53,9 @@ class Player {
   void complete(const Event& completion);
   // The invocations and notes that are due. Call it after each completion, and every few milliseconds.
   std::vector<Event> advance(Instant now);
+  // For the tests of the Raft suite: a message has arrived at the gate, and what advance() has decided.
+  void see_message(const suite::GatedMessage& message) { stage_.filter().add(message); }
+  suite::GateOrders take_gate_orders() { return stage_.take_orders(); }
 
   // The least time between two operations of the workload; nothing during a silence.
   [[nodiscard]] std::optional<Duration> workload_interval() const;
@@ -66,7 +70,7 @@ class Player {
   // What the steps of the current episode tell each other.
   struct Progress {
     NodeName first_leader, victim;
-    NodeName doubtful;                // it was asked to remove itself
+    std::set<NodeName> doubtful;      // their removal was requested
     std::vector<std::uint64_t> keys;  // for the audits; the first are named by Key
     std::vector<Id> conditions, commands;
     Id absence = 0, cut = 0, second_absence = 0, request = 0, voter = 0, strike = 0;
@@ -83,6 +87,7 @@ class Player {
   // --- player.cpp: what all steps use ---
   void begin_episode();
   void end_episode();
+  void update_election_time();
   void then(StepFunction step) {
     script_.then([this, step] { (this->*step)(); });
   }
@@ -165,6 +170,16 @@ class Player {
   void preload_batch(std::uint64_t batches_left, std::uint64_t rollovers);
   void corrupt_victim();
 
+  // --- scripted.cpp: the tests of the Raft suite ---
+  void play_test();
+  void skip_test(std::string reason);
+  void level_cluster();
+  void measure_election();
+  void measure_transport();
+  [[nodiscard]] suite::Setting test_setting() const;
+  void use_stage(const std::function<void()>& add_steps);
+  void play_script();
+
   // --- audit.cpp ---
   void audit();
   [[nodiscard]] Nodes silent_members() const;
@@ -203,6 +218,7 @@ class Player {
   Parts::Load load_ = Parts::Load::steady;
   bool is_polling_ = false, is_step_late_ = false;
   Instant next_poll_ = {}, next_repetition_ = {};
+  suite::Stage stage_{{nemesis_, clients_, views_, notes_}};
 };
 
 }  // namespace faultline::composed

@@ -3,6 +3,7 @@
 #include <deque>
 #include <faultline/addressed.hpp>
 
+#include "adapters/live/gate/gate.hpp"
 #include "nemesis/player/player.hpp"
 #include "sampling.hpp"
 
@@ -20,13 +21,15 @@ class EpisodeDriver final : public Generator::Node, public std::enable_shared_fr
 
   Step op(const Context& context) const override {
     constexpr Duration between_looks = std::chrono::milliseconds(8);
-    if (context.now >= next_look_) {
+    if (take_messages(context.now) || context.now >= next_look_) {
       player_.observe(cluster_.view(context.now));
       next_look_ = context.now + between_looks;
       has_news_ = true;
     }
-    if (due_.empty() && std::exchange(has_news_, false))
+    if (due_.empty() && std::exchange(has_news_, false)) {
       std::ranges::move(player_.advance(context.now), std::back_inserter(due_));
+      give_gate_orders();
+    }
     if (due_.empty() && player_.is_done()) return Step::exhausted();
     Step step = due_.empty() ? ask_workload(context) : take_due();
     step.next = Generator(shared_from_this());
@@ -44,6 +47,21 @@ class EpisodeDriver final : public Generator::Node, public std::enable_shared_fr
   }
 
  private:
+  // Returns whether a message or a status that was requested has come.
+  bool take_messages(Instant now) const {
+    if (cluster_.gate == nullptr || !cluster_.gate->take_news()) return false;
+    for (const suite::GatedMessage& message : cluster_.gate->take_arrivals(now)) player_.see_message(message);
+    return true;
+  }
+
+  void give_gate_orders() const {
+    if (cluster_.gate == nullptr) return;
+    const suite::GateOrders orders = player_.take_gate_orders();
+    for (const std::uint64_t id : orders.lose) cluster_.gate->decide(id, false);
+    for (const std::uint64_t id : orders.pass) cluster_.gate->decide(id, true);
+    for (const NodeName& node : orders.ask) cluster_.request_status(node);
+  }
+
   Step take_due() const {
     Step step{.kind = Step::Kind::invoke, .event = std::move(due_.front()), .until = never, .next = {}};
     due_.pop_front();

@@ -11,6 +11,8 @@ namespace faultline::runner {
 struct PlayedCluster {
   std::vector<NodeName> nodes, spares;
   std::function<std::vector<NodeView>(Instant now)> view;
+  live::Gate* gate = nullptr;  // for the tests of the Raft suite
+  std::function<void(const NodeName&)> request_status = {};
 };
 
 // The episodes of the run's schedule, with the workload's clients at the pace that each step allows. It is exhausted

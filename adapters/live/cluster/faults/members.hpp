@@ -26,7 +26,8 @@ class Handler<action::Membership> final : public FaultHandler {
         "use partition, packet, clog, kill, pause or clock");
   }
 
-  bool is_procedure() const override { return true; }
+  // A request to a named contact is meant to overlap the one before it.
+  bool is_procedure() const override { return contact_.empty() || is_applied; }
 
   Result<Value> apply() override {
     if (once_ && !is_running_member(aimed_at().front())) return applied(false, {});

@@ -1,0 +1,131 @@
+// The episodes that are tests of the Raft suite: a level cluster, the test's script, and then the usual audits.
+#include <algorithm>
+
+#include "nemesis/suite/calibration.hpp"
+#include "nemesis/suite/scenario.hpp"
+#include "player.hpp"
+
+namespace faultline::composed {
+
+void Player::play_test() {
+  load_ = episode_.load = Parts::Load::silence;
+  episode_.restart_on = Parts::Restarted::all;
+  // Each key costs the audit a read through every node, so a test begins with only two.
+  at_.keys.assign(key_count, clients_.fresh_key());
+  at_.keys[deleted] = clients_.fresh_key();
+  // A status may need a moment to name the leader.
+  script_.await([this] { return sees_roles_; }, begun_ == 1 ? options_.failover_limit : Duration());
+  then(&Player::level_cluster);
+  script_.then([this] {
+    const NodeStatus* leader = status_of(leader_);
+    if (!clients_.has_operations()) return skip_test("the workload has no reads and writes of keys");
+    if (!sees_roles_ || (leader != nullptr && !leader->term)) return skip_test("the status has no role and term");
+    if (!knows_election_time_) then(&Player::measure_election);
+    if (stage_.heartbeats().request == 0) then(&Player::measure_transport);
+    then(&Player::play_script);
+  });
+}
+
+void Player::skip_test(std::string reason) {
+  notes_.push_back(test_result_note({TestResult::Reach::inapplicable, std::move(reason)}));
+}
+
+void Player::level_cluster() {
+  expect_leader(options_.recovery_limit, [this](bool) {
+    for (const Key key : {deleted, overwritten}) clients_.send({Request::Kind::put, at_.keys[key]});
+  });
+  require_answers("its first writes");
+  script_.then([this] {
+    std::vector<std::function<bool()>> conditions;
+    for (const NodeName& node : members()) conditions.push_back(catching_up(node));
+    const auto is_level = [conditions] {
+      return std::ranges::count_if(conditions, [](const auto& holds) { return !holds(); }) == 0;
+    };
+    script_.await(is_level, elections(10));
+  });
+}
+
+// A split vote doubles the time, so the shorter of two elections counts.
+void Player::measure_election() {
+  for (int round = 0; round < 2; ++round) {
+    script_.then([this] {
+      at_.victim = leader_;
+      at_.absence = inject(faults_.absence(Parts::Disruption::partition, leader_, members()));
+    });
+    script_.then([this] {
+      away_.insert(at_.victim);
+      expect_leader(std::max(options_.failover_limit, options_.first_election_limit),
+                    [this, began = now_](bool is_elected) {
+                      if (is_elected) measured_elections_.push_back(now_ - began);
+                      away_.clear();
+                      heal(at_.absence);
+                    });
+    });
+    then(&Player::level_cluster);
+  }
+  script_.then([this] {
+    knows_election_time_ = true;
+    update_election_time();
+    if (!measured_elections_.empty()) notes_.push_back(election_note(election_time_));
+  });
+}
+
+void Player::measure_transport() {
+  use_stage([this] { stage_.then([this] { suite::measure_transport(stage_); }); });
+  then(&Player::level_cluster);
+}
+
+suite::Setting Player::test_setting() const {
+  Nodes nodes = options_.nodes;
+  faults_.chance("followers").shuffle(std::span(nodes));
+  std::ranges::stable_partition(nodes, [this](const NodeName& node) { return node == leader_; });
+  return {.episode = episode_,
+          .nodes = nodes,
+          .spare = options_.spares.empty() ? NodeName() : options_.spares.front(),
+          .election_time = election_time_,
+          .recovery_limit = options_.recovery_limit,
+          .failover_limit = options_.failover_limit,
+          .files = options_.files,
+          .filler_keys = filler_keys_,
+          .deleted_key = at_.keys[deleted],
+          .overwritten_key = at_.keys[overwritten],
+          .is_spare_free = !options_.spares.empty() && !has_non_voter_,
+          .sees_positions = sees_positions_,
+          .do_followers_write = watch_.does_every_node_serve(service::Need::writes)};
+}
+
+void Player::use_stage(const std::function<void()>& add_steps) {
+  stage_.begin(test_setting());
+  add_steps();
+  const auto has_ended = [this] {
+    away_ = stage_.state().partitioned;
+    return stage_.advance(now_);
+  };
+  script_.await(has_ended, Duration::max(), [this](bool) {
+    stage_.end();
+    away_.clear();
+  });
+  script_.await([this] { return nemesis_.is_idle(); }, Duration::max());
+}
+
+void Player::play_script() {
+  if (stage_.heartbeats().request == 0) return notes_.push_back(test_result_note(stage_.state().result));
+  suite::Scenario scenario(episode_.variant);
+  suite::find_test(episode_.test).value()->script(scenario);
+  use_stage([&] { scenario.play(stage_); });
+  script_.then([this] {
+    suite::TestState& state = stage_.state();
+    notes_.push_back(test_result_note(state.result));
+    at_.keys.insert(at_.keys.end(), state.keys.begin(), state.keys.end());
+    at_.doubtful = state.doubtful;
+    has_voter_ = state.has_voter;
+    has_non_voter_ = has_non_voter_ || state.has_learner;
+    audit();
+    // A node that may have been removed is not restarted. The others are, with the members that the test has left.
+    if (state.doubtful.empty()) then(&Player::restart);
+    for (auto change = state.member_changes.rbegin(); change != state.member_changes.rend(); ++change)
+      script_.then([this, id = *change]() mutable { undo(id); });
+  });
+}
+
+}  // namespace faultline::composed

@@ -1,0 +1,142 @@
+#include "message_filter.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace faultline::suite {
+namespace {
+
+MessageFilter::Link link_of(const GatedMessage& message) { return {message.from, message.to}; }
+
+}  // namespace
+
+Fate MessageFilter::fate_of(const Link& link) const {
+  const auto known = links_.find(link);
+  return known == links_.end() ? Fate::lose : known->second;
+}
+
+void MessageFilter::reconsider() {
+  for (Entry& entry : entries_) {
+    if (entry.fate != Fate::wait) continue;
+    entry.fate.reset();
+    entry.since = now_;
+  }
+}
+
+void MessageFilter::cut_all() {
+  links_.clear();
+  set_rule({});
+}
+
+void MessageFilter::set_link(const Link& link, Fate fate) {
+  links_[link] = fate;
+  reconsider();
+  // A message that is about to be lost blocks its connection, which is needed again.
+  for (Entry& entry : entries_) {
+    if (entry.fate == Fate::lose && fate != Fate::lose && link_of(entry.message) == link) entry.since -= election_time_;
+  }
+}
+
+void MessageFilter::set_rule(Rule rule) {
+  rule_ = std::move(rule);
+  reconsider();
+}
+
+void MessageFilter::freeze() {
+  for (auto& [link, fate] : links_) {
+    if (fate == Fate::pass) fate = Fate::wait;
+  }
+  rule_ = {};
+}
+
+void MessageFilter::pass_waiting(const Link& link) {
+  for (Entry& entry : entries_) {
+    if (entry.fate == Fate::wait && link_of(entry.message) == link) entry.fate = Fate::pass;
+  }
+}
+
+std::size_t MessageFilter::lose_waiting() {
+  return entries_.remove_if([this](const Entry& entry) {
+    const Fate fate = entry.fate.value_or(fate_of(link_of(entry.message)));
+    const bool is_lost = fate == Fate::wait || fate == Fate::lose;
+    if (is_lost) orders_.lose.push_back(entry.message.id);
+    return is_lost;
+  });
+}
+
+void MessageFilter::deliver() {
+  for (Entry& entry : entries_) {
+    if (entry.fate != Fate::keep) continue;
+    entry.fate = Fate::pass;
+    if (entry.message.connection != 0) delivering_.emplace(entry.message.connection, entry.message.from);
+  }
+}
+
+void MessageFilter::finish() {
+  for (const Entry& entry : std::exchange(entries_, {}))
+    (entry.fate == Fate::lose ? orders_.lose : orders_.pass).push_back(entry.message.id);
+  end_delivery();
+  rule_ = {};
+}
+
+void MessageFilter::add(const GatedMessage& message) {
+  const auto request = unanswered_.extract({message.to, message.from});
+  const bool follows_request = !request.empty() && message.arrived - request.mapped() < election_time_ / 3;
+  entries_.push_back({.message = {message, message.is_reply || follows_request}, .since = message.arrived});
+}
+
+std::optional<Fate> MessageFilter::decide(Entry& entry, const IsSampled& is_sampled) {
+  Message& message = entry.message;
+  if (delivering_.contains({message.connection, message.from})) return Fate::pass;
+  const Fate of_link = fate_of(link_of(message));
+  if (of_link != Fate::pass || !rule_.fate) return of_link;
+  if (rule_.looks_at_sender) {
+    // A node that sends under its lock never answers meanwhile, and must not lose every election to the wait.
+    const Duration limit = election_time_ / (unseen_in_a_row_ < 3 ? 2 : 8);
+    message.is_unseen = !is_sampled(message.from, entry.since);
+    if (message.is_unseen && now_ - entry.since < limit) return std::nullopt;
+    unseen_in_a_row_ = message.is_unseen ? unseen_in_a_row_ + 1 : 0;
+  }
+  return rule_.fate(message);
+}
+
+void MessageFilter::pass(const Message& message) {
+  orders_.pass.push_back(message.id);
+  ++passed_;
+  if (message.is_reply) ++passed_replies_;
+  if (!message.answers) unanswered_[link_of(message)] = now_;
+}
+
+void MessageFilter::advance(Instant now, const IsSampled& is_sampled) {
+  now_ = now;
+  // A sender that learnt of the loss at once could retry in a tight loop.
+  const Duration time_to_lose = election_time_ / 6;
+  for (auto entry = entries_.begin(); entry != entries_.end();) {
+    if (!entry->fate) {
+      entry->fate = decide(*entry, is_sampled);
+      if (entry->fate == Fate::lose && spares_connections_ && entry->message.connection != 0) entry->fate = Fate::wait;
+      if (entry->fate) entry->since = now;
+    }
+    const bool is_lost = entry->fate == Fate::lose && now - entry->since >= time_to_lose;
+    if (is_lost) orders_.lose.push_back(entry->message.id);
+    if (entry->fate == Fate::pass) pass(entry->message);
+    entry = is_lost || entry->fate == Fate::pass ? entries_.erase(entry) : std::next(entry);
+  }
+}
+
+GateOrders MessageFilter::take_orders() { return std::exchange(orders_, {}); }
+
+bool MessageFilter::has_waiting(const Link& link) const {
+  return std::ranges::any_of(
+      entries_, [&](const Entry& entry) { return entry.fate == Fate::wait && link_of(entry.message) == link; });
+}
+
+std::vector<Message> MessageFilter::kept() const {
+  std::vector<Message> messages;
+  for (const Entry& entry : entries_) {
+    if (entry.fate == Fate::keep) messages.push_back(entry.message);
+  }
+  return messages;
+}
+
+}  // namespace faultline::suite

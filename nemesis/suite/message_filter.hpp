@@ -1,0 +1,91 @@
+// MessageFilter gives each message at the gate its fate. Pure; one thread.
+//
+// Each directed link has a fate. On the links that pass, a rule may decide instead, message by message. A rule that looks
+// at the sender is called only once that node's status is newer than the message, which stops a new leader before its
+// first message in any wire format.
+#pragma once
+
+#include <functional>
+#include <list>
+
+#include "message.hpp"
+
+namespace faultline::suite {
+
+enum class Fate : std::uint8_t {
+  pass,
+  lose,  // with its connection; see MessageFilter::spare_connections()
+  wait,  // until the links or the rule change
+  keep,  // until deliver()
+};
+
+struct Message : GatedMessage {
+  bool answers = false;    // it is a reply, or closely follows a message in the other direction
+  bool is_unseen = false;  // the rule looks at the sender, whose status did not come in time
+};
+
+struct Rule {
+  std::function<Fate(const Message&)> fate = {};
+  bool looks_at_sender = false;
+};
+
+class MessageFilter {
+ public:
+  using Link = std::pair<NodeName, NodeName>;  // from, to
+  // Whether the node's status is at least as new as that. If it is not, it is requested.
+  using IsSampled = std::function<bool(const NodeName&, Instant)>;
+
+  void set_election_time(Duration time) { election_time_ = time; }
+  // From now on `lose` means `wait` on a connection, for a system that is slow to connect again.
+  void spare_connections() { spares_connections_ = true; }
+
+  // Every link loses its messages, and there is no rule.
+  void cut_all();
+  void set_link(const Link& link, Fate fate);
+  void set_rule(Rule rule);
+  // The links that pass now wait, and there is no rule.
+  void freeze();
+
+  void pass_waiting(const Link& link);
+  // Loses the waiting messages at once, even if connections are spared. Returns their number.
+  std::size_t lose_waiting();
+  // The kept messages pass, and until end_delivery() so does the rest of what their connections carry that way.
+  void deliver();
+  void end_delivery() { delivering_.clear(); }
+  // Settles every message, before the gate opens: those that were to be lost are, and the others pass.
+  void finish();
+
+  void add(const GatedMessage& message);
+  void advance(Instant now, const IsSampled& is_sampled);
+  GateOrders take_orders();
+
+  [[nodiscard]] bool has_waiting(const Link& link) const;
+  [[nodiscard]] std::vector<Message> kept() const;
+  // Whether so many messages are replies that any other can be taken for a request.
+  [[nodiscard]] bool sees_replies() const { return 4 * passed_replies_ > passed_; }
+
+ private:
+  struct Entry {
+    Message message;
+    std::optional<Fate> fate = {};
+    Instant since = {};  // it has had this fate, or none
+  };
+
+  [[nodiscard]] Fate fate_of(const Link& link) const;
+  std::optional<Fate> decide(Entry& entry, const IsSampled& is_sampled);
+  void reconsider();
+  void pass(const Message& message);
+
+  Duration election_time_{};
+  Instant now_ = {};
+  bool spares_connections_ = false;
+  std::map<Link, Fate> links_;  // a link that is missing loses
+  Rule rule_;
+  std::list<Entry> entries_;                                 // in the order of arrival; the gate bounds their number
+  std::set<std::pair<std::uint64_t, NodeName>> delivering_;  // connections, each with its sender
+  std::map<Link, Instant> unanswered_;                       // the last message that passed
+  std::size_t passed_ = 0, passed_replies_ = 0, unseen_in_a_row_ = 0;
+  GateOrders orders_;
+};
+
+}  // namespace faultline::suite

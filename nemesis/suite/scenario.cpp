@@ -1,0 +1,75 @@
+#include "scenario.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <charconv>
+
+#include "history/base/phrases.hpp"
+#include "stage.hpp"
+
+namespace faultline::suite {
+
+Nodes names_of(const Group& group) {
+  Nodes names;
+  for (const Node& node : group) names.push_back(*node);
+  return names;
+}
+
+Scenario::Scenario(std::string_view variant)
+    : words_(faultline::split(variant, '+')), unused_(words_.begin(), words_.end()) {
+  unused_.erase("plain");
+}
+
+bool Scenario::has(std::string_view word) {
+  unused_.erase(std::string(word));
+  return std::ranges::count(words_, word) > 0;
+}
+
+int Scenario::number(std::string_view word, int otherwise) {
+  constexpr int largest = 150;
+  for (const std::string& given : words_) {
+    if (!given.starts_with(std::string(word) + "-")) continue;
+    int value = 0;
+    const char* const end = given.data() + given.size();
+    if (std::from_chars(given.data() + word.size() + 1, end, value).ptr != end || value < 1 || value > largest)
+      continue;
+    unused_.erase(given);
+    return value;
+  }
+  return otherwise;
+}
+
+void Scenario::cast(const Group& nodes) {
+  nodes_ = nodes;
+  needs_.nodes = nodes.size();
+  add([nodes](Stage& stage) {
+    const Nodes& names = stage.setting().nodes;
+    if (names.size() != nodes.size()) return stage.rule_out(fmt::format("it needs {} nodes", nodes.size()));
+    for (std::size_t at = 0; at < nodes.size(); ++at) *nodes[at] = names[at];
+    if (!stage.status(names.front()).leads()) return stage.miss("the leader changed before the first step");
+    stage.tell(fmt::format("{} leads term {}.", names.front(), stage.term(names.front())));
+  });
+}
+
+Node Scenario::other(const Group& taken) {
+  Node node;
+  add([node, taken](Stage& stage) {
+    const Nodes names = names_of(taken);
+    const auto is_free = [&](const NodeName& name) { return std::ranges::count(names, name) == 0; };
+    const auto free = std::ranges::find_if(stage.setting().nodes, is_free);
+    FL_ASSERT(free != stage.setting().nodes.end());
+    *node = *free;
+  });
+  return node;
+}
+
+void Scenario::wait(double elections) {
+  add([elections](Stage& stage) { stage.sleep(stage.elections(elections)); });
+}
+
+void Scenario::play(Stage& stage) const {
+  for (const Step& step : steps_) stage.then([step, &stage] { step(stage); });
+}
+
+}  // namespace faultline::suite

@@ -1,0 +1,175 @@
+// Scenario: the language in which the tests of the Raft suite are written. docs/architecture.md shows how to add one.
+//
+// A script calls these functions in the order of its story. Each only records a step, so the needs of a variant are known
+// before any cluster runs. A Node is a part in that story, and gets its name when the step that returned it is played.
+// Times are in elections: the time that the system takes to replace its leader. Pure.
+#pragma once
+
+#include <array>
+#include <faultline/grudge.hpp>
+#include <functional>
+#include <memory>
+
+#include "catalogue.hpp"
+
+namespace faultline::suite {
+
+class Stage;
+
+class Node {
+ public:
+  // Empty until its step has been played.
+  NodeName& operator*() const { return *name_; }
+
+ private:
+  std::shared_ptr<NodeName> name_ = std::make_shared<NodeName>();
+};
+using Group = std::vector<Node>;
+
+Nodes names_of(const Group& group);
+
+class Scenario {
+ public:
+  explicit Scenario(std::string_view variant);
+
+  // --- the variant ---
+  bool has(std::string_view word);
+  // 12 of "backlog-12".
+  int number(std::string_view word, int otherwise = 0);
+
+  // --- the nodes ---
+  // The leader and its followers, all level. Every script begins with this.
+  template <std::size_t size = 3>
+  std::array<Node, size> cluster() {
+    std::array<Node, size> nodes;
+    cast({nodes.begin(), nodes.end()});
+    return nodes;
+  }
+  // The first node of the cluster that is none of these.
+  Node other(const Group& taken);
+  [[nodiscard]] const Group& all() const { return nodes_; }
+  void wait(double elections);
+
+  // --- steps/links.cpp: who may talk, and until when ---
+  void silence();
+  void talk(const Group& group);
+  void talk_all();
+  void split(const Group& one_side, const Group& other_side);
+  // These three change single links, and leave the others as they are.
+  void cut(const Node& a, const Node& b);
+  void hold(const Group& senders, const Group& receivers);
+  void resume_link(const Node& from, const Node& to);
+  // Of the held messages on this link, only the replies arrive.
+  void pass_replies(const Node& from, const Node& to);
+  // The messages that are held now never arrive.
+  void lose_held();
+  // After these two, the group's messages are held.
+  void talk_for(int messages, const Group& group);
+  void talk_until_commit(const Node& leader, const Node& follower);
+  void await_catch_up(const Node& follower, const Node& leader);
+
+  // --- steps/exchanges.cpp: single messages ---
+  // An exchange between two nodes begins with the first message that is larger than a heartbeat. `cause` sets it off.
+  struct Exchange {
+    Node from, to;
+    std::function<void()> cause;
+  };
+  // Keeps its n-th message, and lets the others pass.
+  void keep_message(int nth, const Exchange& exchange);
+  // Lets n messages pass, and then holds both directions.
+  void hold_after(int messages, const Exchange& exchange);
+  // Keeps the messages that the senders have waiting or send next, and holds the later ones.
+  void keep_next(const Group& senders, const Node& receiver);
+  // The two commit a write while a message between them is kept. On a single connection the variant does not apply.
+  void overtake(const Node& leader, const Node& follower);
+  void deliver();
+
+  // --- steps/elections.cpp ---
+  // Only the group talks. Returns its new leader, whose first messages are held.
+  Node elect(const Group& group);
+  // The same, if the candidate wins.
+  void elect(const Node& candidate, const Group& voters);
+  // For a while only the candidate's requests and their answers arrive. It may win or lose.
+  void campaign(const Node& candidate, const Node& voter);
+  // Both are candidates in one term, and their requests to the voter are held.
+  void await_rivals(const Node& first, const Node& second, const Node& voter);
+  // The candidate's held request and its answer pass. Other held messages stay held.
+  void win_vote(const Node& candidate, const Node& voter, int messages_as_leader);
+  // One of the two asks the other, whose answer is kept. Returns the candidate.
+  Node keep_vote(const Node& a, const Node& b, bool is_pre_vote);
+  // On the links that are open, one of the candidates raises its term. Returns it; its requests are held.
+  Node await_candidate(const Group& candidates);
+  // The links stay as they are, but no message of a later term reaches the leader. Ends early if another node wins.
+  void hide_later_terms(const Node& leader, double elections);
+
+  // --- steps/requests.cpp: clients ---
+  // Waits until they are acknowledged.
+  void write(const Node& node, int count = 1);
+  // The leader takes them, and nothing waits for the answers.
+  void offer(const Node& leader, int count = 1);
+  // The same for a node that may no longer lead.
+  void try_write(const Node& node);
+  // The same for a follower. If it refuses, the variant does not apply.
+  void forward(const Node& follower);
+  // Small batches in quick succession, so that several requests are in flight. Nothing waits for the answers.
+  void write_steadily(const Node& node, double elections);
+  // Waits until the node has answered its writes, or their clients have given up.
+  void await_answers(const Node& node);
+  // Reads the last write, and does not wait for the answer.
+  void read(const Node& node);
+  // The group alone commits a write, and so overwrites whatever was wrongly taken for committed. Returns its leader.
+  Node carry_on(const Group& group);
+  // Writes until the leader, and the followers that are named, have dropped the entries that an absent node lacks.
+  void outgrow(const Node& leader, const Group& followers);
+  // Opens the gate for good, and cuts the node off by an ordinary partition. The others owe a write in time.
+  void require_progress_without(const Node& node);
+
+  // --- steps/nodes.cpp: processes and disks ---
+  void kill(const Node& node);
+  void pause(const Node& node);
+  void cut_power(const Node& node);
+  // The node's syncs are held while the leader takes writes. Then it loses power, and all or a part of those.
+  void cut_power_during_writes(const Node& node, const Node& leader, bool tears);
+  // Ends any of these four.
+  void start(const Node& node);
+  void restart(const Node& node);
+  void compact(const Node& node);
+  // What a node knows must outlast the words `compact`, `restart` and `power` of the variant.
+  void age(const Node& node);
+  // While the steps last, the node's writes to its disk fail.
+  void fail_disk(const Node& node, const std::function<void()>& steps);
+  void slow_disks();
+
+  // --- steps/administration.cpp ---
+  // These three send one request, and do not wait for its answer. The system may refuse it.
+  void transfer(const Node& leader);
+  void request_removal(const Node& node, const Node& leader);
+  void request_addition(const Node& leader);
+  // The spare node joins, and catches up.
+  Node add_voter();
+  Node add_learner();
+
+  // --- for the player and the catalogue ---
+  // Adds the steps to the stage. REQUIRES: it has begun.
+  void play(Stage& stage) const;
+  [[nodiscard]] const Needs& needs() const { return needs_; }
+  // The words of the variant that the script has not asked for.
+  [[nodiscard]] const std::set<std::string>& unused_words() const { return unused_; }
+
+ private:
+  using Step = std::function<void(Stage&)>;
+
+  void add(Step step) { steps_.push_back(std::move(step)); }
+  void cast(const Group& nodes);
+  void stop_node(const Node& node, const char* kind, const char* verb, const Value& parameters = {});
+  void watch_exchange(int nth, bool keeps, const Exchange& exchange);
+  Node add_member(bool votes);
+
+  std::vector<std::string> words_;
+  std::set<std::string> unused_;
+  Needs needs_{.groups = {"partition"}};
+  Group nodes_;
+  std::vector<Step> steps_;
+};
+
+}  // namespace faultline::suite

@@ -1,0 +1,110 @@
+// The tests of what must be on disk before it counts.
+#include "topics.hpp"
+
+namespace faultline::suite {
+namespace {
+
+// Only the leader and one follower have the last writes. One of them loses power, and then has to speak for both.
+void rely_on(Scenario& t, const Node& victim, const Node& leader, const Node& follower) {
+  const Node third = t.other({leader, follower});
+  t.talk({leader, follower});
+  t.write(leader);
+  t.cut_power_during_writes(victim, leader, false);
+  t.silence();
+  t.start(victim);
+  t.carry_on({victim, third});
+}
+
+void synced_write(Scenario& t) {
+  const auto [leader, follower, third] = t.cluster();
+  rely_on(t, t.has("leader") ? leader : follower, leader, follower);
+}
+
+void synced_compaction(Scenario& t) {
+  const auto [leader, follower, third] = t.cluster();
+  const Node victim = t.has("leader") ? leader : follower;
+  if (t.has("install")) {
+    t.kill(follower);
+    t.outgrow(leader, {third});
+    t.start(follower);
+    t.await_catch_up(follower, leader);
+  } else {
+    t.compact(victim);
+  }
+  rely_on(t, victim, leader, follower);
+}
+
+void synced_truncation(Scenario& t) {
+  const auto [old, a, b] = t.cluster();
+  t.silence();
+  t.offer(old, 12);  // The entries that replace these have indexes that were synced before.
+  const Node successor = t.carry_on({a, b});
+  rely_on(t, old, t.carry_on({successor, old}), old);
+}
+
+void torn_write(Scenario& t) {
+  const auto [first, follower, third] = t.cluster();
+  const Node victim = t.has("leader") ? first : follower;
+  t.cut_power_during_writes(victim, first, true);
+  t.start(victim);
+  t.carry_on({first, follower});  // This write lies behind whatever the recovery has left.
+  t.silence();
+  t.restart(victim);
+  t.carry_on({victim, third});
+}
+
+void failed_write(Scenario& t) {
+  const auto [leader, follower, third] = t.cluster();
+  const Node victim = t.has("leader") ? leader : follower;
+  t.fail_disk(victim, [&t, writer = leader] { t.write_steadily(writer, 0.4); });
+  t.await_catch_up(victim, t.carry_on({leader, follower, third}));
+  t.age(victim);
+}
+
+}  // namespace
+
+Topic durability_tests() {
+  const std::vector<Test> tests{
+      {.name = "synced-write",
+       .title = "A write is synced before it counts",
+       .story = "A bare majority has a write. One of the two loses power, and then forms a majority with the "
+                "third node.",
+       .source = "Ongaro's thesis, section 3.8",
+       .advice = "Look at whether the log is synced before a follower replies, and before the leader counts "
+                 "itself.",
+       .variants = {"plain", "leader"},
+       .script = synced_write},
+      {.name = "synced-compaction",
+       .title = "Writes after a snapshot are durable",
+       .story = "A node takes or installs a snapshot, is one of a bare majority for a write, and loses power.",
+       .source = "Ongaro's thesis, section 5.1",
+       .advice = "Look at whether new files and their directory are synced before the old ones are dropped.",
+       .variants = {"plain", "install", "leader"},
+       .script = synced_compaction},
+      {.name = "synced-truncation",
+       .title = "Writes after a truncation are durable",
+       .story = "A node's uncommitted entries are replaced. It is one of a bare majority for a write, and loses "
+                "power.",
+       .source = "Ongaro's thesis, section 3.8",
+       .advice = "Look at whether a truncation is synced, and lowers the index that counts as synced.",
+       .variants = {"plain"},
+       .script = synced_truncation},
+      {.name = "torn-write",
+       .title = "Recovery leaves a sound log",
+       .story = "A power loss tears a write. The node restarts, takes another write, and restarts again.",
+       .source = "Ongaro's thesis, section 3.8",
+       .advice = "Look at whether recovery cuts a torn tail off the file before it appends.",
+       .variants = {"plain", "leader"},
+       .script = torn_write},
+      {.name = "failed-write",
+       .title = "A failed disk write does not count",
+       .story = "A node's disk refuses writes for a moment, with several requests in flight.",
+       .source = "Ongaro's thesis, section 3.8",
+       .advice = "Look at what a node does with the error of a write, and at how replication resumes.",
+       .variants = {"restart", "plain", "leader+restart"},
+       .script = failed_write},
+  };
+  return {"Durability", tests};
+}
+
+}  // namespace faultline::suite

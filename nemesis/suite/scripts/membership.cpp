@@ -1,0 +1,125 @@
+// The tests of changes of the members.
+#include "topics.hpp"
+
+namespace faultline::suite {
+namespace {
+
+void two_changes(Scenario& t) {
+  const auto [leader, a, b] = t.cluster();
+  t.silence();
+  t.request_removal(a, leader);
+  t.request_removal(b, leader);  // If it takes both, it is a majority by itself.
+  t.try_write(leader);
+  t.carry_on({a, b});
+}
+
+void early_change(Scenario& t) {
+  const auto [first, second, a] = t.cluster();
+  const Node b = t.add_voter();
+  t.await_catch_up(b, first);
+  t.silence();
+  t.request_removal(second, first);
+  t.elect(second, {a, b});
+  t.request_removal(first, second);  // If it takes that, each of the two has a majority of its own.
+  t.talk({second, a});
+  t.try_write(second);
+  t.wait(0.5);
+  t.campaign(first, b);
+  t.try_write(first);
+  t.wait(0.3);
+}
+
+void overwritten_change(Scenario& t) {
+  const auto [old, a, b] = t.cluster();
+  t.silence();
+  if (t.has("removal")) {
+    t.request_removal(a, old);
+  } else {
+    t.request_addition(old);
+  }
+  t.age(old);
+  const Node leader = t.carry_on({a, b});
+  if (t.has("snapshot")) t.outgrow(leader, {});
+  t.talk_all();
+  t.await_catch_up(old, leader);
+}
+
+void removed_voter(Scenario& t) {
+  const auto [leader, a, b] = t.cluster();
+  t.talk({leader, a});
+  t.request_removal(t.has("leader") ? leader : a, leader);  // From then on, the two are no majority.
+  t.try_write(leader);
+  t.wait(0.4);
+  t.campaign(b, a);
+  t.try_write(b);
+}
+
+void missed_change(Scenario& t) {
+  const auto [leader, absent, third] = t.cluster();
+  t.kill(absent);
+  t.add_voter();
+  if (t.has("snapshot")) t.outgrow(leader, {third});
+  t.start(absent);
+  t.await_catch_up(absent, leader);
+  t.age(absent);
+}
+
+void unwritten_change(Scenario& t) {
+  const auto [leader, a, b] = t.cluster();
+  t.fail_disk(leader, [&t, old = leader] { t.request_removal(old, old); });
+  t.carry_on({a, b});
+}
+
+}  // namespace
+
+Topic membership_tests() {
+  const std::vector<Test> tests{
+      {.name = "two-changes",
+       .title = "Members change one at a time",
+       .story = "A leader that is cut off is asked to remove both followers.",
+       .source = "Ongaro's thesis, section 4.1",
+       .advice = "Look at whether a change is refused while another is uncommitted.",
+       .variants = {"plain"},
+       .script = two_changes},
+      {.name = "early-change",
+       .title = "No change comes before a term's first commit",
+       .story = "Two successive leaders of four voters are each asked to remove the other.",
+       .source = "Ongaro, \"bug in single-server membership changes\", raft-dev, 2015",
+       .advice = "Look at whether a new leader refuses changes until it has committed an entry of its term.",
+       .variants = {"plain"},
+       .script = early_change},
+      {.name = "overwritten-change",
+       .title = "An overwritten change is undone",
+       .story = "A change reaches only the leader, which may take a snapshot or restart. Its successor overwrites"
+                " it.",
+       .source = "Ongaro's thesis, section 4.1",
+       .advice = "Look at which configuration holds after a truncation, and which goes into a snapshot.",
+       .variants = {"plain", "compact+restart", "snapshot", "removal"},
+       .script = overwritten_change},
+      {.name = "removed-voter",
+       .title = "A removal leaves one majority",
+       .story = "The leader reaches one follower, and is asked to remove that follower or itself.",
+       .source = "Ongaro's thesis, section 4.2.2",
+       .advice = "Look at whether a node that is being removed counts toward a majority, and at when a leader "
+                 "steps down.",
+       .variants = {"leader", "plain"},
+       .script = removed_voter},
+      {.name = "missed-change",
+       .title = "A returning node learns the members",
+       .story = "A voter joins while a follower is down. That follower returns by the log or by a snapshot.",
+       .source = "Ongaro's thesis, section 5.1",
+       .advice = "Look at whether a snapshot carries the configuration, and at whether it is restored.",
+       .variants = {"snapshot", "compact+restart"},
+       .script = missed_change},
+      {.name = "unwritten-change",
+       .title = "A change that was not written has no effect",
+       .story = "The disk of a leader refuses the entry by which it removes itself.",
+       .source = "Ongaro's thesis, section 4.1",
+       .advice = "Look at whether the configuration changes before its entry is in the log.",
+       .variants = {"plain"},
+       .script = unwritten_change},
+  };
+  return {"Membership", tests};
+}
+
+}  // namespace faultline::suite

@@ -1,0 +1,85 @@
+// The tests in which a cluster must not get stuck.
+#include "topics.hpp"
+
+namespace faultline::suite {
+namespace {
+
+void failed_transfer(Scenario& t) {
+  const auto [leader, a, b] = t.cluster();
+  t.hold({leader}, {a, b});
+  t.transfer(leader);
+  t.wait(0.3);
+  if (t.has("late")) {
+    t.keep_next({leader}, a);
+    t.keep_next({leader}, b);
+    t.talk_all();
+    t.wait(2);  // The leader has given the transfer up.
+    t.try_write(leader);
+    t.deliver();
+  } else {
+    t.lose_held();
+  }
+}
+
+// The action does not say who is to lead next, so each follower is away in turn.
+void absent_heir(Scenario& t) {
+  auto [leader, a, b] = t.cluster();
+  for (int round = 0; round < t.number("rounds", 2); ++round) {
+    t.talk({leader, a});
+    t.transfer(leader);
+    t.write_steadily(leader, 0.3);
+    t.wait(0.5);
+    leader = t.carry_on({leader, a});
+    t.talk_all();
+    t.await_catch_up(b, leader);
+    leader = t.carry_on(t.all());
+    a = t.other({leader, a});
+    b = t.other({leader, a});
+  }
+}
+
+void any_majority(Scenario& t) {
+  const auto [leader, current, behind] = t.cluster();
+  t.talk({leader, current});
+  t.write(leader, 3);
+  t.wait(2);  // Without pre-votes, the node with the worst log now has the highest term.
+  if (t.has("deaf-leader")) {
+    t.hold({current}, {leader});
+    t.try_write(leader);
+    t.wait(3);
+  }
+  t.age(current);
+  t.require_progress_without(t.has("with-leader") ? current : leader);
+}
+
+}  // namespace
+
+Topic progress_tests() {
+  const std::vector<Test> tests{
+      {.name = "failed-transfer",
+       .title = "A failed transfer ends",
+       .story = "The order to take over is lost, or arrives after the leader has given up.",
+       .source = "Ongaro's thesis, section 3.10",
+       .advice = "Look at whether a transfer has a deadline, after which the leader takes writes again.",
+       .variants = {"plain", "late"},
+       .script = failed_transfer},
+      {.name = "absent-heir",
+       .title = "A transfer to an absent node ends",
+       .story = "The leader is asked to hand over while a follower is cut off and clients write.",
+       .source = "Ongaro's thesis, section 3.10",
+       .advice = "Look at whether a transfer has a deadline, and at what it leaves behind.",
+       .variants = {"plain", "rounds-4"},
+       .script = absent_heir},
+      {.name = "any-majority",
+       .title = "Any majority makes progress",
+       .story = "Two nodes with unequal logs and terms are left alone, also after a time in which the leader "
+                "could only send.",
+       .source = "Raft paper, section 5.6",
+       .advice = "Look at when a node resets its election timer, and at how it learns of a higher term.",
+       .variants = {"plain", "with-leader", "restart", "deaf-leader+with-leader"},
+       .script = any_majority},
+  };
+  return {"Progress", tests};
+}
+
+}  // namespace faultline::suite

@@ -1,0 +1,134 @@
+// The tests of reads that do not go through the log.
+#include "topics.hpp"
+
+namespace faultline::suite {
+namespace {
+
+void new_leader_read(Scenario& t) {
+  const auto [old, heir, lagging] = t.cluster();
+  t.talk({old, heir});
+  t.write(old, t.number("lag", 1));
+  t.hold({old}, {heir});
+  t.offer(old);
+  t.talk_until_commit(old, heir);  // The heir has this write, and does not know that it is committed.
+  const Node leader = t.elect({heir, lagging});
+  // A refusal of its entries may confirm the leader before it can commit.
+  for (int round = 0; round < 3; ++round) {
+    t.read(leader);
+    t.talk_for(2, {heir, lagging});
+  }
+}
+
+void old_leader_read(Scenario& t) {
+  const auto [old, a, b] = t.cluster();
+  if (t.has("pause")) t.pause(old);
+  t.carry_on({a, b});
+  t.read(old);
+  if (t.has("pause")) {
+    t.start(old);
+    t.read(old);
+  }
+  t.wait(0.2);
+}
+
+void old_replies(Scenario& t) {
+  const auto [old, a, b] = t.cluster();
+  if (t.has("earlier-read")) {
+    t.hold({a, b}, {old});
+    t.read(old);
+  }
+  t.keep_next({a, b}, old);
+  if (t.has("transfer")) {
+    t.transfer(old);
+    t.hide_later_terms(old, 1);
+  }
+  if (t.has("pause")) t.pause(old);
+  t.carry_on({a, b});
+  if (t.has("pause")) t.start(old);
+  t.read(old);
+  t.deliver();
+  t.read(old);
+}
+
+void follower_read(Scenario& t) {
+  const auto [leader, follower, third] = t.cluster();
+  if (t.has("earlier-read")) {
+    t.hold({leader}, {follower});
+    t.read(follower);
+    t.keep_next({leader}, follower);  // This answer must not serve the second read.
+    t.write(leader);
+    t.read(follower);
+    t.deliver();
+  } else {
+    t.hold({leader}, {follower});
+    t.write(leader);
+    t.read(follower);
+    t.pass_replies(leader, follower);  // It learns the leader's commit index, and still lacks the entry.
+  }
+  t.wait(0.2);
+}
+
+void lease(Scenario& t) {
+  const auto [leader, challenger, voter] = t.cluster();
+  if (t.has("transfer")) {
+    t.transfer(leader);
+  } else {
+    t.cut(leader, challenger);  // Nothing is written, so its log stays good enough.
+  }
+  t.hide_later_terms(leader, 2.5);
+  if (t.has("restart")) {
+    t.silence();
+    t.restart(voter);  // It forgets when it last heard the leader.
+  }
+  t.carry_on({challenger, voter});
+  t.read(leader);
+  t.wait(0.2);
+}
+
+}  // namespace
+
+Topic read_tests() {
+  const std::vector<Test> tests{
+      {.name = "new-leader-read",
+       .title = "A new leader waits for its first commit",
+       .story = "A new leader is asked for a write that its predecessor has acknowledged, and that it does not "
+                "know to be committed.",
+       .source = "Ongaro's thesis, section 6.4",
+       .advice = "Look at whether reads wait for an entry of the leader's own term.",
+       .variants = {"lag-10", "plain"},
+       .script = new_leader_read},
+      {.name = "old-leader-read",
+       .title = "A deposed leader serves no read",
+       .story = "A leader that is cut off or paused is asked for a write of its successor.",
+       .source = "Ongaro's thesis, section 6.4",
+       .advice = "Look at how a leader confirms that it still leads before it answers.",
+       .variants = {"plain", "pause"},
+       .script = old_leader_read},
+      {.name = "old-replies",
+       .title = "Old replies confirm no read",
+       .story = "Replies from before an election reach the old leader after a read has begun.",
+       .source = "Ongaro's thesis, section 6.4",
+       .advice = "Look at whether a reply counts only for reads that began before its request was sent.",
+       .variants = {"plain", "earlier-read", "transfer", "pause"},
+       .script = old_replies},
+      {.name = "follower-read",
+       .title = "A follower reads only what is current",
+       .story = "A follower is asked for a write that it has not received.",
+       .source = "Ongaro's thesis, section 6.4",
+       .advice = "Look at whether each read asks for its own read index, and waits until that is applied.",
+       .variants = {"plain", "earlier-read"},
+       .script = follower_read},
+      {.name = "lease",
+       .title = "A lease is respected",
+       .story = "A follower asks for votes while the leader's lease may still run: after one link is cut, a voter"
+                " restarts, or a transfer.",
+       .source = "Ongaro's thesis, section 6.4.1",
+       .advice = "Look at whether a node votes soon after it has heard a leader or started, and whether a transfer"
+                 " ends the lease.",
+       .variants = {"plain", "transfer", "restart"},
+       .script = lease},
+  };
+  return {"Reads", tests};
+}
+
+}  // namespace faultline::suite

@@ -1,0 +1,160 @@
+// The tests of when an entry is committed, and of what a follower keeps.
+#include "topics.hpp"
+
+namespace faultline::suite {
+namespace {
+
+void figure_8(Scenario& t) {
+  const auto [first, a, b] = t.cluster();
+  t.silence();
+  t.offer(first, t.number("backlog", 1));  // Beyond one batch, these travel without the no-op of a later term.
+  const Node rival = t.elect({a, b});
+  const Node third = t.other({first, rival});
+  t.offer(rival);
+  t.elect(first, {third});
+  if (const int messages = t.number("messages"); messages > 0) {
+    t.talk_for(messages, {first, third});
+  } else {
+    t.talk_until_commit(first, third);
+  }
+  t.carry_on({rival, third});  // If the rival can win now, it overwrites what was committed.
+}
+
+void lost_at_commit(Scenario& t) {
+  const auto [leader, a, b] = t.cluster();
+  t.talk({leader, a});
+  t.hold_after(1, {leader, a, [&t, writer = leader] { t.offer(writer); }});
+  t.offer(leader, 3);
+  t.resume_link(a, leader);  // The reply covers the first write alone.
+  t.wait(0.1);
+  t.carry_on({a, b});
+}
+
+void old_acknowledgement(Scenario& t) {
+  const auto [leader, witness, a, b, c] = t.cluster<5>();
+  t.talk({leader, witness});
+  if (t.has("late")) {
+    t.offer(leader, 8);
+    t.keep_next({witness}, leader);
+  } else {
+    t.offer(leader, 10);
+    t.wait(0.3);
+  }
+  const Node successor = t.carry_on({a, b, c});
+  t.talk({leader, a, b, c});
+  t.await_catch_up(leader, successor);  // The entries that the witness acknowledged are gone.
+  const Node helper = t.other({leader, witness, successor});
+  const Node voter = t.other({leader, witness, successor, helper});
+  t.elect(leader, {helper, voter});
+  t.talk({leader, helper});
+  t.offer(leader);
+  if (t.has("late")) t.deliver();
+  t.wait(0.3);
+  t.carry_on({witness, successor, voter});
+}
+
+void stale_tail(Scenario& t) {
+  const auto [old, a, b] = t.cluster();
+  if (const int shared = t.number("shared"); shared > 0) {
+    t.talk({old, a});
+    t.hold({a}, {old});  // These will be committed, but the old leader does not know it.
+    t.offer(old, shared);
+    t.wait(0.4);
+  }
+  t.silence();
+  t.offer(old, t.number("tail", 4));
+  Node leader = t.carry_on({a, b});
+  t.write(leader, 3);
+  if (t.has("two-elections")) {
+    t.restart(leader);
+    leader = t.carry_on({a, b});
+  }
+  const Node third = t.other({old, leader});
+  if (t.has("snapshot")) t.outgrow(leader, {third});
+  t.talk_all();
+  t.await_catch_up(old, leader);
+  t.age(old);
+  if (t.has("leads")) t.elect(old, {third});
+}
+
+void chain_of_leaders(Scenario& t) {
+  auto [leader, a, b] = t.cluster();
+  if (t.has("slow-disks")) t.slow_disks();
+  t.silence();
+  for (int round = 0; round < 3; ++round) {
+    t.try_write(leader);
+    const Node lost = leader;
+    leader = t.elect({a, b});
+    a = t.other({lost, leader});
+    b = lost;
+    t.try_write(leader);
+    t.talk_for(t.number("messages", 1), {leader, a});
+  }
+}
+
+void snapshot_install(Scenario& t) {
+  const auto [first, absent, third] = t.cluster();
+  t.kill(absent);
+  t.outgrow(first, {third});
+  if (!t.has("idle")) t.write(first, 2);  // These must be applied once, after the snapshot.
+  if (t.has("leader-restart")) t.restart(first);
+  t.start(absent);
+  t.await_catch_up(absent, third);
+  t.age(absent);
+}
+
+}  // namespace
+
+Topic replication_tests() {
+  const std::vector<Test> tests{
+      {.name = "figure-8",
+       .title = "Entries of old terms are not committed by count",
+       .story = "A leader copies entries of its earlier term to a majority, and is lost. A rival with a newer "
+                "entry may still win.",
+       .source = "Raft paper, section 5.4.2",
+       .advice = "Look at where the leader advances its commit index.",
+       .variants = {"backlog-12", "backlog-80", "messages-4", "backlog-12+messages-6"},
+       .script = figure_8},
+      {.name = "lost-at-commit",
+       .title = "Only acknowledged entries count",
+       .story = "The leader takes more writes while a request is in flight, gets its reply, and is lost.",
+       .source = "Raft paper, section 5.3",
+       .advice = "Look at how a reply sets the follower's match index, and at when a client is answered.",
+       .variants = {"plain"},
+       .script = lost_at_commit},
+      {.name = "old-acknowledgement",
+       .title = "An acknowledgement counts only in its term",
+       .story = "A follower acknowledges entries that the leader then loses. That leader is elected again, with "
+                "new entries at those indexes.",
+       .source = "Raft paper, figure 2",
+       .advice = "Look at whether a new leader resets its match indexes, and ignores replies of earlier terms.",
+       .variants = {"plain", "late"},
+       .script = old_acknowledgement},
+      {.name = "stale-tail",
+       .title = "A follower applies only what matches",
+       .story = "A deposed leader returns with uncommitted entries, which the log or a snapshot must replace.",
+       .source = "Raft paper, section 5.3",
+       .advice = "Look at the consistency check, the truncation on disk, and the bound on a follower's commit "
+                 "index.",
+       .variants = {"restart", "shared-12", "tail-60+snapshot", "shared-4+tail-1+leads", "tail-12+two-elections",
+                    "tail-60+snapshot+restart+leads", "plain"},
+       .script = stale_tail},
+      {.name = "chain-of-leaders",
+       .title = "Logs agree after a chain of short terms",
+       .story = "Three leaders in a row take writes, and each is lost after a few messages.",
+       .source = "Raft paper, figure 7",
+       .advice = "Look at how a leader finds the last entry that a follower shares with it.",
+       .variants = {"messages-1", "messages-3", "messages-2+slow-disks"},
+       .script = chain_of_leaders},
+      {.name = "snapshot-install",
+       .title = "A snapshot brings the whole state",
+       .story = "A follower misses writes and a deletion, and returns after the others have compacted their logs.",
+       .source = "Raft paper, section 7",
+       .advice = "Look at whether a snapshot has the state of its index, and replaces all that the follower had.",
+       .variants = {"plain", "idle+restart", "idle+leader-restart"},
+       .script = snapshot_install},
+  };
+  return {"Replication", tests};
+}
+
+}  // namespace faultline::suite

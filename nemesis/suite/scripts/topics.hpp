@@ -1,0 +1,20 @@
+// The tests of the Raft suite, with a file for each topic. "The paper" is the extended version of Ongaro and Ousterhout,
+// "In Search of an Understandable Consensus Algorithm" (2014), and "the thesis" is Ongaro's of the same year.
+//
+// Stored findings name a test and a variant, so neither a name nor a word of a variant may be removed.
+#pragma once
+
+#include "nemesis/suite/scenario.hpp"
+
+namespace faultline::suite {
+
+Topic election_tests();
+Topic replication_tests();
+Topic late_message_tests();
+Topic durability_tests();
+Topic client_tests();
+Topic read_tests();
+Topic membership_tests();
+Topic progress_tests();
+
+}  // namespace faultline::suite

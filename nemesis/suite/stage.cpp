@@ -1,0 +1,193 @@
+#include "stage.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "history/base/phrases.hpp"
+#include "nemesis/episodes/episode_faults.hpp"
+
+namespace faultline::suite {
+
+using Reach = composed::TestResult::Reach;
+
+std::string listed(Nodes nodes) {
+  std::ranges::sort(nodes);
+  if (nodes.size() < 2) return join(nodes, "");
+  const NodeName last = nodes.back();
+  nodes.pop_back();
+  return join(nodes, ", ") + " and " + last;
+}
+
+std::string several(int count, std::string_view noun) {
+  return count == 1 ? fmt::format("one {}", noun) : fmt::format("{} {}s", count, noun);
+}
+
+void Stage::begin(Setting setting) {
+  setting_ = std::move(setting);
+  state_ = {};
+  state_.keys.push_back(setting_.overwritten_key);
+  filter_.finish();  // These came while the gate was opening, and have passed.
+  filter_.set_election_time(setting_.election_time);
+  connect_all();
+  state_.gate = inject(composed::fault_on(setting_.nodes, "gate"));
+}
+
+// A step may change the rule, and the rule may end a step's wait. Each sees the other's result without delay.
+bool Stage::advance(Instant now) {
+  now_ = now;
+  for (const auto& [node, view] : parts_.views) {
+    if (view.status && view.status->leads()) last_led_term_ = std::max(last_led_term_, view.status->term.value_or(0));
+  }
+  const MessageFilter::IsSampled is_known = std::bind_front(&Stage::is_sampled, this);
+  filter_.advance(now, is_known);
+  script_.advance(now);
+  filter_.advance(now, is_known);
+  return script_.is_done();
+}
+
+void Stage::release_gate() {
+  filter_.finish();
+  connect_all();
+  nemesis().stop(state_.gate);
+}
+
+void Stage::end() {
+  clients().give_up();
+  release_gate();
+  for (const Id id : state_.faults) nemesis().stop(id);
+}
+
+GateOrders Stage::take_orders() {
+  GateOrders orders = filter_.take_orders();
+  orders.ask = std::exchange(to_ask_, {});
+  return orders;
+}
+
+Duration Stage::elections(double count) const {
+  return std::chrono::duration_cast<Duration>(count * setting_.election_time);
+}
+
+void Stage::await(Condition holds, Duration limit, composed::Script::Outcome next) {
+  script_.await(std::move(holds), limit, std::move(next));
+}
+
+void Stage::require(Condition holds, Duration limit, std::string otherwise) {
+  script_.await(std::move(holds), limit, [this, otherwise = std::move(otherwise)](bool has_happened) {
+    if (!has_happened) miss(otherwise);
+  });
+}
+
+void Stage::conclude(composed::TestResult result) {
+  state_.result = std::move(result);
+  script_.abandon();
+}
+
+void Stage::miss(std::string step) { conclude({Reach::missed, std::move(step)}); }
+
+void Stage::rule_out(std::string reason) { conclude({Reach::inapplicable, std::move(reason)}); }
+
+void Stage::tell(const std::string& sentence) { parts_.notes.push_back(composed::test_step_note(sentence)); }
+
+void Stage::connect(const Nodes& group) {
+  for (const NodeName& from : group) {
+    for (const NodeName& to : group) filter_.set_link({from, to}, Fate::pass);
+  }
+}
+
+void Stage::connect_only(const Nodes& group) {
+  filter_.cut_all();
+  connect(group);
+}
+
+void Stage::connect_all() {
+  Nodes all = setting_.nodes;
+  if (!setting_.spare.empty()) all.push_back(setting_.spare);
+  connect_only(all);
+}
+
+// The world bounds each of its steps.
+void Stage::await_fault(Id id) {
+  await([this, id] { return nemesis().is_settled(id); }, Duration::max());
+}
+
+Stage::Id Stage::inject(const Fault& fault) {
+  const Id id = state_.faults.emplace_back(nemesis().start(fault));
+  await_fault(id);
+  require([this, id] { return nemesis().has_succeeded(id); }, {},
+          fmt::format("the fault '{}' could not be injected", fault.kind));
+  return id;
+}
+
+Stage::Id Stage::start_action(const std::string& name, const NodeName& node) {
+  return nemesis().start(composed::fault_on({node}, "action", {{"name", name}}), Duration());
+}
+
+// Each write that stays indeterminate doubles the states that a check must keep for its key.
+void Stage::send_writes(const NodeName& node, int count, composed::ClientRequest::Effort effort) {
+  constexpr int most_per_key = 3, most_audited = 6;
+  std::uint64_t key = 0;
+  for (int n = 0; n < count; ++n) {
+    if (n % most_per_key == 0) {
+      key = clients().fresh_key();
+      if (n < most_audited || n + most_per_key >= count) state_.keys.push_back(key);
+    }
+    clients().send({composed::ClientRequest::Kind::append, key, node, effort});
+  }
+}
+
+const NodeStatus& Stage::status(const NodeName& node) const {
+  static const NodeStatus unknown;
+  const auto view = parts_.views.find(node);
+  if (view == parts_.views.end() || !view->second.is_up) return unknown;
+  const std::optional<NodeStatus>& sample = view->second.status;
+  return sample ? *sample : unknown;
+}
+
+std::int64_t Stage::commit(const NodeName& node) const {
+  return status(node).commit.value_or(status(node).applied.value_or(0));
+}
+
+std::optional<DiskActivity> Stage::disk(const NodeName& node) const {
+  return parts_.views.contains(node) ? parts_.views.at(node).disk : std::nullopt;
+}
+
+bool Stage::is_sampled(const NodeName& node, Instant since) {
+  constexpr Duration between_requests = std::chrono::milliseconds(7);
+  const auto view = parts_.views.find(node);
+  if (view == parts_.views.end() || !view->second.is_up || view->second.sampled >= since) return true;
+  Instant& asked = asked_[node];
+  if (asked < since || now_ - asked >= between_requests) {
+    asked = now_;
+    to_ask_.push_back(node);
+  }
+  return false;
+}
+
+void Stage::look(const NodeName& node) {
+  then([this, node] { await([this, node, since = now_] { return is_sampled(node, since); }, elections(0.5)); });
+}
+
+void Stage::let_react(const NodeName& node, Duration more) {
+  sleep(elections(0.03) + more);
+  if (!state_.absences.contains(node)) look(node);
+}
+
+// A status that comes from a log may say nothing until the node hears of a leader, so there the sample alone counts.
+void Stage::await_start(const NodeName& node) {
+  then([this, node] {
+    const auto has_started = [this, node, since = now_] {
+      if (!parts_.views.contains(node) || !parts_.views.at(node).is_up || !is_sampled(node, since)) return false;
+      return !status(node).role.empty() || now_ - since >= elections(1);
+    };
+    require(has_started, setting_.recovery_limit, node + " did not start");
+  });
+}
+
+const NodeStatus& Stage::poll(const NodeName& node) {
+  is_sampled(node, now_ - elections(0.1));
+  return status(node);
+}
+
+}  // namespace faultline::suite

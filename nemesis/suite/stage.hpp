@@ -1,0 +1,147 @@
+// Stage: what the steps of a test act on. The Player owns one, and lends it its nemesis, its clients and its views.
+//
+// A step does what can be done at once, and adds its waits here. A wait that ends in vain misses the test, and the
+// remaining steps are dropped. The stage finds nothing itself: the player's audits follow. Pure; one thread.
+#pragma once
+
+#include <faultline/nemesis.hpp>
+#include <faultline/node_view.hpp>
+
+#include "message_filter.hpp"
+#include "nemesis/episodes/situations.hpp"
+#include "nemesis/player/episode_clients.hpp"
+#include "nemesis/player/nemesis_calls.hpp"
+#include "nemesis/player/script.hpp"
+
+namespace faultline::suite {
+
+// The player's parts, which outlive the stage.
+struct PlayerParts {
+  composed::NemesisCalls& nemesis;
+  composed::EpisodeClients& clients;
+  const std::map<NodeName, NodeView>& views;
+  std::vector<Event>& notes;
+};
+
+// One play of a test.
+struct Setting {
+  ComposedEpisode episode;
+  Nodes nodes;  // the leader first
+  NodeName spare = {};
+  Duration election_time{}, recovery_limit{}, failover_limit{};
+  std::vector<std::string> files = {};  // see EpisodeFaults
+  std::vector<std::uint64_t> filler_keys = {};
+  std::uint64_t deleted_key = 0, overwritten_key = 0;  // both have a value
+  bool is_spare_free = false, sees_positions = false, do_followers_write = false;
+};
+
+// What the steps of one test tell each other, and the audits after them.
+struct TestState {
+  using Id = composed::NemesisCalls::Id;
+  Id gate = 0;
+  std::vector<Id> faults;                         // they end with the test
+  std::vector<Id> member_changes;                 // they are undone after the audit
+  std::map<NodeName, Id> absences;                // the kill or pause of a node
+  std::set<NodeName> doubtful;                    // their removal was requested
+  std::set<NodeName> partitioned;                 // clients avoid them
+  bool has_voter = false, has_learner = false;    // the spare node
+  std::vector<std::uint64_t> keys;                // that were written; the last is the one that steps read
+  std::map<NodeName, std::int64_t> commit_marks;  // a leader's commit index when it won, or last took a write
+  composed::TestResult result = {composed::TestResult::Reach::reached};
+};
+
+// The usual sizes of the messages of an idle cluster.
+struct Heartbeats {
+  std::size_t request = 0, reply = 0;
+};
+
+class Stage {
+ public:
+  using Condition = std::function<bool()>;
+  using Id = composed::NemesisCalls::Id;
+
+  explicit Stage(PlayerParts parts) : parts_(parts) {}
+
+  // --- for the player ---
+  // Engages the gate, with all links open. The steps follow by then().
+  void begin(Setting setting);
+  // Takes the steps that are due, and returns whether the last has ended.
+  bool advance(Instant now);
+  // Opens the gate, and stops the faults except for member changes. The player awaits that.
+  void end();
+  GateOrders take_orders();
+
+  // --- for the steps ---
+  MessageFilter& filter() { return filter_; }
+  TestState& state() { return state_; }
+  Heartbeats& heartbeats() { return heartbeats_; }
+  [[nodiscard]] composed::NemesisCalls& nemesis() const { return parts_.nemesis; }
+  [[nodiscard]] composed::EpisodeClients& clients() const { return parts_.clients; }
+  [[nodiscard]] const Setting& setting() const { return setting_; }
+  [[nodiscard]] Instant now() const { return now_; }
+  [[nodiscard]] Duration elections(double count) const;
+  // A limit of so many election times, and a little more for a busy machine.
+  [[nodiscard]] Duration patience(double count) const { return elections(count) + std::chrono::seconds(1); }
+
+  void then(std::function<void()> step) { script_.then(std::move(step)); }
+  void sleep(Duration time) { script_.sleep(time); }
+  void await(Condition holds, Duration limit, composed::Script::Outcome next = {});
+  // Misses the test unless the condition holds in time.
+  void require(Condition holds, Duration limit, std::string otherwise);
+  void miss(std::string step);
+  void rule_out(std::string reason);
+  // Adds a sentence to the steps that a report shows.
+  void tell(const std::string& sentence);
+
+  // Opens the links within the group.
+  void connect(const Nodes& group);
+  void connect_only(const Nodes& group);
+  void connect_all();
+  void release_gate();
+  // Waits for the fault's start, and misses the test if that fails.
+  Id inject(const Fault& fault);
+  void await_fault(Id id);
+  // Does not wait.
+  Id start_action(const std::string& name, const NodeName& node);
+  // Appends to keys that no other step writes, so that no later write hides a loss.
+  void send_writes(const NodeName& node, int count, composed::ClientRequest::Effort effort);
+
+  // The last sample; an empty one of a node that is down.
+  [[nodiscard]] const NodeStatus& status(const NodeName& node) const;
+  [[nodiscard]] std::int64_t term(const NodeName& node) const { return status(node).term.value_or(0); }
+  [[nodiscard]] std::int64_t commit(const NodeName& node) const;
+  [[nodiscard]] std::optional<DiskActivity> disk(const NodeName& node) const;
+  // The highest term in which a node was seen to lead.
+  [[nodiscard]] std::int64_t last_led_term() const { return last_led_term_; }
+  // Waits for a new sample of the node.
+  void look(const NodeName& node);
+  // Gives the node a moment for what it was just sent. A busy node is slow to give its status too.
+  void let_react(const NodeName& node, Duration more = {});
+  // Waits until a node that was started gives its status.
+  void await_start(const NodeName& node);
+  [[nodiscard]] bool sees_positions() const { return setting_.sees_positions; }
+  // The same as status(), for a condition: it has the node sampled more often than usual.
+  const NodeStatus& poll(const NodeName& node);
+
+ private:
+  bool is_sampled(const NodeName& node, Instant since);
+  void conclude(composed::TestResult result);
+
+  PlayerParts parts_;
+  Setting setting_;
+  TestState state_;
+  Heartbeats heartbeats_;
+  composed::Script script_;
+  MessageFilter filter_;
+  Instant now_ = {};
+  std::int64_t last_led_term_ = 0;
+  std::map<NodeName, Instant> asked_;
+  Nodes to_ask_;
+};
+
+// "n1, n2 and n3"
+std::string listed(Nodes nodes);
+// "one write", "3 writes"
+std::string several(int count, std::string_view noun);
+
+}  // namespace faultline::suite

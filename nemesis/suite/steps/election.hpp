@@ -1,0 +1,19 @@
+// An election within a group of nodes, which several steps hold.
+#pragma once
+
+#include <memory>
+
+#include "nemesis/suite/stage.hpp"
+
+namespace faultline::suite {
+
+struct Election {
+  NodeName winner;
+  std::set<NodeName> unseen;  // the last message of these nodes passed without their status
+};
+
+// Only the group talks, until one of its nodes leads a new term. The test is missed if none does. The result is complete
+// for the next step. At first only the favourite's requests arrive, if there is one.
+std::shared_ptr<Election> hold_election(Stage& stage, const Nodes& group, const NodeName& favourite = {});
+
+}  // namespace faultline::suite

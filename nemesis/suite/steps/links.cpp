@@ -1,0 +1,132 @@
+// The steps that say who may talk, and until when.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "nemesis/suite/scenario.hpp"
+#include "nemesis/suite/stage.hpp"
+
+namespace faultline::suite {
+
+void Scenario::silence() {
+  add([](Stage& stage) {
+    stage.filter().cut_all();
+    stage.tell("All links are cut.");
+  });
+}
+
+void Scenario::talk(const Group& group) {
+  add([group](Stage& stage) {
+    stage.connect_only(names_of(group));
+    stage.tell(fmt::format("Only {} can talk.", listed(names_of(group))));
+  });
+}
+
+void Scenario::talk_all() {
+  add([](Stage& stage) {
+    stage.connect_all();
+    stage.tell("All links work again.");
+  });
+}
+
+void Scenario::split(const Group& one_side, const Group& other_side) {
+  add([=](Stage& stage) {
+    stage.connect_only(names_of(one_side));
+    stage.connect(names_of(other_side));
+    stage.tell(
+        fmt::format("The network separates {} from {}.", listed(names_of(one_side)), listed(names_of(other_side))));
+  });
+}
+
+void Scenario::cut(const Node& a, const Node& b) {
+  add([=](Stage& stage) {
+    stage.filter().set_link({*a, *b}, Fate::lose);
+    stage.filter().set_link({*b, *a}, Fate::lose);
+    stage.tell(fmt::format("The link between {} is cut.", listed({*a, *b})));
+  });
+}
+
+void Scenario::hold(const Group& senders, const Group& receivers) {
+  add([=](Stage& stage) {
+    for (const Node& from : senders) {
+      for (const Node& to : receivers) stage.filter().set_link({*from, *to}, Fate::wait);
+    }
+    stage.tell(fmt::format("Messages from {} to {} are held.", listed(names_of(senders)), listed(names_of(receivers))));
+  });
+}
+
+void Scenario::resume_link(const Node& from, const Node& to) {
+  add([=](Stage& stage) {
+    stage.filter().set_link({*from, *to}, Fate::pass);
+    stage.tell(fmt::format("The messages from {} reach {}.", *from, *to));
+    stage.let_react(*to);
+  });
+}
+
+void Scenario::pass_replies(const Node& from, const Node& to) {
+  add([=](Stage& stage) {
+    stage.filter().set_link({*from, *to}, Fate::pass);
+    stage.filter().set_rule({[=](const Message& message) {
+      return message.from == *from && message.to == *to && !message.is_reply ? Fate::wait : Fate::pass;
+    }});
+    stage.tell(fmt::format("Only the replies of {} reach {}.", *from, *to));
+  });
+}
+
+void Scenario::lose_held() {
+  add([](Stage& stage) {
+    if (stage.filter().lose_waiting() > 0) stage.tell("The held messages are lost.");
+  });
+}
+
+void Scenario::talk_for(int messages, const Group& group) {
+  add([=](Stage& stage) {
+    const auto left = std::make_shared<int>(messages);
+    stage.connect_only(names_of(group));
+    stage.filter().set_rule({[left](const Message&) { return --*left >= 0 ? Fate::pass : Fate::wait; }});
+    const std::string both = listed(names_of(group));
+    stage.require([left] { return *left <= 0; }, stage.patience(3), both + " sent too few messages");
+    stage.then([=, &stage] {
+      stage.filter().freeze();
+      stage.tell(fmt::format("{} exchange {}.", both, several(messages, "message")));
+      stage.let_react(*group.front());
+    });
+  });
+}
+
+void Scenario::talk_until_commit(const Node& leader, const Node& follower) {
+  needs_.commit_index = true;
+  add([=](Stage& stage) {
+    if (!stage.sees_positions()) return stage.rule_out("the status has no commit index");
+    const std::int64_t before = stage.state().commit_marks[*leader];
+    const auto has_committed = [=, &stage] { return stage.commit(*leader) > before; };
+    stage.connect_only({*leader, *follower});
+    stage.filter().set_rule({[=](const Message&) { return has_committed() ? Fate::wait : Fate::pass; }, true});
+    // A leader that writes no entry of its own has nothing to commit until it is sent one.
+    stage.await(has_committed, stage.elections(1.5), [=, &stage](bool is_done) {
+      if (!is_done) stage.send_writes(*leader, 1, composed::ClientRequest::Effort::if_free);
+    });
+    stage.require(has_committed, stage.patience(4), fmt::format("{} committed nothing with {}", *leader, *follower));
+    stage.then([=, &stage] {
+      stage.filter().freeze();
+      stage.tell(fmt::format("{} talks to {} until its commit index rises from {} to {}, and no longer.", *leader,
+                             *follower, before, stage.commit(*leader)));
+    });
+  });
+}
+
+// Without positions in the status, an election time must do.
+void Scenario::await_catch_up(const Node& follower, const Node& leader) {
+  add([leader](Stage& stage) { stage.look(*leader); });
+  add([=](Stage& stage) {
+    if (!stage.sees_positions()) return stage.sleep(stage.elections(1));
+    const std::int64_t goal = stage.commit(*leader);
+    const auto is_level = [=, &stage] {
+      return stage.poll(*follower).applied.value_or(stage.commit(*follower)) >= goal;
+    };
+    stage.require(is_level, stage.patience(12), *follower + " did not catch up");
+    stage.then([=, &stage] { stage.tell(fmt::format("{} catches up to index {}.", *follower, goal)); });
+  });
+}
+
+}  // namespace faultline::suite

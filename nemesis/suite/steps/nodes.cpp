@@ -1,0 +1,122 @@
+// The steps that act on processes and disks.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "drawing/draw.hpp"
+#include "nemesis/episodes/episode_faults.hpp"
+#include "nemesis/suite/scenario.hpp"
+#include "nemesis/suite/stage.hpp"
+
+namespace faultline::suite {
+
+void Scenario::stop_node(const Node& node, const char* kind, const char* verb, const Value& parameters) {
+  add([=](Stage& stage) {
+    stage.state().absences[*node] =
+        stage.inject({.kind = kind, .nodes = {*node}, .grudge = {}, .parameters = parameters});
+    stage.then([=, &stage] { stage.tell(fmt::format("{} {}.", *node, verb)); });
+  });
+}
+
+void Scenario::kill(const Node& node) {
+  needs_.groups.insert("kill");
+  stop_node(node, "kill", "is killed");
+}
+
+void Scenario::pause(const Node& node) {
+  needs_.groups.insert("pause");
+  stop_node(node, "pause", "is paused");
+}
+
+void Scenario::cut_power(const Node& node) {
+  needs_.groups.insert("power");
+  stop_node(node, "kill", "loses power", Value::map({{"disk", "lose_unsynced"}}));
+}
+
+void Scenario::cut_power_during_writes(const Node& node, const Node& leader, bool tears) {
+  needs_.groups.insert({"power", "slow-sync"});
+  add([=](Stage& stage) {
+    const Fault loss = composed::fault_on(
+        {*node}, "kill", {{"disk", tears ? "torn" : "lose_unsynced"}, {"hold", exact(rounded(stage.elections(0.5)))}});
+    // The fault starts at once, and is awaited after the writes.
+    stage.sleep(stage.elections(0.08));
+    stage.then([=, &stage] { stage.send_writes(*leader, tears ? 12 : 2, composed::ClientRequest::Effort::if_free); });
+    stage.state().absences[*node] = stage.inject(loss);
+    stage.then([=, &stage] {
+      stage.tell(fmt::format("{} is sent writes while no sync of {} completes. Then {} loses power{}.", *leader, *node,
+                             *node, tears ? ", which may tear a write" : ""));
+    });
+  });
+}
+
+void Scenario::start(const Node& node) {
+  add([=](Stage& stage) {
+    const Stage::Id absence = stage.state().absences.extract(*node).mapped();
+    stage.nemesis().stop(absence);
+    stage.await_fault(absence);
+    stage.await_start(*node);
+    stage.then([=, &stage] { stage.tell(*node + " runs again."); });
+  });
+}
+
+void Scenario::restart(const Node& node) {
+  kill(node);
+  start(node);
+}
+
+void Scenario::compact(const Node& node) {
+  needs_.compaction = true;
+  add([=](Stage& stage) {
+    const std::string& action = stage.setting().episode.compaction;
+    if (action.empty()) return stage.rule_out("there is no action `snapshot`");
+    const Stage::Id request = stage.start_action(action, *node);
+    stage.await_fault(request);
+    stage.then([=, &stage] {
+      if (!stage.nemesis().has_succeeded(request)) return stage.miss(*node + " refused to take a snapshot");
+      stage.tell(*node + " takes a snapshot.");
+    });
+  });
+}
+
+void Scenario::age(const Node& node) {
+  if (has("compact")) compact(node);
+  if (has("restart")) restart(node);
+  if (has("power")) {
+    cut_power(node);
+    start(node);
+  }
+}
+
+void Scenario::fail_disk(const Node& node, const std::function<void()>& steps) {
+  needs_.groups.insert("disk");
+  const auto failure = std::make_shared<Stage::Id>();
+  add([=](Stage& stage) {
+    const Setting& setting = stage.setting();
+    std::vector<Value::Entry> parameters{{"call", "write"}};
+    if (!setting.files.empty()) parameters.emplace_back("file", Rng(setting.episode.seed).pick(setting.files));
+    *failure = stage.inject(composed::fault_on({*node}, "io_error", std::move(parameters)));
+    stage.then([=, &stage] { stage.tell(fmt::format("The disk of {} refuses writes.", *node)); });
+  });
+  steps();
+  add([=](Stage& stage) {
+    stage.nemesis().stop(*failure);
+    stage.await_fault(*failure);
+    stage.then([=, &stage] {
+      const Value errors = stage.nemesis().report(*failure).get("io_errors");
+      if (errors.is_null() || errors == Value(0)) return stage.miss(*node + " wrote nothing while its disk failed");
+      stage.tell(fmt::format("The disk of {} works again.", *node));
+    });
+    stage.await_start(*node);
+  });
+}
+
+void Scenario::slow_disks() {
+  needs_.groups.insert("disk");
+  add([](Stage& stage) {
+    const Duration latency = rounded(stage.elections(0.03));
+    stage.tell(fmt::format("Every disk takes {} for a call.", to_text(latency)));
+    stage.inject(composed::fault_on(stage.setting().nodes, "slow_disk", {{"latency", exact(latency)}}));
+  });
+}
+
+}  // namespace faultline::suite
