@@ -16,6 +16,7 @@ class ToyCluster {
   std::int64_t file_calls = 3;     // of every transition
   bool has_status = true;
   Availability::Level serving = Availability::Level::everywhere;  // as the first probe has seen it
+  bool shows_heartbeats = false;                                  // to the gate, whose orders change nothing
   std::string refused_kind;
   bool loses_restarted_nodes = false;  // they never catch up again
 
@@ -42,6 +43,10 @@ class ToyCluster {
       watch.advance(now_);
       elect_and_replicate();
       player.observe(views());
+      for (const char* node : {"n1", "n2", "n3"}) {
+        if (shows_heartbeats && has_fault(node, {"gate"}) && node != leader_)
+          player.see_message({.from = leader_, .to = node, .size = 10, .arrived = now_});
+      }
       for (const Event& event : player.advance(now_)) {
         if (record(event).type != EventType::invoke) continue;
         player.complete(record(event.process == nemesis_process ? perform(event) : serve(event)));

@@ -1,0 +1,56 @@
+// A replicated key-value store on its own Raft.
+package main
+
+import (
+	"flag"
+	"log"
+	"net/http"
+	"runtime/debug"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+var mistake = "none"
+
+func main() {
+	log.SetFlags(log.Ltime | log.Lmicroseconds)
+	debug.SetGCPercent(400)
+	o := Options{Net: newTransport(), Mu: new(sync.Mutex), Logf: log.Printf, Exit: func(why string) { log.Fatal(why) }}
+	flag.IntVar(&o.Self.ID, "id", 0, "a number from 1 that no other member has had")
+	flag.StringVar(&o.Self.Name, "name", "", "this node's name")
+	flag.StringVar(&o.Self.Addr, "advertise", "", "where peers reach this node (default: --peer)")
+	flag.IntVar(&o.SnapshotEvery, "snapshot-every", 1000, "entries between snapshots")
+	flag.IntVar(&o.Batch, "batch", 64, "most entries in one request")
+	flag.IntVar(&o.Chunk, "chunk", 65536, "most bytes of a snapshot in one request")
+	flag.BoolVar(&o.PreVote, "pre-vote", true, "ask before starting an election")
+	flag.StringVar(&mistake, "mistake", "none", "the planted mistake; see system.toml")
+	client := flag.String("client", "", "HOST:PORT to listen on for clients")
+	peer := flag.String("peer", "", "HOST:PORT to listen on for peers")
+	data := flag.String("data", "", "the data directory, which must exist")
+	bootstrap := flag.String("bootstrap", "", "the members of a new cluster: ID=NAME=HOST:PORT,...")
+	join := flag.Bool("join", false, "wait to be added, whatever --bootstrap says")
+	flag.Parse()
+	if *client == "" || *peer == "" || *data == "" || o.Self.Name == "" ||
+		min(o.Self.ID, o.SnapshotEvery, o.Batch, o.Chunk) < 1 {
+		flag.Usage()
+		log.Fatal("an option is missing or has a bad value")
+	}
+	if o.Self.Addr == "" {
+		o.Self.Addr = *peer
+	}
+	if *bootstrap != "" && !*join {
+		for _, text := range strings.Split(*bootstrap, ",") {
+			parts := strings.Split(text, "=")
+			id, _ := strconv.Atoi(parts[0])
+			if len(parts) != 3 || id < 1 {
+				log.Fatalf("bad member %q", text)
+			}
+			o.Bootstrap = append(o.Bootstrap, Member{ID: id, Name: parts[1], Addr: parts[2]})
+		}
+	}
+	o.Disk = osDisk(*data)
+	n := Start(o)
+	go func() { log.Fatal(http.ListenAndServe(*peer, peerHandler(n))) }()
+	log.Fatal(http.ListenAndServe(*client, clientHandler(n)))
+}

@@ -1,0 +1,167 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"time"
+)
+
+// A LeaderRequest is a write, a change of members, or, if empty, asks for a read index.
+type LeaderRequest struct {
+	Command *Command `json:",omitempty"`
+	Change  *Change  `json:",omitempty"`
+}
+
+type LeaderReply struct {
+	Outcome Outcome
+	Index   int `json:",omitempty"`
+}
+
+type waiter struct {
+	term    int
+	outcome Outcome
+}
+
+type session struct {
+	id  string
+	seq int
+}
+
+func (n *Node) Write(c Command) Outcome {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	n.Mu.Lock()
+	defer n.Mu.Unlock()
+	if len(n.idle) == 0 {
+		n.idle = append(n.idle, &session{id: fmt.Sprintf("%x", rand.Uint64())})
+	}
+	s := n.idle[len(n.idle)-1]
+	n.idle = n.idle[:len(n.idle)-1]
+	s.seq++
+	c.Session, c.Seq = s.id, s.seq
+	reply := n.askLeader(ctx, LeaderRequest{Command: &c})
+	n.idle = append(n.idle, s)
+	return reply.Outcome
+}
+
+func (n *Node) Read(key string) (value string, found bool, outcome Outcome) {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	n.Mu.Lock()
+	defer n.Mu.Unlock()
+	reply := n.askLeader(ctx, LeaderRequest{})
+	if reply.Outcome != Done || !n.await(ctx, func() bool { return n.applied >= reply.Index || mistake == "unapplied-read" }) {
+		return "", false, NotDone
+	}
+	value, found = n.kv.Data[key]
+	return value, found, Done
+}
+
+func (n *Node) ChangeMembers(c Change) Outcome {
+	ctx, cancel := context.WithTimeout(context.Background(), requestTimeout)
+	defer cancel()
+	n.Mu.Lock()
+	defer n.Mu.Unlock()
+	return n.askLeader(ctx, LeaderRequest{Change: &c}).Outcome
+}
+
+// askLeader tries whoever leads, until there is an answer or ctx ends.
+func (n *Node) askLeader(ctx context.Context, r LeaderRequest) LeaderReply {
+	failure := NotDone
+	for ctx.Err() == nil && n.await(ctx, func() bool { return n.leader.ID != 0 }) {
+		reign := n.reign
+		switch reply := n.attempt(ctx, r); reply.Outcome {
+		case Done, Refused:
+			return reply
+		case NotDone:
+			if mistake == "false-refusal" {
+				return reply
+			}
+		case Unknown:
+			failure = Unknown
+		}
+		pause, cancel := context.WithTimeout(ctx, 30*time.Millisecond)
+		n.await(pause, func() bool { return n.reign != reign })
+		cancel()
+	}
+	return LeaderReply{Outcome: failure}
+}
+
+func (n *Node) attempt(ctx context.Context, r LeaderRequest) (reply LeaderReply) {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+	if n.role == Leader {
+		return n.serve(ctx, r)
+	}
+	defer context.AfterFunc(n.reign, cancel)()
+	leader := n.leader
+	n.Mu.Unlock()
+	err := n.Net.Call(ctx, leader, "forward", r, &reply)
+	n.Mu.Lock()
+	if err != nil {
+		return LeaderReply{Outcome: Unknown}
+	}
+	return reply
+}
+
+func (n *Node) HandleForward(r LeaderRequest) LeaderReply {
+	ctx, cancel := context.WithTimeout(context.Background(), attemptTimeout)
+	defer cancel()
+	n.Mu.Lock()
+	defer n.Mu.Unlock()
+	return n.serve(ctx, r)
+}
+
+func (n *Node) serve(ctx context.Context, r LeaderRequest) LeaderReply {
+	switch {
+	case n.role != Leader:
+		return LeaderReply{Outcome: NotDone}
+	case r.Command != nil:
+		return LeaderReply{Outcome: n.propose(ctx, Entry{Command: r.Command})}
+	case r.Change != nil:
+		return LeaderReply{Outcome: n.changeMembers(ctx, *r.Change)}
+	}
+	return n.readIndex(ctx)
+}
+
+func (n *Node) propose(ctx context.Context, e Entry) Outcome {
+	if n.transfer != nil {
+		return NotDone
+	}
+	index, w := n.appendEntry(e), &waiter{n.term, Unknown}
+	n.waiters[index] = w
+	n.await(ctx, func() bool { return n.applied >= index || w.outcome == NotDone })
+	if n.waiters[index] == w {
+		delete(n.waiters, index)
+	}
+	return w.outcome
+}
+
+func (n *Node) readIndex(ctx context.Context) LeaderReply {
+	term := n.term
+	deposed := func() bool { return n.role != Leader || n.term != term }
+	leadsUntil := func(ready func() bool) bool {
+		return n.await(ctx, func() bool { return deposed() || ready() }) && !deposed()
+	}
+	established := func() bool {
+		return n.log.has(n.commit, term) || mistake == "early-read"
+	}
+	if !leadsUntil(established) {
+		return LeaderReply{Outcome: NotDone}
+	}
+	leased := func(id int) bool { return id == n.Self.ID || time.Since(n.peers[id].answeredAt) < electionMin }
+	if mistake == "unconfirmed-read" || mistake == "eager-vote" && n.config.majority(leased) {
+		return LeaderReply{Done, n.commit}
+	}
+	n.round++
+	index, round := n.commit, n.round
+	n.replicate()
+	confirmed := func() bool {
+		return n.config.majority(func(id int) bool { return id == n.Self.ID || n.peers[id].ackedRound >= round })
+	}
+	if !leadsUntil(confirmed) {
+		return LeaderReply{Outcome: NotDone}
+	}
+	return LeaderReply{Done, index}
+}

@@ -1,0 +1,131 @@
+package main
+
+type Snapshot struct {
+	Index, Term int
+	Config      Config
+	State       KV
+}
+
+// snapshotFile is a snapshot as it lies on disk.
+type snapshotFile struct {
+	index  int
+	config Config
+	data   []byte
+}
+
+type outgoingSnapshot struct {
+	snapshotFile
+	offset int
+}
+
+type incomingSnapshot struct {
+	term, index int // the sender's term
+	data        []byte
+}
+
+type ChunkRequest struct {
+	Term          int
+	Leader        Member
+	Index, Offset int
+	Data          []byte
+	Last          bool
+}
+
+type ChunkReply struct {
+	Term      int
+	Offset    int // of the chunk that is needed next
+	Installed bool
+}
+
+// Compact takes a snapshot now, and drops all entries that it covers.
+func (n *Node) Compact() {
+	n.Mu.Lock()
+	defer n.Mu.Unlock()
+	n.takeSnapshot(0)
+}
+
+// takeSnapshot leaves keep applied entries in the log, for peers that lag a little.
+func (n *Node) takeSnapshot(keep int) {
+	if n.applied > n.snapshot.index {
+		s := Snapshot{n.applied, n.log.at(n.applied).Term, n.configAt(n.applied), n.kv}
+		n.snapshot = snapshotFile{s.Index, s.Config, encode(s)}
+		n.log.save("snapshot", n.snapshot.data)
+	}
+	if base := n.applied - keep; base > n.log.base.Index {
+		n.log.rebase(base, n.log.at(base).Term)
+	}
+}
+
+func (n *Node) adopt(s Snapshot, data []byte) {
+	n.snapshot = snapshotFile{s.Index, s.Config, data}
+	n.kv.restore(s.State)
+	n.commit, n.applied = s.Index, s.Index
+}
+
+func (n *Node) sendChunk(p *progress, t ticket) {
+	if p.givenUp {
+		return
+	}
+	if p.sending == nil {
+		p.sending = &outgoingSnapshot{snapshotFile: n.snapshot}
+	}
+	s := p.sending
+	end := min(s.offset+n.Chunk, len(s.data))
+	r := ChunkRequest{n.term, n.Self, s.index, s.offset, s.data[s.offset:end], end == len(s.data)}
+	call(n, p.Member, "snapshot", r, func(reply ChunkReply, err error) {
+		if !n.answered(p, t, reply.Term, err) {
+			p.givenUp = mistake == "snapshot-once"
+			return
+		}
+		if reply.Installed {
+			n.matched(p, s.index)
+		} else if s.offset == r.Offset {
+			s.offset = min(reply.Offset, len(s.data))
+		}
+		n.replicate()
+	})
+}
+
+func (n *Node) HandleChunk(r ChunkRequest) ChunkReply {
+	n.Mu.Lock()
+	defer n.Mu.Unlock()
+	if r.Term < n.term {
+		return ChunkReply{Term: n.term}
+	}
+	n.becomeFollower(r.Term, r.Leader)
+	defer n.heardLeader()
+
+	in := n.incoming
+	if in == nil || in.term != r.Term || in.index != r.Index {
+		in = &incomingSnapshot{term: r.Term, index: r.Index}
+	}
+	if r.Offset != len(in.data) {
+		return ChunkReply{Term: n.term, Offset: len(in.data), Installed: r.Index <= n.commit}
+	}
+	in.data = append(in.data, r.Data...)
+	if !r.Last {
+		n.incoming = in
+		return ChunkReply{Term: n.term, Offset: len(in.data)}
+	}
+	n.incoming = nil
+	var s Snapshot
+	if !decode(in.data, &s) {
+		return ChunkReply{Term: n.term}
+	}
+	if mistake == "old-snapshot" {
+		n.kv.restore(s.State)
+	}
+	if s.Index > n.commit {
+		if mistake == "snapshot-without-config" {
+			s.Config = n.config
+		}
+		n.log.save("snapshot", in.data)
+		n.log.rebase(s.Index, s.Term)
+		n.adopt(s, in.data)
+		n.setConfig(n.configAt(n.log.last()))
+		n.notify()
+		n.Logf("installed snapshot %d from %s", s.Index, r.Leader.Name)
+	}
+	n.log.sync()
+	return ChunkReply{Term: n.term, Installed: true}
+}
