@@ -130,14 +130,17 @@ std::vector<SystemEvent> LocalCluster::take_events(Instant now) {
 
 Gate* LocalCluster::gate() { return cluster_->network->gate(); }
 
-void LocalCluster::request_status(const NodeName&) {
-  if (gate() != nullptr) gate()->announce();
+void LocalCluster::request_status(const NodeName& node) {
+  if (gate() == nullptr) return;
+  if (!cluster_->supervisor) return gate()->announce();
+  cluster_->supervisor->request_status(cluster_->index_of(node));
 }
 
 std::vector<NodeView> LocalCluster::view_nodes(Instant now) const {
+  const Instant steady = steady_now();
   std::vector<NodeView> views = cluster_->supervisor ? cluster_->supervisor->views() : std::vector<NodeView>();
   for (std::size_t node = 0; node < views.size(); ++node) {
-    views[node].sampled = now - (steady_now() - views[node].sampled);
+    views[node].sampled = now - (steady - views[node].sampled);
     if (const auto& disk = cluster_->nodes[node].disk) views[node].disk = disk->activity();
   }
   return views;

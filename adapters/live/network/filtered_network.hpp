@@ -48,6 +48,7 @@ class FilteredNetwork : public Network {
   [[nodiscard]] std::string describe_faults() const;
 
   const NetworkOptions options_;
+  const FilterTool tool_;
   std::string bridge_;  // the path of its namespace, if it is ours: netem works there
 
  private:
@@ -65,7 +66,6 @@ class FilteredNetwork : public Network {
   Result<void> probe_rules(Duration limit);
   [[nodiscard]] bool shapes_in_kernel() const;
 
-  FilterTool tool_;
   FilterTool queue_tool_ = FilterTool::nft;  // with queue_
   std::vector<Site> sites_;
   std::vector<PacketFilter> filters_;  // by node

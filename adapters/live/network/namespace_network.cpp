@@ -86,6 +86,18 @@ Result<void> NamespaceNetwork::connect_node(std::size_t index) {
   return {};
 }
 
+Result<void> NamespaceNetwork::lead_through_gate() {
+  std::vector<NodeNamespace> spaces;
+  for (std::size_t i = 0; i < options_.nodes.size(); ++i) spaces.push_back({namespace_path(node_space(i)), address(i)});
+  proxy_ = std::make_unique<Proxy>(Interception(tool_, spaces), options_.framer);
+  proxy_->submit_to(gate_, options_.nodes);
+  if (const auto started = proxy_->start(); !started) return started.error();
+  const auto queue_tool = choose_queue_tool();
+  if (!queue_tool) return {};  // few systems need it, and describe() says so
+  datagrams_ = std::make_unique<DatagramGate>(gate_, options_.nodes, std::move(spaces));
+  return datagrams_->start(queue_tool.value());
+}
+
 Result<void> NamespaceNetwork::set_up() {
   if (auto bridge = connect_bridge(); !bridge) return bridge;
   std::vector<Site> sites;
@@ -95,6 +107,9 @@ Result<void> NamespaceNetwork::set_up() {
         {.name_space = namespace_path(node_space(i)), .address = address(i), .bridge_port = bridge_port(i)});
   }
   if (auto installed = install(std::move(sites), harness_address); !installed) return installed;
+  if (options_.needs.gate) {
+    if (auto gated = lead_through_gate(); !gated) return gated;
+  }
   return take_baseline();
 }
 
@@ -124,6 +139,8 @@ Result<void> NamespaceNetwork::enter() const {
 }
 
 Result<void> NamespaceNetwork::tear_down() {
+  datagrams_.reset();
+  proxy_.reset();
   forget_rules();
   Result<void> outcome;
   for (auto it = created_.begin(); it != created_.end();) {
@@ -140,7 +157,11 @@ Result<void> NamespaceNetwork::tear_down() {
 }
 
 std::string NamespaceNetwork::describe() const {
-  return "each node in its own network namespace on a bridge; " + describe_faults();
+  std::string text = "each node in its own network namespace on a bridge; " + describe_faults();
+  if (!options_.needs.gate) return text;
+  const auto queue_tool = choose_queue_tool();
+  if (queue_tool) return text + "; TCP and UDP between nodes pass the gate";
+  return text + "; TCP between nodes passes the gate, but UDP does not: " + queue_tool.error().message;
 }
 
 }  // namespace faultline::live

@@ -10,6 +10,8 @@
 #include <faultline/live/leftovers.hpp>
 
 #include "filtered_network.hpp"
+#include "network/packets/datagram_gate.hpp"
+#include "network/proxy/proxy.hpp"
 
 namespace faultline::live {
 
@@ -23,6 +25,7 @@ class NamespaceNetwork final : public FilteredNetwork {
   [[nodiscard]] std::filesystem::path name_space(const NodeName& node) const override;
   Result<void> daemon_started(const NodeName&, pid_t) override { return {}; }
   [[nodiscard]] Result<void> can_cut_clients() const override { return {}; }
+  [[nodiscard]] Gate* gate() override { return options_.needs.gate ? &gate_ : nullptr; }
   [[nodiscard]] ClientRoute client_route(const NodeName& node, std::size_t worker) const override;
   Result<void> enter() const override;
   Result<void> tear_down() override;
@@ -36,8 +39,12 @@ class NamespaceNetwork final : public FilteredNetwork {
   Result<void> add_namespace(const std::string& name);
   Result<void> connect_bridge();
   Result<void> connect_node(std::size_t index);
+  Result<void> lead_through_gate();
 
   std::map<std::string, Leftovers::Id> created_;  // namespaces; the id is 0 without a journal
+  Gate gate_;
+  std::unique_ptr<Proxy> proxy_;             // only with the gate
+  std::unique_ptr<DatagramGate> datagrams_;  // likewise, and only if the kernel can queue packets
 };
 
 }  // namespace faultline::live

@@ -1,35 +1,60 @@
 #include "status_watch.hpp"
 
-#include "log_follower.hpp"
+#include <utility>
+
 #include "replicas/replicas.hpp"
 
 namespace faultline::live {
 
 StatusWatch::StatusWatch(StatusProbe probe, std::vector<NodePlace> places, Record record)
-    : probe_(std::move(probe)), record_(std::move(record)) {
+    : probe_(std::move(probe)), record_(std::move(record)), requested_(places.size()) {
   for (NodePlace& place : places) nodes_.push_back({.place = std::move(place)});
 }
 
-StatusWatch::~StatusWatch() {
+void StatusWatch::end() {
   for (std::jthread& thread : threads_) thread.request_stop();
+  threads_.clear();
 }
 
-void StatusWatch::begin(const std::function<bool()>& enter, Duration attempt_limit) {
+void StatusWatch::begin(const std::function<bool()>& enter, Duration attempt_limit, OnRequest on_request) {
   const std::lock_guard lock(mutex_);
+  on_request_ = std::move(on_request);
   has_begun_ = true;
   for (std::size_t node = 0; node < nodes_.size(); ++node) {
     if (nodes_[node].logged) take(nodes_[node], *nodes_[node].logged);
-    if (!probe_.ask) continue;
+    if (!probe_.ask && !on_request_.attempted) continue;
     threads_.emplace_back([this, enter, node, attempt_limit](const std::stop_token& stop) {
       if (enter()) poll(stop, node, attempt_limit);
     });
   }
 }
 
-// A node that has forgotten its term learns it again with the first heartbeat, so a new daemon is asked more often.
-void StatusWatch::poll(const std::stop_token& stop, std::size_t node, Duration attempt_limit) {
-  for (Duration pause{}; sleep_unless_stopped(stop, pause);)
-    pause = ask_once(node, attempt_limit) || probe_.in_log ? probe_.interval : probe_.interval / 5;
+void StatusWatch::request(std::size_t node) {
+  std::unique_lock lock(mutex_);
+  nodes_[node].is_requested = true;
+  lock.unlock();
+  requested_[node].notify_one();
+}
+
+void StatusWatch::poll(const std::stop_token& stop, std::size_t index, Duration attempt_limit) {
+  Node& node = nodes_[index];
+  std::unique_lock lock(mutex_);
+  while (!stop.stop_requested()) {
+    const bool is_requested = std::exchange(node.is_requested, false);
+    lock.unlock();
+    if (reads_logs()) {
+      const Instant began = steady_now();
+      on_request_.read_log(index);
+      const std::lock_guard relock(mutex_);
+      node.log_read = began;
+    }
+    const bool has_answered = probe_.ask && ask_once(index, attempt_limit);
+    if (is_requested) on_request_.attempted();
+    // A node that has forgotten its term learns it again with the first heartbeat, so a new daemon is asked more often.
+    const Duration pause = has_answered || probe_.in_log ? probe_.interval : probe_.interval / 5;
+    lock.lock();
+    requested_[index].wait_for(lock, stop, pause, [&node] { return node.is_requested; });
+  }
 }
 
 bool StatusWatch::ask_once(std::size_t index, Duration attempt_limit) {
@@ -137,17 +162,25 @@ std::vector<NodeName> StatusWatch::leaders() const {
   return names;
 }
 
+NodeView StatusWatch::view_of(const Node& node) const {
+  NodeView view{.name = node.place.name, .is_up = node.is_running, .status = node.answer, .sampled = node.asked};
+  if (!probe_.ask) {
+    // What a log says holds until it says something else. Only a waiting message cannot bear the delay of reading it.
+    view.status = node.logged;
+    view.sampled = reads_logs() ? node.log_read : steady_now();
+  } else if (reads_logs() && view.status && node.logged && (view.status->role.empty() || !view.status->term)) {
+    view.status->role = node.logged->role;
+    view.status->term = node.logged->term;
+    view.sampled = std::min(node.asked, node.log_read);
+  }
+  return view;
+}
+
 std::vector<NodeView> StatusWatch::views() const {
   const std::lock_guard lock(mutex_);
   std::vector<NodeView> views;
   views.reserve(nodes_.size());
-  for (const Node& node : nodes_) {
-    // What a log says holds until it says something else.
-    views.push_back({.name = node.place.name,
-                     .is_up = node.is_running,
-                     .status = probe_.ask ? node.answer : node.logged,
-                     .sampled = probe_.ask ? node.asked : steady_now()});
-  }
+  for (const Node& node : nodes_) views.push_back(view_of(node));
   return views;
 }
 

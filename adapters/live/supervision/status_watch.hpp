@@ -4,6 +4,7 @@
 // Thread rules: any thread; a lock inside, which is never held while a node is asked. Times are those of steady_now().
 #pragma once
 
+#include <condition_variable>
 #include <mutex>
 #include <set>
 #include <thread>
@@ -15,12 +16,21 @@ namespace faultline::live {
 class StatusWatch {
  public:
   using Record = std::function<void(SystemEvent)>;
+  // What request() needs. Both are called in the node's thread, without the lock.
+  struct OnRequest {
+    std::function<void(std::size_t node)> read_log;  // passes all that is in the log by now to read_line()
+    std::function<void()> attempted;
+  };
 
   StatusWatch(StatusProbe probe, std::vector<NodePlace> places, Record record);
-  ~StatusWatch();  // waits for the attempts in flight
+  ~StatusWatch() { end(); }
 
   // Nothing is recorded before: a container's log may begin with earlier starts. `enter` takes a thread into the client network.
-  void begin(const std::function<bool()>& enter, Duration attempt_limit);
+  void begin(const std::function<bool()>& enter, Duration attempt_limit, OnRequest on_request = {});
+  // Waits for the attempts in flight, and makes no more.
+  void end();
+  // Has the node sampled at once, or right after the attempt in flight. Never waits. REQUIRES: begin() got `on_request`.
+  void request(std::size_t node);
   // From now on, what the node says is said by a new daemon. REQUIRES: the old one is down, and its log has been read.
   void restart(std::size_t node, bool is_wiped);
   // Only a node that runs is asked: the address of one that is down may be another's.
@@ -61,16 +71,22 @@ class StatusWatch {
     Instant asked = {};                               // for that answer
     std::optional<std::int64_t> first_progress = {};  // in its present role and term
     bool has_advanced = false;                        // beyond that
+    bool is_requested = false;
+    Instant log_read = {};  // all that it had logged by then has been read
   };
 
   void poll(const std::stop_token& stop, std::size_t node, Duration attempt_limit);
+  [[nodiscard]] bool reads_logs() const { return probe_.in_log && on_request_.read_log; }
+  [[nodiscard]] NodeView view_of(const Node& node) const;
   // Whether the node has given an answer since its start.
   bool ask_once(std::size_t node, Duration attempt_limit);
   void take(Node& node, NodeStatus status);
 
   const StatusProbe probe_;
   const Record record_;
-  mutable std::mutex mutex_;  // guards the next three
+  OnRequest on_request_;
+  std::vector<std::condition_variable_any> requested_;  // by node
+  mutable std::mutex mutex_;                            // guards the next three
   std::vector<Node> nodes_;
   bool has_begun_ = false, has_samples_ = false, has_seen_leader_ = false;
   std::vector<std::jthread> threads_;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "gate/gate.hpp"
 #include "local/procfs.hpp"
 
 namespace faultline::live {
@@ -40,7 +41,13 @@ void Supervisor::follow_logs() {
 void Supervisor::begin() {
   oom_kills_ = count_oom_kills();
   for (const Watched& watched : nodes_) watched.log->catch_up(/*has_ended=*/false);
-  status_->begin([this] { return cluster_.network->enter().ok(); }, cluster_.options.attempt_limit);
+  StatusWatch::OnRequest on_request;
+  if (Gate* gate = cluster_.network->gate()) {
+    on_request = {.read_log = [this](std::size_t node) { nodes_[node].log->catch_up(/*has_ended=*/false); },
+                  .attempted = [gate] { gate->announce(); }};
+  }
+  status_->begin([this] { return cluster_.network->enter().ok(); }, cluster_.options.attempt_limit,
+                 std::move(on_request));
   thread_ = std::jthread([this](const std::stop_token& stop) { watch(stop); });
 }
 
@@ -51,6 +58,7 @@ void Supervisor::watch_logs(const std::shared_ptr<EventBoard>& board) {
 
 void Supervisor::end() {
   thread_ = {};
+  if (status_) status_->end();
   nodes_.clear();
   status_.reset();
 }

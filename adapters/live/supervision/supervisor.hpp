@@ -1,7 +1,7 @@
 // Supervisor: watches the daemons of a Cluster during a run. It records exits, fatal log lines, assertions and status
 // samples as SystemEvents, and restarts what has crashed. Private to adapters/live.
 //
-// Thread rules: take(), harness_error(), leads(), views() and known_leaders() from any thread; everything else under the cluster's lock, which the
+// Thread rules: take(), harness_error(), leads(), views(), request_status() and known_leaders() from any thread; everything else under the cluster's lock, which the
 // supervisor's own thread takes whenever it is free. Times are those of steady_now().
 #pragma once
 
@@ -84,6 +84,9 @@ class Supervisor {
   [[nodiscard]] std::vector<NodeView> views() const { return status_ ? status_->views() : std::vector<NodeView>(); }
   [[nodiscard]] std::vector<NodeName> known_leaders() const {
     return status_ ? status_->leaders() : std::vector<NodeName>();
+  }
+  void request_status(std::size_t node) {
+    if (status_) status_->request(node);
   }
   std::vector<SystemEvent> take();
   // A daemon has ended for a reason that is not the system's: a full disk, a port in use, no memory.

@@ -1,6 +1,8 @@
 // The status probe, the comparison of replicas, and the assertions of the Antithesis SDKs.
 #include <gtest/gtest.h>
 
+#include <semaphore>
+
 #include "adapters/live/replicas/replicas.hpp"
 #include "adapters/live/supervision/assertions.hpp"
 #include "adapters/live/supervision/status_watch.hpp"
@@ -65,6 +67,47 @@ TEST(StatusWatch, RecordsChangesWithTheirStartAndNothingFromBeforeTheRun) {
   EXPECT_EQ(recorded, (std::vector<std::string>{"1 slave in term 2, commit 1", "1 leader in term 3, commit 4",
                                                 "1 leader in term 3, commit 8", "1 leader in term 3, commit 6",
                                                 "2 slave in term 3, commit 0"}));
+}
+
+TEST(StatusWatch, ARequestDuringAnAttemptGetsALaterSample) {
+  std::counting_semaphore<> asked(0), may_answer(0), attempted(0);
+  std::int64_t term = 0;
+  const auto ask = [&](const NodePlace&, Duration, bool) -> Result<NodeStatus> {
+    asked.release();
+    may_answer.acquire();
+    return NodeStatus{.role = "follower", .term = ++term};
+  };
+  StatusWatch watch({.ask = ask, .interval = std::chrono::hours(1)}, {NodePlace{.name = "n1"}},
+                    [](const SystemEvent&) {});
+  watch.set_running(0, true);
+  watch.begin([] { return true; }, Duration(), {.attempted = [&] { attempted.release(); }});
+  asked.acquire();
+  const Instant requested = steady_now();
+  watch.request(0);
+  may_answer.release(2);
+  attempted.acquire();
+  EXPECT_GE(watch.views()[0].sampled, requested);
+  EXPECT_EQ(watch.views()[0].status.value().term, 2);
+}
+
+TEST(StatusWatch, AStatusFromALogIsAsOldAsTheLastReadOfIt) {
+  std::counting_semaphore<> attempted(0);
+  std::atomic<const char*> log = "now slave 1";
+  StatusWatch watch(
+      {.in_log = status_by_pattern(R"(now (?<role>\w+) (?<term>\d+))", "master"), .interval = std::chrono::hours(1)},
+      {NodePlace{.name = "n1"}}, [](const SystemEvent&) {});
+  watch.begin([] { return true; }, Duration(),
+              {.read_log = [&](std::size_t node) { watch.read_line(node, log.load()); },
+               .attempted = [&] { attempted.release(); }});
+  watch.request(0);
+  attempted.acquire();
+  log = "now master 2";
+  const Instant logged = steady_now();
+  EXPECT_LE(watch.views()[0].sampled, logged);
+  watch.request(0);
+  attempted.acquire();
+  EXPECT_GE(watch.views()[0].sampled, logged);
+  EXPECT_TRUE(watch.views()[0].status.value().leads());
 }
 
 std::optional<SystemEvent::Kind> kind_of_assertion(const std::string& type, bool must_hit, bool hit, bool condition) {

@@ -24,8 +24,8 @@ constexpr int receive_bytes = 8 << 20;
 using netlink::attribute;
 using netlink::bytes_of;
 
-std::string message(std::uint16_t type, std::uint16_t flags, std::string_view attributes) {
-  return netlink::request({.subsystem = NFNL_SUBSYS_QUEUE, .type = type, .flags = flags, .resource = queue_number},
+std::string message(std::uint16_t queue, std::uint16_t type, std::uint16_t flags, std::string_view attributes) {
+  return netlink::request({.subsystem = NFNL_SUBSYS_QUEUE, .type = type, .flags = flags, .resource = queue},
                           attributes);
 }
 
@@ -52,8 +52,9 @@ Error failed(const char* what) {
 
 }  // namespace
 
-Result<QueueSocket> QueueSocket::open(const std::string& name_space) {
+Result<QueueSocket> QueueSocket::open(const std::string& name_space, std::uint16_t number) {
   QueueSocket queue;
+  queue.number_ = number;
   int error = 0;
   const auto make = [&] {
     queue.netlink_ = Descriptor(::socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
@@ -101,7 +102,7 @@ Result<void> QueueSocket::configure() {
 
 // No rule is loaded yet, so that the only answer is the acknowledgement.
 Result<void> QueueSocket::command(std::uint16_t type, std::string_view attributes) {
-  const std::string text = message(type, NLM_F_ACK, attributes);
+  const std::string text = message(number_, type, NLM_F_ACK, attributes);
   if (::send(netlink_.get(), text.data(), text.size(), 0) < 0) return failed("send");
   const auto n = ::recv(netlink_.get(), buffer_.data(), buffer_.size(), 0);
   nlmsghdr header{};
@@ -134,7 +135,7 @@ void QueueSocket::verdict(std::uint32_t id, std::uint32_t verdict, std::string_v
   header.id = htonl(id);
   std::string attributes = attribute(NFQA_VERDICT_HDR, bytes_of(header));
   if (!instead.empty()) attributes += attribute(NFQA_PAYLOAD, instead);
-  const std::string text = message(NFQNL_MSG_VERDICT, 0, attributes);
+  const std::string text = message(number_, NFQNL_MSG_VERDICT, 0, attributes);
   // The kernel takes it at once; it fails only when the namespace is gone, and the packet with it.
   [[maybe_unused]] const auto n = ::send(netlink_.get(), text.data(), text.size(), 0);
 }

@@ -1,6 +1,6 @@
 // QueueSocket: one queue of packets of one network namespace, through netlink (nfnetlink_queue), and a raw socket that sends copies.
 //
-// Thread rules: one thread at a time.
+// Thread rules: one thread at a time, but any thread may call pass() and drop().
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ inline constexpr std::uint32_t copy_mark = 0x464c;  // of packets this process s
 class QueueSocket {
  public:
   // `name_space`: a path; empty: the calling thread's. The queue holds 16384 packets; what comes when it is full is dropped by the kernel.
-  static Result<QueueSocket> open(const std::string& name_space);
+  static Result<QueueSocket> open(const std::string& name_space, std::uint16_t number = queue_number);
 
   [[nodiscard]] int descriptor() const { return netlink_.get(); }
   // Every packet that has come, until none is left or `most` were read: an IPv4 packet with checksums filled in, and its number, which
@@ -37,6 +37,7 @@ class QueueSocket {
   Result<void> command(std::uint16_t type, std::string_view attributes);
   void verdict(std::uint32_t id, std::uint32_t verdict, std::string_view instead);
 
+  std::uint16_t number_ = queue_number;
   Descriptor netlink_;
   Descriptor raw_;
   std::string buffer_;

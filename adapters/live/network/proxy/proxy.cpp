@@ -5,13 +5,13 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/executor_work_guard.hpp>
-#include <boost/asio/experimental/awaitable_operators.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
 #include <poll.h>
+#include <sys/resource.h>
 
 #include <algorithm>
 #include <array>
@@ -21,6 +21,7 @@
 #include <span>
 
 #include "bypass.hpp"
+#include "gated_connection.hpp"
 #include "local/procfs.hpp"
 #include "local/spawn.hpp"
 #include "network/sounding.hpp"
@@ -32,7 +33,6 @@ namespace faultline::live {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
-using namespace asio::experimental::awaitable_operators;
 
 namespace {
 
@@ -44,6 +44,17 @@ constexpr std::chrono::milliseconds first_look_again(10);  // then twice as long
 constexpr std::size_t under_way_most = 4U << 20U;          // of one direction of a connection
 constexpr std::uint32_t client_network = (127U << 24U) | (64U << 16U);
 constexpr std::uint32_t client_bits = 22;
+constexpr std::size_t most_connections_of_a_link = 256;  // behind the suite's gate
+
+// How many connections may use up half of this process's descriptors. The usual limit of 1024 is raised first.
+std::size_t make_room_for_connections() {
+  constexpr rlim_t wanted = 4 * Gate::most_waiting;
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  const rlimit raised{.rlim_cur = std::min(wanted, limit.rlim_max), .rlim_max = limit.rlim_max};
+  if (limit.rlim_cur < wanted && ::setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
+  return std::min(wanted, limit.rlim_cur) / 4;
+}
 
 // Resets instead of closing in an orderly way: the other end must not take it for an end of stream.
 void abort_connection(tcp::socket& socket) {
@@ -76,6 +87,9 @@ struct Connection {
   bool is_probe = false;
   bool counted_cut = false;
   std::unique_ptr<Stream> forth, back;  // between nodes, once it is known whose it is
+  std::unique_ptr<GatedConnection> gated;
+  bool is_broken = false;  // one direction of a gated connection delivers nothing more
+  bool is_half_closed = false;
 };
 
 using ConnectionPointer = std::shared_ptr<Connection>;
@@ -116,6 +130,12 @@ struct Proxy::Core {
   asio::steady_timer opened;  // cancelled when a gate opens: wakes everybody who waits for one
   std::vector<std::weak_ptr<Connection>> connections;
   ProxyCounters counts;
+  std::optional<Interception> interception;
+  Gate* suite_gate = nullptr;
+  std::vector<NodeName> names;  // with that gate, as are the next three
+  std::size_t most_connections = 0;
+  std::uint64_t gated_connections = 0;
+  StreamRequests stream_requests;
 
   [[nodiscard]] bool is_closed(std::size_t from, std::size_t to) const {
     const std::size_t nodes = targets.size();
@@ -127,14 +147,19 @@ struct Proxy::Core {
   void gates_changed();
   void set_faults(const std::map<std::pair<std::size_t, std::size_t>, LinkFaults>& faults);
   void open_streams(Connection& connection);
+  Result<std::uint16_t> listen(std::size_t index);
+  std::optional<tcp::endpoint> intercept(Connection& connection) const;
+  bool admit(const ConnectionPointer& connection);
   [[nodiscard]] std::optional<std::size_t> owner(std::uint64_t inode) const;
 
   asio::awaitable<void> accept_loop(std::size_t node);
   asio::awaitable<void> serve(ConnectionPointer connection);
   asio::awaitable<std::optional<std::uint16_t>> attribute(ConnectionPointer connection);
   asio::awaitable<void> wait_for_gates(std::size_t from, std::size_t to, bool both);
-  asio::awaitable<bool> connect(ConnectionPointer connection, std::uint16_t port);
+  asio::awaitable<bool> connect(ConnectionPointer connection, tcp::endpoint target);
   asio::awaitable<void> pump(ConnectionPointer connection, bool forth);
+  asio::awaitable<void> end_stream(ConnectionPointer connection, bool forth, error_code reason);
+  asio::awaitable<bool> forward_gated(ConnectionPointer connection, bool forth, std::span<const char> bytes);
   asio::awaitable<error_code> forward(ConnectionPointer connection, bool forth, std::span<const char> bytes);
   asio::awaitable<error_code> pass(ConnectionPointer connection, bool forth, std::span<Parcel> parcels);
   asio::awaitable<void> wait_until_free(LinkIndex link);
@@ -176,7 +201,7 @@ void Proxy::Core::set_faults(const std::map<std::pair<std::size_t, std::size_t>,
 
 void Proxy::Core::open_streams(Connection& connection) {
   const std::size_t nodes = targets.size();
-  if (connection.from >= nodes) return;
+  if (connection.from >= nodes || interception) return;
   const auto framer = [&]() -> std::unique_ptr<Framer> {
     if (connection.is_probe) return std::make_unique<ProbeFramer>();
     return make_framer ? make_framer() : nullptr;
@@ -204,6 +229,53 @@ std::optional<std::size_t> Proxy::Core::owner(std::uint64_t inode) const {
   return std::nullopt;
 }
 
+Result<std::uint16_t> Proxy::Core::listen(std::size_t index) {
+  if (interception) {
+    auto socket = interception->listen(index);
+    if (!socket) return socket.error();
+    listeners.push_back(std::make_shared<tcp::acceptor>(context, tcp::v4(), socket.value().release()));
+  } else {
+    listeners.push_back(std::make_shared<tcp::acceptor>(context, tcp::endpoint(asio::ip::address_v4::loopback(), 0)));
+  }
+  asio::co_spawn(context, accept_loop(index), asio::detached);
+  return listeners.back()->local_endpoint().port();
+}
+
+// Where a redirected connection was going. Sets its receiver, and opens the socket that leads there.
+std::optional<tcp::endpoint> Proxy::Core::intercept(Connection& connection) const {
+  const auto destination = interception->destination_of(connection.source.native_handle());
+  Descriptor socket = interception->open_socket(connection.from);
+  if (!destination || !socket) return std::nullopt;
+  error_code error;
+  connection.target.assign(tcp::v4(), socket.get(), error);
+  if (error) return std::nullopt;
+  (void)socket.release();
+  connection.to = destination->node;
+  return tcp::endpoint(asio::ip::address_v4(destination->address), destination->port);
+}
+
+// False if there are too many. A kept request holds its descriptors, however long ago its sender gave up.
+bool Proxy::Core::admit(const ConnectionPointer& connection) {
+  const std::size_t from = connection->from, to = connection->to;
+  if (suite_gate != nullptr && from < names.size() && from != to && !connection->is_probe) {
+    std::erase_if(connections, [](const auto& other) { return other.expired(); });
+    const auto shares_link = [&](const auto& weak) {
+      const ConnectionPointer other = weak.lock();
+      return other->from == from && other->to == to;
+    };
+    const bool is_link_full =
+        connections.size() >= most_connections_of_a_link &&
+        std::cmp_greater_equal(std::ranges::count_if(connections, shares_link), most_connections_of_a_link);
+    if (is_link_full || connections.size() >= most_connections) return false;
+    suite::GatedMessage request{.from = names[from], .to = names[to], .connection = ++gated_connections};
+    connection->gated = std::make_unique<GatedConnection>(context, *suite_gate, std::move(request),
+                                                          Handshakes(stream_requests, make_framer));
+  }
+  connections.push_back(connection);
+  open_streams(*connection);
+  return true;
+}
+
 // Waits for connections until the proxy stops and closes the listener.
 asio::awaitable<void> Proxy::Core::accept_loop(std::size_t node) {
   const auto listener = listeners[node];
@@ -218,6 +290,7 @@ asio::awaitable<void> Proxy::Core::accept_loop(std::size_t node) {
     auto connection = std::make_shared<Connection>(std::move(socket));
     connection->to = node % targets.size();
     if (node >= targets.size()) connection->from = targets.size();  // a client's
+    if (interception) connection->from = node;
     asio::co_spawn(context, serve(std::move(connection)), asio::detached);
   }
 }
@@ -262,13 +335,15 @@ asio::awaitable<void> Proxy::Core::wait_for_gates(std::size_t from, std::size_t 
   while (is_closed(from, to) || (both && is_closed(to, from))) co_await opened.async_wait(token);
 }
 
-asio::awaitable<bool> Proxy::Core::connect(ConnectionPointer connection, std::uint16_t port) {
+asio::awaitable<bool> Proxy::Core::connect(ConnectionPointer connection, tcp::endpoint target) {
   asio::steady_timer deadline(context, connect_limit);
-  const tcp::endpoint target(asio::ip::address_v4::loopback(), port);
-  auto race = co_await (connection->target.async_connect(target, token) || deadline.async_wait(token));
+  deadline.async_wait([connection](error_code cancelled) {
+    if (!cancelled) abort_connection(connection->target);
+  });
+  const auto [error] = co_await connection->target.async_connect(target, token);
   error_code ignored;
-  bypasses.proxy_connected(connection->to, connection->target.local_endpoint(ignored).port());
-  if (race.index() != 0 || std::get<0>(std::get<0>(race))) co_return false;
+  if (!interception) bypasses.proxy_connected(connection->to, connection->target.local_endpoint(ignored).port());
+  if (error) co_return false;
   connection->source.set_option(tcp::no_delay(true), ignored);
   connection->target.set_option(tcp::no_delay(true), ignored);
   connection->source.non_blocking(true, ignored);
@@ -277,20 +352,20 @@ asio::awaitable<bool> Proxy::Core::connect(ConnectionPointer connection, std::ui
 }
 
 asio::awaitable<void> Proxy::Core::serve(ConnectionPointer connection) {
-  const auto port = co_await attribute(connection);
-  if (!port) {
-    ++counts.unattributed_connections;
-    abort_connection(connection->source);
-    co_return;
+  std::optional<tcp::endpoint> target;
+  if (interception) {
+    target = intercept(*connection);
+  } else if (const auto port = co_await attribute(connection)) {
+    target.emplace(asio::ip::address_v4::loopback(), *port);
   }
-  connections.push_back(connection);
-  open_streams(*connection);
+  if (!target) ++counts.unattributed_connections;
+  if (!target || !admit(connection)) co_return abort_connection(connection->source);
   if (is_cut(*connection)) {
     count_cut(*connection);
     co_await wait_for_gates(connection->from, connection->to, true);
     if (gave_up(connection->source)) co_return abort_connection(connection->source);
   }
-  if (!co_await connect(connection, *port)) co_return abort_connection(connection->source);
+  if (!co_await connect(connection, *target)) co_return abort_connection(connection->source);
   asio::co_spawn(context, pump(connection, true), asio::detached);
   asio::co_spawn(context, pump(connection, false), asio::detached);
 }
@@ -421,36 +496,70 @@ asio::awaitable<error_code> Proxy::Core::pass_watched(ConnectionPointer connecti
   co_return co_await pass(connection, forth, rest);
 }
 
+// False if the message was lost, or its receiver is gone.
+asio::awaitable<bool> Proxy::Core::forward_gated(ConnectionPointer connection, bool forth,
+                                                 std::span<const char> bytes) {
+  GatedConnection& gated = *connection->gated;
+  const std::size_t handshake = gated.handshake_bytes(forth, {bytes.data(), bytes.size()});
+  const bool has_message = handshake < bytes.size();
+  if (has_message && suite_gate->is_engaged()) {
+    if (handshake > 0) {
+      if (co_await forward(connection, forth, bytes.first(handshake))) co_return false;
+      bytes = bytes.subspan(handshake);
+    }
+    if (!co_await gated.await_fate(forth, bytes.size())) {
+      co_await gated.delay_end(forth);
+      abort_connection(forth ? connection->target : connection->source);
+      co_return false;
+    }
+  }
+  if (has_message) gated.delivered(forth);
+  const error_code error = co_await forward(connection, forth, bytes);
+  co_return !error;
+}
+
+// Passes on an end of stream or a reset, behind all that is under way.
+asio::awaitable<void> Proxy::Core::end_stream(ConnectionPointer connection, bool forth, error_code reason) {
+  auto& to = forth ? connection->target : connection->source;
+  if (Stream* stream = forth ? connection->forth.get() : connection->back.get(); stream != nullptr) {
+    auto rest = stream->cutter.rest();
+    enter_lane(connection, forth, rest);
+    while (stream->draining) co_await stream->moved.async_wait(token);
+  }
+  if (connection->gated) co_await connection->gated->delay_end(forth);
+  co_await wait_for_gates(forth ? connection->from : connection->to, forth ? connection->to : connection->from, false);
+  connection->is_half_closed = true;
+  if (reason != asio::error::eof || connection->is_broken) co_return abort_connection(to);
+  error_code ignored;
+  to.shutdown(tcp::socket::shutdown_send, ignored);
+}
+
 // One direction of a connection, until it ends: idle reads last as long as the two ends want, at most until the proxy stops.
 asio::awaitable<void> Proxy::Core::pump(ConnectionPointer connection, bool forth) {
   auto& from = forth ? connection->source : connection->target;
-  auto& to = forth ? connection->target : connection->source;
-  const std::size_t i = forth ? connection->from : connection->to;
-  const std::size_t j = forth ? connection->to : connection->from;
-  std::vector<char> chunk(chunk_bytes);
-  for (;;) {
-    auto [read_error, n] = co_await from.async_read_some(asio::buffer(chunk), token);
-    if (read_error) {
-      if (Stream* stream = forth ? connection->forth.get() : connection->back.get(); stream != nullptr) {
-        auto rest = stream->cutter.rest();
-        enter_lane(connection, forth, rest);
-        while (stream->draining) co_await stream->moved.async_wait(token);
-      }
-      co_await wait_for_gates(i, j, false);
-      error_code ignored;
-      if (read_error == asio::error::eof) {
-        to.shutdown(tcp::socket::shutdown_send, ignored);
-      } else {
-        abort_connection(to);
-      }
-      co_return;
-    }
-    if (co_await forward(connection, forth, std::span<const char>(chunk.data(), n))) {
-      co_await wait_for_gates(j, i, false);  // the news that the receiver is gone travels the other way
-      abort_connection(from);
-      co_return;
+  const auto chunk = std::make_unique_for_overwrite<std::array<char, chunk_bytes>>();
+  for (bool is_delivered = true; is_delivered;) {
+    auto [read_error, n] = co_await from.async_read_some(asio::buffer(*chunk), token);
+    if (read_error) co_return co_await end_stream(connection, forth, read_error);
+    const std::span<const char> bytes(chunk->data(), n);
+    if (connection->gated) {
+      is_delivered = co_await forward_gated(connection, forth, bytes);
+    } else {
+      const error_code error = co_await forward(connection, forth, bytes);
+      is_delivered = !error;
     }
   }
+  if (connection->gated && !connection->is_half_closed && !connection->is_broken) {
+    // The other direction delivers what it has, finds its socket dead, and resets this one. The sender must not block meanwhile.
+    connection->is_broken = true;
+    for (;;) {
+      const auto discarded = co_await from.async_read_some(asio::buffer(*chunk), token);
+      if (std::get<error_code>(discarded)) co_return;
+    }
+  }
+  // The news that the receiver is gone travels the other way.
+  co_await wait_for_gates(forth ? connection->to : connection->from, forth ? connection->from : connection->to, false);
+  abort_connection(from);
 }
 
 Proxy::Proxy(std::vector<std::uint16_t> targets, std::vector<std::uint16_t> clients, MakeFramer framer)
@@ -458,18 +567,30 @@ Proxy::Proxy(std::vector<std::uint16_t> targets, std::vector<std::uint16_t> clie
   FL_ASSERT(clients_.empty() || clients_.size() == targets_.size());
 }
 
+Proxy::Proxy(Interception interception, MakeFramer framer)
+    : targets_(interception.size()), framer_(std::move(framer)), interception_(std::move(interception)) {}
+
 Proxy::~Proxy() { stop(); }
+
+void Proxy::submit_to(Gate& gate, std::vector<NodeName> names) {
+  FL_ASSERT(!core_);
+  gate_ = &gate;
+  names_ = std::move(names);
+}
 
 Result<std::vector<std::uint16_t>> Proxy::start() {
   FL_ASSERT(!core_);
   core_ = std::make_unique<Core>(targets_, clients_, framer_);
+  core_->interception = std::exchange(interception_, std::nullopt);
+  core_->suite_gate = gate_;
+  core_->names = names_;
+  if (gate_ != nullptr) core_->most_connections = make_room_for_connections();
   std::vector<std::uint16_t> ports;
   try {
     for (std::size_t node = 0; node < targets_.size() + clients_.size(); ++node) {
-      const tcp::endpoint any(asio::ip::address_v4::loopback(), 0);
-      core_->listeners.push_back(std::make_shared<tcp::acceptor>(core_->context, any));
-      ports.push_back(core_->listeners.back()->local_endpoint().port());
-      asio::co_spawn(core_->context, core_->accept_loop(node), asio::detached);
+      const auto port = core_->listen(node);
+      if (!port) return port.error();
+      ports.push_back(port.value());
     }
     thread_ = std::thread([core = core_.get()] { core->context.run(); });
   } catch (const boost::system::system_error& e) {  // whose what() names a source file of the library
@@ -484,6 +605,7 @@ void Proxy::stop() {
   if (!core_) return;
   core_->context.stop();
   if (thread_.joinable()) thread_.join();
+  if (gate_ != nullptr) gate_->release();  // no waiting message may outlive its connection
   core_.reset();
 }
 

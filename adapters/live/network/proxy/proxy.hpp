@@ -18,6 +18,10 @@
 // The source of a connection between nodes is the node whose process group owns the other end of the socket, looked up in /proc. What nobody is found to own is reset:
 // letting it pass could leak through a cut. So a connection whose opener closes it within the millisecond before that look is lost.
 //
+// With the Gate of the Raft suite (submit_to), each read between nodes first waits there, and the next one in its direction waits
+// behind it. A lost message resets its connection, but only behind what still waits in the other direction. Nodes in network
+// namespaces use the proxy for this alone: there each listener belongs to a source (interception.hpp).
+//
 // Thread rules: the public calls may come from any thread, one at a time; each hands its work to the proxy's thread and waits for it.
 #pragma once
 
@@ -40,6 +44,8 @@
 #include <faultline/live/traffic.hpp>
 #include <faultline/result.hpp>
 
+#include "interception.hpp"
+
 namespace faultline::live {
 
 struct ProxyCounters {
@@ -58,10 +64,13 @@ class Proxy {
 
   // `targets`: the loopback ports nodes listen on for their peers; `clients`: those for clients, empty if clients need no listeners.
   Proxy(std::vector<std::uint16_t> targets, std::vector<std::uint16_t> clients, MakeFramer framer);
+  Proxy(Interception interception, MakeFramer framer);
   ~Proxy();
   Proxy(const Proxy&) = delete;
   Proxy& operator=(const Proxy&) = delete;
 
+  // The gate must outlive the proxy. `names` are those of the nodes. REQUIRES: start() has not been called.
+  void submit_to(Gate& gate, std::vector<NodeName> names);
   // Opens the listeners and starts the thread; the ports, by node, those for clients last.
   Result<std::vector<std::uint16_t>> start();
   // The address from which a worker's client connects.
@@ -93,6 +102,9 @@ class Proxy {
   std::vector<std::uint16_t> targets_;
   std::vector<std::uint16_t> clients_;
   MakeFramer framer_;
+  std::optional<Interception> interception_;
+  Gate* gate_ = nullptr;
+  std::vector<NodeName> names_;
   std::unique_ptr<Core> core_;
   std::thread thread_;
 };

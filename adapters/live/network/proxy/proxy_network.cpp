@@ -102,6 +102,7 @@ Result<void> ProxyNetwork::set_up() {
     more_ports_.push_back(std::move(port).value());
   }
   proxy_ = std::make_unique<Proxy>(std::move(targets), std::move(clients), options_.framer);
+  if (options_.needs.gate) proxy_->submit_to(gate_, options_.nodes);
   auto advertised = proxy_->start();
   if (!advertised) return advertised.error();
   advertised_ = std::move(advertised).value();

@@ -9,6 +9,7 @@
 
 #include <faultline/live/network.hpp>
 
+#include "gate/gate.hpp"
 #include "history/base/descriptor.hpp"
 #include "proxy.hpp"
 
@@ -34,6 +35,7 @@ class ProxyNetwork final : public Network {
   [[nodiscard]] Result<void> can_cut_clients() const override;
   [[nodiscard]] Result<void> can_watch_frames() const override;
   Result<void> watch(std::vector<FrameWatch> frames) override;
+  [[nodiscard]] Gate* gate() override { return options_.needs.gate ? &gate_ : nullptr; }
   [[nodiscard]] ClientRoute client_route(const NodeName& node, std::size_t worker) const override;
   Result<Sounding> sound(const NodeName& from, const NodeName& to, std::int64_t count, Duration pace,
                          Duration limit) override;
@@ -70,6 +72,7 @@ class ProxyNetwork final : public Network {
   std::vector<Port> client_ports_;
   std::vector<Port> more_ports_;  // those of one node beside each other
   std::vector<std::uint16_t> advertised_;
+  Gate gate_;
   std::unique_ptr<Proxy> proxy_;
   bool was_shaped_ = false;
   std::set<std::pair<std::size_t, std::size_t>> shaped_;  // since the last probe

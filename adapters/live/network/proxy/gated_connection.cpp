@@ -1,0 +1,57 @@
+#include "gated_connection.hpp"
+
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
+
+#include <algorithm>
+#include <utility>
+
+namespace faultline::live {
+
+namespace asio = boost::asio;
+
+GatedConnection::GatedConnection(asio::io_context& context, Gate& gate, suite::GatedMessage request,
+                                 Handshakes handshakes)
+    : context_(context),
+      gate_(gate),
+      request_(std::move(request)),
+      handshakes_(std::move(handshakes)),
+      forth_{.timer = asio::steady_timer(context)},
+      back_{.timer = asio::steady_timer(context)} {}
+
+asio::awaitable<bool> GatedConnection::await_fate(bool forth, std::size_t size) {
+  constexpr Duration longest_delay_of_end = std::chrono::milliseconds(50);
+  Direction& direction = forth ? forth_ : back_;
+  suite::GatedMessage message = request_;
+  if (!forth) std::swap(message.from, message.to);
+  message.is_reply = !forth && last_went_forth_;
+  message.size = size;
+  const auto submitted = std::chrono::steady_clock::now();
+  direction.timer.expires_at(asio::steady_timer::time_point::max());
+  gate_.submit(std::move(message), [&context = context_, &direction](bool passes) {
+    asio::post(context, [&direction, passes] {
+      direction.passes = passes;
+      direction.timer.cancel();
+    });
+  });
+  co_await direction.timer.async_wait(asio::as_tuple(asio::use_awaitable));
+  const auto now = std::chrono::steady_clock::now();
+  const auto end = now + std::min<Duration>(now - submitted, longest_delay_of_end);
+  if (direction.passes) direction.earliest_end = std::max(direction.earliest_end, end);
+  co_return direction.passes;
+}
+
+void GatedConnection::delivered(bool forth) {
+  last_went_forth_ = forth;
+  if (forth) handshakes_.request_delivered();
+}
+
+asio::awaitable<void> GatedConnection::delay_end(bool forth) {
+  Direction& direction = forth ? forth_ : back_;
+  if (direction.earliest_end <= std::chrono::steady_clock::now()) co_return;
+  direction.timer.expires_at(direction.earliest_end);
+  co_await direction.timer.async_wait(asio::as_tuple(asio::use_awaitable));
+}
+
+}  // namespace faultline::live

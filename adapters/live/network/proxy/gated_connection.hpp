@@ -1,0 +1,44 @@
+// GatedConnection: makes messages of what the fault proxy reads on one connection between nodes, and awaits their fates.
+//
+// It touches no socket. Only the proxy's thread uses it, with one coroutine for each direction; `forth` is the opener's.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include "gate/gate.hpp"
+#include "gate/handshakes.hpp"
+
+namespace faultline::live {
+
+class GatedConnection {
+ public:
+  // `request` names the connection, and the nodes of a message that goes forth.
+  GatedConnection(boost::asio::io_context& context, Gate& gate, suite::GatedMessage request, Handshakes handshakes);
+
+  // See Handshakes::read(). The rest of the read is a message.
+  std::size_t handshake_bytes(bool forth, std::string_view bytes) { return handshakes_.read(forth, bytes); }
+  // Submits a message, and returns whether it passes. The end of the fault `gate` bounds the wait.
+  boost::asio::awaitable<bool> await_fate(bool forth, std::size_t size);
+  // REQUIRES: it is called for each message that is delivered, also while the gate is not engaged.
+  void delivered(bool forth);
+  // Many servers drop a request whose connection has ended, so the end behind a late message is a little late too.
+  boost::asio::awaitable<void> delay_end(bool forth);
+
+ private:
+  struct Direction {
+    boost::asio::steady_timer timer;
+    bool passes = false;
+    boost::asio::steady_timer::time_point earliest_end = {};
+  };
+
+  boost::asio::io_context& context_;
+  Gate& gate_;
+  const suite::GatedMessage request_;
+  Handshakes handshakes_;
+  Direction forth_, back_;
+  bool last_went_forth_ = false;
+};
+
+}  // namespace faultline::live
