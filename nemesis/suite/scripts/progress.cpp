@@ -21,6 +21,21 @@ void failed_transfer(Scenario& t) {
   }
 }
 
+void repeated_transfer(Scenario& t) {
+  const auto [leader, a, b] = t.cluster();
+  t.hold({a, b}, {leader});
+  t.offer(leader, 3);  // No follower seems up to date, so each transfer has to wait.
+  for (int request = 0; request < 3; ++request) {
+    t.transfer(leader);
+    t.wait(0.25);
+  }
+  const Node successor = t.carry_on({a, b});
+  t.talk_all();
+  t.await_answers(leader);
+  t.await_catch_up(leader, successor);
+  t.elect(leader, {t.other({leader, successor})});
+}
+
 // The action does not say who is to lead next, so each follower is away in turn.
 void absent_heir(Scenario& t) {
   auto [leader, a, b] = t.cluster();
@@ -63,6 +78,13 @@ Topic progress_tests() {
        .advice = "Look at whether a transfer has a deadline, after which the leader takes writes again.",
        .variants = {"plain", "late"},
        .script = failed_transfer},
+      {.name = "repeated-transfer",
+       .title = "A transfer ends with its leader's term",
+       .story = "A leader is deposed while several transfers wait for a follower. Later it is elected again.",
+       .source = "Ongaro's thesis, section 3.10",
+       .advice = "Look at whether a leader that steps down forgets its transfer.",
+       .variants = {"plain"},
+       .script = repeated_transfer},
       {.name = "absent-heir",
        .title = "A transfer to an absent node ends",
        .story = "The leader is asked to hand over while a follower is cut off and clients write.",

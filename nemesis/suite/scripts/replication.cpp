@@ -18,6 +18,7 @@ void figure_8(Scenario& t) {
     t.talk_until_commit(first, third);
   }
   t.carry_on({rival, third});  // If the rival can win now, it overwrites what was committed.
+  t.await_answers(first);  // A retry of its writes would hide that.
 }
 
 void lost_at_commit(Scenario& t) {
@@ -74,7 +75,11 @@ void stale_tail(Scenario& t) {
   t.talk_all();
   t.await_catch_up(old, leader);
   t.age(old);
-  if (t.has("leads")) t.elect(old, {third});
+  if (t.has("leads")) {
+    t.await_answers(old);
+    t.await_catch_up(old, leader);
+    t.elect(old, {third});
+  }
 }
 
 void chain_of_leaders(Scenario& t) {

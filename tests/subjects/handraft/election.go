@@ -116,7 +116,7 @@ func (n *Node) becomeLeader() {
 
 // During a transfer the leader takes no writes, so that the target can catch up.
 type transfer struct {
-	to       int
+	to, term int
 	told     bool
 	deadline time.Time
 }
@@ -135,7 +135,7 @@ func (n *Node) Transfer(name string) Outcome {
 		m := members[(own+1+i)%len(members)]
 		if !m.Learner && m.ID != n.Self.ID && (name == "" || name == m.Name) {
 			n.Logf("handing leadership to %s", m.Name)
-			n.transfer = &transfer{to: m.ID, deadline: time.Now().Add(electionMax)}
+			n.transfer = &transfer{to: m.ID, term: n.term, deadline: time.Now().Add(electionMax)}
 			n.advanceTransfer()
 			return Done
 		}
@@ -150,9 +150,9 @@ func (n *Node) advanceTransfer() {
 	}
 	if p := n.peers[t.to]; p != nil && !t.told && p.match == n.log.last() {
 		t.told = true
-		call(n, p.Member, "timeout-now", TimeoutNowRequest{n.term}, func(struct{}, error) {})
+		call(n, p.Member, "timeout-now", TimeoutNowRequest{t.term}, func(struct{}, error) {})
 	}
-	if mistake == "endless-transfer" {
+	if mistake == "endless-transfer" || mistake == "kept-transfer" {
 		return
 	}
 	if time.Now().After(t.deadline) {

@@ -212,7 +212,10 @@ func (n *Node) becomeFollower(term int, leader Member) {
 		n.Logf("now follower in term %d", term)
 		n.resetTimer()
 	}
-	n.role, n.election, n.peers, n.transfer = Follower, nil, nil, nil
+	n.role, n.election, n.peers = Follower, nil, nil
+	if mistake != "kept-transfer" {
+		n.transfer = nil
+	}
 	n.setLeader(leader)
 }
 
