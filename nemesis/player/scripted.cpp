@@ -77,8 +77,7 @@ void Player::measure_transport() {
 
 suite::Setting Player::test_setting() const {
   Nodes nodes = options_.nodes;
-  faults_.chance("followers").shuffle(std::span(nodes));
-  std::ranges::stable_partition(nodes, [this](const NodeName& node) { return node == leader_; });
+  std::ranges::rotate(nodes, std::ranges::find(nodes, leader_));
   return {.episode = episode_,
           .nodes = nodes,
           .spare = options_.spares.empty() ? NodeName() : options_.spares.front(),

@@ -82,7 +82,8 @@ void MessageFilter::finish() {
 void MessageFilter::add(const GatedMessage& message) {
   const auto request = unanswered_.extract({message.to, message.from});
   const bool follows_request = !request.empty() && message.arrived - request.mapped() < election_time_ / 3;
-  entries_.push_back({.message = {message, message.is_reply || follows_request}, .since = message.arrived});
+  const bool answers = message.is_reply || (follows_request && !sees_replies());
+  entries_.push_back({.message = {message, answers}, .since = message.arrived});
 }
 
 std::optional<Fate> MessageFilter::decide(Entry& entry, const IsSampled& is_sampled) {

@@ -20,7 +20,7 @@ enum class Fate : std::uint8_t {
 };
 
 struct Message : GatedMessage {
-  bool answers = false;    // it is a reply, or closely follows a message in the other direction
+  bool answers = false;    // it is a reply; where those cannot be told, it closely follows a request
   bool is_unseen = false;  // the rule looks at the sender, whose status did not come in time
 };
 

@@ -38,7 +38,7 @@ class Scenario {
   int number(std::string_view word, int otherwise = 0);
 
   // --- the nodes ---
-  // The leader and its followers, all level. Every script begins with this.
+  // The leader and the nodes that follow it by name, all level. Every script begins with this.
   template <std::size_t size = 3>
   std::array<Node, size> cluster() {
     std::array<Node, size> nodes;
@@ -108,7 +108,7 @@ class Scenario {
   // The leader takes them, and nothing waits for the answers.
   void offer(const Node& leader, int count = 1);
   // The same for a node that may no longer lead.
-  void try_write(const Node& node);
+  void try_write(const Node& node, int count = 1);
   // The same for a follower. If it refuses, the variant does not apply.
   void forward(const Node& follower);
   // Small batches in quick succession, so that several requests are in flight. Nothing waits for the answers.

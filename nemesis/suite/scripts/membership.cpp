@@ -44,7 +44,25 @@ void overwritten_change(Scenario& t) {
   t.await_catch_up(old, leader);
 }
 
+// Three voters remain, so the leader and one of them are no majority.
+void leader_leaves_four(Scenario& t) {
+  const auto [leader, a, b] = t.cluster();
+  const Node c = t.add_voter();
+  t.await_catch_up(c, leader);
+  t.talk({leader, b, c});
+  t.hold({b, c}, {leader});
+  t.request_removal(leader, leader);
+  t.wait(0.3);
+  t.silence();
+  t.try_write(leader);
+  t.split({leader, a}, {b, c});
+  t.wait(2.5);
+  t.try_write(b);
+  t.try_write(c);
+}
+
 void removed_voter(Scenario& t) {
+  if (t.has("of-four")) return leader_leaves_four(t);
   const auto [leader, a, b] = t.cluster();
   t.talk({leader, a});
   t.request_removal(t.has("leader") ? leader : a, leader);  // From then on, the two are no majority.
@@ -66,7 +84,10 @@ void missed_change(Scenario& t) {
 
 void unwritten_change(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
-  t.fail_disk(leader, [&t, old = leader] { t.request_removal(old, old); });
+  t.fail_disk(leader, [&t, old = leader] {
+    t.request_removal(old, old);
+    t.wait(0.3);
+  });
   t.carry_on({a, b});
 }
 
@@ -102,7 +123,7 @@ Topic membership_tests() {
        .source = "Ongaro's thesis, section 4.2.2",
        .advice = "Look at whether a node that is being removed counts toward a majority, and at when a leader "
                  "steps down.",
-       .variants = {"leader", "plain"},
+       .variants = {"of-four", "leader", "plain"},
        .script = removed_voter},
       {.name = "missed-change",
        .title = "A returning node learns the members",

@@ -6,6 +6,7 @@ namespace {
 
 void failed_transfer(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
+  t.cut(a, b);  // An election would end the transfer.
   t.hold({leader}, {a, b});
   t.transfer(leader);
   t.wait(0.3);
@@ -38,19 +39,12 @@ void repeated_transfer(Scenario& t) {
 
 // The action does not say who is to lead next, so each follower is away in turn.
 void absent_heir(Scenario& t) {
-  auto [leader, a, b] = t.cluster();
-  for (int round = 0; round < t.number("rounds", 2); ++round) {
-    t.talk({leader, a});
-    t.transfer(leader);
-    t.write_steadily(leader, 0.3);
-    t.wait(0.5);
-    leader = t.carry_on({leader, a});
-    t.talk_all();
-    t.await_catch_up(b, leader);
-    leader = t.carry_on(t.all());
-    a = t.other({leader, a});
-    b = t.other({leader, a});
-  }
+  const auto [leader, a, b] = t.cluster();
+  const Node absent = t.has("other") ? b : a;
+  t.talk({leader, t.other({leader, absent})});
+  t.transfer(leader);
+  t.wait(0.5);
+  t.require_progress_without(absent);
 }
 
 void any_majority(Scenario& t) {
@@ -87,10 +81,10 @@ Topic progress_tests() {
        .script = repeated_transfer},
       {.name = "absent-heir",
        .title = "A transfer to an absent node ends",
-       .story = "The leader is asked to hand over while a follower is cut off and clients write.",
+       .story = "The leader is asked to hand over while a follower is cut off.",
        .source = "Ongaro's thesis, section 3.10",
        .advice = "Look at whether a transfer has a deadline, and at what it leaves behind.",
-       .variants = {"plain", "rounds-4"},
+       .variants = {"plain", "other"},
        .script = absent_heir},
       {.name = "any-majority",
        .title = "Any majority makes progress",

@@ -18,7 +18,7 @@ void figure_8(Scenario& t) {
     t.talk_until_commit(first, third);
   }
   t.carry_on({rival, third});  // If the rival can win now, it overwrites what was committed.
-  t.await_answers(first);  // A retry of its writes would hide that.
+  t.await_answers(first);      // A retry of its writes would hide that.
 }
 
 void lost_at_commit(Scenario& t) {
@@ -42,6 +42,7 @@ void old_acknowledgement(Scenario& t) {
     t.wait(0.3);
   }
   const Node successor = t.carry_on({a, b, c});
+  if (!t.has("late")) t.await_answers(leader);  // Retries would fill those indexes again.
   t.talk({leader, a, b, c});
   t.await_catch_up(leader, successor);  // The entries that the witness acknowledged are gone.
   const Node helper = t.other({leader, witness, successor});
@@ -76,7 +77,7 @@ void stale_tail(Scenario& t) {
   t.await_catch_up(old, leader);
   t.age(old);
   if (t.has("leads")) {
-    t.await_answers(old);
+    t.wait(1);  // Its clients' writes may be retried now.
     t.await_catch_up(old, leader);
     t.elect(old, {third});
   }
@@ -87,7 +88,7 @@ void chain_of_leaders(Scenario& t) {
   if (t.has("slow-disks")) t.slow_disks();
   t.silence();
   for (int round = 0; round < 3; ++round) {
-    t.try_write(leader);
+    t.try_write(leader, 3);
     const Node lost = leader;
     leader = t.elect({a, b});
     a = t.other({lost, leader});
@@ -99,11 +100,15 @@ void chain_of_leaders(Scenario& t) {
 
 void snapshot_install(Scenario& t) {
   const auto [first, absent, third] = t.cluster();
-  t.kill(absent);
+  const bool is_down = t.has("down");
+  t.talk({first, third});
+  if (is_down) t.kill(absent);
   t.outgrow(first, {third});
   if (!t.has("idle")) t.write(first, 2);  // These must be applied once, after the snapshot.
   if (t.has("leader-restart")) t.restart(first);
-  t.start(absent);
+  t.lose_held();
+  t.talk_all();
+  if (is_down) t.start(absent);
   t.await_catch_up(absent, third);
   t.age(absent);
 }
@@ -141,22 +146,22 @@ Topic replication_tests() {
        .source = "Raft paper, section 5.3",
        .advice = "Look at the consistency check, the truncation on disk, and the bound on a follower's commit "
                  "index.",
-       .variants = {"restart", "shared-12", "tail-60+snapshot", "shared-4+tail-1+leads", "tail-12+two-elections",
-                    "tail-60+snapshot+restart+leads", "plain"},
+       .variants = {"restart", "shared-12+two-elections", "tail-60+snapshot", "shared-4+tail-1+leads", "shared-12",
+                    "snapshot+restart+leads", "plain"},
        .script = stale_tail},
       {.name = "chain-of-leaders",
        .title = "Logs agree after a chain of short terms",
        .story = "Three leaders in a row take writes, and each is lost after a few messages.",
        .source = "Raft paper, figure 7",
        .advice = "Look at how a leader finds the last entry that a follower shares with it.",
-       .variants = {"messages-1", "messages-3", "messages-2+slow-disks"},
+       .variants = {"messages-4", "messages-1", "messages-2+slow-disks"},
        .script = chain_of_leaders},
       {.name = "snapshot-install",
        .title = "A snapshot brings the whole state",
        .story = "A follower misses writes and a deletion, and returns after the others have compacted their logs.",
        .source = "Raft paper, section 7",
        .advice = "Look at whether a snapshot has the state of its index, and replaces all that the follower had.",
-       .variants = {"plain", "idle+restart", "idle+leader-restart"},
+       .variants = {"plain", "idle+restart", "down+idle+leader-restart"},
        .script = snapshot_install},
   };
   return {"Replication", tests};

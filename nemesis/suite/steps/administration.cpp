@@ -17,7 +17,8 @@ void request_change(Stage& stage, const NodeName& leader, const Fault& change) {
   const auto is_taken = [=, &stage, before = stage.status(leader).members] {
     return stage.nemesis().is_settled(request) || stage.poll(leader).members != before;
   };
-  stage.await(is_taken, stage.elections(0.4));
+  constexpr Duration time_to_start_a_command = std::chrono::milliseconds(100);
+  stage.await(is_taken, stage.elections(0.3) + time_to_start_a_command);
 }
 
 }  // namespace

@@ -10,12 +10,16 @@
 namespace faultline::suite {
 namespace {
 
+bool says_candidate(const NodeStatus& status) {
+  return status.role.find("andidate") != std::string::npos || status.role.find("CANDIDATE") != std::string::npos;
+}
+
 // Whether a node that should only vote asks for votes itself. On a stream, a message that follows no request may also
 // open a connection.
 bool is_rival_request(Stage& stage, const Message& message) {
   if (message.answers) return false;
   const NodeStatus& sender = stage.status(message.from);
-  const bool is_active = sender.leads() || sender.role.find("andidate") != std::string::npos;
+  const bool is_active = sender.leads() || says_candidate(sender);
   return message.connection == 0 || stage.filter().sees_replies() || is_active ||
          stage.term(message.from) > stage.term(message.to);
 }
@@ -157,16 +161,19 @@ void Scenario::win_vote(const Node& candidate, const Node& voter, int messages_a
   });
 }
 
-// The first node that sends in a new term is its candidate. If the other follows it into that term, it has voted.
+// A node that answers in a new term has voted, unless it is a candidate of that term itself.
 Node Scenario::keep_vote(const Node& a, const Node& b, bool is_pre_vote) {
   Node candidate;
   add([=](Stage& stage) {
     const std::int64_t old_term = stage.last_led_term();
-    const auto candidates = std::make_shared<std::map<std::int64_t, NodeName>>();
+    const auto candidacies = std::make_shared<std::map<NodeName, std::int64_t>>();
     const auto fate = [=, &stage](const Message& message) {
       if (!(*candidate).empty()) return Fate::wait;
       const std::int64_t term = stage.term(message.from);
-      const bool is_vote = term > old_term && candidates->try_emplace(term, message.from).first->second == message.to;
+      const bool is_first_in_term = term > (*candidacies)[message.to];
+      if (term > old_term && (is_first_in_term || !message.answers || says_candidate(stage.status(message.from))))
+        (*candidacies)[message.from] = term;
+      const bool is_vote = term > old_term && term > (*candidacies)[message.from];
       if (!message.answers || !(is_vote || is_pre_vote)) return Fate::pass;
       *candidate = message.to;
       return Fate::keep;

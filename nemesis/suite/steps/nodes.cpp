@@ -106,7 +106,8 @@ void Scenario::fail_disk(const Node& node, const std::function<void()>& steps) {
       if (errors.is_null() || errors == Value(0)) return stage.miss(*node + " wrote nothing while its disk failed");
       stage.tell(fmt::format("The disk of {} works again.", *node));
     });
-    stage.await_start(*node);
+    // A node that may have been removed is not started again.
+    if (!stage.state().doubtful.contains(*node)) stage.await_start(*node);
   });
 }
 

@@ -104,10 +104,10 @@ void Scenario::offer(const Node& leader, int count) {
   });
 }
 
-void Scenario::try_write(const Node& node) {
+void Scenario::try_write(const Node& node, int count) {
   add([=](Stage& stage) {
-    stage.tell(*node + " is sent a write.");
-    send_unawaited(stage, *node, 1);
+    stage.tell(fmt::format("{} is sent {}.", *node, several(count, "write")));
+    send_unawaited(stage, *node, count);
   });
 }
 

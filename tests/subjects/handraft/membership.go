@@ -134,5 +134,13 @@ func (n *Node) changeMembers(ctx context.Context, change Change) Outcome {
 	default:
 		return Refused
 	}
+	if mistake == "config-before-write" {
+		// The entry is written again below, with the same index.
+		if _, err := n.log.wal.Write(encode(record{Entry{Index: n.log.last() + 1, Term: n.term}, n.log.synced})); err != nil {
+			n.config.Members = c.Members
+			n.becomeFollower(n.term, Member{})
+			return Refused
+		}
+	}
 	return n.propose(ctx, Entry{Config: &c})
 }

@@ -59,13 +59,6 @@ func (n *Node) appendEntry(e Entry) int {
 		e.Config.Index = e.Index
 		n.setConfig(*e.Config)
 	}
-	if mistake == "config-before-write" && e.Config != nil {
-		if _, err := n.log.wal.Write(encode(record{e, n.log.synced})); err != nil {
-			n.config.Index = n.commit
-			n.becomeFollower(n.term, Member{})
-			return e.Index
-		}
-	}
 	n.log.write(e)
 	if !n.flushing {
 		n.flushing = true

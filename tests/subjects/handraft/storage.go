@@ -118,13 +118,10 @@ func (s *Store) replace(name string, content []byte) File {
 	s.must(err)
 	_, err = f.Write(content)
 	s.must(err)
-	s.must(f.Sync())
-	s.must(s.disk.Rename(name+".tmp", name))
-	if mistake == "no-directory-sync" {
-		if name == "wal" && s.wal != nil {
-			return f
-		}
+	if mistake != "unsynced-snapshot" || name != "snapshot" || s.wal == nil {
+		s.must(f.Sync())
 	}
+	s.must(s.disk.Rename(name+".tmp", name))
 	s.must(s.disk.SyncDir())
 	return f
 }
