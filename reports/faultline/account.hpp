@@ -24,10 +24,23 @@ struct FindingAccount {
     std::vector<std::string> lines;
   };
 
+  struct Message {
+    std::string from, to;
+    Instant sent{}, ended{};
+    bool is_lost = false, was_kept = false;
+    std::string type = {}, body = {};  // empty unless the target can read its messages
+  };
+
   std::vector<Step> steps = {};    // in order of time; the last is the finding
   std::string episode = {};        // "episode 7: disruption=kill,…"; the steps of earlier ones are left out
   std::vector<Trial> trials = {};  // what it depends on
   std::vector<Clue> clues = {};
+  std::vector<Message> messages = {};  // some of those before each drawn step, in the order in which they were sent
+
+  [[nodiscard]] std::size_t first_drawn_step() const {
+    constexpr std::size_t most_drawn = 12;
+    return steps.size() > most_drawn ? steps.size() - most_drawn : 0;
+  }
 };
 
 }  // namespace faultline

@@ -32,19 +32,30 @@ void write_dependence(HtmlWriter& html, const FindingAccount& account) {
   html.close("table").close("section");
 }
 
+void write_message_bodies(HtmlWriter& html, const FindingAccount& account) {
+  if (std::ranges::all_of(account.messages, [](const auto& message) { return message.body.empty(); })) return;
+  html.open("figure", {{"class", "excerpt"}});
+  html.element("figcaption", {{"class", "legend"}}, "The messages in the picture; messages.jsonl has the others");
+  html.open("pre");
+  for (const FindingAccount::Message& message : account.messages) html.value(message_line(message)).line_break();
+  html.close("pre").close("figure").line_break();
+}
+
 }  // namespace
 
 void write_account(HtmlWriter& html, const ReportInput& input) {
-  constexpr std::size_t most_drawn = 12, most_folded = 500;
+  constexpr std::size_t most_folded = 500;
   const FindingAccount& account = input.account;
-  if (account.steps.size() < 2) return;
-  const std::size_t first = account.steps.size() - std::min(account.steps.size(), most_drawn);
+  if (account.steps.size() < 2 && account.messages.empty()) return;
+  const std::size_t first = account.first_drawn_step();
 
   html.open("section", {{"class", "wide"}}).open("figure");
   draw_lanes(html, *input.history, account, first);
-  html.element(
-      "figcaption", {{"class", "legend"}},
-      "Time is not to scale. Roles and positions are samples of the status probe. A shaded node is cut off or paused.");
+  std::string legend =
+      "Time is not to scale. Roles and positions are samples of the status probe. A shaded node is cut off or paused.";
+  if (!account.messages.empty())
+    legend += " Arrows are some of the messages before each step: × is a lost one, and a red one was held back.";
+  html.element("figcaption", {{"class", "legend"}}, legend);
   html.close("figure").close("section");
 
   html.open("div", {{"class", "evidence"}}).open("section").element("h2", {}, "What happened");
@@ -60,6 +71,7 @@ void write_account(HtmlWriter& html, const ReportInput& input) {
   html.close("section");
   write_dependence(html, account);
   html.close("div").line_break();
+  write_message_bodies(html, account);
   for (const FindingAccount::Clue& clue : account.clues) {
     html.open("figure", {{"class", "excerpt"}}).element("figcaption", {{"class", "legend"}}, clue.title).open("pre");
     for (const std::string& line : clue.lines) html.value(outside(line, 600)).line_break();

@@ -6,6 +6,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
+#include <map>
+#include <set>
 #include <span>
 
 #include "words.hpp"
@@ -16,7 +19,12 @@ namespace {
 class NodeLanes {
  public:
   NodeLanes(HtmlWriter& html, const History& history, const FindingAccount& account, std::size_t first)
-      : html_(html), steps_(std::span(account.steps).subspan(first)), first_(first), faults_(fault_records(history)) {
+      : html_(html),
+        steps_(std::span(account.steps).subspan(first)),
+        messages_(account.messages),
+        first_(first),
+        faults_(fault_records(history)),
+        lane_height_(messages_.empty() ? 62 : 92) {
     for (const FindingAccount::Step& step : steps_) {
       for (const std::string& node : step.nodes) lanes_[node];
     }
@@ -24,24 +32,27 @@ class NodeLanes {
     for (SystemEvent& event : system_events(history, SystemEvent::Kind::exited)) add_state(std::move(event));
     for (const FaultRecord& fault : faults_) add_states(fault);
     lanes_.erase("");
-    while (lanes_.size() > most_lanes) lanes_.erase(std::prev(lanes_.end()));
+    for (const FindingAccount::Message& message : messages_) lanes_.insert({{message.from, {}}, {message.to, {}}});
+    drop_surplus_lanes();
+    place_moments();
     for (auto& [node, states] : lanes_) std::ranges::stable_sort(states, {}, &SystemEvent::time);
   }
 
   void draw() {
-    const double bottom = lane_height * static_cast<double>(lanes_.size());
+    const double bottom = lane_height_ * static_cast<double>(lanes_.size());
     html_.open("svg", {{"class", "timeline"},
                        {"viewBox", fmt::format("0 0 {} {}", right, bottom + 40)},
                        {"role", "img"},
                        {"aria-label", "The steps below, on a lane for each node"}});
     double top = 0;
     for (const auto& [node, states] : lanes_) {
-      write("lane", 0, top + 38, left, node);
+      write("lane", 0, top + 38, left + character, node);
       draw_faults(node, top);
       draw_states(states, top);
       draw_steps([&name = node](const auto& step) { return std::ranges::count(step.nodes, name) > 0; }, top);
-      top += lane_height;
+      top += lane_height_;
     }
+    for (const FindingAccount::Message& message : messages_) draw_message(message);
     const auto has_lane = [this](const std::string& node) { return lanes_.contains(node); };
     draw_steps([&](const auto& step) { return std::ranges::none_of(step.nodes, has_lane); }, bottom);
     for (std::size_t n = 0; n < steps_.size(); ++n)
@@ -50,8 +61,34 @@ class NodeLanes {
   }
 
  private:
-  static constexpr double left = 40, right = 1240, margin = 120, lane_height = 62, character = 7.2;
+  static constexpr double left = 56, right = 1240, margin = 120, character = 7.2;
   static constexpr std::size_t most_lanes = 12;
+
+  // Lanes without a step go first.
+  void drop_surplus_lanes() {
+    const auto has_no_step = [this](const auto& lane) {
+      return std::ranges::none_of(steps_,
+                                  [&](const auto& step) { return std::ranges::count(step.nodes, lane.first) > 0; });
+    };
+    while (lanes_.size() > most_lanes) {
+      const auto idle = std::find_if(lanes_.rbegin(), lanes_.rend(), has_no_step);
+      lanes_.erase(std::prev(idle == lanes_.rend() ? lanes_.end() : idle.base()));
+    }
+  }
+
+  // The ends of the messages between two steps are evenly spaced too, since most take far less time than a step.
+  void place_moments() {
+    std::set<Instant> ends;
+    for (const FindingAccount::Message& message : messages_) ends.insert({message.sent, message.ended});
+    double x = left;
+    for (std::size_t n = 0; n < steps_.size(); ++n) {
+      const auto later = ends.lower_bound(steps_[n].time);
+      const double gap = (x_of_step(n) - x) / static_cast<double>(std::distance(ends.begin(), later) + 1);
+      for (auto end = ends.begin(); end != later; end = ends.erase(end)) moments_.emplace(*end, x += gap);
+      x = x_of_step(n);
+      moments_.emplace(steps_[n].time, x);
+    }
+  }
 
   void add_state(SystemEvent event) {
     if (event.nodes.size() != 1 || event.time > steps_.back().time) return;
@@ -78,19 +115,52 @@ class NodeLanes {
   [[nodiscard]] double spacing() const {
     return (right - left - 2 * margin) / static_cast<double>(std::max<std::size_t>(steps_.size() - 1, 1));
   }
-  [[nodiscard]] double x_of_step(std::size_t n) const { return left + margin + spacing() * static_cast<double>(n); }
+  [[nodiscard]] double x_of_step(std::size_t n) const {
+    return right - margin - spacing() * static_cast<double>(steps_.size() - 1 - n);
+  }
 
   [[nodiscard]] double x_of(Instant time) const {
-    if (time < steps_.front().time) return left;
-    if (time > steps_.back().time) return right;
-    const auto n = static_cast<std::size_t>(std::ranges::lower_bound(steps_, time, {}, &FindingAccount::Step::time) -
-                                            steps_.begin());
-    if (steps_[n].time == time) return x_of_step(n);
-    const auto until_step = [&](Instant from) {
+    const auto next = moments_.lower_bound(time);
+    if (next == moments_.end()) return right;
+    if (next->first == time) return next->second;
+    if (next == moments_.begin()) return left;
+    const auto until_next = [&](Instant from) {
       return static_cast<double>(
-          elapsed(from.time_since_epoch().count(), steps_[n].time.time_since_epoch().count()).count());
+          elapsed(from.time_since_epoch().count(), next->first.time_since_epoch().count()).count());
     };
-    return x_of_step(n) - spacing() * until_step(time) / until_step(steps_[n - 1].time);
+    const auto& [previous_time, previous_x] = *std::prev(next);
+    return next->second - (next->second - previous_x) * until_next(time) / until_next(previous_time);
+  }
+
+  void draw_message(const FindingAccount::Message& message) {
+    const auto from = lanes_.find(message.from), to = lanes_.find(message.to);
+    if (from == lanes_.end() || to == lanes_.end() || from == to) return;
+    const auto line_of = [this](auto lane) {
+      return lane_height_ * static_cast<double>(std::distance(lanes_.begin(), lane)) + 44;
+    };
+    const double x = x_of(message.sent), y = line_of(from), dx = x_of(message.ended) - x, dy = line_of(to) - y;
+    const double length = std::hypot(dx, dy), along_x = dx / length, along_y = dy / length;
+    const double reach = message.is_lost ? length - lane_height_ / 2 : length;
+    const std::string tip = fmt::format("M{:.1f} {:.1f}", x + along_x * reach, y + along_y * reach);
+    const auto barb = [&](double side) {
+      return fmt::format("{}l{:.1f} {:.1f}", tip, side * along_y - 7 * along_x, -side * along_x - 7 * along_y);
+    };
+    const char* style = message.was_kept ? "gap" : "axis";
+    html_.open("g", {{"class", "message"}}).element("title", {}, message_line(message));
+    html_.empty("path",
+                {{"class", message.is_lost ? "tail" : style}, {"d", fmt::format("{}L{:.1f} {:.1f}", tip, x, y)}});
+    html_.empty("path", {{"class", style}, {"d", message.is_lost ? tip + "m-4 -4l8 8m0 -8l-8 8" : barb(3) + barb(-3)}});
+    // The free strip between two lanes has room for three rows of types.
+    const double strip = y + 23 - (dy < 0 ? lane_height_ : 0);
+    for (const double row : {strip, strip + 11, strip + 22}) {
+      const double at = x + dx * (row - y) / dy + 4;
+      if (message.type.empty() || at < type_rows_[row]) continue;
+      const std::string type = fitted(outside(message.type), 20);
+      write("label tick", at, row, right - at, type);
+      type_rows_[row] = at + character * static_cast<double>(columns(type));
+      break;
+    }
+    html_.close("g");
   }
 
   void write(const char* style, double x, double y, double room, std::string_view text) {
@@ -118,7 +188,7 @@ class NodeLanes {
                               : fault.victims.contains(node);
       const double from = x_of(fault.start.invoked_at),
                    to = fault.stop.invoked == none ? right : x_of(fault.stop.invoked_at);
-      if (is_absence && is_hit && fault.was_injected() && from < to) box("stripe", from, to, top, lane_height - 3);
+      if (is_absence && is_hit && fault.was_injected() && from < to) box("stripe", from, to, top, lane_height_ - 3);
     }
   }
 
@@ -191,12 +261,23 @@ class NodeLanes {
 
   HtmlWriter& html_;
   const std::span<const FindingAccount::Step> steps_;
+  const std::span<const FindingAccount::Message> messages_;
   const std::size_t first_;
   const std::vector<FaultRecord> faults_;
+  const double lane_height_;
+  std::map<Instant, double> moments_;                      // the x of each step, and of each end of a message
+  std::map<double, double> type_rows_;                     // by y: the x up to which that row is taken
   std::map<std::string, std::vector<SystemEvent>> lanes_;  // by node: its samples, and its ends as `exited`
 };
 
 }  // namespace
+
+std::string message_line(const FindingAccount::Message& message) {
+  std::string fate = message.is_lost ? " (lost)" : "";
+  if (message.was_kept) fate = " (held back until " + to_text(message.ended.time_since_epoch()) + ")";
+  return fmt::format("{}  {} → {}{}  {}", to_text(message.sent.time_since_epoch()), outside(message.from),
+                     outside(message.to), fate, outside(message.body.empty() ? message.type : message.body, 600));
+}
 
 void draw_lanes(HtmlWriter& html, const History& history, const FindingAccount& account, std::size_t first) {
   NodeLanes(html, history, account, first).draw();

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "account/clues.hpp"
+#include "account/messages.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "evidence.hpp"
@@ -141,12 +142,13 @@ void write_unchecked(const RunDirectory& directory, ReportInput& input, Progress
     console.note(written.error().to_string());
 }
 
-void add_account(ReportInput& input) {
+void add_account(const RunDirectory& directory, ReportInput& input) {
   const RunOutcome outcome = outcome_of(input);
   if (outcome.findings.empty()) return;
   FindingAccount account = account_of_finding(*input.history, input.verdict, outcome.findings.front());
   account.trials = std::move(input.account.trials);
   account.clues = clues_for(*input.history, input.run->logs, outcome.findings, account);
+  account.messages = messages_around(directory.path(), account);
   input.account = std::move(account);
 }
 
@@ -176,7 +178,7 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
   constexpr const char* split_cause = "diverged: different cluster ids";
   if (input.focus.empty() && std::ranges::count(input.observed, split_cause, &Finding::cause) > 0)
     input.focus = split_cause;
-  add_account(input);
+  add_account(directory, input);
   if (config.is_deterministic) input.story = numbered_steps(input.account);
   describe_tool(input);
   // If a file could not be written, the verdict on the disk says so, too.

@@ -1,0 +1,15 @@
+// Chooses, from the MessageLog of a run, the few messages that its page draws.
+#pragma once
+
+#include <faultline/account.hpp>
+
+#include <filesystem>
+
+namespace faultline::runner {
+
+// Returns some messages before each drawn step, in the order in which they were sent. Of those with the same ends, type
+// and fate it takes the last. It prefers kept messages, then those of the step's nodes. Damaged lines are skipped.
+std::vector<FindingAccount::Message> messages_around(const std::filesystem::path& run_directory,
+                                                     const FindingAccount& account);
+
+}  // namespace faultline::runner
