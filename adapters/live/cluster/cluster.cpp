@@ -33,7 +33,7 @@ Result<void> Cluster::build() {
   leftovers = std::move(journal).value();
   const std::vector<NodeName> names = all_names();
   if (auto opened = machines->open(names, options.run_id, *leftovers); !opened) return opened;
-  auto made = machines->make_network(names, options.needs);
+  auto made = options.own_network ? options.own_network() : machines->make_network(names, options.needs);
   if (!made) return made.error();
   network = std::move(made).value();
   limits = {.packets = network->can_shape({}),
@@ -179,6 +179,9 @@ Result<void> Cluster::launch_daemon(std::size_t node) {
     spec.before_exec = step.value().run;
     spec.before_exec_descriptor = step.value().descriptor;
   }
+  const auto streams = network->open_streams(places[node].name);
+  if (!streams) return node_error(node, streams.error().message);
+  spec.streams = streams.value();
   at.daemon->set_spec(std::move(spec));
   const std::vector<ClockChange> changes = clock_changes(node);
   at.clock->forget();
@@ -420,7 +423,7 @@ void Cluster::visit(const Indices& which, const std::function<void(std::size_t)>
 
 std::string Cluster::where_it_listens(std::size_t node) const {
   const auto addresses = machines->listeners(*nodes[node].daemon);
-  if (!addresses) return {};
+  if (!addresses || options.own_network) return {};
   return addresses->empty() ? "; it listens on no TCP port"
                             : fmt::format("; it listens on {}", fmt::join(*addresses, ", "));
 }

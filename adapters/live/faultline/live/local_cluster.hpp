@@ -148,6 +148,8 @@ struct LocalClusterOptions {
   std::function<void(const NodePlace& first)> await_first_node{};
   // The cluster still has to form after set_up(); see finish_forming().
   bool forms_after_set_up = false;
+  // Makes the network of nodes that talk by other means than sockets. Empty: the machines make it.
+  std::function<std::unique_ptr<Network>()> own_network{};
 };
 
 // A node that has ended without being asked to, or has a fatal line in its log.

@@ -37,7 +37,8 @@ struct DaemonSpec {
   // What the child does right before it executes the command, with a descriptor that is open at the start: async-signal-safe, 0 is success.
   int (*before_exec)(int descriptor) = nullptr;
   int before_exec_descriptor = -1;
-  std::string user;  // empty: the one who starts it
+  std::string user;            // empty: the one who starts it
+  DaemonStreams streams = {};  // only on this machine
 };
 
 // A part of a log.

@@ -105,6 +105,11 @@ struct FrameWatch {
   std::function<bool()> holds;  // nothing follows it on its link as long as this says so; asked every millisecond
 };
 
+// The descriptors that become a daemon's stdin and stdout. With -1 those are /dev/null and its log.
+struct DaemonStreams {
+  int input = -1, output = -1;
+};
+
 struct Network {
   virtual ~Network() = default;
 
@@ -115,6 +120,8 @@ struct Network {
   [[nodiscard]] virtual NodeAddresses addresses(const NodeName& node) const = 0;
   // The namespace a node's daemon must be started in: a path under /run/netns; empty if it needs none.
   [[nodiscard]] virtual std::filesystem::path name_space(const NodeName& node) const = 0;
+  // Called before each start of the node's daemon. The network owns the descriptors, and keeps them until daemon_started().
+  virtual Result<DaemonStreams> open_streams(const NodeName& /*node*/) { return DaemonStreams(); }
   // Says which process is the node's daemon now; its process group counts as the node. 0: none. The proxy needs it to tell who connects.
   virtual Result<void> daemon_started(const NodeName& node, pid_t pid) = 0;
 
