@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "history/faults/inferred_status.hpp"
+
 namespace faultline {
 namespace {
 
@@ -35,7 +37,7 @@ bool RaftInvariants::is_settled(const Node& node, const SystemEvent& sample) con
 }
 
 std::vector<SystemEvent> RaftInvariants::add(const SystemEvent& sample) {
-  if (sample.nodes.size() != 1) return {};
+  if (sample.nodes.size() != 1 || sample.what == inferred_status) return {};
   const std::string& name = sample.nodes.front();
   const NodeStatus& now = sample.status;
   Node& node = nodes_[name];

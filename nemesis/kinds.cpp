@@ -14,9 +14,11 @@ namespace faultline {
 namespace {
 
 namespace shows {
-constexpr std::array<Evidence, 3> partition{{{"dropped_packets", "packets dropped"},
-                                             {"held_bytes", "bytes held back"},
-                                             {"cut_connections", "connections cut"}}};
+constexpr std::array<Evidence, 4> partition{
+    {{"dropped_packets", "packets dropped"},
+     {"held_bytes", "bytes held back"},
+     {"cut_connections", "connections cut"},
+     {"independent_replies", "replies from nodes that never talk to each other"}}};
 constexpr std::array<Evidence, 4> kill{{{"killed", "daemons killed"},
                                         {"held_syncs", "syncs held"},
                                         {"rolled_back_pages", "unsynced pages lost"},

@@ -269,7 +269,8 @@ Result<Generator> perform_script(Script given) {
 }  // namespace
 
 bool shows_recovery(std::string_view f) {
-  constexpr std::array<std::string_view, 6> local{"read", "get", "range", "watch", "begin", "defragment"};
+  constexpr std::array<std::string_view, 8> local{"read",  "get",        "range", "watch",
+                                                  "begin", "defragment", "poll",  "assign"};
   return std::ranges::count(local, f) == 0;
 }
 

@@ -211,6 +211,7 @@ std::string scope(const ReportInput& input) {
 
 std::string minimality(const Anomaly& anomaly) {
   const std::string what = counted(anomaly.core.size(), "operation");
+  if (!anomaly.one_minimal && !is_about_order(anomaly)) return what + " that the proof cites";
   if (!anomaly.one_minimal) return what + " without a legal order; perhaps fewer would do";
   return anomaly.core.size() == 1 ? what + " that no order allows"
                                   : what + "; without any one of these, the rest is consistent";

@@ -21,5 +21,7 @@ std::vector<Fact> configuration(const ReportInput& input);
 std::string scope(const ReportInput& input);
 // "3 operations; without any one of these, the rest is consistent".
 std::string minimality(const Anomaly& anomaly);
+// Whether the anomaly is that no order of its operations is legal, and not that they break a rule of a weaker model.
+inline bool is_about_order(const Anomaly& anomaly) { return !anomaly.prefix.empty() || !anomaly.candidates.empty(); }
 
 }  // namespace faultline::reports

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <set>
 
+#include "maelstrom/logs.hpp"
 #include "proposed.hpp"
 #include "transactions.hpp"
 
@@ -35,6 +36,7 @@ Invocation on_key(const ProposedCall& call, const std::string& key) { return {ca
 
 Invocation read_probe(const WorkloadInfo& workload, Worker worker) {
   if (is_proposed(workload)) return on_key(proposed_read_probe(workload), fmt::format("probe{}", worker));
+  if (workload.model == "log") return poll_logs(Value::map({{std::to_string(first_probe_number + worker), 0}}));
   if (workload.objects == Objects::transactions) return one_step("r", worker, {});
   if (workload.objects == Objects::accounts) return {"read", {}, {}};
   if (workload.objects == Objects::revisions) return {"range", Value::map({{"key", "probe"}}), {}};
@@ -45,6 +47,10 @@ Invocation read_probe(const WorkloadInfo& workload, Worker worker) {
 Invocation write_probe(const WorkloadInfo& workload, Worker worker, std::int64_t unique) {
   const std::string key = fmt::format("probe{}", worker), fresh_key = fmt::format("{}-{}", key, unique);
   if (is_proposed(workload)) return on_key(proposed_write_probe(workload), fresh_key);
+  if (workload.model == "log") return send_to_log(std::to_string(first_probe_number + worker), unique);
+  if (workload.model == "echo") return {"echo", fresh_key, key};
+  if (workload.model == "unique-ids") return {"generate", {}, key};
+  if (workload.model.ends_with("counter")) return {"add", 1, key};
   switch (workload.objects) {
     case Objects::values:
       return first_function(workload) == "get" ? Invocation{"put", fmt::format("{},", unique), key}
@@ -53,7 +59,7 @@ Invocation write_probe(const WorkloadInfo& workload, Worker worker, std::int64_t
     case Objects::queues: return {"enqueue", unique, key};
     case Objects::locks: return {"acquire", probe_ttl_ms, fresh_key};
     case Objects::leases: return {"grant", probe_ttl_ms, fresh_key};
-    case Objects::transactions: return one_step(workload.name == "append" ? "append" : "w", worker, unique);
+    case Objects::transactions: return one_step(workload.name.ends_with("append") ? "append" : "w", worker, unique);
     case Objects::accounts:  // the total stays what it is
       return {"transfer",
               Value::map({{"from", unique % bank_accounts}, {"to", (unique + 1) % bank_accounts}, {"amount", 1}}),

@@ -13,6 +13,8 @@
 
 #include "cold_keys.hpp"
 #include "locks.hpp"
+#include "maelstrom/logs.hpp"
+#include "maelstrom/workloads.hpp"
 #include "mvcc/mvcc.hpp"
 #include "proposed.hpp"
 #include "transactions.hpp"
@@ -193,6 +195,10 @@ Result<Work> use_queues(const Rng& rng, const WorkloadOptions& options) {
               final_reads_of("dequeue", options.keys)};
 }
 
+Result<Work> use_logs(const Rng& rng, const WorkloadOptions& options) {
+  return Work{producers_and_consumers(rng.fork("operations"), {.keys = options.keys}), drain_logs};
+}
+
 template <bool Fenced>
 Result<Work> use_locks(const Rng& rng, const WorkloadOptions& options) {
   return Work{
@@ -242,6 +248,8 @@ constexpr WorkloadRow workload_rows[] = {
     {{"queue", "fifo-queue", "unique elements through many first-in, first-out queues", Objects::queues,
       "dequeue|enqueue"},
      use_queues},
+    {{"log", "log", "unique messages sent to Kafka-style logs, and polled by offset", Objects::queues, "poll|send"},
+     use_logs},
     {{"lock", "mutex", "a few locks with leases, acquired, held and released", Objects::locks, "acquire|release"},
      use_locks<false>},
     {{"fenced-lock", "fencing",
@@ -292,6 +300,9 @@ std::span<const WorkloadInfo> workloads() {
 
 Result<WorkloadInfo> find_workload(std::string_view name) {
   if (name == program_workload.name) return program_workload;
+  for (const WorkloadInfo& info : maelstrom_workloads()) {
+    if (info.name == name) return info;
+  }
   const auto row = row_of(name);
   if (!row) return row.error();
   return row.value()->info;

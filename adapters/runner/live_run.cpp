@@ -13,6 +13,7 @@
 
 #include "adapters/live/gate/gate.hpp"
 #include "adapters/live/secrets/masking.hpp"
+#include "adapters/maelstrom/figures.hpp"
 #include "deployment/deployment_run.hpp"
 #include "episodes/playing.hpp"
 #include "history/base/phrases.hpp"
@@ -232,6 +233,10 @@ class LiveRun {
         notes.push_back(to_note(event));
         notes.back().time = now;
       }
+    }
+    if (const auto& nodes = config_.system.maelstrom; nodes && nodes->availability && !lost_ && interrupts() == 0) {
+      if (const auto lack = maelstrom::lack_of_availability(result.history, *nodes->availability))
+        notes.push_back(to_note(*lack));
     }
     std::ranges::transform(deployment_.conclude(result.history, world.now(), probes_), std::back_inserter(notes),
                            to_note);

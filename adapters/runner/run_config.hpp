@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "adapters/deterministic/guest.hpp"
+#include "adapters/maelstrom/options.hpp"
 #include "adapters/runner/deployment/actions_file.hpp"
 
 namespace faultline {
@@ -45,7 +46,8 @@ struct SystemConfig {
   std::string reads, fsync = "always";
   double max_clock_drift = 0.01;
   Duration recovery_limit = std::chrono::seconds(30);
-  std::optional<Duration> failover_limit = {};  // without one, a missing failover is no finding
+  std::optional<Duration> failover_limit = {};       // without one, a missing failover is no finding
+  std::optional<maelstrom::Options> maelstrom = {};  // only for that target
 
   [[nodiscard]] bool is_running() const { return !access.urls.empty(); }
 };

@@ -70,6 +70,13 @@ void pace_by_recovery(Schedule& schedule) {
   }
 }
 
+Result<Workload> chosen_workload(const RunConfig& config, const WorkloadOptions& options) {
+  if (config.proposed) return config.proposed->workload(options);
+  if (config.system.maelstrom && is_of_maelstrom(config.workload))
+    return make_maelstrom_workload(config.workload, options, config.system.maelstrom->limits);
+  return make_workload(config.workload.name, options);
+}
+
 }  // namespace
 
 Result<Schedule> drawn_schedule(const RunConfig& config) {
@@ -127,7 +134,7 @@ Result<Workload> plan_workload(const RunConfig& config, std::size_t nodes) {
                                 .wide_reads = true,
                                 .cold_keys = config.has_cold_keys,
                                 .deletes = config.deletes_cold_keys};
-  auto workload = config.proposed ? config.proposed->workload(options) : make_workload(config.workload.name, options);
+  auto workload = chosen_workload(config, options);
   if (!workload) return workload.error();
   if (config.silence > Duration())
     workload.value().clients = in_bursts(Rng(config.seed).fork("bursts"), config.silence, workload.value().clients);

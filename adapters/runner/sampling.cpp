@@ -31,6 +31,7 @@ void leave_out_unpromised(const RunConfig& config, std::map<std::string, Weights
 }  // namespace
 
 Nodes node_names(const SystemConfig& system) {
+  if (system.maelstrom) return system.maelstrom->node_names(system.nodes);
   Nodes names;
   if (system.containers) {
     for (const auto& node : system.containers->nodes) names.push_back(node.name);
@@ -56,6 +57,7 @@ Drawing drawing_of(const RunConfig& config) {
         drawing.actions.push_back({action.name, action.on, !action.stops.empty() || !action.undo.empty()});
     }
   }
+  if (config.system.maelstrom) drawing.has_leader = config.workload.only_key.empty();
   if (config.mvcc) drawing.scale = config.mvcc->election_timeout;
   if (config.system.reads == "lease") drawing.drift = config.system.max_clock_drift;
   return drawing;
@@ -122,6 +124,7 @@ EpisodeOptions episode_options(const RunConfig& config, const PresetOptions& pre
   const auto& description = config.system.description;
   options.sees_elections =
       !description || description->node.leader || (description->node.status && !description->node.status->role.empty());
+  if (config.system.maelstrom) options.sees_elections = options.drawing.has_leader;
   // Containers and remote hosts may have no spare node.
   options.has_spare = !config.system.containers && !config.system.remote;
   options.adds_without_vote = !description || (description->membership && !description->membership->promote.empty());

@@ -5,6 +5,7 @@
 
 #include <thread>
 
+#include "adapters/maelstrom/target.hpp"
 #include "adapters/platform/system.hpp"
 
 namespace faultline::runner {
@@ -139,7 +140,8 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
   if (system.is_running()) return reach_running(config, directory);
   const auto [machines, names] = machines_of(config, directory);
   // If this fails, the network falls back to the fault proxy, and says why.
-  if (!machines && wants_user_namespace(system.network, system.description ? &*system.description : nullptr))
+  if (!machines && !system.maelstrom &&
+      wants_user_namespace(system.network, system.description ? &*system.description : nullptr))
     (void)live::enter_user_namespace().ok();
   const bool changes_members =
       system.description ? system.description->membership.has_value() : system.row->facts.changes_members;
@@ -172,6 +174,8 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
     options.heartbeat_interval = config.mvcc->election_timeout / 10;
     options.snapshot_entries = config.mvcc->snapshot_count;
   }
+  if (system.maelstrom)
+    return maelstrom::make_target(std::move(options), *system.maelstrom, config.workload, config.seed);
   return system.description ? systems::make_target(*system.description, std::move(options), config.workload)
                             : system.row->start(std::move(options));
 }

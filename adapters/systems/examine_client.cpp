@@ -25,6 +25,7 @@ const Texts& exercises() {
       {"kv-append", R"([["put","1,"], ["append","2,"], ["get",null,"1,2,"]])"},
       {"set", R"([["add",1], ["read",null,[1]]])"},
       {"queue", R"([["enqueue",1], ["enqueue",2], ["dequeue",null,1], ["dequeue",null,2], ["dequeue",null,null]])"},
+      {"log", R"([["poll",0], ["send",1], ["poll",0]])"},
       {"append", R"([["txn",[["append",0,1]]], ["txn",[["append",0,2],["r",0,null]],[["append",0,2],["r",0,[1,2]]]]])"},
       {"wr", R"([["txn",[["w",0,1]]], ["txn",[["r",0,null],["w",0,2]],[["r",0,1],["w",0,2]]]])"},
       {"bank", R"([["transfer",{"from":0,"to":1,"amount":6}], ["transfer",{"from":0,"to":1,"amount":6},"refused"],

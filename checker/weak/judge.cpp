@@ -101,7 +101,8 @@ Result<Verdict> judge_messages(const History& history, std::string_view model, c
   verdict.kind = kind;
   if (kind != VerdictKind::unknown) verdict.consistency->proofs = {{verdict.model, refutation}};
   if (refutation) {
-    verdict.anomalies.push_back({.key = history.key(history.invoked(refutation->transactions[0])),
+    const Value& key = model == "log" ? refutation->key : history.key(history.invoked(refutation->transactions[0]));
+    verdict.anomalies.push_back({.key = key,
                                  .name = refutation->anomaly,
                                  .sentence = reason,
                                  .culprit = refutation->transactions[0],

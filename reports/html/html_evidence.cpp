@@ -157,7 +157,7 @@ void write_legend(HtmlWriter& html, const History& history, const Anomaly& anoma
   entry("✓", "ok");
   if (open) entry("?", "outcome unknown: may take effect later, or never");
   if (failed) entry("–", "failed: no effect");
-  entry("✗", "cannot be linearized");
+  entry("✗", is_about_order(anomaly) ? "cannot be linearized" : "the wrong answer");
   if (!anomaly.context.empty())
     entry("dimmed", "context, not counted: checked as if it might have happened at any time after it began");
   html.close("ul");
@@ -222,7 +222,7 @@ void write_evidence(HtmlWriter& html, const History& history, const Anomaly& ano
   html.close("figure");
   write_legend(html, history, anomaly);
   // Levels below linearizability have no prefix.
-  if (anomaly.prefix.empty() && anomaly.candidates.empty()) return void(html.close("section").close("div"));
+  if (!is_about_order(anomaly)) return void(html.close("section").close("div"));
   if (with_primer) write_primer(html);
   html.close("section").open("section", {{"aria-labelledby", name + "-prefix"}});
   const std::set<OperationIndex> core(anomaly.core.begin(), anomaly.core.end());

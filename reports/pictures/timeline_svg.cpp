@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <string>
 
+#include "facts.hpp"
 #include "timeline.hpp"
 #include "words.hpp"
 
@@ -238,10 +239,12 @@ void draw_timeline(HtmlWriter& html, const History& history, const Anomaly& anom
                     {"aria-labelledby", id + "-title " + id + "-text"}});
   html.element("title", {{"id", id + "-title"}},
                anomaly.sentence.empty() ? "Timeline of a legal order" : "Timeline of the counterexample");
-  html.element("desc", {{"id", id + "-text"}},
-               anomaly.sentence.empty()
-                   ? "The table beside it lists the same operations in their order."
-                   : spoken(anomaly.sentence) + " The table of the longest legal prefix lists the same operations.");
+  html.element(
+      "desc", {{"id", id + "-text"}},
+      anomaly.sentence.empty()
+          ? "The table beside it lists the same operations in their order."
+          : spoken(anomaly.sentence) +
+                (is_about_order(anomaly) ? " The table of the longest legal prefix lists the same operations." : ""));
   hatch(html, id);
   TimelineDrawing(html, t, drawing).draw();
   html.close("svg").line_break();

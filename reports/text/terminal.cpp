@@ -127,6 +127,10 @@ std::string render_terminal(const ReportInput& input, const TerminalStyle& style
   if (properties.empty() && input.run && input.run->versions.contains("effect"))
     text += paint.dim("effect:") + " " + outside(input.run->versions.at("effect"), 1000) + "\n";
   text += paint.dim("operations:") + " " + outcomes_text(*input.history) + "\n";
+  for (const std::string name : {"messages per operation", "stable latencies", "inferred status", "warning"}) {
+    if (input.run && input.run->versions.contains(name))
+      text += paint.dim(name + ":") + " " + outside(input.run->versions.at(name), 1000) + "\n";
+  }
   if (!counters(input).empty()) text += paint.dim("exercised:") + " " + counters_text(input) + "\n";
   const std::string page = report_file(input);
   text += paint.dim("report:") + " " +

@@ -54,7 +54,7 @@ ROOMS = {
     'adapters/runner/results': (('history', 'checker', 'reports', 'adapters/platform', 'adapters/model'), False),
     'adapters/runner': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/runner/results',
                          'adapters/deterministic', 'adapters/live', 'adapters/live/remote', 'adapters/live/containers',
-                         'adapters/systems'), False),
+                         'adapters/systems', 'adapters/maelstrom'), False),
     'adapters/campaign': (('history', 'reports', 'adapters/platform', 'adapters/campaign/ledger',
                            'adapters/live/leftovers/mounts.hpp'), False),
     'adapters/campaign/hunt': (('history', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/campaign',

@@ -59,7 +59,7 @@ Value padded_values(const Value& value, std::size_t size) {
 
 bool takes_value_size(const WorkloadInfo& workload) {
   return !is_proposed(workload) && !are_held(workload.objects) && workload.objects != Objects::accounts &&
-         workload.objects != Objects::revisions;
+         workload.objects != Objects::revisions && workload.model != "log";
 }
 
 bool looks_padded(std::string_view text) {

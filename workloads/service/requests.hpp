@@ -13,7 +13,8 @@ inline bool is_named(std::string_view name, std::initializer_list<std::string_vi
 
 // Nothing for an operation that also succeeds on a node that serves nothing.
 inline std::optional<Need> need_of(const Event& invocation) {
-  if (is_named(invocation.f, {"watch", "begin", "defragment", "dequeue", "pop", "peek", "poll"})) return std::nullopt;
+  if (is_named(invocation.f, {"watch", "begin", "defragment", "dequeue", "pop", "peek", "poll", "assign"}))
+    return std::nullopt;
   if (is_named(invocation.f, {"read", "get", "range"})) return Need::reads;
   if (invocation.f != "txn" || !invocation.value.is_list()) return Need::writes;
   const auto is_read = [](const Value& step) {
@@ -24,8 +25,8 @@ inline std::optional<Need> need_of(const Event& invocation) {
 
 // Whether a healthy cluster has to accept it sooner or later. A compare-and-set, say, may always be refused.
 inline bool is_unconditional(const Event& invocation) {
-  return is_named(invocation.f,
-                  {"read", "get", "range", "write", "put", "append", "add", "enqueue", "txn", "transfer"});
+  return is_named(invocation.f, {"read", "get", "range", "write", "put", "append", "add", "enqueue", "txn", "transfer",
+                                 "send", "echo", "generate"});
 }
 
 // A refusal on the merits of the request is an answer too.

@@ -89,7 +89,8 @@ Result<std::string> campaign_file_of(const Settings& settings) {
 std::vector<std::string> workloads_of(const runner::RunConfig& config) {
   std::vector<std::string> names;
   const auto& description = config.system.description;
-  if (config.proposed || (description && !description->knows_its_workloads)) return {std::string(config.workload.name)};
+  if (config.proposed || config.system.maelstrom || (description && !description->knows_its_workloads))
+    return {std::string(config.workload.name)};
   const auto models = split(config.system.row->facts.models, '|');
   for (const WorkloadInfo& info : description ? std::span<const WorkloadInfo>(description->workloads) : workloads()) {
     const bool is_offered = description || models.empty() || std::ranges::count(models, info.model) > 0;

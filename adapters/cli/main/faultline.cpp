@@ -2,6 +2,7 @@
 #include "adapters/deterministic/guest.hpp"
 #include "adapters/runner/deployment/commands/action_guard.hpp"
 #include "commands.hpp"
+#include "maelstrom/maelstrom_command.hpp"
 #include "sim/targets.hpp"
 #include "simulated_targets.hpp"
 
@@ -24,6 +25,7 @@ int main(int argc, char** argv) {
                       {"serve", serve_command},
                       {"campaign", campaign_command},
                       {"hunt", hunt_command},
+                      {"maelstrom", maelstrom_command},
                       {"bundle", bundle_command},
                       {"merge", merge_command},
                       {"targets", targets_command},

@@ -4,13 +4,14 @@
 #include <array>
 
 #include "adapters/etcd/row.hpp"
+#include "adapters/maelstrom/row.hpp"
 #include "adapters/raft/control/row.hpp"
 #include "adapters/redis/row.hpp"
 
 namespace faultline::cli {
 
 // The first is the default.
-inline constexpr std::array target_rows{raft::row, etcd::row, redis::row};
+inline constexpr std::array target_rows{raft::row, etcd::row, redis::row, maelstrom::row};
 
 // A program that uses these alone need not link the targets.
 inline constexpr auto target_facts = [] {

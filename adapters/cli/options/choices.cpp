@@ -12,6 +12,7 @@
 #include "checker/cumulative/cumulative.hpp"
 #include "shipped.hpp"
 #include "units.hpp"
+#include "workloads/maelstrom/workloads.hpp"
 
 namespace faultline::cli {
 
@@ -40,7 +41,8 @@ Choices choices_of(bool is_live) {
   };
   return {
       is_live ? gathered(target_facts, target) + "|" + std::string(catalogue_names()) : join(simulated_names(), "|"),
-      gathered(workloads(), workload) + (is_live ? "|program" : ""), gathered(packages(), package) + "|none"};
+      gathered(workloads(), workload) + (is_live ? "|program|" + maelstrom_choices() : ""),
+      gathered(packages(), package) + "|none"};
 }
 
 }  // namespace
@@ -53,6 +55,9 @@ std::vector<std::string>& simulated_names() {
 Choices live_choices() { return choices_of(true); }
 Choices simulated_choices() { return choices_of(false); }
 
+std::string maelstrom_choices() {
+  return gathered(maelstrom_workloads(), [](const WorkloadInfo& info) { return info.name; });
+}
 std::string reads_choices() {
   return gathered(target_facts, [](const live::TargetFacts& facts) { return facts.reads; });
 }
@@ -89,7 +94,9 @@ std::string fsync_by_target() {
 
 std::string cluster_targets(std::string_view separator) {
   return gathered(
-      target_facts, [](const live::TargetFacts& facts) { return facts.is_one_server ? "" : facts.name; }, separator);
+      target_facts,
+      [](const live::TargetFacts& facts) { return facts.is_one_server || facts.program.empty() ? "" : facts.name; },
+      separator);
 }
 
 }  // namespace faultline::cli

@@ -13,6 +13,7 @@ Choices live_choices();
 Choices simulated_choices();
 
 std::string reads_choices();
+std::string maelstrom_choices();
 std::string fsync_choices();
 std::string preset_choices();
 std::string avoid_choices();

@@ -15,6 +15,7 @@
 
 #include "catalogue.hpp"
 #include "choices.hpp"
+#include "maelstrom_flags.hpp"
 #include "units.hpp"
 
 namespace faultline::cli {
@@ -210,6 +211,8 @@ std::vector<OptionSpec> run_options() {
       model_program_option("with --system: your own model, a program that also proposes the operations"),
       consistency_option(),
       {"mvcc", list, "NAME=VALUE,…", "", "mvcc: pin settings that are random per seed; also --set mvcc.NAME=VALUE", ""},
+      {"maelstrom", list, "NAME=VALUE,…", "",
+       "settings of --target maelstrom, such as latency=100ms; also --set maelstrom.NAME=VALUE", ""},
       {"avoid", list, "CLASS,…", "", "mvcc: use settings that avoid these known findings", avoid_choices()},
       {"nemesis", list, "FAULTS", "partition,kill,pause", "fault groups to inject", live.packages},
       {"preset", choice, "PRESET", "",
@@ -244,7 +247,9 @@ std::vector<OptionSpec> run_options() {
        "show faults that you inject yourself: each line appended to this file starts one, and the line `end` ends it",
        ""},
       {"binary", text, "PROGRAM", "",
-       "server program to run for " + cluster_targets(", ") + " (default: found in PATH)", ""},
+       "server program to run for " + cluster_targets(", ") +
+           " (default: found in PATH), or a Maelstrom node; also --bin",
+       ""},
       {"upgrade-to", list, "PROGRAM,…", "", "other versions of the server program, for --nemesis upgrade", ""},
       {"log-entries", number, "N", "",
        "etcd: take a snapshot every N entries and keep N, so that lagging members get snapshots", ""},
@@ -470,6 +475,9 @@ const std::vector<VerbSpec>& verb_table() {
        "faultline campaign tests/campaigns/smoke.toml", 1, 1, campaign_options()},
       {"hunt", "", "look for bugs in a system, unattended and without configuration",
        "faultline hunt --target etcd --budget 10m", 0, 0, hunt_options()},
+      {"maelstrom", "test|serve", "test a node written for Jepsen's Maelstrom, with Maelstrom's command line",
+       "faultline maelstrom test -w lin-kv --bin ./node --node-count 3 --time-limit 20 --nemesis partition", 1, many,
+       maelstrom_flags(maelstrom_choices(), live_choices().packages)},
       {"bundle", "RUN", "write a failing live run as a directory for the system's maintainers, without secrets",
        "faultline bundle runs/latest --out finding", 1, 1, bundle_options()},
       {"merge", "DIR…", "merge the shards of a campaign or hunt into one result",

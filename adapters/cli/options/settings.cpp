@@ -113,6 +113,13 @@ std::vector<std::string> with_endpoints(std::vector<std::string> words) {
   return words;
 }
 
+std::string spellings_of(std::string_view option) {
+  static const std::map<std::string_view, std::string_view> others{
+      {"verbose", "-v,"}, {"help", "-h,"}, {"workload", "-w,"}};
+  return fmt::format("{}--{}{}", others.contains(option) ? others.at(option) : "", option,
+                     option == "binary" ? ",--bin" : "");
+}
+
 }  // namespace
 
 std::vector<std::string> mechanisms_of(std::string_view group) {
@@ -139,7 +146,7 @@ void Settings::assign(std::string_view name, const std::string& text, const std:
     return;
   }
   // These add up, and of equal names the last one holds.
-  if (given(name) && (name == "mvcc" || name == "avoid" || name == "server-flags")) {
+  if (given(name) && (name == "mvcc" || name == "maelstrom" || name == "avoid" || name == "server-flags")) {
     values_[std::string(name)] += (name == "server-flags" ? " " : ",") + text;
     return;
   }
@@ -179,7 +186,8 @@ void Settings::assign_dotted(const std::string& name, const std::string& text, c
   if (parts.size() == 1) return assign(name, text, place, problems);
   if (parts.size() == 2 && parts[0] == "parameters") return set_parameter(parts[1], text);
   if (find_option(*verb_, "nemesis") == nullptr) return assign(name, text, place, problems);
-  if (parts.size() == 2 && parts[0] == "mvcc") return assign("mvcc", parts[1] + "=" + text, place, problems);
+  if (parts.size() == 2 && (parts[0] == "mvcc" || parts[0] == "maelstrom"))
+    return assign(parts[0], parts[1] + "=" + text, place, problems);
   if (parts.size() == 2 && parts[0] == "etcd") {
     if (text.find(' ') == std::string::npos)
       return assign("server-flags", "--" + parts[1] + "=" + text, place, problems);
@@ -355,11 +363,7 @@ Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::st
   std::map<std::string_view, std::unique_ptr<std::vector<std::string>>> typed;
   std::map<std::string_view, CLI::Option*> options;
   const auto declare = [&](const OptionSpec& option) {
-    const std::string flags = fmt::format("{}--{}",
-                                          option.name == "verbose" ? "-v,"
-                                          : option.name == "help"  ? "-h,"
-                                                                   : "",
-                                          option.name);
+    const std::string flags = spellings_of(option.name);
     auto& storage = typed[option.name] = std::make_unique<std::vector<std::string>>();
     options[option.name] = option.kind == OptionKind::flag
                                ? app.add_flag(flags)
@@ -390,8 +394,10 @@ Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::st
     settings.values_["help"] = "true";
     return settings;
   }
+  bool is_for_node = false;
   for (const std::string& word : app.remaining()) {
-    if (word.size() > 1 && word.front() == '-') {
+    if (verb.name == "maelstrom" && word == "--" && !std::exchange(is_for_node, true)) continue;
+    if (!is_for_node && word.size() > 1 && word.front() == '-') {
       const std::string name = word.substr(word.find_first_not_of('-'));
       problems.push_back(fmt::format("faultline {}: error: unknown option '{}'{}", verb.name, escape_controls(word),
                                      suggestion(name, option_names(verb))));

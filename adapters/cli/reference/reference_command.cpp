@@ -15,6 +15,7 @@
 #include "markdown.hpp"
 #include "options/units.hpp"
 #include "schedules_page.hpp"
+#include "workloads/maelstrom/workloads.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -52,7 +53,8 @@ std::string options_page() {
     page += fmt::format("\n## {0}\n\n`faultline {0}{1}{2}`: {3}.\n{4}", verb.name, verb.arguments.empty() ? "" : " ",
                         verb.arguments, verb.summary, option_table(verb.options));
   }
-  return page + "\n## Workloads\n" + described_choices("workload", workloads()) + "\n## Fault groups\n" +
+  return page + "\n## Workloads\n" + described_choices("workload", workloads()) +
+         described_choices("with `--target maelstrom`", maelstrom_workloads()) + "\n## Fault groups\n" +
          described_choices("group", packages());
 }
 

@@ -15,6 +15,7 @@
 #include "preset_options.hpp"
 #include "program_options.hpp"
 #include "targets/access.hpp"
+#include "targets/maelstrom_options.hpp"
 #include "targets/targets.hpp"
 #include "workloads/data/padding.hpp"
 
@@ -71,41 +72,44 @@ runner::FaultConfig faults_in(const Settings& settings) {
 // All that needs no file.
 runner::RunConfig plain_config(const Settings& settings, std::string system_name) {
   const Limits limits = limits_of(settings, "check-time-limit", Stopwatch());
-  return {.system = {.name = std::move(system_name),
-                     .row = &target_row(settings),
-                     .is_described = settings.is_described(),
-                     .access = {.urls = settings.list("endpoints"), .follows_members = settings.flag("cluster")},
-                     .nodes = settings.number("nodes"),
-                     .network = network_of(settings),
-                     .binary = settings.text("binary"),
-                     .upgrades = settings.list("upgrade-to"),
-                     .reads = settings.text("reads"),
-                     .fsync = settings.text("fsync"),
-                     .max_clock_drift = settings.share("max-clock-drift")},
-          .faults = faults_in(settings),
-          .check = {.consistency = settings.text("consistency"),
-                    .time_limit = limits.time,
-                    .memory_limit = limits.memory,
-                    .threads = limits.threads,
-                    .is_online = settings.flag("online"),
-                    .keeps_going = settings.flag("keep-going"),
-                    .model_program = model_command(settings)},
-          .workload = find_workload(settings.text("workload")).value(),
-          .seed = settings.number("seed"),
-          .concurrency = settings.number("concurrency"),
-          .keys = settings.number("keys"),
-          .rate = settings.rate("rate"),
-          .ttl = settings.duration("ttl"),
-          .time_limit = settings.duration("time-limit"),
-          .operation_timeout = settings.duration("operation-timeout"),
-          .replace_after = settings.optional_duration("replace-after").value_or(Duration()),
-          .silence = settings.optional_duration("silence").value_or(Duration()),
-          .has_cold_keys = settings.given("cold-keys") && settings.text("cold-keys") != "none",
-          .deletes_cold_keys = settings.text("cold-keys") == "delete",
-          .value_size = settings.optional_size("value-size").value_or(0),
-          .writes_landmarks = settings.flag("landmarks"),
-          .is_deterministic = settings.flag("deterministic"),
-          .out = settings.text("out")};
+  runner::RunConfig config{
+      .system = {.name = std::move(system_name),
+                 .row = &target_row(settings),
+                 .is_described = settings.is_described(),
+                 .access = {.urls = settings.list("endpoints"), .follows_members = settings.flag("cluster")},
+                 .nodes = settings.number("nodes"),
+                 .network = network_of(settings),
+                 .binary = settings.text("binary"),
+                 .upgrades = settings.list("upgrade-to"),
+                 .reads = settings.text("reads"),
+                 .fsync = settings.text("fsync"),
+                 .max_clock_drift = settings.share("max-clock-drift")},
+      .faults = faults_in(settings),
+      .check = {.consistency = settings.text("consistency"),
+                .time_limit = limits.time,
+                .memory_limit = limits.memory,
+                .threads = limits.threads,
+                .is_online = settings.flag("online"),
+                .keeps_going = settings.flag("keep-going"),
+                .model_program = model_command(settings)},
+      .workload = find_workload(settings.text("workload")).value(),
+      .seed = settings.number("seed"),
+      .concurrency = settings.number("concurrency"),
+      .keys = settings.number("keys"),
+      .rate = settings.rate("rate"),
+      .ttl = settings.duration("ttl"),
+      .time_limit = settings.duration("time-limit"),
+      .operation_timeout = settings.duration("operation-timeout"),
+      .replace_after = settings.optional_duration("replace-after").value_or(Duration()),
+      .silence = settings.optional_duration("silence").value_or(Duration()),
+      .has_cold_keys = settings.given("cold-keys") && settings.text("cold-keys") != "none",
+      .deletes_cold_keys = settings.text("cold-keys") == "delete",
+      .value_size = settings.optional_size("value-size").value_or(0),
+      .writes_landmarks = settings.flag("landmarks"),
+      .is_deterministic = settings.flag("deterministic"),
+      .out = settings.text("out")};
+  add_maelstrom_options(settings, config);
+  return config;
 }
 
 Result<live::remote::RemoteOptions> remote_in(const Settings& settings, const runner::SystemConfig& system,
@@ -190,7 +194,7 @@ Result<void> check_option_pairs(const Settings& settings, bool has_schedule) {
 }
 
 Result<void> check_cold_keys(const runner::RunConfig& config, const std::optional<Described>& described) {
-  if (config.has_cold_keys && config.workload.objects != Objects::values)
+  if (config.has_cold_keys && (config.workload.objects != Objects::values || is_of_maelstrom(config.workload)))
     return Error::bad_input(fmt::format("--cold-keys cannot be used with the workload {}", config.workload.name),
                             "choose register, cas-register or kv-append");
   if (config.deletes_cold_keys && !described)
@@ -271,7 +275,7 @@ Result<runner::RunConfig> configure_system(Settings& settings, const Schedule* s
     system.containers = described->containers;
     system.recovery_limit = described->system.node.recovery_limit;
     system.failover_limit = described->system.node.failover_limit;
-  } else if (system.server_flags.empty() && !settings.given("inventory")) {
+  } else if (system.server_flags.empty() && !system.maelstrom && !settings.given("inventory")) {
     // Several election timeouts of raftd and etcd, as long as those are the ones that Faultline gives them.
     system.failover_limit = std::chrono::seconds(10);
   }

@@ -86,8 +86,8 @@ void sample_load(Settings& settings, const Settings& usual, bool starts_programs
 }
 
 void sample_cold_keys(Settings& settings, const Settings& usual, const std::optional<Described>& described) {
-  if (find_workload(usual.text("workload")).value().objects != Objects::values ||
-      (described && !described->system.is_keyed))
+  const WorkloadInfo workload = find_workload(usual.text("workload")).value();
+  if (workload.objects != Objects::values || is_of_maelstrom(workload) || (described && !described->system.is_keyed))
     return;
   const bool deletes = described && runner::can_check_deletes(described->system, usual.text("consistency"));
   sample_if_open(settings, "cold-keys", {"none", deletes ? "delete" : "read", deletes ? "delete" : "read"});
@@ -121,6 +121,8 @@ bool is_among(std::string_view name, std::initializer_list<std::string_view> nam
 
 bool is_promised(const runner::RunConfig& config, const std::string& group) {
   const runner::SystemConfig& system = config.system;
+  // Most of Maelstrom's nodes keep their state in memory.
+  if (system.maelstrom && !is_among(group, {"partition", "directed", "pause", "clog", "packet", "load"})) return false;
   const bool is_durable = system.fsync == "always" && (!system.description || system.description->is_durable);
   if (!is_durable && is_among(group, {"power", "slow-sync", "crash", "disk"})) return false;
   // A lease is a promise about time.

@@ -16,6 +16,11 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 Json entry_of(const live::TargetFacts& facts) {
+  if (facts.program.empty())
+    return {{"name", facts.name},
+            {"about", "your own nodes; name their program with --bin"},
+            {"installed", true},
+            {"remedy", ""}};
   const auto found = live::find_daemon(facts);
   return {{"name", facts.name},
           {"about", "built in"},

@@ -11,6 +11,7 @@
 
 #include "access.hpp"
 #include "described.hpp"
+#include "maelstrom_options.hpp"
 #include "options/catalogue.hpp"
 #include "options/choices.hpp"
 #include "options/units.hpp"
@@ -73,7 +74,7 @@ Result<void> check_word(const Settings& settings, std::string_view option, std::
 Result<void> check_workload(const Settings& settings, const live::TargetFacts& facts) {
   if (settings.given("model-program")) return {};
   const auto models = split(facts.models, '|');
-  std::vector<std::string> known;
+  std::vector<std::string> known = split(tests_maelstrom_nodes(settings) ? maelstrom_choices() : "", '|');
   for (const WorkloadInfo& info : workloads()) {
     if (models.empty() || std::find(models.begin(), models.end(), info.model) != models.end())
       known.emplace_back(info.name);
@@ -174,6 +175,10 @@ Nodes known_nodes(const Settings& settings) {
   }
   const bool has_size = described.value() && !described.value()->system.sizes.empty() && !settings.given("nodes");
   const std::uint64_t count = has_size ? described.value()->system.sizes.front() : settings.number("nodes");
+  if (tests_maelstrom_nodes(settings)) {
+    const auto options = maelstrom::read_options(settings.list("maelstrom"));
+    return options ? options.value().node_names(count) : Nodes();
+  }
   for (std::uint64_t n = 1; n <= count; ++n) nodes.push_back(fmt::format("n{}", n));
   return nodes;
 }
@@ -182,6 +187,7 @@ Result<void> settle_target(Settings& settings, const std::optional<Described>& d
   if (!described && (settings.given("actions") || !settings.parameters().empty()))
     return Error::bad_input("--actions and parameters apply only to a description or a system of the catalogue",
                             "remove them");
+  if (auto settled = settle_maelstrom(settings); !settled) return settled;
   if (described) {
     if (auto settled = settle_described(settings, *described); !settled) return settled;
   }

@@ -25,7 +25,7 @@ std::string why_recovery_is_unknown(const ProbeRecord& record) {
 }
 
 bool has_status_probe(const SystemConfig& system) {
-  if (system.is_running()) return false;
+  if (system.is_running() || system.maelstrom) return false;
   return system.description ? system.description->node.status.has_value() : !system.row->facts.is_one_server;
 }
 
@@ -45,6 +45,7 @@ std::optional<TestGoal> goal_of_failover(const RunConfig& config, const History&
   const SystemConfig& system = config.system;
   if (config.faults.packages.empty() || system.nodes < 3 || !service::blindness_under(config.workload).empty())
     return std::nullopt;
+  if (system.maelstrom && !system.failover_limit) return std::nullopt;
   TestGoal goal{.area = TestGoal::Area::analysis, .name = "failover", .need = TestGoal::Need::listed};
   for (const SystemEvent& wait : system_events(history, SystemEvent::Kind::expectation)) {
     if (wait.what != "failover") continue;
@@ -116,6 +117,7 @@ std::vector<TestGoal> probe_goals(const RunConfig& config, const History& histor
         goals.back().need = TestGoal::Need::listed;
         break;
       case Analysis::raft: {
+        if (system.maelstrom) break;  // Its status is only inferred.
         const auto has_term = [](const SystemEvent& sample) { return sample.status.term.has_value(); };
         const auto with_term = static_cast<std::uint64_t>(std::ranges::count_if(samples, has_term));
         goals.push_back(goal_with_count(analysis, "Raft invariants", with_term, "no status sample has a term"));

@@ -6,6 +6,7 @@
 
 #include <fstream>
 
+#include "adapters/maelstrom/figures.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "node_logs.hpp"
 
@@ -61,6 +62,10 @@ RunInfo run_info(const std::filesystem::path& directory, const RunConfig& config
   info.versions.erase("left behind");
   if (std::string left; std::getline(std::ifstream(directory / systems::left_data_file), left))
     info.versions["left behind"] = left;
+  if (config.system.maelstrom && config.workload.objects == Objects::sets) {
+    const std::vector<Duration> latencies = maelstrom::stable_latencies(history);
+    if (!latencies.empty()) info.versions["stable latencies"] = maelstrom::quantiles_text(latencies);
+  }
   info.logs = node_logs(directory, history);
   for (const live::LogCounter& counter : log_counters_of(config)) {
     if (const auto count = count_lines(directory, counter, info.nodes))

@@ -58,8 +58,9 @@ bool can_show_lost_writes(const RunConfig& config) {
   const std::string& level = config.check.consistency;
   const bool is_counted = std::ranges::count(analyses_of(config.workload, level), Analysis::durability) > 0;
   // Transactions on registers may be ordered so that the final reads miss a write, unless real time counts.
-  if (config.workload.objects == Objects::transactions) return config.workload.name == "append" || level.empty();
-  return level.empty() || level == "linearizable" || is_counted;
+  if (config.workload.objects == Objects::transactions)
+    return config.workload.name.ends_with("append") || level.empty();
+  return level.empty() || level == "linearizable" || is_counted || only_converges(config.workload);
 }
 
 std::vector<Property> stated_properties(const RunConfig& config) {
@@ -69,7 +70,8 @@ std::vector<Property> stated_properties(const RunConfig& config) {
   const bool has_data = objects == Objects::values || objects == Objects::sets || objects == Objects::transactions;
   if (has_data && !is_proposed(config.workload))
     list.push_back(stated("durability", "key", "no written key was read at the end"));
-  if (!system.is_running() && system.nodes >= 3) list.push_back(stated_failover(config));
+  const bool may_fail_over = system.nodes >= 3 && (!system.maelstrom || system.failover_limit);
+  if (!system.is_running() && may_fail_over) list.push_back(stated_failover(config));
   if (const auto limit = config.deployment.max_outage) {
     list.push_back(stated("outage", "", "no write was sent"));
     list.back().claim = "No outage is longer than " + to_text(*limit);
@@ -79,7 +81,7 @@ std::vector<Property> stated_properties(const RunConfig& config) {
   list.back().claim = "A healed cluster serves within " + to_text(system.recovery_limit);
   if (system.is_running()) return list;
   list.push_back(stated("crashes", "node", ""));
-  if (system.nodes > 1) std::ranges::move(stated_by_status(system), std::back_inserter(list));
+  if (system.nodes > 1 && !system.maelstrom) std::ranges::move(stated_by_status(system), std::back_inserter(list));
   if (system.description && !system.description->checks.empty())
     list.push_back(stated("assertions", "command", "the cluster had not recovered"));
   if (config.faults.has_episodes())
@@ -189,7 +191,7 @@ service::WatchOptions watch_options(const RunConfig& config, std::vector<NodeNam
           .limits = {system.recovery_limit, system.failover_limit, config.deployment.max_outage},
           .before = before_faults,
           .blindness = blindness_of(config),
-          .has_exact_positions = !status || status->log.empty()};
+          .has_exact_positions = !system.maelstrom && (!status || status->log.empty())};
 }
 
 void show_nodes(service::ServiceWatch& watch, const std::vector<NodeView>& views, Instant now) {

@@ -12,6 +12,7 @@
 #include "description/pattern.hpp"
 #include "history/base/phrases.hpp"
 #include "workloads/data/padding.hpp"
+#include "workloads/maelstrom/logs.hpp"
 
 namespace faultline::systems {
 namespace {
@@ -142,7 +143,28 @@ Value lease_result(const Question& question, const Value& said, Duration asked, 
   return Value::map(std::move(result));
 }
 
+// Puts the result of a send or a poll into the step that the model `log` wants.
+void complete_log_step(Event& completion, Answer& answer) {
+  const auto [key, argument] = log_arguments(completion);
+  const bool is_send = completion.f == "send";
+  const bool fits = is_send ? answer.value.is_integer() : are_log_records(answer.value);
+  if (!fits && !answer.value.is_null()) {
+    completion.type = is_send ? EventType::info : EventType::fail;
+    answer.extra.emplace_back("error",
+                              is_send ? "the value is no offset" : "the value is no list of [offset, message]");
+  } else if (is_send) {
+    completion.value = send_to_log(key, Value::list({answer.value, argument})).value;
+  } else {
+    completion.value = poll_logs(Value::map({{key, answer.value}})).value;
+  }
+}
+
 }  // namespace
+
+Value::Entry log_arguments(const Event& invocation) {
+  const auto step = log_step(invocation.value);
+  return invocation.f == "send" ? Value::Entry(step[1], step[2]) : step[1].as_map().front();
+}
 
 Value as_written(const Value& value) {
   if (value.is_list()) {
@@ -182,7 +204,7 @@ bool reads_like_a_refused_login(std::string_view error) {
 
 bool is_read_only(const Question& question) {
   if (question.is_proposed) return question.is_proposed_read;
-  if (question.f != "txn") return question.f == "read" || question.f == "get";
+  if (question.f != "txn") return question.f == "read" || question.f == "get" || question.f == "poll";
   return std::ranges::all_of(question.value.as_list(),
                              [](const Value& step) { return step.as_list()[0] == Value("r"); });
 }
@@ -297,11 +319,13 @@ Event completion_of(Event invocation, const Question& question, Answer answer, D
       answer.extra.emplace_back("error", answer.error.empty() ? "no reason was given" : answer.error);
   } else if (!answer.is_ok()) {
     // A read changes nothing. Whoever asks for a release uses the lock no longer, and it may end by itself.
-    if (question.f == "read" || question.f == "get") completion.type = EventType::fail;
+    if (question.f == "read" || question.f == "get" || question.f == "poll") completion.type = EventType::fail;
     if (question.f == "release") completion.type = EventType::info;
     // The system has not refused this `cas`, so the checker must not take it for a comparison.
     if (answer.is_unsent) answer.error = "not sent: a read found another value";
     answer.extra.emplace_back("error", answer.error.empty() ? "no reason was given" : answer.error);
+  } else if (question.f == "send" || question.f == "poll") {
+    complete_log_step(completion, answer);
   } else if (question.objects == Objects::leases) {
     completion.value = lease_result(question, answer.value, asked, answered);
   } else if (has_result(question)) {

@@ -74,6 +74,9 @@ bool reads_like_a_refused_login(std::string_view error);
 // RFC 6901; "json" is the whole.
 std::optional<Value> pointed_at(Value json, std::string_view pointer);
 
+// Returns the key of a send or a poll of the workload `log`, and the message or the first offset.
+Value::Entry log_arguments(const Event& invocation);
+
 // Whether it changes nothing: a read, or a transaction of reads.
 bool is_read_only(const Question& question);
 // Whether its answer has a value.

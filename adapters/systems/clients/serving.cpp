@@ -42,6 +42,7 @@ Question Clients::first_question() const {
     return proposed_question(probe.f, probe.value, question.key);
   }
   if (question.f == "acquire") question.value = 1000;
+  if (question.f == "poll") question.value = 0;
   if (question.f == "txn") question.value = Value::list({Value::list({"r", 0, {}})});
   return question;
 }
@@ -50,7 +51,7 @@ std::optional<Question> Clients::first_write() const {
   const WorkloadInfo& workload = options_.workload;
   if (workload.objects == Objects::locks || is_proposed(workload) || !workload.only_key.empty()) return std::nullopt;
   for (const std::string& f : split(workload.functions, '|')) {
-    if (f != "txn" && f != "write" && f != "put" && f != "add" && f != "enqueue") continue;
+    if (f != "txn" && f != "write" && f != "put" && f != "add" && f != "enqueue" && f != "send") continue;
     Question question = first_question();
     question.f = f;
     question.value = f == "put" ? Value("1,") : Value(1);

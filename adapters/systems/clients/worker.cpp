@@ -48,6 +48,11 @@ class Clients::Worker {
   }
 
   asio::awaitable<Event> perform(Event invocation) {
+    // The generator keeps a consumer's position, so the system need not hear of this.
+    if (has_logs() && invocation.f == "assign") {
+      invocation.type = EventType::ok;
+      co_return invocation;
+    }
     Question question = question_of(invocation);
     const bool is_read = is_read_only(question);
     // A burst is not recorded, and borrows the process of a worker.
@@ -205,11 +210,21 @@ class Clients::Worker {
     co_return answer;
   }
 
+  [[nodiscard]] bool has_logs() const { return all_.options_.workload.model == "log"; }
+
   Question question_of(const Event& invocation) {
     if (is_proposed(all_.options_.workload)) {
       Question question = all_.proposed_question(invocation.f, invocation.value, all_.key(invocation.key.as_text()));
       question.process = invocation.process;
       return question;
+    }
+    if (has_logs()) {
+      const auto [key, value] = log_arguments(invocation);
+      return {.f = invocation.f,
+              .key = all_.key(key.as_text()),
+              .value = value,
+              .objects = Objects::queues,
+              .process = invocation.process};
     }
     if (invocation.f == "grant") all_.lease_ttl_ = invocation.value;
     return {.f = invocation.f,

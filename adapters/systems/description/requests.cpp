@@ -187,7 +187,8 @@ std::map<std::string, Mapping> read_http_operations(Section& http, const Allowed
 }  // namespace
 
 bool has_result(std::string_view f) {
-  return f == "read" || f == "get" || f == "dequeue" || f == "acquire" || f == "keep" || f == "txn";
+  return f == "read" || f == "get" || f == "dequeue" || f == "acquire" || f == "keep" || f == "txn" || f == "send" ||
+         f == "poll";
 }
 
 Probe read_probe(Section& section, const ProbeScope& scope) {

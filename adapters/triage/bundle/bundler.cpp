@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "adapters/live/message_log.hpp"
 #include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/model/command.hpp"
 #include "adapters/platform/read_file.hpp"
@@ -123,6 +124,9 @@ Result<void> Bundler::copy() {
     return copied;
   for (const char* name : {"history.jsonl", "clock.json", "console.log", "verdict.json", "schedule.json",
                            runner::given_schedule_file, systems::record_file}) {
+    if (auto copied = copy_file(run_ / name, name); !copied) return copied;
+  }
+  for (const char* name : live::message_files) {
     if (auto copied = copy_file(run_ / name, name); !copied) return copied;
   }
   for (const fs::path& log : logs_of(run_)) {

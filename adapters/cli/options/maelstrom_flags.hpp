@@ -1,0 +1,40 @@
+// The options of `faultline maelstrom`. They have Maelstrom's names, units and defaults.
+#pragma once
+
+#include "options.hpp"
+
+namespace faultline::cli {
+
+inline std::vector<OptionSpec> maelstrom_flags(std::string workloads, std::string fault_groups) {
+  using enum OptionKind;
+  return {
+      {"workload", choice, "WORKLOAD", "lin-kv", "workload that the clients run; also -w", std::move(workloads)},
+      {"bin", text, "PROGRAM", "", "program of a node; its arguments follow `test`, or `--`", ""},
+      {"node-count", number, "N", "", "number of nodes, named n0, n1, …", ""},
+      {"nodes", list, "NAME,…", "n1,n2,n3,n4,n5", "names of the nodes, counting from n0 or n1", ""},
+      {"time-limit", text, "SECONDS", "60", "duration of the workload and the faults", ""},
+      {"rate", text, "NUMBER", "5", "operations per second of all clients together", ""},
+      {"concurrency", text, "C", "1n", "number of clients; 4n means four for each node", ""},
+      {"test-count", number, "N", "1", "number of runs; the first that does not pass is the last", ""},
+      {"latency", number, "MILLISECONDS", "", "mean delay of a message between servers (default: 0)", ""},
+      {"latency-dist", choice, "KIND", "constant", "distribution of that delay", "constant|uniform|exponential"},
+      {"nemesis", list, "FAULTS", "none", "fault groups to inject", std::move(fault_groups)},
+      {"nemesis-interval", text, "SECONDS", "10", "mean duration of a fault", ""},
+      {"topology", choice, "SHAPE", "grid", "neighbours that broadcast nodes are told",
+       "grid|line|total|tree|tree2|tree3|tree4"},
+      {"availability", text, "SHARE", "", "share of the operations that must succeed: 0 to 1, or total", ""},
+      {"consistency-models", list, "LEVEL,…", "strict-serializable", "isolation levels that transactions must keep",
+       ""},
+      {"key-count", number, "K", "", "number of keys in use at a time (default: 3 for lin-kv, otherwise 10)", ""},
+      {"max-txn-length", number, "N", "4", "maximum number of steps in a transaction", ""},
+      {"max-writes-per-key", number, "N", "",
+       "writes after which a key retires (default: 16 in transactions, 100 for lin-kv, 200 for kafka)", ""},
+      {"log-stderr", flag, "", "", "print the nodes' stderr after the run", ""},
+      {"log-net-send", flag, "", "", "print the messages after the run", ""},
+      {"log-net-recv", flag, "", "", "print the delivered messages after the run", ""},
+      {"seed", number, "SEED", "", "seed of the workload and the faults (default: random)", ""},
+      {"out", text, "DIR", "runs", "parent directory of the run directories", ""},
+  };
+}
+
+}  // namespace faultline::cli
