@@ -43,6 +43,9 @@ target_include_directories(txn_history PRIVATE "${PROJECT_SOURCE_DIR}")
 add_executable(echo_client echo_client.cpp)
 target_link_libraries(echo_client PRIVATE faultline_flags)
 
+add_executable(broadcast_node broadcast_node.cpp)
+target_link_libraries(broadcast_node PRIVATE faultline_flags nlohmann_json::nlohmann_json)
+
 add_executable(mvcc_history mvcc_history.cpp)
 target_link_libraries(mvcc_history PRIVATE faultline::history faultline_flags)
 target_include_directories(mvcc_history PRIVATE "${PROJECT_SOURCE_DIR}")

@@ -41,6 +41,7 @@ TEST(Workload, EveryNameIsMadeAndNamesItsModel) {
                                                                   {"fenced-lock", "fencing"},
                                                                   {"lease", "lease"},
                                                                   {"queue", "fifo-queue"},
+                                                                  {"log", "log"},
                                                                   {"append", "txn"},
                                                                   {"wr", "txn"},
                                                                   {"long-fork", "txn"},

@@ -21,7 +21,7 @@ class MaelstromTest {
   explicit MaelstromTest(const Settings& flags) : flags_(flags) {}
 
   Result<Settings> translate() {
-    for (const char* name : {"workload", "bin", "seed", "out"}) add(name, flags_.text(name));
+    for (const char* name : {"workload", "seed", "out"}) add(name, flags_.text(name));
     add("keys", flags_.text("key-count"));
     add("rate", fmt::format("{}/s", positive_number("rate")));
     add("time-limit", seconds("time-limit"));
@@ -33,7 +33,7 @@ class MaelstromTest {
     add_clients(nodes);
     add_faults(nodes);
     add_level();
-    add_arguments();
+    add_program();
     if (flags_.number("test-count") == 0) refuse("test-count", "give at least 1");
     if (flags_.flag("open")) words_.emplace_back("--open");
     if (problem_) return *problem_;
@@ -109,14 +109,20 @@ class MaelstromTest {
     refuse("consistency-models", "none of these levels implies the others, so run a test for each");
   }
 
-  void add_arguments() {
-    const std::vector<std::string> arguments(flags_.arguments().begin() + 1, flags_.arguments().end());
+  // Some users write the arguments into --bin.
+  void add_program() {
+    const std::string program = flags_.text("bin");
+    std::error_code ignored;
+    const std::size_t end = std::filesystem::exists(program, ignored) ? std::string::npos : program.find(' ');
+    add("bin", program.substr(0, end));
+    std::vector<std::string> arguments(flags_.arguments().begin() + 1, flags_.arguments().end());
     for (const std::string& word : arguments) {
       if (word.empty() || word.find(' ') != std::string::npos)
         problem_ =
             Error::bad_input(fmt::format("the node's argument '{}' is empty or has a space", escape_controls(word)),
                              "start the node from a script");
     }
+    if (end != std::string::npos) arguments.insert(arguments.begin(), program.substr(end + 1));
     add("server-flags", join(arguments, " "));
   }
 
@@ -154,6 +160,11 @@ int maelstrom_command(const Settings& settings, Console& console) {
                 console);
   const auto run = MaelstromTest(settings).translate();
   if (!run) return fail(run.error(), console);
+  // Many copies of the exercises' commands have this typing error, with which Maelstrom silently injects no faults.
+  for (const std::string& word : settings.arguments()) {
+    if (word.starts_with("–"))
+      console.note(escape_controls(word) + " begins with an en dash, so it goes to the node; a flag begins with --");
+  }
   const auto print_logs = [&](const ReportInput& report) {
     if (report.run) print_requested_logs(settings, *report.run, console);
     return std::string();

@@ -114,7 +114,7 @@ void Router::submit(Gated gated) {
   const suite::GatedMessage waiting{.from = gated.message.from,
                                     .to = gated.message.to,
                                     .is_reply = gated.is_reply,
-                                    .size = gated.message.line.size()};
+                                    .size = gated.message.body.size()};
   gate_.submit(waiting, [this, message = std::move(gated.message)](bool passes) mutable {
     const std::lock_guard lock(mutex_);
     const Instant now = live::steady_now();

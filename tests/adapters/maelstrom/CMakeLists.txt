@@ -1,0 +1,2 @@
+faultline_tests(maelstrom DEPENDS maelstrom runner)
+faultline_user_tests(maelstrom workloads nodes)

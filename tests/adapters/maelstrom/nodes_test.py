@@ -1,0 +1,53 @@
+"""Maelstrom's command line, nodes that misbehave, and the other subcommands with the target maelstrom."""
+import json
+
+from as_a_user import ROOT, AsAUser
+
+NODE = ROOT / 'tests/adapters/maelstrom/node.py'
+ECHO = f'faultline maelstrom test -w echo --bin {NODE} echo --nodes n1 --rate 50 --time-limit 1'
+TARGET = f'--target maelstrom --bin {NODE} --seed 1'
+
+
+class Nodes(AsAUser):
+    def test_a_flag_that_cannot_be_honoured_is_refused_by_name(self) -> None:
+        for flag in ('--leave-db-running', '--nodes a,b', '--rate 0', '--time-limit 3s', '--concurrency 2m', '--node-count 0',
+                     '--availability 2', '--nemesis membership', '--max-txn-length 0', '--bin ./missing',
+                     '--consistency-models cursor -w txn-rw-register'):
+            self.expect(f'{ECHO} {flag}', 64, flag.split()[0][2:])
+        self.expect('faultline maelstrom test', 64, '--bin')
+        self.expect('faultline run --workload echo', 64, 'no such workload')
+
+    def test_arguments_reach_the_node_and_logs_are_printed(self) -> None:
+        self.expect(f'{ECHO} --log-stderr --log-net-send --test-count 2 -- --fast', 0, r'n1: started with \["echo", "--fast"\].*"type":"init"')
+        self.assertEqual(len(list(self.folder.glob('runs/echo/2*'))), 2)
+
+    def test_a_line_that_is_no_message_is_an_error_with_its_node_and_text(self) -> None:
+        self.expect(f'{ECHO} prints', 3, 'node n1: line 4 of its stdout is no message.*got an echo')
+        self.expect(f'{ECHO} misaddresses', 3, '`dest` does not exist.*n7')
+        self.expect(f'{ECHO} floods', 3, 'longer than 16 MiB')
+        self.expect(f'{ECHO} forgets', 3, 'node n1 gave a malformed reply.*it has no `echo`')
+        self.expect(f'{ECHO} adds', 0, 'warning: echo_ok has the field `mood`')
+
+    def test_a_crash_shows_its_stderr(self) -> None:
+        self.expect(f'{ECHO} crashes', 1, 'crashed.*out of echoes')
+        self.expect(f'faultline maelstrom test --node-count 1 --bin {NODE} nonsense', 3, "node n0.*KeyError: 'nonsense'")
+
+    def test_a_node_that_hangs_has_stalled_and_leaves_no_child(self) -> None:
+        self.expect(f'faultline run {TARGET} -w echo --server-flags "echo hangs" --nodes 1 --nemesis none --time-limit 1s '
+                    '--operation-timeout 500ms --recovers-within 2s', 1, 'stalled')
+
+    def test_too_little_availability_is_a_finding(self) -> None:
+        self.sh(f'{ECHO} refuses --availability 0.5')
+        self.expect(f'{ECHO} refuses --availability total', 1, 'required availability is 100 %')
+
+    def test_a_restarted_node_is_greeted_again_and_finds_its_directory(self) -> None:
+        kill = self.schedule((1, 0.3, {'kind': 'kill', 'nodes': ['n0', 'n1', 'n2']}))
+        self.valid(f'{TARGET} -w broadcast --server-flags broadcast {kill}', 3)
+        self.assertEqual(self.read('runs/latest/messages.jsonl').count('"type":"topology_ok"'), 6)
+        self.sh('faultline replay runs/latest')
+
+    def test_a_preset_neither_kills_nor_duplicates(self) -> None:
+        for seed in range(4):
+            self.sh(f'faultline run {TARGET} --server-flags lin-kv --preset hunt --recovery-time 200ms --time-limit 3s --seed {seed}', None)
+            self.assertIn(self.code, (0, 2), self.said)
+            self.assertNotRegex(json.dumps([event for event in self.history() if event['f'].startswith('start-')]), 'kill|restart|duplicate')

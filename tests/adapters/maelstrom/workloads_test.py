@@ -1,0 +1,69 @@
+"""Each of Maelstrom's workloads passes a correct node, and catches a broken one."""
+import json
+
+from as_a_user import ROOT, AsAUser
+
+HERE = ROOT / 'tests/adapters/maelstrom'
+PARTITIONS = '--nemesis partition --nemesis-interval 1'
+
+
+class Workloads(AsAUser):
+    def tells_apart(self, workload: str, finding: str, flags: str = '') -> None:
+        test = (f'faultline maelstrom test -w {workload} --bin {HERE}/node.py {workload} --node-count 3 --concurrency 2n '
+                f'--rate 60 --time-limit 3 --seed 1 {flags}')
+        self.expect(test, 0, r'messages per operation: \d')
+        self.passed = self.said
+        result = json.loads(self.sh(f'{test} --json broken', 1))
+        self.assertEqual((result['history_verdict'], result['certificate_verified']), ('invalid', True))
+        self.assertRegex(result['findings'][0]['class'], finding)
+
+    def test_echo(self) -> None:
+        self.tells_apart('echo', 'wrong-echo', '--time-limit 1')
+        self.assertIn('0.00 between servers', self.passed)
+        self.sh('rm runs/latest/report.html; faultline report runs/latest', 1)
+        self.assertRegex(self.read('runs/latest/report.html'), r'class="message"><title>[^<]* → clients [^<]*echo_ok[^<]*&lt;b&gt;wrong')
+
+    def test_unique_ids(self) -> None:
+        self.tells_apart('unique-ids', 'duplicate', f'--availability total {PARTITIONS}')
+        self.assertIn('2.00 between servers', self.passed)
+
+    def test_broadcast(self) -> None:
+        self.tells_apart('broadcast', 'lost', f'--topology line --latency 100 {PARTITIONS}')
+        self.assertRegex(self.passed, r'stable latencies: median \d{3,} ms')
+
+    def test_g_set(self) -> None:
+        self.tells_apart('g-set', 'lost', '--latency 20 --latency-dist exponential')
+
+    def test_g_counter(self) -> None:
+        self.tells_apart('g-counter', 'lost', PARTITIONS)
+
+    def test_pn_counter(self) -> None:
+        self.tells_apart('pn-counter', 'lost')
+
+    def test_lin_kv(self) -> None:
+        self.tells_apart('lin-kv', 'stale-read', f'--time-limit 6 --latency 10 {PARTITIONS}')
+        self.assertIn('leader by `append_entries`, candidate by `request_vote`, term by `term`, commit by `leader_commit`', self.passed)
+
+    def test_txn_list_append(self) -> None:
+        self.tells_apart('txn-list-append', 'G|lost|incompatible', '--consistency-models read-committed,serializable')
+
+    def test_txn_rw_register(self) -> None:
+        self.tells_apart('txn-rw-register', 'G|lost', '--max-txn-length 2 --key-count 3')
+        self.assertEqual({len(event['value']) for event in self.history()[:50] if event['f'] == 'txn'}, {1, 2})
+
+    def test_kafka(self) -> None:
+        self.tells_apart('kafka', 'inconsistent-offset|non-monotonic', '--key-count 2 --max-writes-per-key 20')
+        self.assertIn('commit_offsets_ok', self.read('runs/latest/messages.jsonl'))
+
+    def test_log_of_a_description(self) -> None:
+        self.write('s.toml', f'''nodes = 1
+            node.start = ["python3", "{HERE}/log_server.py", "{{host}}", "{{client.port}}"]
+            [client.http]
+            send = {{ request = "POST /send/{{key}}/{{value}}", value = "json" }}
+            poll = {{ request = "POST /poll/{{key}}/{{value}}", value = "json" }}''')
+        run = 'faultline run --system s.toml --nemesis none --keys 2 --concurrency 2 --rate 60/s --time-limit 2s --seed 1'
+        self.expect(run, 0, 'consistent log')
+        self.edit('s.toml', 'port}"', 'port}", "drops"')
+        finding = json.loads(self.sh(f'{run} --json', 1))['findings'][0]
+        self.assertEqual((finding['class'], finding['key']), ('lost-message', '0'))
+        self.assertNotRegex(self.read('runs/latest/report.html').split('<script')[0], 'linearized|legal order|legal prefix')
