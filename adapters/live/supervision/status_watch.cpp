@@ -168,7 +168,8 @@ NodeView StatusWatch::view_of(const Node& node) const {
     // What a log says holds until it says something else. Only a waiting message cannot bear the delay of reading it.
     view.status = node.logged;
     view.sampled = reads_logs() ? node.log_read : steady_now();
-  } else if (reads_logs() && view.status && node.logged && (view.status->role.empty() || !view.status->term)) {
+  } else if (reads_logs() && view.status && node.logged) {
+    // The answer of etcd has the term of the last entry that it applied.
     view.status->role = node.logged->role;
     view.status->term = node.logged->term;
     view.sampled = std::min(node.asked, node.log_read);

@@ -110,6 +110,22 @@ TEST(StatusWatch, AStatusFromALogIsAsOldAsTheLastReadOfIt) {
   EXPECT_TRUE(watch.views()[0].status.value().leads());
 }
 
+TEST(StatusWatch, ARequestedSampleHasTheTermOfTheLogAndTheCommitIndexOfTheAnswer) {
+  std::counting_semaphore<> attempted(0);
+  const auto ask = [](const NodePlace&, Duration, bool) -> Result<NodeStatus> {
+    return NodeStatus{.role = "follower", .term = 1, .commit = 7};
+  };
+  StatusWatch watch({.ask = ask, .in_log = status_by_pattern(R"(now (?<role>\w+) (?<term>\d+))", "master")},
+                    {NodePlace{.name = "n1"}}, [](const SystemEvent&) {});
+  watch.set_running(0, true);
+  watch.begin([] { return true; }, Duration(),
+              {.read_log = [&](std::size_t node) { watch.read_line(node, "now master 2"); },
+               .attempted = [&] { attempted.release(); }});
+  watch.request(0);
+  attempted.acquire();
+  EXPECT_EQ(watch.views()[0].status.value().to_string(), "leader in term 2, commit 7");
+}
+
 std::optional<SystemEvent::Kind> kind_of_assertion(const std::string& type, bool must_hit, bool hit, bool condition) {
   const auto text = [](bool flag) { return std::string(flag ? "true" : "false"); };
   const auto event =
