@@ -202,10 +202,23 @@ TEST_P(GateTest, TheConnectionsOfALinkAreBoundedAndLeaveNoDescriptor) {
     ends = connection();
     write(ends.n1, "append");
   }
+  ASSERT_TRUE(test::eventually([&] { return has_arrival() && arrivals_.size() == all.size(); }));
   EXPECT_EQ(read(dial()), "(reset)");
   for (std::size_t i = 0; i < all.size(); ++i) lose(next_arrival());
   EXPECT_TRUE(test::eventually([&] { return test::open_descriptors() == before + 2 * all.size(); }));
   EXPECT_EQ(submit(connection().n1, "again").size, 5U);
+}
+
+TEST_P(GateTest, ASystemThatNeverClosesAConnectionLosesTheOldestIdleOne) {
+  const Ends first = connection();
+  const auto kept = submit(first.n1, "vote?");
+  std::vector<Ends> leaked(256);
+  for (Ends& ends : leaked) ends = connection();
+  EXPECT_EQ(read(leaked.front().n1), "(reset)");
+  pass(submit(leaked.back().n1, "append"));
+  EXPECT_EQ(read(leaked.back().n2), "append");
+  pass(kept);
+  EXPECT_EQ(read(first.n2), "vote?");
 }
 
 INSTANTIATE_TEST_SUITE_P(Networks, GateTest, testing::Values(NetworkKind::namespaces, NetworkKind::proxy),

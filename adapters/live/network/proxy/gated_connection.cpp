@@ -35,7 +35,9 @@ asio::awaitable<bool> GatedConnection::await_fate(bool forth, std::size_t size) 
       direction.timer.cancel();
     });
   });
+  ++waiting_;
   co_await direction.timer.async_wait(asio::as_tuple(asio::use_awaitable));
+  --waiting_;
   const auto now = std::chrono::steady_clock::now();
   const auto end = now + std::min<Duration>(now - submitted, longest_delay_of_end);
   if (direction.passes) direction.earliest_end = std::max(direction.earliest_end, end);
@@ -43,6 +45,7 @@ asio::awaitable<bool> GatedConnection::await_fate(bool forth, std::size_t size) 
 }
 
 void GatedConnection::delivered(bool forth) {
+  last_used_ = steady_now();
   last_went_forth_ = forth;
   if (forth) handshakes_.request_delivered();
 }

@@ -7,6 +7,8 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 
+#include <faultline/live/traffic.hpp>
+
 #include "gate/gate.hpp"
 #include "gate/handshakes.hpp"
 
@@ -25,6 +27,8 @@ class GatedConnection {
   void delivered(bool forth);
   // Many servers drop a request whose connection has ended, so the end behind a late message is a little late too.
   boost::asio::awaitable<void> delay_end(bool forth);
+  // When it was opened or last delivered a message; Instant::max() while a message waits.
+  [[nodiscard]] Instant idle_since() const { return waiting_ > 0 ? Instant::max() : last_used_; }
 
  private:
   struct Direction {
@@ -38,6 +42,8 @@ class GatedConnection {
   const suite::GatedMessage request_;
   Handshakes handshakes_;
   Direction forth_, back_;
+  int waiting_ = 0;
+  Instant last_used_ = steady_now();
   bool last_went_forth_ = false;
 };
 

@@ -47,7 +47,7 @@ constexpr std::uint32_t client_bits = 22;
 constexpr std::size_t most_connections_of_a_link = 256;  // behind the suite's gate
 
 // How many connections may use up half of this process's descriptors. The usual limit of 1024 is raised first.
-std::size_t make_room_for_connections() {
+std::size_t affordable_connections() {
   constexpr rlim_t wanted = 4 * Gate::most_waiting;
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
@@ -149,6 +149,7 @@ struct Proxy::Core {
   void open_streams(Connection& connection);
   Result<std::uint16_t> listen(std::size_t index);
   std::optional<tcp::endpoint> intercept(Connection& connection) const;
+  bool make_room(std::size_t from, std::size_t to);
   bool admit(const ConnectionPointer& connection);
   [[nodiscard]] std::optional<std::size_t> owner(std::uint64_t inode) const;
 
@@ -254,19 +255,32 @@ std::optional<tcp::endpoint> Proxy::Core::intercept(Connection& connection) cons
   return tcp::endpoint(asio::ip::address_v4(destination->address), destination->port);
 }
 
-// False if there are too many. A kept request holds its descriptors, however long ago its sender gave up.
+// At a bound, resets the connection that has been idle longest: a system that never closes any must still get new ones.
+// False if a message waits on each. A kept request holds its descriptors, however long ago its sender gave up.
+bool Proxy::Core::make_room(std::size_t from, std::size_t to) {
+  std::erase_if(connections, [](const auto& connection) { return connection.expired(); });
+  if (connections.size() < std::min(most_connections, most_connections_of_a_link)) return true;
+  std::vector<Connection*> all, of_link;
+  for (const auto& weak : connections) {
+    Connection* connection = weak.lock().get();
+    if (!connection->gated || !connection->source.is_open()) continue;
+    all.push_back(connection);
+    if (connection->from == from && connection->to == to) of_link.push_back(connection);
+  }
+  const bool is_link_full = of_link.size() >= most_connections_of_a_link;
+  if (!is_link_full && all.size() < most_connections) return true;
+  const auto idle_since = [](const Connection* connection) { return connection->gated->idle_since(); };
+  Connection* oldest = std::ranges::min(is_link_full ? of_link : all, {}, idle_since);
+  if (idle_since(oldest) == Instant::max()) return false;
+  abort_connection(oldest->source);
+  abort_connection(oldest->target);
+  return true;
+}
+
 bool Proxy::Core::admit(const ConnectionPointer& connection) {
   const std::size_t from = connection->from, to = connection->to;
   if (suite_gate != nullptr && from < names.size() && from != to && !connection->is_probe) {
-    std::erase_if(connections, [](const auto& other) { return other.expired(); });
-    const auto shares_link = [&](const auto& weak) {
-      const ConnectionPointer other = weak.lock();
-      return other->from == from && other->to == to;
-    };
-    const bool is_link_full =
-        connections.size() >= most_connections_of_a_link &&
-        std::cmp_greater_equal(std::ranges::count_if(connections, shares_link), most_connections_of_a_link);
-    if (is_link_full || connections.size() >= most_connections) return false;
+    if (!make_room(from, to)) return false;
     suite::GatedMessage request{.from = names[from], .to = names[to], .connection = ++gated_connections};
     connection->gated = std::make_unique<GatedConnection>(context, *suite_gate, std::move(request),
                                                           Handshakes(stream_requests, make_framer));
@@ -584,7 +598,7 @@ Result<std::vector<std::uint16_t>> Proxy::start() {
   core_->interception = std::exchange(interception_, std::nullopt);
   core_->suite_gate = gate_;
   core_->names = names_;
-  if (gate_ != nullptr) core_->most_connections = make_room_for_connections();
+  if (gate_ != nullptr) core_->most_connections = affordable_connections();
   std::vector<std::uint16_t> ports;
   try {
     for (std::size_t node = 0; node < targets_.size() + clients_.size(); ++node) {
