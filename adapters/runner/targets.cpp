@@ -88,6 +88,22 @@ live::NetworkNeeds network_needs(const FaultConfig& faults, std::size_t concurre
   return needs;
 }
 
+// A saved test of the suite can be replayed with other options.
+Result<void> check_gate(const RunConfig& config) {
+  if (!network_needs(config.faults, config.concurrency).gate) return {};
+  const std::pair<const char*, bool> obstacles[] = {{"--endpoints", config.system.is_running()},
+                                                    {"--inventory", config.system.remote.has_value()},
+                                                    {"containers", config.system.containers.has_value()},
+                                                    {"--deterministic", config.is_deterministic}};
+  for (const auto& [obstacle, is_given] : obstacles) {
+    if (!is_given) continue;
+    return Error::bad_input(std::string("a test of the Raft suite cannot be used with ") + obstacle +
+                                ": the messages between the nodes cannot be held there",
+                            "let faultline start the nodes as processes of this machine");
+  }
+  return {};
+}
+
 // Nodes that are no daemons of this process.
 struct OtherMachines {
   std::shared_ptr<live::Machines> machines;
@@ -130,6 +146,7 @@ bool wants_user_namespace(live::NetworkKind network, const systems::Description*
 }
 
 Result<void> check_mechanisms(const RunConfig& config) {
+  if (auto gate = check_gate(config); !gate) return gate;
   const auto power = check_power_mechanism(config.system, config.faults);
   return power ? check_packet_mechanism(config.system, config.faults) : power;
 }
