@@ -66,6 +66,8 @@ class Scenario {
   // After these two, the group's messages are held.
   void talk_for(int messages, const Group& group);
   void talk_until_commit(const Node& leader, const Node& follower);
+  // Waits for a few round trips, or until the leader steps down.
+  void let_replicate(const Node& leader, const Node& follower);
   void await_catch_up(const Node& follower, const Node& leader);
 
   // --- steps/exchanges.cpp: single messages ---

@@ -106,7 +106,7 @@ void old_leader(Scenario& t) {
   t.age(voter);
   t.try_write(old);
   t.talk({old, voter});
-  t.wait(0.5);
+  t.let_replicate(old, voter);
   t.carry_on({successor, voter});
 }
 

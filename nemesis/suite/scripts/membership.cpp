@@ -23,10 +23,10 @@ void early_change(Scenario& t) {
   t.request_removal(first, second);  // If it takes that, each of the two has a majority of its own.
   t.talk({second, a});
   t.try_write(second);
-  t.wait(0.5);
+  t.let_replicate(second, a);
   t.campaign(first, b);
   t.try_write(first);
-  t.wait(0.3);
+  t.let_replicate(first, b);
 }
 
 void overwritten_change(Scenario& t) {
@@ -67,7 +67,7 @@ void removed_voter(Scenario& t) {
   t.talk({leader, a});
   t.request_removal(t.has("leader") ? leader : a, leader);  // From then on, the two are no majority.
   t.try_write(leader);
-  t.wait(0.4);
+  t.let_replicate(leader, a);
   t.campaign(b, a);
   t.try_write(b);
 }

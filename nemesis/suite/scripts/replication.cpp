@@ -39,7 +39,7 @@ void old_acknowledgement(Scenario& t) {
     t.keep_next({witness}, leader);
   } else {
     t.offer(leader, 10);
-    t.wait(0.3);
+    t.let_replicate(leader, witness);
   }
   const Node successor = t.carry_on({a, b, c});
   if (!t.has("late")) t.await_answers(leader);  // Retries would fill those indexes again.
@@ -51,7 +51,7 @@ void old_acknowledgement(Scenario& t) {
   t.talk({leader, helper});
   t.offer(leader);
   if (t.has("late")) t.deliver();
-  t.wait(0.3);
+  t.let_replicate(leader, helper);
   t.carry_on({witness, successor, voter});
 }
 

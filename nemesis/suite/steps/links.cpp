@@ -115,6 +115,20 @@ void Scenario::talk_until_commit(const Node& leader, const Node& follower) {
   });
 }
 
+void Scenario::let_replicate(const Node& leader, const Node& follower) {
+  constexpr int round_trips = 3;
+  add([=](Stage& stage) {
+    const auto turns = std::make_shared<int>(0);
+    stage.filter().set_rule({[=](const Message& message) {
+      const auto due = *turns % 2 == 0 ? std::pair(*leader, *follower) : std::pair(*follower, *leader);
+      if (std::pair(message.from, message.to) == due) ++*turns;
+      return Fate::pass;
+    }});
+    stage.await([=, &stage] { return *turns >= 2 * round_trips || !stage.status(*leader).leads(); }, stage.patience(1));
+    stage.let_react(*leader);
+  });
+}
+
 // Without positions in the status, an election time must do.
 void Scenario::await_catch_up(const Node& follower, const Node& leader) {
   add([leader](Stage& stage) { stage.look(*leader); });
