@@ -79,12 +79,19 @@ void Scenario::keep_next(const Group& senders, const Node& receiver) {
 void Scenario::overtake(const Node& leader, const Node& follower) {
   talk({leader, follower});
   add([=](Stage& stage) {
+    const Message kept = stage.filter().kept().back();
+    const auto was_overtaken = std::make_shared<bool>(kept.connection == 0);
+    stage.filter().set_rule({[=](const Message& message) {
+      *was_overtaken = *was_overtaken || message.from == kept.from;
+      return Fate::pass;
+    }});
     stage.send_writes(*leader, 2, composed::ClientRequest::Effort::until_ok);
     stage.await([&stage] { return stage.clients().is_done(); }, stage.patience(3),
                 [=, &stage](bool are_written) {
                   if (are_written) return stage.tell(fmt::format("{} commits 2 writes with {}.", *leader, *follower));
-                  if (stage.filter().kept().back().connection == 0) return stage.miss(*leader + " committed no write");
-                  stage.rule_out("nothing overtook the delayed message, as on a single connection");
+                  // Heartbeats may have a connection of their own, which keeps the leader in office.
+                  if (*was_overtaken && !stage.status(*leader).leads()) return stage.miss(*leader + " was deposed");
+                  stage.rule_out("no entry overtakes a delayed message, as on a single connection");
                 });
   });
 }
