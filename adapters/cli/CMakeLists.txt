@@ -29,7 +29,7 @@ faultline_room(cli_run ASIO WAITS SOURCES_FROM run targets
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 # The other verbs: campaigns, those that set a system up, and those that take a recorded run of either world.
-faultline_room(cli ASIO WAITS SOURCES_FROM recorded reproduce campaign maelstrom reference setup DEPENDS cli_run campaign triage sim raft_sim protocols serve
+faultline_room(cli ASIO WAITS SOURCES_FROM recorded reproduce campaign suite maelstrom reference setup DEPENDS cli_run campaign triage sim raft_sim protocols serve
                PRIVATE fmt::fmt nlohmann_json::nlohmann_json tomlplusplus::tomlplusplus)
 
 set_source_files_properties(main/heap.cpp PROPERTIES COMPILE_DEFINITIONS $<$<BOOL:${FAULTLINE_SANITIZE}>:FL_LINKS_SANITIZERS>)

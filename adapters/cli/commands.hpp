@@ -43,6 +43,7 @@ int report_command(const Settings& settings, Console& console);
 int serve_command(const Settings& settings, Console& console);
 int campaign_command(const Settings& settings, Console& console);
 int hunt_command(const Settings& settings, Console& console);
+int suite_command(const Settings& settings, Console& console);
 int bundle_command(const Settings& settings, Console& console);
 int merge_command(const Settings& settings, Console& console);
 int doctor_command(const Settings& settings, Console& console);

@@ -185,7 +185,13 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
   if (config.faults.has("learner") && !system.description && !machines) ++options.spares;
   if (system.gomaxprocs) options.environment["GOMAXPROCS"] = std::to_string(*system.gomaxprocs);
   options.catch_up_entries = system.log_entries;
-  options.snapshot_entries = system.log_entries.value_or(options.snapshot_entries);
+  // The tests of the suite wait for many elections and snapshots. The user's own flags may set other timeouts.
+  if (options.needs.gate && !system.description && system.server_flags.empty()) {
+    options.election_timeout = std::chrono::milliseconds(300);
+    options.heartbeat_interval = std::chrono::milliseconds(50);
+    options.catch_up_entries = system.log_entries.value_or(20);
+  }
+  options.snapshot_entries = options.catch_up_entries.value_or(options.snapshot_entries);
   if (config.mvcc && !machines) {
     options.election_timeout = config.mvcc->election_timeout;
     options.heartbeat_interval = config.mvcc->election_timeout / 10;

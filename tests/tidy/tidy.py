@@ -58,7 +58,8 @@ ROOMS = {
     'adapters/campaign': (('history', 'reports', 'adapters/platform', 'adapters/campaign/ledger',
                            'adapters/live/leftovers/mounts.hpp'), False),
     'adapters/campaign/hunt': (('history', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/campaign',
-                                'adapters/campaign/ledger', 'adapters/live/leftovers/mounts.hpp'), False),
+                                'adapters/campaign/ledger', 'adapters/campaign/suite', 'adapters/live/leftovers/mounts.hpp'), False),
+    'adapters/campaign/suite': (('history', 'nemesis', 'reports', 'adapters/campaign/ledger', 'adapters/platform/spelling.hpp'), True),
     # The matrix, the records and the triage of campaigns: pure, beside the table of options that the matrix is checked against.
     'adapters/campaign/ledger': (('history', 'nemesis', 'reports', 'adapters/cli/options/options.hpp', 'adapters/cli/options/units.hpp',
                                   'adapters/cli/options/catalogue.hpp', 'adapters/cli/options/shipped.hpp',

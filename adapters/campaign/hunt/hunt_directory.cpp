@@ -1,5 +1,7 @@
 #include "hunt_directory.hpp"
 
+#include <faultline/formats.hpp>
+
 #include <fmt/format.h>
 
 #include <fstream>
@@ -62,6 +64,14 @@ Result<std::optional<HuntState>> read_hunt_state(const fs::path& directory) {
 
 Result<void> write_hunt_state(const fs::path& directory, const HuntState& state, const FindingTally& tally) {
   return write_file(directory / "hunt.json", to_json(state, tally));
+}
+
+Result<std::string> write_schedule(const fs::path& directory, const std::string& name, const Schedule& schedule) {
+  const fs::path file = directory / "work" / (name + ".json");
+  std::error_code ignored;
+  fs::create_directories(file.parent_path(), ignored);
+  if (auto written = write_file(file, faultline::to_json(to_value(schedule)) + "\n"); !written) return written.error();
+  return file.string();
 }
 
 std::optional<fs::path> unfinished_hunt_in(const fs::path& parent, const Matrix& matrix, const Shard& shard) {

@@ -2,6 +2,8 @@
 // also says how the run was planned, so the matrix follows from the results.
 #pragma once
 
+#include <faultline/schedule.hpp>
+
 #include "adapters/campaign/pages.hpp"
 #include "hunt_state.hpp"
 
@@ -14,6 +16,10 @@ Result<std::vector<Record>> add_recorded_runs(Matrix& matrix, const std::filesys
 Result<std::optional<HuntState>> read_hunt_state(const std::filesystem::path& directory);
 Result<void> write_hunt_state(const std::filesystem::path& directory, const HuntState& state,
                               const FindingTally& tally);
+
+// Writes the schedule of a run to work/NAME.json, and returns that path.
+Result<std::string> write_schedule(const std::filesystem::path& directory, const std::string& name,
+                                   const Schedule& schedule);
 
 // The newest hunt below `parent` that has this plan and shard, and has not used up its budget.
 std::optional<std::filesystem::path> unfinished_hunt_in(const std::filesystem::path& parent, const Matrix& matrix,

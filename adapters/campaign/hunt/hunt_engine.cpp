@@ -2,10 +2,9 @@
 
 #include <fmt/format.h>
 
-#include <cmath>
+#include <limits>
 
 #include "adapters/live/leftovers/mounts.hpp"
-#include "adapters/platform/memory_left.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "history/base/phrases.hpp"
 #include "run_facts.hpp"
@@ -17,9 +16,8 @@ namespace fs = std::filesystem;
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-constexpr std::size_t most_jobs_per_core = 8, examples_of_a_finding = 3, most_undecided_kept = 10,
+constexpr std::size_t examples_of_a_finding = 3, most_undecided_kept = 10,
                       most_broken_in_a_row = 5;
-constexpr std::uint64_t memory_for_a_job = 1ULL << 30, disk_for_a_job = 200ULL << 20;
 
 }  // namespace
 
@@ -32,7 +30,7 @@ HuntEngine::HuntEngine(Matrix& matrix, const std::vector<Record>& done, HuntStat
       publish_(std::move(publish)),
       tally_(matrix, folder.header().began.substr(0, 10), folder.path().string()),
       planner_(matrix, state, tally_, offer),
-      most_at_once_(offer.most_at_once),
+      capacity_(offer.most_at_once == 1 ? 1 : matrix.budget.parallel),
       spent_before_(from_seconds(state.seconds)),
       kept_bytes_(folder_bytes(folder.path() / "runs")) {
   for (const Record& record : done) {
@@ -56,40 +54,19 @@ Duration HuntEngine::usual_run() const {
   return runs_ended_ == 0 ? Duration() : from_seconds(run_seconds_ / static_cast<double>(runs_ended_));
 }
 
-std::size_t HuntEngine::capacity() const {
-  return std::min(matrix_.budget.parallel == 0 ? static_cast<std::size_t>(jobs_that_fit_) : matrix_.budget.parallel,
-                  most_at_once_);
+// A heavy system is idle between its restarts, and then needs all that it can get.
+double HuntEngine::most_jobs_per_core() const {
+  if (planner_.overhead(matrix_.budget.total - spent()) <= seconds(10)) return std::numeric_limits<double>::infinity();
+  return run_cpu_seconds_ > 0 ? run_seconds_ / run_cpu_seconds_ : 1;
 }
 
-// A starved cluster shows little, and its elections are not those of its faults. So a part of the cores stays idle.
-// The number falls slowly and not far, since one stuck node that spins takes all idle time and starves nobody.
-void HuntEngine::measure_cores(std::size_t busy) {
-  constexpr double room_for_a_job = 0.3, least_idle = 0.06, lasting_jobs_per_core = 3;
-  if (watch_.elapsed() < next_measurement_) return;
-  next_measurement_ = watch_.elapsed() + seconds(2);
-  const double idle = idle_cores_.take();
-  const auto cores = static_cast<double>(core_count());
-  if (idle > room_for_a_job)
-    jobs_that_fit_ = std::max(jobs_that_fit_, static_cast<double>(busy) + std::ceil(idle) + 0.5);
-  if (idle < least_idle && static_cast<double>(busy) <= jobs_that_fit_)
-    jobs_that_fit_ = std::max(0.9 * jobs_that_fit_, std::min(jobs_that_fit_, lasting_jobs_per_core * cores));
-  jobs_that_fit_ = std::clamp(jobs_that_fit_, cores, most_jobs_per_core * cores);
-  // A heavy system is idle between its restarts, and then needs all that it can get.
-  if (planner_.overhead(matrix_.budget.total - spent()) > seconds(10)) {
-    const double runs_per_core = run_cpu_seconds_ > 0 ? run_seconds_ / run_cpu_seconds_ : 1;
-    jobs_that_fit_ = std::min(jobs_that_fit_, cores * std::max(runs_per_core, 1.0));
-  }
-}
-
-// One at a time, and not all at once: clusters that start together have their peaks together.
 void HuntEngine::start_next() {
   std::size_t busy = pool_.running();
   for (const auto& [id, allowance] : shrinking_) busy += allowance.runs_at_once - 1;
-  measure_cores(busy);
-  const bool has_to_wait = busy >= capacity() || watch_.elapsed() < next_start_ || memory_left() < memory_for_a_job;
-  if (pool_.has_stopped() || (busy > 0 && has_to_wait)) return;
+  capacity_.limit_to(most_jobs_per_core());
+  if (!capacity_.has_room(busy) || pool_.has_stopped()) return;
   if (!pool_.require_space(folder_.path(), disk_for_a_job) || start_bundling()) return;
-  next_start_ = watch_.elapsed() + Duration(seconds(1)) / core_count();
+  capacity_.note_start();
   const Duration left = matrix_.budget.total - spent();
   if (start_shrinking() || !planner_.has_next(left)) return;
   const PlannedRun planned = planner_.next(left);

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "hunt_directory.hpp"
-#include "idle_cores.hpp"
+#include "job_capacity.hpp"
 #include "planner.hpp"
 
 namespace faultline::campaign {
@@ -28,8 +28,8 @@ class HuntEngine {
 
   [[nodiscard]] Duration spent() const { return spent_before_ + watch_.elapsed(); }
   [[nodiscard]] Duration usual_run() const;
-  [[nodiscard]] std::size_t capacity() const;
-  void measure_cores(std::size_t busy);
+  [[nodiscard]] std::size_t capacity() const { return capacity_.jobs(); }
+  [[nodiscard]] double most_jobs_per_core() const;
   void start_next();
   void finish_run(const PlannedRun& planned, EndedRun ended);
   // Stores and counts a run, and keeps or deletes its directory.
@@ -57,7 +57,7 @@ class HuntEngine {
   FindingTally tally_;
   std::set<std::string> excused_causes_;  // of the runs that were kept
   HuntPlanner planner_;
-  const std::size_t most_at_once_;
+  JobCapacity capacity_;
   const Duration spent_before_;
   Stopwatch watch_;
   std::set<std::string> bundling_;                                // by id
@@ -66,9 +66,7 @@ class HuntEngine {
   double run_seconds_ = 0, run_cpu_seconds_ = 0;                  // of the runs that this process has seen end
   std::size_t runs_ended_ = 0, broken_in_a_row_ = 0, undecided_kept_ = 0;
   std::uint64_t kept_bytes_ = 0;
-  Duration next_start_{}, next_page_{}, next_measurement_{};
-  IdleCores idle_cores_;
-  double jobs_that_fit_ = 1;
+  Duration next_page_{};
   bool has_news_ = false;
   JobPool pool_;
 };

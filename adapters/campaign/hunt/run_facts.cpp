@@ -43,4 +43,10 @@ std::optional<std::size_t> faults_before(const std::filesystem::path& run, const
   return episodes > 0 ? episodes : timeline.faults().size();
 }
 
+std::vector<composed::EpisodeRecord> test_episodes_in(const std::filesystem::path& run) {
+  const auto read = read_history_file((run / "history.jsonl").string(), {.format = Format::jsonl});
+  if (!read) return {};
+  return composed::episode_records(read.value().history);
+}
+
 }  // namespace faultline::campaign

@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "ledger/matrix.hpp"
+#include "nemesis/episodes/situations.hpp"
 
 namespace faultline::campaign {
 
@@ -16,5 +17,8 @@ Options sampled_settings_in(const std::filesystem::path& run, const Options& giv
 
 // How many faults, or composed episodes, began before the finding.
 std::optional<std::size_t> faults_before(const std::filesystem::path& run, const Finding& finding);
+
+// The tests of the suite that the run began.
+std::vector<composed::EpisodeRecord> test_episodes_in(const std::filesystem::path& run);
 
 }  // namespace faultline::campaign

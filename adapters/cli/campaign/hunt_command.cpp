@@ -21,6 +21,7 @@
 #include "print.hpp"
 #include "regressions.hpp"
 #include "run/configure.hpp"
+#include "suite/suite_offer.hpp"
 #include "targets/inventory.hpp"
 #include "targets/targets.hpp"
 #include "workloads/data/padding.hpp"
@@ -40,7 +41,7 @@ std::string plain_name(std::string name) {
 toml::table hunted_target(const Settings& settings) {
   toml::table target, keys, parameters;
   std::vector<std::string_view> names(options_of_hunted_runs.begin(), options_of_hunted_runs.end());
-  names.insert(names.end(), {"nemesis", "time-limit"});
+  names.insert(names.end(), {"nemesis", "time-limit", "reads"});
   for (const std::string_view name : names) {
     const bool is_file = name == "system" || name == "compose";
     if (settings.given(name))
@@ -66,7 +67,7 @@ Result<std::string> known_tables(const std::string& given) {
 }
 
 // The known findings come first, so that their errors have the lines of the user's file.
-Result<std::string> campaign_file_of(const Settings& settings) {
+Result<std::string> campaign_file_of(const Settings& settings, const std::string& budget) {
   if (const auto described = described_by(settings); !described) return described.error();
   const auto known = settings.given("known") ? known_tables(settings.text("known")) : Result<std::string>("");
   if (!known) return Error::bad_input(known.error().message, "give --known a file with [[known]] tables");
@@ -77,12 +78,9 @@ Result<std::string> campaign_file_of(const Settings& settings) {
   if (!workloads.empty()) hunt.insert("workloads", std::move(workloads));
   if (settings.given("regressions")) hunt.insert("regressions", settings.text("regressions"));
   if (settings.given("seed")) hunt.insert("seed", static_cast<std::int64_t>(settings.number("seed") & INT64_MAX));
-  if (settings.duration("budget") <= Duration())
-    return Error::bad_input("--budget must be more than 0s", "try --budget 10m");
-  return known.value() + "\n" +
-         toml_text(toml::table{{"hunt", std::move(hunt)},
-                               {"budget", toml::table{{"total", settings.text("budget")}}},
-                               {"targets", toml::table{{name, hunted_target(settings)}}}});
+  toml::table file{{"hunt", std::move(hunt)}, {"targets", toml::table{{name, hunted_target(settings)}}}};
+  if (!budget.empty()) file.insert("budget", toml::table{{"total", budget}});
+  return known.value() + "\n" + toml_text(file);
 }
 
 // Two clients may both hold a lock after a pause, however correct the system is; `fenced-lock` allows for that.
@@ -114,32 +112,19 @@ std::vector<std::string> delicate_actions_of(const runner::RunConfig& config) {
 Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, Console& console) {
   const campaign::Subject& target = matrix.targets[matrix.hunt->target];
   if (target.simulated) return Error::bad_input("a hunt requires a live target", "use `faultline sim --preset hunt`");
-  campaign::RunSpec run{.target = matrix.hunt->target, .options = target.options};
-  for (const char* name : {"without", "recovery-time", "election-time", "mvcc", "avoid"}) run.options.erase(name);
-  if (!matrix.hunt->workloads.empty()) run.options["workload"] = matrix.hunt->workloads.front();
-  run.options["nemesis"] = "none";
+  campaign::RunSpec run = run_without_faults(matrix);
   const auto settings = settings_of(matrix, run);
   const auto config = settings ? configure_run(settings.value(), nullptr, console) : settings.error();
   if (!config) return config.error();
   const runner::SystemConfig& system = config.value().system;
   matrix.tested = digest_of_tested({config.value()});
-  campaign::HuntOffer offer{matrix.hunt->workloads.empty() ? workloads_of(config.value()) : matrix.hunt->workloads,
+  campaign::HuntOffer offer{hunted_workloads(matrix, config.value()),
                             delicate_actions_of(config.value())};
-  const auto& described = system.description;
-  if (described) {
-    offer.avoided_groups = described->untolerated;
-    for (const systems::Parameter& parameter : described->parameters) {
-      if (parameter.sampled.empty() || target.options.contains("parameters." + parameter.name)) continue;
-      std::vector<std::string>& values = offer.sampled_values[parameter.name] = parameter.sampled;
-      values.insert(values.begin(), parameter.usual);
-    }
-  }
+  if (system.description) offer.avoided_groups = system.description->untolerated;
+  offer.sampled_values = open_parameters(target.options, system);
   offer.longest_failover = runner::longest_failover(system);
   offer.recovery_limit = system.recovery_limit;
   offer.usual_nodes = system.nodes;
-  // A level of consistency belongs to one model.
-  if (matrix.hunt->workloads.empty() && target.options.contains("consistency"))
-    offer.workloads = {std::string(config.value().workload.name)};
   for (const std::string& workload : offer.workloads) {
     run.options = campaign::HuntPlanner::sampled_options(matrix, workload);
     if (auto fine = possible(matrix, run, console); !fine) return fine.error();
@@ -170,6 +155,29 @@ Result<campaign::HuntState> state_in(const fs::path& directory, const campaign::
 }
 
 }  // namespace
+
+Result<HuntPlan> plan_of_hunt(const Settings& settings, const std::string& budget) {
+  const auto toml = campaign_file_of(settings, budget);
+  if (!toml) return toml.error();
+  auto matrix = campaign::read_matrix(settings.given("known") ? settings.text("known") : "hunt", toml.value());
+  if (!matrix) return matrix.error();
+  return HuntPlan{std::move(matrix).value(), toml.value()};
+}
+
+campaign::RunSpec run_without_faults(const campaign::Matrix& matrix) {
+  campaign::RunSpec run{.target = matrix.hunt->target, .options = matrix.targets[matrix.hunt->target].options};
+  for (const char* name : {"without", "recovery-time", "election-time", "mvcc", "avoid"}) run.options.erase(name);
+  if (!matrix.hunt->workloads.empty()) run.options["workload"] = matrix.hunt->workloads.front();
+  run.options["nemesis"] = "none";
+  return run;
+}
+
+std::vector<std::string> hunted_workloads(const campaign::Matrix& matrix, const runner::RunConfig& config) {
+  if (!matrix.hunt->workloads.empty()) return matrix.hunt->workloads;
+  // A level of consistency belongs to one model.
+  if (matrix.targets[matrix.hunt->target].options.contains("consistency")) return {std::string(config.workload.name)};
+  return workloads_of(config);
+}
 
 int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& settings, Console& console) {
   if (settings.given("parallel")) matrix.budget.parallel = settings.number("parallel");
@@ -224,10 +232,10 @@ int hunt(campaign::Matrix matrix, const std::string& toml, const Settings& setti
 }
 
 int hunt_command(const Settings& settings, Console& console) {
-  const auto toml = campaign_file_of(settings);
-  auto matrix = toml ? campaign::read_matrix(settings.given("known") ? settings.text("known") : "hunt", toml.value())
-                     : toml.error();
-  return matrix ? hunt(std::move(matrix).value(), toml.value(), settings, console) : fail(matrix.error(), console);
+  if (settings.duration("budget") <= Duration())
+    return fail(Error::bad_input("--budget must be more than 0s", "try --budget 10m"), console);
+  const auto plan = plan_of_hunt(settings, settings.text("budget"));
+  return plan ? hunt(plan.value().matrix, plan.value().toml, settings, console) : fail(plan.error(), console);
 }
 
 }  // namespace faultline::cli

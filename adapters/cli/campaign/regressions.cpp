@@ -1,7 +1,6 @@
 #include "regressions.hpp"
 
-#include <faultline/formats.hpp>
-
+#include "adapters/campaign/hunt/hunt_directory.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
 #include "adapters/triage/finding_file.hpp"
@@ -76,12 +75,10 @@ Result<void> offer_regressions(const SavedFindings& saved, const campaign::Matri
                                campaign::HuntOffer& offer) {
   constexpr std::size_t most_runs = 4;
   for (const auto& [name, reproducer] : saved) {
-    const fs::path schedule = out / "work" / (name + ".json");
-    std::error_code ignored;
-    fs::create_directories(schedule.parent_path(), ignored);
-    if (auto written = write_file(schedule, to_json(to_value(reproducer.schedule())) + "\n"); !written) return written;
+    const auto schedule = campaign::write_schedule(out, name, reproducer.schedule());
+    if (!schedule) return schedule.error();
     campaign::Options options = regression_options(reproducer, matrix.targets[matrix.hunt->target].options);
-    options["schedule"] = schedule.string();
+    options["schedule"] = schedule.value();
     const std::size_t runs = (reproducer.rate.replays + 2) / (reproducer.rate.recurred + 1) + 1;
     offer.regressions.insert(offer.regressions.end(), std::min(runs, most_runs), {name, options});
   }

@@ -26,6 +26,7 @@ int main(int argc, char** argv) {
                       {"campaign", campaign_command},
                       {"hunt", hunt_command},
                       {"maelstrom", maelstrom_command},
+                      {"suite", suite_command},
                       {"bundle", bundle_command},
                       {"merge", merge_command},
                       {"targets", targets_command},

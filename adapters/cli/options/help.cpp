@@ -159,7 +159,7 @@ std::string help_text(const VerbSpec& verb) {
                      option_indent);
   } else if (verb.name == "replay") {
     out += explained("--set KEY=VALUE", "change an option or a parameter of the recorded run", option_indent);
-  } else if (verb.name == "doctor") {
+  } else if (verb.name == "doctor" || verb.name == "suite") {
     out += explained("--set NAME=VALUE", "set a parameter of the description", option_indent);
   }
   out += "\n" + option_lines(common_options());

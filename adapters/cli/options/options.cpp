@@ -394,6 +394,34 @@ std::vector<OptionSpec> hunt_options() {
   return options;
 }
 
+std::vector<OptionSpec> suite_options() {
+  const std::vector<std::string> of_hunts_only = split(
+      "compose nodes-of inventory yes deterministic consistency model-program mvcc avoid without actions upgrade-to "
+      "recovery-time election-time",
+      ' ');
+  std::vector<OptionSpec> options = run_options();
+  std::erase_if(options, [&](const OptionSpec& option) {
+    const bool is_passed_on = option.name == "reads" || std::ranges::count(options_of_hunted_runs, option.name) > 0;
+    return !is_passed_on || std::ranges::count(of_hunts_only, option.name) > 0;
+  });
+  for (OptionSpec& option : options) option.fallback = option.name == "target" ? option.fallback : "";
+  const std::vector<OptionSpec> own{
+      {"list", flag, "", "", "list the tests and their variants, and run nothing", ""},
+      {"test", list, "NAME,…", "", "play only these, several times: TEST, TEST:VARIANT or TEST:VARIANT:RESTART", ""},
+      {"workload", choice, "WORKLOAD", "", "requests of the tests (default: the first that the system supports)",
+       "kv-append|cas-register|register"},
+      {"nemesis", list, "FAULTS", "", "fault groups that tests may use (default: all that the system supports)",
+       live_choices().packages},
+      {"without", list, "FAULTS", "", "leave out the tests that need these fault groups", live_choices().packages},
+      {"known", text, "FILE.toml", "", "[[known]] tables, as in a campaign: these findings do not fail the suite", ""},
+      {"seed", number, "SEED", "", "seed from which the seeds of the runs are derived (default: random)", ""},
+      {"out", text, "DIR", "", "output directory (default: suites/NAME/UTC)", ""},
+      {"parallel", number, "N", "", "number of parallel clusters (default: as many as keep the cores busy)", ""},
+  };
+  options.insert(options.end(), own.begin(), own.end());
+  return options;
+}
+
 std::vector<OptionSpec> bundle_options() {
   return {
       {"out", text, "DIR", "finding", "output directory; it must be new or empty", ""},
@@ -478,6 +506,8 @@ const std::vector<VerbSpec>& verb_table() {
       {"maelstrom", "test|serve", "test a node written for Jepsen's Maelstrom, with Maelstrom's command line",
        "faultline maelstrom test -w lin-kv --bin ./node --node-count 3 --time-limit 20 --nemesis partition", 1, many,
        maelstrom_flags(maelstrom_choices(), live_choices().packages)},
+      {"suite", "", "test a Raft against the counterexample of each of its rules", "faultline suite --target raft", 0, 0,
+       suite_options()},
       {"bundle", "RUN", "write a failing live run as a directory for the system's maintainers, without secrets",
        "faultline bundle runs/latest --out finding", 1, 1, bundle_options()},
       {"merge", "DIR…", "merge the shards of a campaign or hunt into one result",

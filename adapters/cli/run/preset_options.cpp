@@ -11,6 +11,7 @@
 #include "adapters/runner/refusals.hpp"
 #include "adapters/runner/sampling.hpp"
 #include "adapters/runner/schedule_file.hpp"
+#include "history/base/amounts.hpp"
 #include "nemesis/episodes/sampler.hpp"
 #include "nemesis/episodes/words.hpp"
 #include "options/units.hpp"
@@ -28,22 +29,10 @@ void sample_if_open(Settings& settings, std::string_view name, const std::vector
   if (!settings.given(name)) settings.set(name, one_of(settings, name, words));
 }
 
-// Returns the least of a list of whole numbers or of durations, and nothing for any other list.
-std::optional<std::string> smallest_of(const std::vector<std::string>& words) {
-  std::map<std::int64_t, std::string> by_size;
-  for (const std::string& word : words) {
-    const bool is_number = !word.empty() && word.find_first_not_of("0123456789") == std::string::npos;
-    const auto size = parse_duration(is_number ? word + "ns" : word);
-    if (!size) return std::nullopt;
-    by_size.emplace(size.value().count(), word);
-  }
-  return by_size.begin()->second;
-}
-
 // A snapshot is sent only if several thresholds are small at once, which independent samples seldom are.
 std::string sample_parameter(const Settings& settings, const systems::Parameter& parameter) {
   const bool takes_smallest = one_of<int>(settings, "smallest parameters", {0, 0, 1}) == 1;
-  const auto smallest = takes_smallest ? smallest_of(parameter.sampled) : std::nullopt;
+  const auto smallest = takes_smallest ? smallest_amount(parameter.sampled) : std::nullopt;
   return smallest.value_or(one_of(settings, "parameter " + parameter.name, parameter.sampled));
 }
 

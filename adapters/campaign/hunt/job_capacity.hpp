@@ -1,0 +1,36 @@
+// JobCapacity decides when a hunt or suite may start another job. A live run mostly waits, so their number follows the
+// idle time of the cores. One thread.
+#pragma once
+
+#include <limits>
+
+#include "adapters/platform/system.hpp"
+#include "idle_cores.hpp"
+
+namespace faultline::campaign {
+
+inline constexpr std::uint64_t disk_for_a_job = 200ULL << 20;
+
+class JobCapacity {
+ public:
+  // `fixed` is the number of jobs, or 0 to measure it.
+  explicit JobCapacity(std::size_t fixed) : fixed_(fixed) {}
+
+  // Whether a job may start now beside so many. It also measures the cores, so call it often.
+  bool has_room(std::size_t busy);
+  void note_start();
+  // Bounds the measured number from now on.
+  void limit_to(double jobs_per_core) { most_per_core_ = jobs_per_core; }
+  [[nodiscard]] std::size_t jobs() const { return fixed_ > 0 ? fixed_ : static_cast<std::size_t>(jobs_that_fit_); }
+
+ private:
+  void measure_cores(std::size_t busy);
+
+  const std::size_t fixed_;
+  Stopwatch watch_;
+  Duration next_start_{}, next_measurement_{};
+  IdleCores idle_cores_;
+  double jobs_that_fit_ = 1, most_per_core_ = std::numeric_limits<double>::infinity();
+};
+
+}  // namespace faultline::campaign

@@ -1,0 +1,44 @@
+// SuiteEngine runs the batches of a SuitePlanner side by side, until every case has its result. One thread.
+#pragma once
+
+#include "adapters/campaign/run_job.hpp"
+#include "adapters/campaign/suite/suite_planner.hpp"
+#include "adapters/platform/progress.hpp"
+#include "job_capacity.hpp"
+
+namespace faultline::campaign {
+
+class SuiteEngine {
+ public:
+  struct Setup {
+    Options options;  // of every run
+    std::filesystem::path out;
+    std::uint64_t seed = 0;
+    std::size_t parallel = 0;  // 0: as many clusters as the cores allow
+  };
+
+  // All references outlive it. The matrix is that of a hunt, and gets the runs.
+  SuiteEngine(Matrix& matrix, SuiteCases& cases, FindingTally& tally, Setup setup, Progress& console);
+
+  PoolEnd run();
+
+ private:
+  void start_next();
+  void finish_run(const RunSpec& spec, const SuiteBatch& batch, EndedRun ended);
+  void show_progress();
+
+  Matrix& matrix_;
+  SuiteCases& cases_;
+  FindingTally& tally_;
+  const Setup setup_;
+  Progress& console_;
+  SuitePlanner planner_;
+  const std::size_t all_cases_ = planner_.cases_left();
+  const std::string began_ = utc_compact();  // It keeps the runs apart from earlier ones in the same directory.
+  std::size_t runs_begun_ = 0, broken_in_a_row_ = 0, undecided_kept_ = 0;
+  std::set<std::string> announced_;  // the names of tests
+  JobCapacity capacity_;
+  JobPool pool_;
+};
+
+}  // namespace faultline::campaign

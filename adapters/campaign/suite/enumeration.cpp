@@ -1,0 +1,162 @@
+#include "enumeration.hpp"
+
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "history/base/amounts.hpp"
+#include "history/base/phrases.hpp"
+
+namespace faultline::campaign {
+namespace {
+
+// One choice of all open settings, and the variants that are played with it.
+struct SettingsChoice {
+  Options settings;
+  std::size_t variants = none;  // the first so many of each test
+  bool has_usual_numbers = false;
+  bool is_for_reads = false;
+};
+
+// `turn` 0 gives the most telling value. A timeout stays at its shortest, because a longer one only takes longer.
+std::string value_at_turn(const std::vector<std::string>& values, std::size_t turn) {
+  if (const auto smallest = smallest_amount({values.begin() + 1, values.end()})) {
+    const bool is_timeout = smallest->find_first_not_of("0123456789") != std::string::npos;
+    return turn == 1 && !is_timeout ? values.front() : *smallest;
+  }
+  std::vector<std::string> distinct;
+  for (const std::string& value : values) {
+    if (std::ranges::count(distinct, value) == 0) distinct.push_back(value);
+  }
+  return distinct[turn % distinct.size()];
+}
+
+std::vector<SettingsChoice> settings_choices(const SuiteOffer& offer) {
+  constexpr std::size_t most_turns = 6;
+  std::vector<SettingsChoice> choices;
+  std::set<Options::value_type> covered;
+  for (std::size_t turn = 0; turn < most_turns; ++turn) {
+    SettingsChoice choice{.settings = {}, .has_usual_numbers = turn == 1};
+    if (turn > 0) choice.variants = turn == 1 ? 3 : 2;
+    for (const auto& [name, values] : offer.parameters)
+      choice.settings["parameters." + name] = value_at_turn(values, turn);
+    if (turn > 0 && std::ranges::includes(covered, choice.settings)) continue;
+    covered.insert(choice.settings.begin(), choice.settings.end());
+    choices.push_back(std::move(choice));
+  }
+  for (const std::string& path : offer.read_paths) {
+    if (path != offer.read_paths.front()) choices.push_back({.settings = {}, .is_for_reads = true});
+    choices.back().settings["reads"] = path;
+  }
+  return choices;
+}
+
+std::string lack_for(const ChosenVariant& variant, const SuiteOffer& offer) {
+  const suite::Needs& needs = variant.needs;
+  if (!offer.lack.empty()) return offer.lack;
+  for (const auto& [group, lack] : offer.group_lacks) {
+    if (needs.groups.contains(group) || variant.restart == group) return lack;
+  }
+  if (offer.size_lacks.contains(needs.nodes)) return offer.size_lacks.at(needs.nodes);
+  if (needs.commit_index && !offer.commit_index_lack.empty()) return offer.commit_index_lack;
+  if (needs.compaction && !offer.compaction_lack.empty()) return offer.compaction_lack;
+  return needs.learner ? offer.learner_lack : "";
+}
+
+bool is_played_with(const ChosenVariant& variant, const SettingsChoice& choice, const SuiteOffer& offer) {
+  if (choice.is_for_reads) return variant.is_about_reads;
+  // With the usual threshold, a snapshot may take more writes than a test can make.
+  if (choice.has_usual_numbers && variant.needs.snapshot && offer.compaction.empty()) return false;
+  return variant.is_named || variant.position < choice.variants;
+}
+
+// Half of the cases end with a restart, which shows what a test has left on the disks.
+std::string restart_at_turn(std::size_t turn, const SuiteOffer& offer) {
+  if (turn % 2 == 1 || offer.group_lacks.contains("kill")) return "";
+  return turn % 4 == 2 && !offer.group_lacks.contains("power") ? "power" : "kill";
+}
+
+bool is_test_of_reads(const suite::Test& test) {
+  return std::ranges::any_of(suite::topics(), [&](const suite::Topic& topic) {
+    const bool is_of_reads = topic.title.starts_with("Read") || topic.title.starts_with("Lease");
+    return is_of_reads && std::ranges::count(topic.tests, test.name, &suite::Test::name) > 0;
+  });
+}
+
+std::vector<ChosenVariant> variants_of(const suite::Test& test, bool is_named) {
+  std::vector<ChosenVariant> variants;
+  for (const std::string& variant : test.variants) {
+    variants.push_back({.test = std::string(test.name),
+                        .variant = variant,
+                        .needs = suite::needs_of(test, variant).value(),
+                        .position = variants.size(),
+                        .is_about_reads = is_test_of_reads(test),
+                        .is_named = is_named});
+  }
+  return variants;
+}
+
+Result<std::vector<ChosenVariant>> variants_named(const std::string& name) {
+  const std::vector<std::string> parts = split(name, ':');
+  const auto test = suite::find_test(parts.empty() ? "" : parts.front());
+  if (!test) return Error::bad_input("--test: " + test.error().message, "`faultline suite --list` lists the tests");
+  std::vector<ChosenVariant> variants = variants_of(*test.value(), true);
+  if (parts.size() == 1) return variants;
+  std::erase_if(variants, [&](const ChosenVariant& one) { return one.variant != parts[1]; });
+  if (variants.empty())
+    return Error::bad_input(fmt::format("--test {}: the test has no such variant", escape_controls(name)),
+                            "it has: " + join(test.value()->variants, ", "));
+  const std::string restart = join({parts.begin() + 2, parts.end()}, ":");
+  if (!restart.empty() && restart != "kill" && restart != "power")
+    return Error::bad_input(fmt::format("--test {}: the final restart is kill or power", escape_controls(name)),
+                            "write TEST, TEST:VARIANT or TEST:VARIANT:RESTART");
+  variants.front().restart = restart;
+  return variants;
+}
+
+}  // namespace
+
+Result<std::vector<ChosenVariant>> choose_variants(const std::vector<std::string>& names) {
+  std::vector<ChosenVariant> chosen;
+  for (const std::string& name : names) {
+    const auto named = variants_named(name);
+    if (!named) return named.error();
+    std::ranges::copy(named.value(), std::back_inserter(chosen));
+  }
+  if (!names.empty()) return chosen;
+  for (const suite::Topic& topic : suite::topics()) {
+    for (const suite::Test& test : topic.tests) std::ranges::move(variants_of(test, false), std::back_inserter(chosen));
+  }
+  return chosen;
+}
+
+SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const SuiteOffer& offer) {
+  constexpr std::size_t runs_of_named_variant = 5;
+  const std::vector<SettingsChoice> choices = settings_choices(offer);
+  std::multimap<std::size_t, SuiteCase> by_rank;
+  for (std::size_t turn = 0; turn < choices.size(); ++turn) {
+    for (const ChosenVariant& variant : variants) {
+      const suite::Needs& needs = variant.needs;
+      const std::string lack = lack_for(variant, offer);
+      if (turn > 0 && (!lack.empty() || !is_played_with(variant, choices[turn], offer))) continue;
+      const std::size_t rank = variant.position + turn;
+      by_rank.emplace(rank, SuiteCase{.test = variant.test,
+                                      .variant = variant.variant,
+                                      .restart = variant.restart.value_or(restart_at_turn(rank, offer)),
+                                      .compaction = needs.snapshot || needs.compaction ? offer.compaction : "",
+                                      .settings = choices[turn].settings,
+                                      .nodes = needs.nodes,
+                                      .changes_members = needs.groups.contains("membership"),
+                                      .wanted_passes = variant.restart ? runs_of_named_variant : 1,
+                                      .runs_alone = variant.is_named,
+                                      .lack = lack});
+    }
+  }
+  SuiteCases cases;
+  for (auto& [rank, one] : by_rank) cases.push_back(std::move(one));
+  return cases;
+}
+
+}  // namespace faultline::campaign

@@ -1,0 +1,38 @@
+// Enumerates the cases of the suite for one system, the most telling first. Pure.
+//
+// Every variant is played with the smallest sampled numbers and the default switches, since small batches and chunks give
+// an exchange the most messages. The first variants of each test are also played with the other settings.
+#pragma once
+
+#include "nemesis/suite/catalogue.hpp"
+#include "suite_cases.hpp"
+
+namespace faultline::campaign {
+
+// What a system offers to the suite. Each lack is a clause that tells the user what to add, and is empty if nothing is.
+struct SuiteOffer {
+  std::string lack = {};                               // for every test
+  std::map<std::string, std::string> group_lacks = {};  // by fault group
+  std::map<std::size_t, std::string> size_lacks = {};   // by the number of nodes
+  std::string commit_index_lack = {}, compaction_lack = {}, learner_lack = {};
+  std::string compaction = {};  // the action that takes a snapshot
+  // The parameters that the user has left open, each with its default and then its sampled values.
+  std::map<std::string, std::vector<std::string>> parameters = {};
+  std::vector<std::string> read_paths = {};  // the linearizable ones of a built-in target, if it has several
+};
+
+struct ChosenVariant {
+  std::string test, variant;
+  suite::Needs needs = {};
+  std::size_t position = 0;  // among the variants of its test
+  bool is_about_reads = false;
+  bool is_named = false;                    // The user has named it or its test.
+  std::optional<std::string> restart = {};  // set if the user has named the variant
+};
+
+// `names` are TEST, TEST:VARIANT or TEST:VARIANT:RESTART; none means all. Bad input: an unknown name.
+Result<std::vector<ChosenVariant>> choose_variants(const std::vector<std::string>& names);
+
+SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const SuiteOffer& offer);
+
+}  // namespace faultline::campaign

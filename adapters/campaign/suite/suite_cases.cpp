@@ -1,0 +1,95 @@
+#include "suite_cases.hpp"
+
+#include <algorithm>
+#include <tuple>
+
+#include "nemesis/episodes/fields.hpp"
+
+namespace faultline::campaign {
+
+using namespace stored_fields;
+
+namespace {
+
+SuiteCases::iterator find_case(SuiteCases& cases, const SuiteCase& wanted) {
+  return std::ranges::find_if(cases, [&](const SuiteCase& one) {
+    return std::tie(one.test, one.variant, one.settings) == std::tie(wanted.test, wanted.variant, wanted.settings);
+  });
+}
+
+void take_results(SuiteCase& to, const SuiteCase& from) {
+  if (to.lack.empty()) to.lack = from.lack;
+  to.passes = from.passes;
+  to.misses = from.misses;
+  to.missed_step = from.missed_step;
+  to.is_undecided = from.is_undecided;
+  to.finding = from.finding;
+  to.is_known = from.is_known;
+}
+
+}  // namespace
+
+std::string SuiteCase::name() const { return test + ":" + variant + (restart.empty() ? "" : ":" + restart); }
+
+void merge_cases(SuiteCases& cases, const SuiteCases& others) {
+  const auto weight = [](const SuiteCase& one) {
+    return std::tuple(one.has_failed(), !one.is_known, one.passes, one.misses, !one.lack.empty());
+  };
+  for (const SuiteCase& other : others) {
+    const auto own = find_case(cases, other);
+    if (own == cases.end()) {
+      cases.push_back(other);
+    } else if (weight(other) > weight(*own)) {
+      *own = other;
+    }
+  }
+}
+
+SuiteCases resume_cases(SuiteCases planned, const SuiteCases& stored) {
+  for (const SuiteCase& earlier : stored) {
+    if (const auto own = find_case(planned, earlier); own != planned.end()) take_results(*own, earlier);
+  }
+  return planned;
+}
+
+Value cases_to_value(const SuiteCases& cases) {
+  std::vector<Value> list;
+  for (const SuiteCase& one : cases) {
+    std::vector<Value::Entry> settings;
+    for (const auto& [name, text] : one.settings) settings.emplace_back(name, text);
+    list.push_back(Value::map({{"test", one.test},
+                               {"variant", one.variant},
+                               {"restart", one.restart},
+                               {"settings", Value::map(std::move(settings))},
+                               {"lack", one.lack},
+                               {"passes", count_value(one.passes)},
+                               {"misses", count_value(one.misses)},
+                               {"missed_step", one.missed_step},
+                               {"undecided", one.is_undecided},
+                               {"finding", one.finding},
+                               {"known", one.is_known}}));
+  }
+  return Value::list(std::move(list));
+}
+
+SuiteCases cases_from_value(const Value& value) {
+  SuiteCases cases;
+  for (const Value& stored : items_in(value)) {
+    Options settings;
+    for (const auto& [name, text] : entries_in(stored.get("settings"))) settings[as_string(name)] = as_string(text);
+    cases.push_back({.test = as_string(stored.get("test")),
+                     .variant = as_string(stored.get("variant")),
+                     .restart = as_string(stored.get("restart")),
+                     .settings = std::move(settings),
+                     .lack = as_string(stored.get("lack")),
+                     .passes = as_count(stored.get("passes")),
+                     .misses = as_count(stored.get("misses")),
+                     .missed_step = as_string(stored.get("missed_step")),
+                     .is_undecided = stored.get("undecided") == Value(true),
+                     .finding = as_string(stored.get("finding")),
+                     .is_known = stored.get("known") == Value(true)});
+  }
+  return cases;
+}
+
+}  // namespace faultline::campaign

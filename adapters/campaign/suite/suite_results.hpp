@@ -1,0 +1,15 @@
+// Sums the cases of a suite up by test. Pure.
+#pragma once
+
+#include "reports/suite/suite_report.hpp"
+#include "suite_cases.hpp"
+
+namespace faultline::campaign {
+
+// The tests that have cases, in the order of the catalogue. `command` is the suite's, without --test.
+std::vector<reports::SuiteTest> test_results(const SuiteCases& cases, const std::string& command);
+
+// An option or key of a run as `faultline suite` takes it: "--reads lease", "--set batch=2".
+std::string setting_words(const std::string& key, const std::string& value);
+
+}  // namespace faultline::campaign

@@ -1,0 +1,156 @@
+#include "suite_offer.hpp"
+
+#include <faultline/nemesis.hpp>
+
+#include <fmt/format.h>
+
+#include "adapters/runner/sampling.hpp"
+#include "history/base/phrases.hpp"
+#include "run/preset_options.hpp"
+#include "targets/targets.hpp"
+
+namespace faultline::cli {
+namespace {
+
+// A status that comes from a log has its fields as named groups.
+bool status_has(const runner::SystemConfig& system, const std::string& name,
+                std::string systems::StatusDescription::*field) {
+  if (!system.description) return true;
+  const auto& status = system.description->node.status;
+  return status && (!((*status).*field).empty() || status->log.find("<" + name + ">") != std::string::npos);
+}
+
+std::string lack_of_system(const runner::RunConfig& config) {
+  const runner::SystemConfig& system = config.system;
+  const bool has_leader =
+      system.description ? !system.description->node.is_leaderless : !system.row->facts.is_one_server;
+  if (!has_leader) return "the system elects no leader";
+  if (!status_has(system, "role", &systems::StatusDescription::role) ||
+      !status_has(system, "term", &systems::StatusDescription::term))
+    return R"(the suite needs each node's role and term; add to [node]: status = { http = "GET /status", )"
+           R"(role = "/role", term = "/term" })";
+  if (system.remote || system.containers) return "the suite needs nodes that [node] start runs on this machine";
+  return config.is_deterministic ? "the suite does not run with --deterministic" : "";
+}
+
+// An append shows an entry that was applied twice or skipped, however often the key is written afterwards.
+std::string suite_workload(const std::vector<std::string>& workloads) {
+  for (const char* name : {"kv-append", "cas-register", "register"}) {
+    if (std::ranges::count(workloads, name) > 0) return name;
+  }
+  return {};
+}
+
+bool lists(const campaign::Options& given, const char* option, const std::string& word) {
+  return given.contains(option) && std::ranges::count(split(given.at(option), ','), word) > 0;
+}
+
+std::string lack_of_group(std::string group, const campaign::Options& given, const runner::RunConfig& config,
+                          const std::vector<std::string>& possible) {
+  if (const auto& described = config.system.description) {
+    if (group == "membership" && !described->membership) return "the description has no [membership]";
+    if (group == "transfer") {
+      if (std::ranges::count(runner::possible_actions(config), group, &NamedAction::name) == 0)
+        return "the description has no action named transfer";
+      group = actions_package;
+    }
+    if (std::ranges::count(described->untolerated, group) > 0) return "[hunt] avoid lists " + group;
+    if (!described->is_durable && (group == "power" || group == "slow-sync" || group == "disk" || group == "crash"))
+      return "the description says durable = false";
+  }
+  if (lists(given, "without", group) || (given.contains("nemesis") && !lists(given, "nemesis", group)))
+    return fmt::format("the fault {} is left out", group);
+  if (given.contains("nemesis") || std::ranges::count(possible, group) > 0) return {};
+  return fmt::format("the fault {} is not available here; `faultline doctor` shows why", group);
+}
+
+std::string lack_of_size(std::size_t nodes, const campaign::Options& given, const runner::SystemConfig& system) {
+  if (given.contains("nodes"))
+    return nodes == system.nodes ? "" : fmt::format("it takes {} nodes, and --nodes is {}", nodes, system.nodes);
+  if (!system.description) return {};
+  const systems::Description& described = *system.description;
+  const bool treats_nodes_alike = described.least_nodes == 1 && described.node.roles.empty();
+  const bool is_possible = described.sizes.empty() ? treats_nodes_alike || nodes == system.nodes
+                                                   : std::ranges::count(described.sizes, nodes) > 0;
+  return is_possible ? "" : fmt::format("the description's `nodes` does not list {}", nodes);
+}
+
+// The action `compact` of a built-in target compacts its revisions, not its log.
+std::string snapshot_action(const runner::RunConfig& config) {
+  const RecipeSpace space = recipe_space(
+      runner::episode_options(config, {.groups = {std::string(actions_package)}, .recovery_time = {}, .aim = {}}));
+  std::string action;
+  for (const auto& [name, weight] : space.at("compaction")) {
+    if (name != "none") action = name;
+  }
+  return action;
+}
+
+std::vector<std::string> open_read_paths(const campaign::Options& given, const runner::SystemConfig& system) {
+  if (system.description || given.contains("reads")) return {};
+  std::vector<std::string> paths = split(system.row->facts.reads, '|');
+  std::erase_if(paths, [](const std::string& path) { return path == "local" || path == "serializable"; });
+  if (paths.size() == 1) paths.clear();
+  return paths;
+}
+
+campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner::RunConfig& config,
+                                    const std::vector<std::string>& possible) {
+  constexpr std::size_t most_nodes = 9;
+  const runner::SystemConfig& system = config.system;
+  campaign::SuiteOffer offer{.parameters = open_parameters(given, system), .read_paths = open_read_paths(given, system)};
+  for (const Package& package : packages()) {
+    const std::string group(package.name);
+    if (auto lack = lack_of_group(group, given, config, possible); !lack.empty()) offer.group_lacks[group] = lack;
+  }
+  if (offer.group_lacks.contains("partition")) offer.lack = offer.group_lacks.at("partition");
+  for (std::size_t nodes = 1; nodes <= most_nodes; ++nodes) {
+    if (auto lack = lack_of_size(nodes, given, system); !lack.empty()) offer.size_lacks[nodes] = lack;
+  }
+  if (!status_has(system, "commit", &systems::StatusDescription::commit) &&
+      !status_has(system, "applied", &systems::StatusDescription::applied))
+    offer.commit_index_lack = "[node] status has neither `commit` nor `applied`";
+  if (!offer.group_lacks.contains(std::string(actions_package))) offer.compaction = snapshot_action(config);
+  if (offer.compaction.empty()) offer.compaction_lack = "the system has no action named snapshot";
+  if (!runner::episode_options(config, {}).adds_without_vote) offer.learner_lack = "[membership] has no `promote`";
+  return offer;
+}
+
+}  // namespace
+
+std::map<std::string, std::vector<std::string>> open_parameters(const campaign::Options& given,
+                                                                const runner::SystemConfig& system) {
+  std::map<std::string, std::vector<std::string>> open;
+  if (!system.description) return open;
+  for (const systems::Parameter& parameter : system.description->parameters) {
+    if (parameter.sampled.empty() || given.contains("parameters." + parameter.name)) continue;
+    std::vector<std::string>& values = open[parameter.name] = parameter.sampled;
+    values.insert(values.begin(), parameter.usual);
+  }
+  return open;
+}
+
+SuiteSubject suite_subject(const campaign::Options& given, Settings settings, runner::RunConfig config,
+                           const std::vector<std::string>& workloads) {
+  const std::string workload = suite_workload(workloads);
+  std::string lack = lack_of_system(config);
+  if (lack.empty() && workload.empty()) lack = "the suite needs the workload kv-append, cas-register or register";
+  if (!lack.empty()) return {.offer = {.lack = lack}, .options = {}};
+
+  config.workload = find_workload(workload).value();
+  settings.set("workload", workload);
+  settings.set("preset", "hunt");
+  SuiteSubject subject{offer_to_suite(given, config, possible_groups(settings, config)), given};
+  for (const char* name : {"nemesis", "without", "actions", "recovery-time", "election-time", "mvcc", "avoid"})
+    subject.options.erase(name);
+  std::erase_if(subject.options, [](const auto& option) { return option.first.starts_with("mvcc."); });
+  subject.options["workload"] = workload;
+  subject.options.emplace("check-time-limit", "30s");
+  // A description may give a workload a weaker level, which the online check does not take.
+  const auto described = described_by(settings);
+  if (described && settle_target(settings, described.value()) && can_check_online(settings))
+    subject.options["online"] = "true";
+  return subject;
+}
+
+}  // namespace faultline::cli

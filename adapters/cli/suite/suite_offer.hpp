@@ -1,0 +1,24 @@
+// Finds out which tests of the Raft suite a system can take, from its description and the user's options.
+#pragma once
+
+#include "adapters/campaign/suite/enumeration.hpp"
+#include "adapters/runner/run_config.hpp"
+#include "options/settings.hpp"
+
+namespace faultline::cli {
+
+struct SuiteSubject {
+  campaign::SuiteOffer offer;
+  campaign::Options options;  // of every run
+};
+
+// The sampled parameters that the user has not set, each with its default and then its sampled values.
+std::map<std::string, std::vector<std::string>> open_parameters(const campaign::Options& given,
+                                                                const runner::SystemConfig& system);
+
+// `given` has the user's options for the runs, and `settings` and `config` are those of such a run without faults.
+// `workloads` are those that may be used.
+SuiteSubject suite_subject(const campaign::Options& given, Settings settings, runner::RunConfig config,
+                           const std::vector<std::string>& workloads);
+
+}  // namespace faultline::cli

@@ -1,0 +1,123 @@
+// The suite's page: the list of tests, and beside it the failures, or the test that the reader has chosen.
+#include <fmt/format.h>
+
+#include "html/html_parts.hpp"
+#include "html/style_sheet.hpp"
+#include "shell.hpp"
+#include "suite_report.hpp"
+#include "words.hpp"
+
+namespace faultline::reports {
+namespace {
+
+constexpr const char* suite_rules = R"css(
+.suite{display:grid;grid-template-columns:minmax(0,380px) minmax(0,1fr);gap:10px 34px;margin-top:16px;border-top:1px solid var(--line)}
+.suite nav h2{margin:14px 8px 4px}
+.suite nav a{display:grid;grid-template-columns:20px minmax(0,1fr);padding:3px 8px;text-decoration:none}
+.suite nav a:hover{background:var(--panel)}
+.suite nav a.bad{background:var(--bad-fill);font-weight:650}
+.suite b{color:var(--tone)}
+.suite small{color:var(--soft);font-weight:400;white-space:nowrap}
+.suite article{display:none;margin:16px 0 36px;scroll-margin-top:100vh}
+.suite article:target,.suite main:not(:has(:target)) article.shown{display:block}
+.suite article>h2{font-size:19px;line-height:1.35;color:var(--text)}
+.suite article>p,.suite .commands{margin:8px 0}
+.suite .evidence{display:block}
+.suite .story strong{color:var(--bad);font-weight:400}
+@media (max-width:900px){.suite{display:flex;flex-direction:column-reverse}}
+)css";
+
+std::pair<std::string, std::string> suite_headline_and_tone(const SuiteReport& report) {
+  const std::string applying = counted(report.tests.size() - report.count(SuiteState::inapplicable), "test");
+  switch (report.exit_code()) {
+    case 0: return {fmt::format("✓ {} of {} passed", report.count(SuiteState::passed), applying), "good"};
+    case 1: return {fmt::format("✗ {} of {} failed", report.count(SuiteState::failed), applying), "bad"};
+    case 2: return {"? Too little was tested", "unknown"};
+    default: return {"! The suite did not finish", "broken"};
+  }
+}
+
+void write_test_list(HtmlWriter& html, const SuiteReport& report) {
+  html.open("nav", {{"aria-label", "Tests"}});
+  std::string_view topic;
+  for (const SuiteTest& test : report.tests) {
+    if (std::exchange(topic, test.topic) != test.topic) html.element("h2", {}, topic);
+    const SuiteStateWords& words = words_of(test.state());
+    html.open("a", {{"href", fmt::format("#{}", test.name)}, {"class", std::string(words.tone)}});
+    html.element("b", {{"title", std::string(words.text)}}, words.glyph).open("span").text(test.title).text(" ");
+    if (test.state() != SuiteState::failed) html.element("small", {}, test.failure ? "known" : test.note());
+    html.close("span").close("a").line_break();
+  }
+  html.close("nav");
+}
+
+void write_test_failure(HtmlWriter& html, const SuiteFailure& failure) {
+  if (failure.run != nullptr) write_account(html, *failure.run);
+  html.open("ul", {{"class", "commands"}}).open("li");
+  html.value_element("code", {{"class", "cmd"}}, harmless(failure.command)).close("li").close("ul");
+  html.open("p").text(failure.rate_text()).text(" ");
+  html.element("a", {{"href", failure.directory + "/report.html"}}, "The run's page");
+  html.text(" has the evidence, and the logs of the nodes.").close("p");
+}
+
+void write_variant_rows(HtmlWriter& html, const SuiteTest& test, bool only_gaps) {
+  for (const SuiteVariant& variant : test.variants) {
+    if (only_gaps && variant.detail.empty()) continue;
+    const SuiteStateWords& words = words_of(variant.state);
+    html.open("tr", {{"class", std::string(words.tone)}});
+    html.element("td", {{"class", "mono"}}, fmt::format("{}:{}", test.name, variant.name));
+    html.open("td", {{"class", "word"}}).element("b", {}, words.glyph).text(" ").text(words.text).close("td");
+    html.value_element("td", {}, spoken(variant.detail)).close("tr");
+  }
+}
+
+void write_test(HtmlWriter& html, const SuiteReport& report, const SuiteTest& test) {
+  const bool shows_finding = test.failure && report.best_test_of(test.failure->finding) == &test;
+  html.open("article", {{"id", std::string(test.name)}, {"class", shows_finding ? "shown" : ""}});
+  if (test.failure) {
+    html.value_element("h2", {}, spoken(test.failure->sentence));
+    html.open("p").text("The test is about this rule: ").element("strong", {}, test.title);
+    html.text(fmt::format(" ({}). {} {}", test.source, test.story, test.advice)).close("p");
+    write_test_failure(html, *test.failure);
+  } else {
+    html.element("h2", {}, test.title).element("p", {}, fmt::format("{} {}.", test.story, test.source));
+  }
+  write_variant_rows(html.open("table"), test, false);
+  html.close("table").close("article").line_break();
+}
+
+void write_suite_summary(HtmlWriter& html, const SuiteReport& report) {
+  html.open("article", {{"class", "shown"}}).element("h2", {}, report.counts_text());
+  if (const std::string reason = why_no_pass(report); !reason.empty())
+    html.value_element("p", {{"class", "caveat"}}, "This is no pass: " + reason + ".");
+  html.element("p", {}, "A test passes if its situation was seen, and no harm followed. Choose one to see what it does.");
+  for (const CampaignFinding& finding : report.findings) {
+    html.open("p").element("a", {{"href", finding.page}}, "Finding " + finding.id);
+    html.text(finding.state == FindingState::known ? ", known: " : ": ").value(spoken(finding.cause)).close("p");
+  }
+  html.open("table");
+  for (const SuiteTest& test : report.tests) write_variant_rows(html, test, true);
+  html.close("table").close("article");
+}
+
+}  // namespace
+
+std::string render_suite_html(const SuiteReport& report) {
+  const auto [title, colour] = suite_headline_and_tone(report);
+  HtmlWriter html;
+  html.doctype().open("html", {{"lang", "en"}}).line_break();
+  write_head(html, {title + " · " + outside(report.system, 40) + " · Faultline", colour, style_sheet() + suite_rules,
+                    campaign_script()});
+  html.open("body").open("div", {{"class", "page"}});
+  html.open("header", {{"class", "verdict " + colour}}).element("h1", {}, title);
+  html.value_element("p", {}, fmt::format("{} · {:.0f} s", outside(report.system), report.seconds)).close("header");
+  html.open("div", {{"class", "suite"}});
+  write_test_list(html, report);
+  html.open("main");
+  for (const SuiteTest& test : report.tests) write_test(html, report, test);
+  write_suite_summary(html, report);
+  html.close("main").close("div").close("div").script(campaign_script()).close("body").close("html").line_break();
+  return html.take();
+}
+
+}  // namespace faultline::reports
