@@ -336,33 +336,6 @@ void write_situations(HtmlWriter& html, const HuntSummary& hunt) {
   html.close("section").line_break();
 }
 
-void write_landmarks(HtmlWriter& html, const HuntSummary& hunt) {
-  constexpr std::size_t most_rows = 300;
-  if (hunt.landmarks.empty()) return;
-  open_section(html, "Faults at events");
-  html.element("p", {},
-               "The hunt times some faults to an event of the nodes, such as a log line or an election. "
-               "It varies the "
-               "fault, its victim and its delay. These events occurred in at least two runs; the rarest come first.");
-  open_table(html, "long");
-  heads(html, {"event", "runs that reached it", "variants injected", "tried", "never injected there"});
-  html.open("tbody");
-  for (std::size_t i = 0; i < std::min(hunt.landmarks.size(), most_rows); ++i) {
-    const HuntLandmark& one = hunt.landmarks[i];
-    html.open("tr")
-        .value_element("td", {}, outside(one.name, 200))
-        .element("td", {{"class", "num"}}, grouped(one.runs));
-    html.element("td", {{"class", "num"}}, fmt::format("{} of {}", one.covered, one.cells))
-        .element("td", {{"class", "num"}}, grouped(one.tried))
-        .value_element("td", {}, with_commas(one.missing))
-        .close("tr");
-  }
-  close_table(html);
-  if (hunt.landmarks.size() > most_rows)
-    html.element("p", {}, fmt::format("and {} more in hunt.json", hunt.landmarks.size() - most_rows));
-  html.close("section").line_break();
-}
-
 void write_notes(HtmlWriter& html, std::string_view title, const std::vector<CampaignRunNote>& notes,
                  std::string_view what, std::string_view seconds) {
   if (notes.empty()) return;
@@ -408,7 +381,6 @@ std::string render_campaign_html(const CampaignReport& report) {
   write_gone(html, report);
   write_notes(html, "Undecided runs", report.unknowns, "why", "took");
   write_coverage(html, report);
-  if (report.hunt) write_landmarks(html, *report.hunt);
   write_trend(html, report);
   write_notes(html, "Slowest checks", report.slowest, "of", "check took");
   write_notes(html, "Runs that were retried", report.retried, "why", "took");

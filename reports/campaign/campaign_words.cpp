@@ -139,7 +139,8 @@ std::string_view verdict_tone(const CampaignReport& report) {
 
 std::string stage_text(const std::string& stage) {
   if (stage == "sampled") return "random faults";
-  if (stage == "aimed") return "faults at an event";
+  if (stage == "aimed") return "faults at an event";  // Only stored hunts have this stage.
+  if (stage == "suite") return "the Raft suite";
   return stage == "shrinking" ? "shrinking another finding" : stage;
 }
 

@@ -115,7 +115,7 @@ struct CampaignRunNote {  // of a slow, undecided, broken or retried run
   double seconds = 0;
 };
 
-// Something that the nodes visibly do, and at which a hunt aims faults. A cell is one fault, victim and delay there.
+// An event at which earlier versions aimed faults. It remains for their programs; no report shows it.
 struct HuntLandmark {
   std::string name;
   std::size_t runs = 0;                           // that reached it
@@ -134,7 +134,7 @@ struct HuntSituation {
 
 struct HuntSummary {
   double cpu_seconds = 0, recovery_seconds = 0;  // the latter is 0 if it was not measured
-  std::vector<HuntLandmark> landmarks;           // in the order in which it aims at them
+  std::vector<HuntLandmark> landmarks;           // always empty
   std::vector<std::string> groups_never_injected;
   std::vector<std::string> workloads_never_run = {};
   std::size_t episode_pairs = 0;  // of the main parts of composed episodes, that the system can take

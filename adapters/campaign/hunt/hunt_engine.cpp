@@ -69,7 +69,12 @@ void HuntEngine::start_next() {
   capacity_.note_start();
   const Duration left = matrix_.budget.total - spent();
   if (start_shrinking() || !planner_.has_next(left)) return;
-  const PlannedRun planned = planner_.next(left);
+  PlannedRun planned = planner_.next(left);
+  if (planned.tests) {
+    const auto schedule = write_schedule(folder_.path(), planned.spec.id, planned.tests->schedule);
+    if (!schedule) return pool_.fail_with(schedule.error());
+    planned.spec.options["schedule"] = schedule.value();
+  }
   RunSpec spec = planned.spec;
   if (spec.options.contains("preset") && planned.stage != usual_stage && planned.stage != slow_failover_stage)
     spec.options["experience"] = fs::absolute(folder_.path() / "hunt.json");
@@ -111,6 +116,7 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
     broken_in_a_row_ = 0;
   }
   add_planned_run(matrix_, record);
+  if (planned.tests) planner_.suite().learn(*planned.tests, {record, tally_.identify(record), test_episodes_in(directory)});
   if (adopt_findings(record, directory, landmarks) || is_worth_keeping(record)) {
     kept_bytes_ += folder_bytes(all_attempts);
     record.measured.directory = directory.lexically_relative(folder_.path()).string();

@@ -22,14 +22,11 @@ constexpr std::size_t few_faults = 3;
 
 bool is_small(const HuntFinding& work) { return work.faults.value_or(none) <= few_faults; }
 
-// Whether `other` is the better run to shrink. Among large ones, an aimed fault tells where the bug is.
+// Whether `other` is the better run to shrink.
 bool is_better(const HuntFinding& other, const HuntFinding& current) {
   if (current.has_recurred) return false;
   if (current.was_shrunk) return true;
-  const auto rank = [](const HuntFinding& one) {
-    return std::pair(!is_small(one) && one.stage != aimed_stage, one.faults.value_or(none));
-  };
-  return rank(other) < rank(current);
+  return other.faults.value_or(none) < current.faults.value_or(none);
 }
 
 }  // namespace
@@ -109,8 +106,8 @@ std::vector<std::string> HuntEngine::findings_to_shrink() const {
   const bool is_early = spent() < matrix_.budget.total / 3;
   std::vector<std::string> ids;
   for (const auto& [id, work] : state_.findings) {
-    const bool can_wait =
-        is_early && tally_.runs_with(id) < 2 && work.stage != episodes_stage && work.stage != usual_stage;
+    const bool has_episodes = work.stage == episodes_stage || work.stage == usual_stage || work.stage == suite_stage;
+    const bool can_wait = is_early && tally_.runs_with(id) < 2 && !has_episodes;
     if (!work.was_shrunk && !work.directory.empty() && !tally_.is_accepted(id) && !shrinking_.contains(id) && !can_wait)
       ids.push_back(id);
   }

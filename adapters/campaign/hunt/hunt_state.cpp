@@ -2,6 +2,7 @@
 
 #include <faultline/formats.hpp>
 
+#include "adapters/campaign/suite/suite_results.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "nemesis/episodes/fields.hpp"
 
@@ -38,7 +39,8 @@ void HuntState::merge(const HuntState& shard) {
   cpu_seconds += shard.cpu_seconds;
   shrinking_seconds += shard.shrinking_seconds;
   recovery_time = std::max(recovery_time, shard.recovery_time);
-  coverage.merge(shard.coverage);
+  injected_groups.insert(shard.injected_groups.begin(), shard.injected_groups.end());
+  merge_cases(suite, shard.suite);
   episodes.merge(shard.episodes);
   if (workloads.empty()) workloads = shard.workloads;
   const auto rank = [](const HuntFinding& one) {
@@ -54,13 +56,14 @@ void HuntState::amend(CampaignReport& report, const std::string& directory) cons
   HuntSummary& hunt = report.hunt.emplace();
   hunt.cpu_seconds = cpu_seconds;
   hunt.recovery_seconds = std::chrono::duration<double>(recovery_time).count();
-  hunt.landmarks = coverage.rows();
   hunt.episodes = episodes.episodes;
   hunt.situations = situations_of(episodes);
   for (const std::string& workload : workloads) {
     if (std::ranges::count(report.cells, workload, &CampaignCell::workload) == 0)
       hunt.workloads_never_run.push_back(workload);
   }
+  if (!suite.empty())
+    report.properties.push_back(reports::suite_property({.system = report.name, .tests = test_results(suite, "")}));
   report.seconds = seconds;
   for (CampaignFinding& shown : report.findings) {
     const auto found = findings.find(shown.id);
@@ -109,7 +112,8 @@ std::string to_json(const HuntState& state, const FindingTally& tally) {
                                         {"finished", state.is_finished},
                                         {"recovery_ms", state.recovery_time / std::chrono::milliseconds(1)},
                                         {"workloads", list_of_strings(state.workloads)},
-                                        {"coverage", state.coverage.to_value()},
+                                        {"coverage", Value::map({{"groups", list_of_strings(state.injected_groups)}})},
+{"suite", cases_to_value(state.suite)},
                                         {"episodes", state.episodes.to_value()},
                                         {"findings", Value::map(std::move(findings))}})) +
          "\n";
@@ -128,9 +132,10 @@ Result<HuntState> hunt_state_from(std::string_view json) {
                   .shrinking_seconds = as_seconds(stored.get("shrinking_seconds")),
                   .is_finished = stored.get("finished") == Value(true),
                   .recovery_time = std::chrono::milliseconds(as_count(stored.get("recovery_ms"))),
-                  .coverage = Coverage::from_value(stored.get("coverage")),
+                  .injected_groups = strings_in<std::set<std::string>>(stored.get("coverage").get("groups")),
                   .workloads = strings_in<std::vector<std::string>>(stored.get("workloads")),
-                  .episodes = composed::Experience::from_value(stored.get("episodes"))};
+                  .episodes = composed::Experience::from_value(stored.get("episodes")),
+.suite = cases_from_value(stored.get("suite"))};
   for (const auto& [key, one] : entries_in(stored.get("findings"))) {
     // An id names a directory.
     const std::string id = as_string(key);

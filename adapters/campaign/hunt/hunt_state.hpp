@@ -4,7 +4,7 @@
 
 #include <faultline/finding.hpp>
 
-#include "coverage.hpp"
+#include "adapters/campaign/suite/suite_cases.hpp"
 #include "ledger/tally.hpp"
 #include "nemesis/episodes/experience.hpp"
 
@@ -34,13 +34,14 @@ struct HuntState {
   double shrinking_seconds = 0;  // summed over its processes
   bool is_finished = false;      // its budget was used up
   Duration recovery_time{};      // zero: not measured
-  Coverage coverage = {};
+  std::set<std::string> injected_groups = {};
   std::map<std::string, HuntFinding> findings = {};  // by id
   std::vector<std::string> workloads = {};           // that the system offers
   composed::Experience episodes = {};
+  SuiteCases suite = {};  // empty unless the system is a Raft
 
   void merge(const HuntState& shard);
-  // Adds the landmarks, and each finding's directory, steps and smallest schedule. `directory` is the hunt's.
+  // Adds the situations, the suite, and each finding's directory, steps and smallest schedule. `directory` is the hunt's.
   void amend(CampaignReport& report, const std::string& directory) const;
 };
 

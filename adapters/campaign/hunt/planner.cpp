@@ -1,6 +1,5 @@
 #include "planner.hpp"
 
-#include <faultline/formats.hpp>
 #include <faultline/workload.hpp>
 
 #include <fmt/format.h>
@@ -44,10 +43,16 @@ Options fixed_run(const Matrix& matrix, const std::string& workload, const Optio
   return options;
 }
 
+// A hunt that counts episodes makes no other runs.
+SuiteCases& resumed_suite(HuntState& state, const HuntOffer& offer) {
+  state.suite = resume_cases(offer.most_episodes ? SuiteCases() : offer.suite, state.suite);
+  return state.suite;
+}
+
 }  // namespace
 
 HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTally& tally, HuntOffer offer)
-    : matrix_(matrix), state_(state), tally_(tally), offer_(std::move(offer)) {
+    : matrix_(matrix), state_(state), tally_(tally), offer_(std::move(offer)), suite_(resumed_suite(state, offer_), /*repeats=*/0) {
   const std::string& main = offer_.workloads.front();
   const Options& given = matrix.targets[matrix.hunt->target].options;
   const auto names = [&](const char* option, const std::string& group) {
@@ -136,16 +141,15 @@ void HuntPlanner::sample_run(PlannedRun& run, Duration left, Rng& rng) {
   if (takes_patterns) options["episodes"] = "0";
   avoid_frequent_findings(options, rng);
   start_settings_.steer(options, rng);
-  if (!takes_patterns || !has_explored() || !rng.chance(0.3)) return;
+}
 
-  const auto aimed = state_.coverage.take_next(recovery, rng);
-  const auto base = aimed ? std::ranges::find(matrix_.runs, aimed->base, &RunSpec::id) : matrix_.runs.end();
-  if (base == matrix_.runs.end()) return;
-  run.stage = aimed_stage;
-  run.aimed = aimed;
-  run.spec.seed = base->seed;
-  options = base->options;
-  options["aim"] = faultline::to_json(to_value(aimed->aim));
+void HuntPlanner::plan_tests(PlannedRun& run, Duration left) {
+  const SuiteBatch& batch = run.tests.emplace(suite_.next(1, run.spec.seed));
+  run.stage = suite_stage;
+  run.lasts = std::min(batch.time_limit, std::max<Duration>(left - overhead(left), seconds(1)));
+  run.spec.options = batch.options;
+  run.spec.options.insert(offer_.suite_options.begin(), offer_.suite_options.end());
+  run.spec.options.emplace("time-limit", in_milliseconds(run.lasts));
 }
 
 Duration HuntPlanner::overhead(Duration left) const {
@@ -200,7 +204,7 @@ bool HuntPlanner::has_explored() const {
 // A group that the user has named, and that sampling has missed for a quarter of the budget. Empty if there is none.
 std::string HuntPlanner::take_owed_group() {
   std::erase_if(owed_groups_,
-                [this](const std::string& group) { return state_.coverage.injected_groups().contains(group); });
+                [this](const std::string& group) { return state_.injected_groups.contains(group); });
   if (owed_groups_.empty() || !has_explored()) return {};
   std::string group = std::move(owed_groups_.back());
   owed_groups_.pop_back();
@@ -219,6 +223,8 @@ PlannedRun HuntPlanner::next(Duration left) {
     run.stage = "only " + group;
     run.spec.options =
         fixed_run(matrix_, offer_.workloads.front(), {{"nemesis", group}, {"nemesis." + group + ".interval", "1s"}});
+  } else if (number % 2 == 0 && suite_.has_next()) {
+    plan_tests(run, left);
   } else {
     sample_run(run, left, rng);
   }
@@ -228,8 +234,8 @@ PlannedRun HuntPlanner::next(Duration left) {
 }
 
 void HuntPlanner::learn(const PlannedRun& run, const Record& record, const Value& landmarks) {
-  state_.coverage.add_run(landmarks, record.run, record.measured.cpu_seconds,
-                          run.stage == sampled_stage && record.outcome != Outcome::broken);
+  if (run.tests) return;
+  state_.injected_groups.merge(strings_in<std::set<std::string>>(landmarks.get("groups")));
   const auto experience = composed::Experience::from_value(landmarks.get("experience"));
   state_.episodes.merge(experience);
   const Duration took = std::chrono::round<Duration>(std::chrono::duration<double>(record.measured.seconds));
@@ -249,7 +255,6 @@ void HuntPlanner::learn(const PlannedRun& run, const Record& record, const Value
   }
   state_.recovery_time = state_.episodes.election_time();
   episodes_in_flight_ -= run.episodes;
-  if (run.aimed && as_count(landmarks.get("aimed")) > 0) state_.coverage.mark_covered(*run.aimed);
 }
 
 }  // namespace faultline::campaign

@@ -2,10 +2,11 @@
 //
 // First the regression tests, a run of composed episodes with the usual settings, which times a failover, and one for each
 // action that no episode may have. Then runs with sampled settings: most play composed episodes, and the others patterns.
-// Once a quarter of the budget is spent, some of those are repeated with a fault aimed at a landmark.
+// For a Raft, every other run plays tests of the suite, until that is through.
 // A run lasts several times as long as its cluster takes to start, and in a long hunt one cluster grows old.
 #pragma once
 
+#include "adapters/campaign/suite/suite_planner.hpp"
 #include "hunt_state.hpp"
 #include "ledger/record.hpp"
 #include "start_settings.hpp"
@@ -13,7 +14,7 @@
 namespace faultline::campaign {
 
 inline constexpr const char *usual_stage = "usual settings", *episodes_stage = "episodes", *sampled_stage = "sampled",
-                            *aimed_stage = "aimed", *slow_failover_stage = "slow failover",
+                            *slow_failover_stage = "slow failover",
                             *old_cluster_stage = "old cluster";
 
 // What the system under test offers.
@@ -28,12 +29,14 @@ struct HuntOffer {
   std::vector<std::string> avoided_groups = {};     // by the description
   SampledValues sampled_values = {};                // of the parameters that the user has not set
   Duration recovery_limit{};
+  SuiteCases suite = {};
+  Options suite_options = {};  // of the runs that play it
 };
 
 struct PlannedRun {
   RunSpec spec;  // not in the matrix yet
   std::string stage;
-  std::optional<AimedCell> aimed = {};
+  std::optional<SuiteBatch> tests = {};
   std::uint64_t episodes = 0;  // the most that it plays
   Duration lasts{};            // if the planner has chosen it
 };
@@ -53,6 +56,7 @@ class HuntPlanner {
   [[nodiscard]] Duration overhead(Duration left) const;
 
   StartSettings& start_settings() { return start_settings_; }
+  SuitePlanner& suite() { return suite_; }
 
   // The options of a run with the preset, before anything is known.
   static Options sampled_options(const Matrix& matrix, const std::string& workload);
@@ -62,6 +66,7 @@ class HuntPlanner {
   [[nodiscard]] Duration election_time() const;
   [[nodiscard]] Options usual_options() const;
   void sample_run(PlannedRun& run, Duration left, Rng& rng);
+  void plan_tests(PlannedRun& run, Duration left);
   void limit_run(PlannedRun& run, Duration left);
   [[nodiscard]] bool wants_old_cluster(Duration left) const;
   [[nodiscard]] bool has_explored() const;
@@ -72,6 +77,7 @@ class HuntPlanner {
   HuntState& state_;
   const FindingTally& tally_;
   const HuntOffer offer_;
+  SuitePlanner suite_;
   std::deque<std::pair<std::string, Options>> first_runs_;  // by stage; those that are not begun
   std::uint64_t episodes_in_flight_ = 0;                    // at most
   StartSettings start_settings_{offer_.sampled_values};

@@ -48,7 +48,7 @@ struct Measured {
 // How a hunt planned a run: all that its matrix needs to know.
 struct Planned {
   std::uint64_t seed = 0;
-  std::string stage;  // "no faults", "sampled", "aimed", …
+  std::string stage;  // "no faults", "sampled", "suite", …
   Options options;
   Options sampled = {};  // the settings of the system that the run's seed chose
 };

@@ -129,6 +129,9 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, Console& console)
     run.options = campaign::HuntPlanner::sampled_options(matrix, workload);
     if (auto fine = possible(matrix, run, console); !fine) return fine.error();
   }
+  const SuiteSubject subject = suite_subject(target.options, settings.value(), config.value(), offer.workloads);
+  if (subject.offer.lack.empty()) offer.suite = enumerate_cases(campaign::choose_variants({}).value(), subject.offer);
+  offer.suite_options = subject.options;
   if (system.remote || (system.containers && system.containers->compose.empty())) offer.most_at_once = 1;
   if (auto agreed = agree_to_inventory(config.value(), settings.value().flag("yes"), console); !agreed)
     return agreed.error();

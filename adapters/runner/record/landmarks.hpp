@@ -1,4 +1,4 @@
-// Landmarks: what the nodes visibly did during a run, each with the trigger that waits for it. A hunt aims faults at them.
+// Landmarks: what the nodes visibly did during a run, each with the trigger that waits for it. --aim takes them.
 //
 //   {"schema":1,"landmarks":[{"name":"rename snap/*.tmp","on":{"call":"rename","file":"snap/*.tmp"},"times":2}, …],
 //    "nodes":3,"groups":["kill"],"aimed":1,"recovery_ms":1400}
