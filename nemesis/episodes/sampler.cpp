@@ -3,7 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
+#include "history/base/phrases.hpp"
 #include "words.hpp"
 
 namespace faultline::composed {
@@ -97,33 +99,19 @@ Recipe sample_sweep(const RecipeSpace& space, Rng& rng) {
   return plain;
 }
 
-// Situations that need several parts at once, which independent samples seldom have. Each is a step of the protocol that is
-// cut short or overtaken. Returns those that the space allows.
-std::vector<Recipe> rare_situations(const RecipeSpace& space) {
-  constexpr std::array all{
-      "disruption=partition,disruption-on=leader,length=changes,backlog=few,restart=kill",
-      "disruption=partition,disruption-on=leader,length=long,backlog=burst",
-      "disruption=pause,disruption-on=leader,length=changes,wake=cut-off",
-      "disruption=partition,disruption-on=each-leader,backlog=few",
-      "disruption-on=follower,length=changes,sequel=thin-quorum",
-      "disruption-on=follower,length=long,sequel=leader-restart",
-      "disruption-on=follower,length=long,command=voter-joins",
-      "disruption-on=follower,length=changes,command=transfer,command-at=meanwhile",
-      "disruption=partition,disruption-on=leader,command=add-member",
-      "disruption=partition,disruption-on=leader,command=remove-member",
-      "condition=failing-writes,condition-on=leader,disruption=none,command=remove-member",
-      "condition=failing-writes,condition-on=follower,disruption=none",
-      "condition=slow-disk,condition-on=all,disruption-on=each-leader",
-      "condition=delay-in,condition-on=leader,disruption=none,command=transfer,load=steady",
-      "condition=delay-in,condition-on=leader,disruption=mute,disruption-on=leader,length=changes,load=steady"};
-  std::vector<Recipe> possible;
-  for (const char* text : all) {
-    Recipe recipe = parse_recipe(text).value();
-    recipe.insert({{"condition", "none"}, {"command", "none"}, {"strike", "none"}});
-    if (std::ranges::all_of(recipe, [&](const auto& part) { return has_word(space, part.first, part.second); }))
-      possible.push_back(std::move(recipe));
+// Returns each combination of the situation's parts that the space allows.
+std::vector<Recipe> recipes_for(const SituationRow& situation, const RecipeSpace& space) {
+  if (situation.parts.empty()) return {};
+  const Recipe parts = parse_recipe(situation.parts).value();
+  std::vector<Recipe> recipes{{{"condition", "none"}, {"command", "none"}, {"strike", "none"}}};
+  for (const auto& [part, words] : parts) {
+    for (const Recipe& shorter : std::exchange(recipes, {})) {
+      for (const std::string& word : split(words, '|')) {
+        if (has_word(space, part, word)) recipes.emplace_back(shorter)[part] = word;
+      }
+    }
   }
-  return possible;
+  return recipes;
 }
 
 std::vector<ComposedEpisode> failover_episodes(const RecipeSpace& space) {
@@ -159,7 +147,8 @@ std::vector<ComposedEpisode> sample_composed(const EpisodeOptions& options, std:
       weighed_by_cost(sample_subspace(with_sampled_preload(recipe_space(options), options), pinned, rng), experience);
   const bool can_sweep = pinned.empty() && space.contains("call") &&
                          (has_word(space, "strike", "kill") || has_word(space, "strike", "power"));
-  const std::vector<Recipe> rare = rare_situations(space);
+  std::vector<Recipe> of_situations;
+  for (const SituationRow& row : situation_rows) std::ranges::move(recipes_for(row, space), std::back_inserter(of_situations));
   std::vector<ComposedEpisode> episodes;
   if (experience.episodes == 0 && pinned.empty() && count > 0) episodes = failover_episodes(space);
   while (episodes.size() < count) {
@@ -168,7 +157,7 @@ std::vector<ComposedEpisode> sample_composed(const EpisodeOptions& options, std:
     // Whoever asks for corruption should not wait for many elections between two damaged files.
     if (fixed.empty() && has_word(space, "restart", "bit-flip") && rng.chance(0.4))
       fixed = {{"disruption", "none"}, {"strike", "none"}, {"restart", rng.chance(0.5) ? "bit-flip" : "truncate"}};
-    if (fixed.empty() && !rare.empty() && rng.chance(0.5)) fixed = rng.pick(rare);
+    if (fixed.empty() && !of_situations.empty() && rng.chance(0.5)) fixed = rng.pick(of_situations);
     std::vector<ComposedEpisode> sampled;
     for (int n = 0; n < candidates; ++n) {
       const Recipe recipe = sample_recipe(space, fixed, rng);

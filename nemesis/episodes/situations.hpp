@@ -41,27 +41,40 @@ enum class Situation : std::uint8_t {
 struct SituationRow {
   std::string_view name, text;
   std::string_view needs;  // a word of an episode that brings it about
+  // The parts that it takes at once, if independent samples seldom have them. Words with | between them are alternatives.
+  std::string_view parts = {};
 };
 
 // By Situation.
 inline constexpr auto situation_rows = std::to_array<SituationRow>({
-    {"new-leader", "a leader was replaced", "disruption-on=leader"},
-    {"replaced-entries", "a deposed leader's entries were replaced", "disruption=partition"},
-    {"deposed-while-paused", "a paused leader woke up deposed", "disruption=pause"},
+    {"new-leader", "a leader was replaced", "disruption-on=leader",
+"disruption-on=each-leader,condition=none|slow-disk,condition-on=all,backlog=few"},
+    {"replaced-entries", "a deposed leader's entries were replaced", "disruption=partition",
+"disruption=partition,disruption-on=leader,length=changes|long,backlog=few|burst"},
+    {"deposed-while-paused", "a paused leader woke up deposed", "disruption=pause",
+"disruption=pause,disruption-on=leader,length=changes,wake=cut-off"},
     {"return-by-log", "a follower returned by the log", "length=changes"},
-    {"return-by-snapshot", "a follower returned by snapshot", "length=long"},
+    {"return-by-snapshot", "a follower returned by snapshot", "length=long",
+"disruption-on=follower,length=long,sequel=leader-restart"},
     {"own-snapshot", "a node failed in its own snapshot", "call=any"},
     {"write", "a node failed in a write", "call=any"},
     {"vote", "a node failed in an election", "call=any"},
     {"start", "a node failed in its start", "call=any"},
     {"member-change", "a node failed in a member change", "strike-at=member-change"},
-    {"missed-member-change", "a voter joined or left while another was away", "command=voter-joins"},
-    {"abandoned-member-change", "a leader was deposed during a member change", "command=remove-member"},
-    {"transfer-with-absentee", "a transfer began while a node was away", "command=transfer"},
-    {"thin-quorum", "a majority rested on a node that had lost power", "sequel=thin-quorum"},
+    {"missed-member-change", "a voter joined or left while another was away", "command=voter-joins",
+"disruption-on=follower,length=long,command=voter-joins"},
+    {"abandoned-member-change", "a leader was deposed during a member change", "command=remove-member",
+"disruption=partition,disruption-on=leader,command=add-member|remove-member"},
+    {"transfer-with-absentee", "a transfer began while a node was away", "command=transfer",
+"disruption-on=follower,length=changes,command=transfer,command-at=meanwhile"},
+    {"thin-quorum", "a majority rested on a node that had lost power", "sequel=thin-quorum",
+"disruption-on=follower,length=changes,sequel=thin-quorum"},
     {"cluster-restart", "all nodes restarted at once", "restart=kill"},
-    {"late-messages", "messages were late in one direction", "condition=delay-in"},
-    {"failed-call", "a file call returned an error", "strike=error"},
+    {"late-messages", "messages were late in one direction", "condition=delay-in",
+"condition=delay-in,condition-on=leader,disruption=none|mute,disruption-on=leader,length=changes,"
+"command=none|transfer,load=steady"},
+    {"failed-call", "a file call returned an error", "strike=error",
+"condition=failing-writes,condition-on=leader|follower,disruption=none,command=none|remove-member"},
     {"rollover", "files were filled until they rolled over", "preload=rollover"},
     {"corruption", "a node was started on a damaged file", "restart=bit-flip"},
 });
