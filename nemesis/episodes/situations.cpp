@@ -59,6 +59,12 @@ Event test_result_note(const TestResult& result) {
 
 Event episode_end_note() { return note_of("episode-end", {}); }
 
+std::string EpisodeRecord::why_unreached() const {
+  const TestResult result = test_result.value_or(TestResult{.detail = "the run ended first"});
+  if (episode.test.empty() || result.reach == TestResult::Reach::reached) return {};
+  return "the test " + episode.test + " was not reached: " + result.detail;
+}
+
 std::vector<EpisodeRecord> episode_records(const History& history) {
   std::vector<EpisodeRecord> records;
   for (const EventIndex note : history.notes()) {

@@ -121,6 +121,9 @@ struct EpisodeRecord {
   std::vector<Duration> elections = {};
   std::vector<TestStep> test_steps = {};
   std::optional<TestResult> test_result = {};  // none if the run ended first
+
+  // "the test figure-8 was not reached: n1 did not win"; empty if it was, or if the episode is no test.
+  [[nodiscard]] std::string why_unreached() const;
 };
 
 // Malformed notes are skipped.

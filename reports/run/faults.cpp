@@ -206,6 +206,7 @@ std::string FaultBand::in_words() const {
   if (kind == FaultKind::mark) return "“" + target + "”";
   if (kind == FaultKind::partition && (affected.empty() || target.find('|') == std::string::npos))
     return "some links were cut";
+  if (kind_name == "gate") return "a test took control of the messages";
   std::string who = hits_leader && affected.size() == 1 ? "the leader " : "";
   for (const std::string& node : affected)
     who += (node == *affected.begin() ? "" : node == *affected.rbegin() ? " and " : ", ") + outside(node, 80);

@@ -1,5 +1,6 @@
 // What happened in a run until one of its findings. A step is told only if the history shows that it happened.
 #include <faultline/client_names.hpp>
+#include <faultline/fault_record.hpp>
 #include <faultline/fault_timeline.hpp>
 #include <faultline/identity.hpp>
 #include <faultline/system_event.hpp>
@@ -16,6 +17,7 @@
 #include "nemesis/episodes/situations.hpp"
 #include "record/run_info.hpp"
 #include "reports/words.hpp"
+#include "test_steps.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -33,19 +35,23 @@ class AccountWriter {
     const Nodes blamed = finding.outlier.empty() ? finding.nodes : Nodes{finding.outlier};
     // The audits of earlier episodes have passed, but what a node lost in them may show only once it leads or restarts.
     const LastEpisode episode = last_episode_before(history_, end_);
-    begin_ = episode.began;
+    const std::optional<PlayedTest> test = last_test_before(history_, end_);
+    begin_ = test ? test->steps.front().time : episode.began;
     for (Told& step : power_loss_steps(history_, blamed, end_)) {
       if (step.time < begin_) steps_.push_back(std::move(step));
     }
+    add_exits();
+    if (test) add_test(*test);
     for (Told& step : fault_steps(history_, begin_, end_)) add(std::move(step));
     add_elections();
-    add_exits();
     add_observations();
     std::ranges::stable_sort(steps_, {}, &Told::time);
     std::string sentence = finding.sentence;
     if (sentence.ends_with('.')) sentence.pop_back();
     steps_.push_back({end_, blamed, finding.detector, std::move(sentence)});
-    return {.steps = std::move(steps_), .episode = episode.text};
+    FindingAccount account{.steps = std::move(steps_), .episode = episode.text};
+    if (test) account.clues = {test->about};
+    return account;
   }
 
  private:
@@ -53,6 +59,16 @@ class AccountWriter {
 
   void add(Told step) {
     if (step.time >= begin_ && step.time <= end_) steps_.push_back(std::move(step));
+  }
+
+  // A test tells its own faults and elections, so the other steps begin after its last one.
+  void add_test(const PlayedTest& test) {
+    steps_.insert(steps_.end(), test.steps.begin(), test.steps.end());
+    begin_ = test.steps.back().time + Duration(1);
+    for (const FaultRecord& fault : fault_records(history_)) {
+      if (fault.kind_name == "gate" && fault.stop.invoked != none)
+        add({fault.stop.invoked_at, {}, "", "The test ends, and all messages pass again"});
+    }
   }
 
   [[nodiscard]] const SystemEvent* sample_of(const NodeName& node, Instant time) const {

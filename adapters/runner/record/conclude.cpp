@@ -147,7 +147,12 @@ void add_account(const RunDirectory& directory, ReportInput& input) {
   if (outcome.findings.empty()) return;
   FindingAccount account = account_of_finding(*input.history, input.verdict, outcome.findings.front());
   account.trials = std::move(input.account.trials);
-  account.clues = clues_for(*input.history, input.run->logs, outcome.findings, account);
+  // So far, only a test of the suite has a clue. Its steps are few enough for a terminal.
+  for (const FindingAccount::Clue& about_test : account.clues) {
+    input.story = numbered_steps(account);
+    input.story.insert(input.story.end(), about_test.lines.begin(), about_test.lines.end());
+  }
+  std::ranges::move(clues_for(*input.history, input.run->logs, outcome.findings, account), std::back_inserter(account.clues));
   account.messages = messages_around(directory.path(), account);
   input.account = std::move(account);
 }

@@ -177,6 +177,11 @@ TestGoal goal_of_episodes(const FaultConfig& faults, const History& history) {
   if (is_each_required) goal.need = TestGoal::Need::required;
   if (goal.count < (is_each_required ? goal.attempts : 1))
     goal.reason = fmt::format("the run ended before episode {} had passed its audits", goal.count + 1);
+  for (const composed::EpisodeRecord& record : records) {
+    if (!is_each_required || record.ended == no_time || record.why_unreached().empty()) continue;
+    --goal.count;
+    goal.reason = record.why_unreached();
+  }
   return goal;
 }
 

@@ -37,6 +37,17 @@ std::string missing_in_episodes(const History& replay, std::size_t least_episode
   return fewest.empty() ? "" : fmt::format("no episode brought about {}", fmt::join(fewest, " and "));
 }
 
+// The finding came in the last episode. Other tests have the same faults, so only its own result counts.
+std::string missing_test(const History& replay, const ComposedEpisode& last) {
+  std::string reason = fmt::format("the test {} did not end", last.test);
+  for (const composed::EpisodeRecord& record : composed::episode_records(replay)) {
+    if (record.ended == no_time || record.episode.test != last.test || record.episode.variant != last.variant) continue;
+    reason = record.why_unreached();
+    if (reason.empty()) break;
+  }
+  return reason;
+}
+
 // A short schedule needs each of its faults. A long one was not shrunk, and has some that never did anything, so there one
 // fault of each kind has to be injected.
 std::string missing_fault(const History& replay, const std::vector<Decision>& decisions) {
@@ -82,6 +93,7 @@ StepNames steps_before(const History& history, Instant seen) {
 
 std::string missing_step(const History& replay, const Schedule& round, const StepNames& steps) {
   if (round.episodes.empty()) return missing_fault(replay, round.decisions);
+  if (!round.episodes.back().test.empty()) return missing_test(replay, round.episodes.back());
   return missing_in_episodes(replay, steps.empty() ? round.episodes.size() : 1, steps);
 }
 
