@@ -13,6 +13,7 @@
 #include "environment.hpp"
 #include "finding_classes.hpp"
 #include "markdown.hpp"
+#include "nemesis/suite/catalogue.hpp"
 #include "options/units.hpp"
 #include "schedules_page.hpp"
 #include "workloads/maelstrom/workloads.hpp"
@@ -131,6 +132,17 @@ std::string exit_codes_page() {
   return page;
 }
 
+std::string suite_page() {
+  std::string page = "[The Raft suite](../suite.md) explains how to run them.\n";
+  for (const suite::Topic& topic : suite::topics()) {
+    page += fmt::format("\n## {}\n{}", topic.title, table_head({"test", "rule", "situation", "variants"}));
+    for (const suite::Test& test : topic.tests)
+      page += table_row({fmt::format("`{}`", test.name), fmt::format("{} ({})", test.title, test.source),
+                         std::string(test.story), as_code(test.variants)});
+  }
+  return page;
+}
+
 struct Topic {
   std::string_view name, title;
   std::string (*body)();
@@ -154,6 +166,7 @@ constexpr Topic topics[] = {
        return "[Campaigns and CI](../campaigns.md) has examples.\n" + grouped_tables(campaign::campaign_keys, "key");
      }},
     {"schedules", "Faults and triggers of a schedule", schedules_page},
+    {"suite", "Tests of the Raft suite", suite_page},
     {"findings", "Finding classes",
      [] {
        return "Reports, `[[known]]`, `expect` and `--finding` use these names. Any finding makes a run invalid.\n" +
