@@ -148,7 +148,8 @@ std::vector<ComposedEpisode> sample_composed(const EpisodeOptions& options, std:
   const bool can_sweep = pinned.empty() && space.contains("call") &&
                          (has_word(space, "strike", "kill") || has_word(space, "strike", "power"));
   std::vector<Recipe> of_situations;
-  for (const SituationRow& row : situation_rows) std::ranges::move(recipes_for(row, space), std::back_inserter(of_situations));
+  for (const SituationRow& row : situation_rows)
+    std::ranges::move(recipes_for(row, space), std::back_inserter(of_situations));
   std::vector<ComposedEpisode> episodes;
   if (experience.episodes == 0 && pinned.empty() && count > 0) episodes = failover_episodes(space);
   while (episodes.size() < count) {

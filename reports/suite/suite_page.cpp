@@ -90,7 +90,8 @@ void write_suite_summary(HtmlWriter& html, const SuiteReport& report) {
   html.open("article", {{"class", "shown"}}).element("h2", {}, report.counts_text());
   if (const std::string reason = why_no_pass(report); !reason.empty())
     html.value_element("p", {{"class", "caveat"}}, "This is no pass: " + reason + ".");
-  html.element("p", {}, "A test passes if its situation was seen, and no harm followed. Choose one to see what it does.");
+  html.element("p", {},
+               "A test passes if its situation was seen, and no harm followed. Choose one to see what it does.");
   for (const CampaignFinding& finding : report.findings) {
     html.open("p").element("a", {{"href", finding.page}}, "Finding " + finding.id);
     html.text(finding.state == FindingState::known ? ", known: " : ": ").value(spoken(finding.cause)).close("p");

@@ -20,20 +20,22 @@ std::size_t variants_in_state(const SuiteTest& test, SuiteState state) {
 }  // namespace
 
 const SuiteStateWords& words_of(SuiteState state) {
-  static constexpr auto by_state = std::to_array<SuiteStateWords>({{"failed", "failed", "✗", "bad"},
-                                                                   {"known", "known to fail", "✗", "unknown"},
-                                                                   {"undecided", "undecided", "?", "unknown"},
-                                                                   {"passed", "passed", "✓", "good"},
-                                                                   {"not-reached", "not reached", "?", "unknown"},
-                                                                   {"not-run", "not run", "–", "untested"},
-                                                                   {"inapplicable", "does not apply", "–", "untested"}});
+  static constexpr auto by_state =
+      std::to_array<SuiteStateWords>({{"failed", "failed", "✗", "bad"},
+                                      {"known", "known to fail", "✗", "unknown"},
+                                      {"undecided", "undecided", "?", "unknown"},
+                                      {"passed", "passed", "✓", "good"},
+                                      {"not-reached", "not reached", "?", "unknown"},
+                                      {"not-run", "not run", "–", "untested"},
+                                      {"inapplicable", "does not apply", "–", "untested"}});
   return by_state.at(static_cast<std::size_t>(state));
 }
 
 std::string SuiteFailure::rate_text() const {
   if (repeats == 0) return {};
   if (recurrences > 0) return fmt::format("Alone, it recurred in {} of {}.", recurrences, counted(repeats, "run"));
-  return fmt::format("Alone, it did not recur in {}: it is rare, or needs the tests before it.", counted(repeats, "run"));
+  return fmt::format("Alone, it did not recur in {}: it is rare, or needs the tests before it.",
+                     counted(repeats, "run"));
 }
 
 const SuiteVariant& SuiteTest::leading_variant() const {
@@ -105,8 +107,7 @@ std::string SuiteReport::counts_text() const {
 Property suite_property(const SuiteReport& report) {
   Property property{.id = "suite", .claim = "The tests of the Raft suite pass"};
   for (const SuiteTest& test : report.tests) {
-    if (test.failure)
-      property.findings.push_back(outside(fmt::format("{} ({})", test.note(), test.failure->finding)));
+    if (test.failure) property.findings.push_back(outside(fmt::format("{} ({})", test.note(), test.failure->finding)));
   }
   if (!report.tests.empty() && report.count(SuiteState::inapplicable) == report.tests.size()) {
     property.lack = report.tests.front().leading_variant().detail;

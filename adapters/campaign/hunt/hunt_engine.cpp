@@ -16,8 +16,7 @@ namespace fs = std::filesystem;
 using std::chrono::minutes;
 using std::chrono::seconds;
 
-constexpr std::size_t examples_of_a_finding = 3, most_undecided_kept = 10,
-                      most_broken_in_a_row = 5;
+constexpr std::size_t examples_of_a_finding = 3, most_undecided_kept = 10, most_broken_in_a_row = 5;
 
 }  // namespace
 
@@ -116,7 +115,8 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
     broken_in_a_row_ = 0;
   }
   add_planned_run(matrix_, record);
-  if (planned.tests) planner_.suite().learn(*planned.tests, {record, tally_.identify(record), test_episodes_in(directory)});
+  if (planned.tests)
+    planner_.suite().learn(*planned.tests, {record, tally_.identify(record), test_episodes_in(directory)});
   if (adopt_findings(record, directory, landmarks) || is_worth_keeping(record)) {
     kept_bytes_ += folder_bytes(all_attempts);
     record.measured.directory = directory.lexically_relative(folder_.path()).string();

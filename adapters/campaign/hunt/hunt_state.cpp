@@ -113,7 +113,7 @@ std::string to_json(const HuntState& state, const FindingTally& tally) {
                                         {"recovery_ms", state.recovery_time / std::chrono::milliseconds(1)},
                                         {"workloads", list_of_strings(state.workloads)},
                                         {"coverage", Value::map({{"groups", list_of_strings(state.injected_groups)}})},
-{"suite", cases_to_value(state.suite)},
+                                        {"suite", cases_to_value(state.suite)},
                                         {"episodes", state.episodes.to_value()},
                                         {"findings", Value::map(std::move(findings))}})) +
          "\n";
@@ -135,7 +135,7 @@ Result<HuntState> hunt_state_from(std::string_view json) {
                   .injected_groups = strings_in<std::set<std::string>>(stored.get("coverage").get("groups")),
                   .workloads = strings_in<std::vector<std::string>>(stored.get("workloads")),
                   .episodes = composed::Experience::from_value(stored.get("episodes")),
-.suite = cases_from_value(stored.get("suite"))};
+                  .suite = cases_from_value(stored.get("suite"))};
   for (const auto& [key, one] : entries_in(stored.get("findings"))) {
     // An id names a directory.
     const std::string id = as_string(key);

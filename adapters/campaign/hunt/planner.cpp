@@ -52,7 +52,11 @@ SuiteCases& resumed_suite(HuntState& state, const HuntOffer& offer) {
 }  // namespace
 
 HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTally& tally, HuntOffer offer)
-    : matrix_(matrix), state_(state), tally_(tally), offer_(std::move(offer)), suite_(resumed_suite(state, offer_), /*repeats=*/0) {
+    : matrix_(matrix),
+      state_(state),
+      tally_(tally),
+      offer_(std::move(offer)),
+      suite_(resumed_suite(state, offer_), /*repeats=*/0) {
   const std::string& main = offer_.workloads.front();
   const Options& given = matrix.targets[matrix.hunt->target].options;
   const auto names = [&](const char* option, const std::string& group) {
@@ -203,8 +207,7 @@ bool HuntPlanner::has_explored() const {
 
 // A group that the user has named, and that sampling has missed for a quarter of the budget. Empty if there is none.
 std::string HuntPlanner::take_owed_group() {
-  std::erase_if(owed_groups_,
-                [this](const std::string& group) { return state_.injected_groups.contains(group); });
+  std::erase_if(owed_groups_, [this](const std::string& group) { return state_.injected_groups.contains(group); });
   if (owed_groups_.empty() || !has_explored()) return {};
   std::string group = std::move(owed_groups_.back());
   owed_groups_.pop_back();

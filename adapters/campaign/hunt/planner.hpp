@@ -14,8 +14,7 @@
 namespace faultline::campaign {
 
 inline constexpr const char *usual_stage = "usual settings", *episodes_stage = "episodes", *sampled_stage = "sampled",
-                            *slow_failover_stage = "slow failover",
-                            *old_cluster_stage = "old cluster";
+                            *slow_failover_stage = "slow failover", *old_cluster_stage = "old cluster";
 
 // What the system under test offers.
 struct HuntOffer {

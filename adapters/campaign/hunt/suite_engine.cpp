@@ -61,9 +61,9 @@ void SuiteEngine::finish_run(const RunSpec& spec, const SuiteBatch& batch, Ended
   add_planned_run(matrix_, record);
   planner_.learn(batch, {record, tally_.identify(record), test_episodes_in(directory), record.measured.directory});
   tally_.add(record);
-  console_.log(fmt::format("{}: {} after {:.1f} s, {:.1f} s of CPU, for {} tests. {}", spec.id, to_string(record.outcome),
-                           record.measured.seconds, record.measured.cpu_seconds, batch.cases.size(),
-                           harmless_line(record.sentence)));
+  console_.log(fmt::format("{}: {} after {:.1f} s, {:.1f} s of CPU, for {} tests. {}", spec.id,
+                           to_string(record.outcome), record.measured.seconds, record.measured.cpu_seconds,
+                           batch.cases.size(), harmless_line(record.sentence)));
 
   bool has_miss = false;
   for (const std::size_t index : batch.cases) {

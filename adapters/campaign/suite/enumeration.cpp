@@ -149,6 +149,7 @@ SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const Sui
                                       .settings = choices[turn].settings,
                                       .nodes = needs.nodes,
                                       .changes_members = needs.groups.contains("membership"),
+                                      .keeps_spare = needs.learner,
                                       .wanted_passes = variant.restart ? runs_of_named_variant : 1,
                                       .runs_alone = variant.is_named,
                                       .lack = lack});

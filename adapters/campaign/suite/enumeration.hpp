@@ -11,7 +11,7 @@ namespace faultline::campaign {
 
 // What a system offers to the suite. Each lack is a clause that tells the user what to add, and is empty if nothing is.
 struct SuiteOffer {
-  std::string lack = {};                               // for every test
+  std::string lack = {};                                // for every test
   std::map<std::string, std::string> group_lacks = {};  // by fault group
   std::map<std::size_t, std::string> size_lacks = {};   // by the number of nodes
   std::string commit_index_lack = {}, compaction_lack = {}, learner_lack = {};

@@ -16,6 +16,7 @@ struct SuiteCase {
   Options settings = {};        // the options of `run` that the suite has chosen
   std::size_t nodes = 3;
   bool changes_members = false;
+  bool keeps_spare = false;  // Its learner stays in the cluster.
   std::size_t wanted_passes = 1;
   bool runs_alone = false;  // It has a cluster to itself, and is played several times there.
   std::string lack = {};    // why it does not apply; empty if it does

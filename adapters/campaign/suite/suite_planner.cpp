@@ -125,13 +125,15 @@ std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const 
   // A run without a verdict does not say which of its cases is the reason.
   if (first.is_undecided) return {waiting.front()};
   const std::size_t wanted = std::clamp(waiting.size() / clusters, least_cases, most_cases);
+  bool is_spare_free = true;
   for (const std::size_t index : waiting) {
     const SuiteCase& one = cases_[index];
     if (chosen.size() + member_changes.size() == wanted) break;
     if (one.runs_alone || one.is_undecided || one.nodes != first.nodes || one.settings != first.settings) continue;
     if (!one.changes_members) {
       chosen.push_back(index);
-    } else if (member_changes.size() < most_member_changes) {
+    } else if (member_changes.size() < most_member_changes && is_spare_free) {
+      is_spare_free = !one.keeps_spare;
       member_changes.push_back(index);
     }
   }

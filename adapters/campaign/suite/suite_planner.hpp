@@ -54,7 +54,7 @@ class SuitePlanner {
 
   SuiteCases& cases_;
   const std::size_t repeats_;
-  std::vector<std::size_t> running_;  // by case
+  std::vector<std::size_t> running_;                    // by case
   std::map<Options, std::vector<Duration>> elections_;  // by settings, sorted
 };
 

@@ -14,7 +14,9 @@ using reports::SuiteState;
 
 // A case that passes alone has only shown what an earlier one had left, if that finding has a case that fails alone.
 bool is_bystander(const SuiteCase& one, const SuiteCases& cases) {
-  const auto is_culprit = [&](const SuiteCase& other) { return other.finding == one.finding && other.has_failed_alone; };
+  const auto is_culprit = [&](const SuiteCase& other) {
+    return other.finding == one.finding && other.has_failed_alone;
+  };
   return !one.has_failed_alone && one.passes > 0 && std::ranges::any_of(cases, is_culprit);
 }
 

@@ -118,8 +118,7 @@ Result<campaign::HuntOffer> offer_of(campaign::Matrix& matrix, Console& console)
   if (!config) return config.error();
   const runner::SystemConfig& system = config.value().system;
   matrix.tested = digest_of_tested({config.value()});
-  campaign::HuntOffer offer{hunted_workloads(matrix, config.value()),
-                            delicate_actions_of(config.value())};
+  campaign::HuntOffer offer{hunted_workloads(matrix, config.value()), delicate_actions_of(config.value())};
   if (system.description) offer.avoided_groups = system.description->untolerated;
   offer.sampled_values = open_parameters(target.options, system);
   offer.longest_failover = runner::longest_failover(system);

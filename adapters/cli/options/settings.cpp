@@ -372,7 +372,8 @@ Result<Settings> Settings::parse(const VerbSpec& verb, const std::vector<std::st
   for (const OptionSpec& option : verb.options) declare(option);
   for (const OptionSpec& option : common_options()) declare(option);
   std::vector<std::string> sets;
-  if (verb.name == "run" || verb.name == "doctor" || verb.name == "hunt" || verb.name == "suite" || verb.name == "replay")
+  if (verb.name == "run" || verb.name == "doctor" || verb.name == "hunt" || verb.name == "suite" ||
+      verb.name == "replay")
     app.add_option("--set", sets)->allow_extra_args(false);
 
   if (verb.name == "run" && has_script_as_program(words)) {

@@ -123,9 +123,9 @@ std::list<runner::FinishedRun> explain_failures(reports::SuiteReport& report, Co
 
 int report_suite(reports::SuiteReport report, Console& console) {
   const std::list<runner::FinishedRun> runs = explain_failures(report, console);
-  for (const auto& [name, render] : {std::pair("index.html", &reports::render_suite_html),
-                                     std::pair("junit.xml", &reports::render_suite_junit),
-                                     std::pair("suite.json", &reports::render_suite_json)}) {
+  for (const auto& [name, render] :
+       {std::pair("index.html", &reports::render_suite_html), std::pair("junit.xml", &reports::render_suite_junit),
+        std::pair("suite.json", &reports::render_suite_json)}) {
     const auto written = write_file(fs::path(report.directory) / name, render(report));
     if (!written) report.harness_error = runner::in_one_sentence(written.error());
   }

@@ -14,7 +14,7 @@ namespace {
 
 // A status that comes from a log has its fields as named groups.
 bool status_has(const runner::SystemConfig& system, const std::string& name,
-                std::string systems::StatusDescription::*field) {
+                std::string systems::StatusDescription::* field) {
   if (!system.description) return true;
   const auto& status = system.description->node.status;
   return status && (!((*status).*field).empty() || status->log.find("<" + name + ">") != std::string::npos);
@@ -98,7 +98,8 @@ campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner
                                     const std::vector<std::string>& possible) {
   constexpr std::size_t most_nodes = 9;
   const runner::SystemConfig& system = config.system;
-  campaign::SuiteOffer offer{.parameters = open_parameters(given, system), .read_paths = open_read_paths(given, system)};
+  campaign::SuiteOffer offer{.parameters = open_parameters(given, system),
+                             .read_paths = open_read_paths(given, system)};
   for (const Package& package : packages()) {
     const std::string group(package.name);
     if (auto lack = lack_of_group(group, given, config, possible); !lack.empty()) offer.group_lacks[group] = lack;

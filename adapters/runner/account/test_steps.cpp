@@ -17,8 +17,8 @@ std::optional<PlayedTest> last_test_before(const History& history, Instant end) 
 
   const ComposedEpisode& episode = records.back().episode;
   const suite::Test& test = *suite::find_test(episode.test).value();
-  const std::string rule = fmt::format("The test {}:{} is about this rule: {} ({}). The cause may be another.", test.name,
-                                       episode.variant, test.title, test.source);
+  const std::string rule = fmt::format("The test {}:{} is about this rule: {} ({}). The cause may be another.",
+                                       test.name, episode.variant, test.title, test.source);
   PlayedTest played{.steps = {}, .about = {"The test", {rule, std::string(test.advice)}}};
   for (auto [time, text] : records.back().test_steps) {
     if (text.ends_with('.')) text.pop_back();

@@ -152,7 +152,8 @@ void add_account(const RunDirectory& directory, ReportInput& input) {
     input.story = numbered_steps(account);
     input.story.insert(input.story.end(), about_test.lines.begin(), about_test.lines.end());
   }
-  std::ranges::move(clues_for(*input.history, input.run->logs, outcome.findings, account), std::back_inserter(account.clues));
+  std::ranges::move(clues_for(*input.history, input.run->logs, outcome.findings, account),
+                    std::back_inserter(account.clues));
   account.messages = messages_around(directory.path(), account);
   input.account = std::move(account);
 }

@@ -53,5 +53,24 @@ TEST(HuntPlanner, AnElectionThatDidNotComeIsAwaitedLongerAndScalesTheRuns) {
   EXPECT_EQ(usual_length(later_runs(hunt_of("1h"), 16, {20'000})), 20min);
 }
 
+TEST(HuntPlanner, EveryOtherRunPlaysTheSuiteUntilItIsThrough) {
+  const Matrix matrix = hunt_of("5m");
+  const FindingTally tally(matrix, "2026-01-01", ".");
+  HuntOffer offer{.workloads = {"register"}, .suite_options = {{"workload", "register"}}};
+  for (const std::size_t nodes : {3, 4, 5})
+    offer.suite.push_back({.test = "figure-8", .variant = std::to_string(nodes), .nodes = nodes});
+  // The hunt resumes after it has played one of them.
+  HuntState earlier{.suite = offer.suite};
+  earlier.suite.front().passes = 1;
+  HuntState state = hunt_state_from(to_json(earlier, tally)).value();
+  HuntPlanner planner(matrix, state, tally, offer);
+  std::string sizes;
+  for (int n = 0; n < 8; ++n) {
+    const PlannedRun run = planner.next(4min);
+    sizes += run.stage == suite_stage ? run.spec.options.at("nodes") : "-";
+  }
+  EXPECT_EQ(sizes, "-4-5----");
+}
+
 }  // namespace
 }  // namespace faultline::campaign
