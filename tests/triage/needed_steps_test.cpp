@@ -15,5 +15,22 @@ TEST(NeededSteps, AReplayWithoutTheSnapshotOfTheFindingIsNoEvidence) {
   EXPECT_EQ(missing_step(History(), round, {}), "episode 1 did not end");
 }
 
+TEST(NeededSteps, AReplayThatMissesTheTestOfTheFindingIsNoEvidence) {
+  using Reach = composed::TestResult::Reach;
+  const Schedule round{.episodes = {{.test = "late-vote", .variant = "plain"}, {.test = "lease", .variant = "plain"}}};
+  History replay;
+  const auto play = [&](const ComposedEpisode& episode, Reach reach) {
+    for (Event note : {composed::episode_note(episode, std::chrono::seconds(1)),
+                       composed::test_result_note({reach, "n1 did not win"}), composed::episode_end_note()}) {
+      note.time = Instant();
+      EXPECT_TRUE(replay.append(note).ok());
+    }
+    return missing_step(replay, round, {});
+  };
+  EXPECT_EQ(play(round.episodes[0], Reach::reached), "the test lease did not end");
+  EXPECT_EQ(play(round.episodes[1], Reach::missed), "the test lease was not reached: n1 did not win");
+  EXPECT_EQ(play(round.episodes[1], Reach::reached), "");
+}
+
 }  // namespace
 }  // namespace faultline::triage

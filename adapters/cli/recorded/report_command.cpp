@@ -3,6 +3,7 @@
 #include "adapters/triage/finding_file.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
+#include "history/base/phrases.hpp"
 #include "reproduce/conversion.hpp"
 #include "run/configure.hpp"
 #include "sim/repeat.hpp"
@@ -26,6 +27,8 @@ int report_command(const Settings& settings, Console& console) {
   const auto run =
       runner::conclude_recorded(recorded_config(run_settings.value()), directory.value(), console, {}, presentation);
   if (!run) return fail(run.error(), console);
+  const std::vector<std::string>& steps = run.value().report.story;
+  if (!console.json() && !steps.empty()) console.result(join(steps, "\n") + "\n");
   print_result(run.value().report, console);
   if (run_settings.value().flag("open")) open_in_browser(directory.value().file("report.html"), console);
   return exit_code(run.value().outcome);

@@ -1,0 +1,59 @@
+"""`faultline suite`, and what becomes of its failures. With --reads local, a deposed leader of raftd serves stale reads."""
+import json
+import shutil
+import signal
+import subprocess
+import xml.etree.ElementTree as ET
+
+from as_a_user import ROOT, AsAUser
+
+STALE = 'faultline suite --target raft --reads local --test old-leader-read:plain --out out'
+
+
+class Suite(AsAUser):
+    def test_wrong_names_are_refused_before_anything_is_made(self) -> None:
+        self.expect('faultline suite --list', 0, 'Replication figure-8: ')
+        for name, message in [('figure-9', 'figure-8'), ('figure-8:x', 'it has: backlog'), ('lease:plain:x', 'kill or power'), (':', '--list')]:
+            self.expect(f'faultline suite --test {name}', 64, message)
+        self.assertEqual(list(self.folder.iterdir()), [])
+
+    def test_it_says_what_a_description_lacks(self) -> None:
+        shutil.copytree(ROOT / 'tests/adapters/systems/journal', self.folder / 'store')
+        self.expect('faultline suite --system store --out out', 2, 'do not apply: .*role and term; add to .node.: status')
+        self.assertIsNotNone(ET.fromstring(self.read('out/junit.xml')).find('.//error'))
+        self.expect('faultline suite --target raft --nodes 3 --without membership --list', 0, 'it takes 5 nodes.*membership is left out')
+
+    def test_slow_a_failure_is_an_ordinary_finding(self) -> None:
+        result = json.loads(self.sh(STALE + ' --json', 1))
+        failure = result['tests'][0]['failure']
+        self.assertIn('is sent a read', self.read('out/index.html'))
+        self.assertIn(failure['repro'], ET.fromstring(self.read('out/junit.xml')).findtext('.//failure', ''))
+        self.expect(failure['repro'], 1, '0 passed, 1 failed')
+        self.expect(f'faultline report {failure["run"]}', 1, r'1\. n. leads term.*The test old-leader-read:plain is about this rule')
+        self.sh(f'faultline shrink {failure["run"]} --faults --candidates 3', 1)
+        self.sh(f'faultline bundle {failure["run"]}/shrunk --out finding')
+        self.assertIn('## The test', self.read('finding/README.md'))
+        self.sh('faultline replay finding --save regressions')
+        self.sh('faultline replay regressions', 1)
+        self.sh('faultline replay finding --confirm', 1)
+        self.sh('faultline replay finding --confirm --set reads=index')
+
+    def test_slow_a_known_finding_does_not_fail_it(self) -> None:
+        self.write('known.toml', '[[known]]\ntarget = "raft"\nclass = "stale-read"\nuntil = 2999-01-01\nwhy = "local reads"\n')
+        self.expect(STALE + ' --known known.toml --workload register', 0, '1 known to fail')
+
+    def test_slow_correct_reads_pass_and_leave_no_runs(self) -> None:
+        self.expect(STALE.replace('local', 'index'), 0, '1 passed')
+        self.assertEqual(sorted(path.name for path in self.folder.glob('out/*')), ['index.html', 'junit.xml', 'suite.json'])
+
+    def test_slow_an_interrupted_suite_is_reported_as_such(self) -> None:
+        suite = self.start('faultline suite --target raft --out out --quiet', stdout=subprocess.DEVNULL)
+        self.eventually(lambda: list(self.folder.glob('out/runs/*/1/**/history.jsonl')))
+        suite.send_signal(signal.SIGINT)
+        self.assertEqual(suite.wait(), 130)
+        self.assertEqual(json.loads(self.read('out/suite.json'))['verdict'], 'interrupted')
+
+    def test_slow_a_hunt_plays_tests_and_lists_them(self) -> None:
+        self.sh('faultline hunt --target raft --budget 30s --parallel 2 --out out', None)
+        self.assertIn(self.code, (0, 2), self.said)
+        self.assertRegex(self.read('out/index.html'), r'The tests of the Raft suite pass.*[1-9]\d* passed')
