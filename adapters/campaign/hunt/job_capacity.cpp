@@ -19,6 +19,8 @@ void JobCapacity::measure_cores(std::size_t busy) {
     jobs_that_fit_ = std::max(jobs_that_fit_, static_cast<double>(busy) + std::ceil(idle) + 0.5);
   if (idle < least_idle && static_cast<double>(busy) <= jobs_that_fit_)
     jobs_that_fit_ = std::max(0.9 * jobs_that_fit_, std::min(jobs_that_fit_, lasting_jobs_per_core * cores));
+  const double jobs_for_half_a_core = job_cpu_seconds_ > 0 ? 0.5 * job_seconds_ / job_cpu_seconds_ : 0;
+  jobs_that_fit_ = std::max(jobs_that_fit_, std::min(jobs_for_half_a_core, lasting_jobs_per_core) * cores);
   jobs_that_fit_ = std::clamp(jobs_that_fit_, cores, std::clamp(most_per_core_, 1.0, most_jobs_per_core) * cores);
 }
 
@@ -26,6 +28,11 @@ bool JobCapacity::has_room(std::size_t busy) {
   constexpr std::uint64_t memory_for_a_job = 1ULL << 30;
   measure_cores(busy);
   return busy == 0 || (busy < jobs() && watch_.elapsed() >= next_start_ && memory_left() >= memory_for_a_job);
+}
+
+void JobCapacity::note_end(double seconds, double cpu_seconds) {
+  job_seconds_ += seconds;
+  job_cpu_seconds_ += cpu_seconds;
 }
 
 // Clusters that start together have their peaks together.

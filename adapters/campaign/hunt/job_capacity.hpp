@@ -19,6 +19,8 @@ class JobCapacity {
   // Whether a job may start now beside so many. It also measures the cores, so call it often.
   bool has_room(std::size_t busy);
   void note_start();
+  // Other work may leave no idle time. A few jobs that mostly wait still fit beside it.
+  void note_end(double seconds, double cpu_seconds);
   // Bounds the measured number from now on.
   void limit_to(double jobs_per_core) { most_per_core_ = jobs_per_core; }
   [[nodiscard]] std::size_t jobs() const { return fixed_ > 0 ? fixed_ : static_cast<std::size_t>(jobs_that_fit_); }
@@ -29,6 +31,7 @@ class JobCapacity {
   const std::size_t fixed_;
   Stopwatch watch_;
   Duration next_start_{}, next_measurement_{};
+  double job_seconds_ = 0, job_cpu_seconds_ = 0;
   IdleCores idle_cores_;
   double jobs_that_fit_ = 1, most_per_core_ = std::numeric_limits<double>::infinity();
 };

@@ -56,6 +56,7 @@ void SuiteEngine::finish_run(const RunSpec& spec, const SuiteBatch& batch, Ended
   constexpr std::size_t most_broken = 5, most_kept = 10;
   const std::filesystem::path directory = ended.directory.empty() ? ended.attempt : ended.directory;
   Record& record = ended.record;
+  capacity_.note_end(record.measured.seconds, record.measured.cpu_seconds);
   record.planned = {spec.seed, suite_stage, spec.options};
   record.measured.directory = directory.lexically_relative(setup_.out).string();
   add_planned_run(matrix_, record);

@@ -19,7 +19,14 @@ ComposedEpisode episode_for(const SuiteCase& one, std::uint64_t seed) {
   return episode;
 }
 
+// Why the test did not even begin, as without a role in the status; empty if it began. That holds for all tests or none.
+std::string why_skipped(const composed::EpisodeRecord& episode) {
+  const composed::TestResult result = episode.test_result.value_or(composed::TestResult());
+  return result.reach == composed::TestResult::Reach::inapplicable && episode.test_steps.empty() ? result.detail : "";
+}
+
 composed::TestResult result_of(const composed::EpisodeRecord& episode) {
+  if (const std::string reason = why_skipped(episode); !reason.empty()) return {.detail = reason};
   if (!episode.test_result) return {.detail = "the run ended before the test did"};
   if (episode.test_result->reach == composed::TestResult::Reach::reached && episode.ended == no_time)
     return {.detail = "the run ended before the test was audited"};
@@ -161,6 +168,17 @@ SuiteBatch SuitePlanner::next(std::size_t clusters, std::uint64_t seed) {
   return batch;
 }
 
+void SuitePlanner::learn_whether_testable(const SuiteRun& run) {
+  if (is_testable_ || run.episodes.empty()) return;
+  is_testable_ = std::ranges::any_of(run.episodes, [](const auto& episode) { return !episode.test_steps.empty(); }) ||
+                 std::ranges::any_of(cases_, [](const SuiteCase& one) { return one.passes > 0; });
+  const std::string lack = is_testable_ ? "" : why_skipped(run.episodes.back());
+  for (SuiteCase& one : cases_) {
+    if (one.lack == common_lack_) one.lack = lack;
+  }
+  common_lack_ = lack;
+}
+
 void SuitePlanner::learn_failure(const SuiteBatch& batch, const SuiteRun& run) {
   const Sighting& seen = leading_sighting(run.sightings, cases_);
   const std::size_t position = std::min(failed_episode(run, seen.known.is_accepted), batch.cases.size() - 1);
@@ -189,6 +207,7 @@ void SuitePlanner::learn(const SuiteBatch& batch, const SuiteRun& run) {
   for (const composed::EpisodeRecord& episode : run.episodes)
     elections.insert(elections.end(), episode.elections.begin(), episode.elections.end());
   std::ranges::sort(elections);
+  learn_whether_testable(run);
   if (!run.sightings.empty()) return learn_failure(batch, run);
 
   std::map<std::size_t, std::vector<composed::TestResult>> results;  // by case

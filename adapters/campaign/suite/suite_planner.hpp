@@ -50,12 +50,15 @@ class SuitePlanner {
   // The repeats of failures come first, and further tries last.
   [[nodiscard]] std::vector<std::size_t> waiting_cases() const;
   [[nodiscard]] std::vector<std::size_t> choose_cases(std::size_t clusters) const;
+  void learn_whether_testable(const SuiteRun& run);
   void learn_failure(const SuiteBatch& batch, const SuiteRun& run);
 
   SuiteCases& cases_;
   const std::size_t repeats_;
   std::vector<std::size_t> running_;                    // by case
   std::map<Options, std::vector<Duration>> elections_;  // by settings, sorted
+  bool is_testable_ = false;                            // A test has taken a step.
+  std::string common_lack_;                             // why no test could begin, until one does
 };
 
 }  // namespace faultline::campaign

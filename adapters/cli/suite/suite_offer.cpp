@@ -35,7 +35,7 @@ std::string lack_of_system(const runner::RunConfig& config) {
 
 // An append shows an entry that was applied twice or skipped, however often the key is written afterwards.
 std::string suite_workload(const std::vector<std::string>& workloads) {
-  for (const char* name : {"kv-append", "cas-register", "register"}) {
+  for (const char* name : {"kv-append", "cas-register", "register", "lin-kv"}) {
     if (std::ranges::count(workloads, name) > 0) return name;
   }
   return {};

@@ -17,6 +17,7 @@ using reports::SuiteState;
 enum class Behaviour : std::uint8_t {
   passes,
   misses,
+  is_skipped,
   is_not_audited,
   has_no_verdict,
   fails,
@@ -49,6 +50,8 @@ struct FakeSuite {
       played.episodes.back().test_result = {composed::TestResult::Reach::reached};
       if (behaviour == misses)
         played.episodes.back().test_result = {composed::TestResult::Reach::missed, "n1 did not win"};
+      if (behaviour == is_skipped)
+        played.episodes.back().test_result = {composed::TestResult::Reach::inapplicable, "no role"};
       if (behaviour == has_no_verdict) played.record.outcome = Outcome::unknown;
       if (behaviour == fails || behaviour == fails_unnoticed) {
         const Finding finding{.detector = "diverged", .sentence = "", .time = began + 1s};
@@ -196,6 +199,15 @@ TEST(Suite, WhatTheSystemLacksIsNamedAndNeverAskedOfIt) {
       for (const std::string& group : groups_of(episode)) EXPECT_FALSE(fake.offer.group_lacks.contains(group));
     }
   }
+}
+
+TEST(Suite, AStatusWithoutRolesEndsItUnlessAnotherClusterHasThem) {
+  FakeSuite never, once;
+  EXPECT_EQ(never.play([](const auto&) { return Behaviour::is_skipped; }), 2);
+  EXPECT_EQ(never.batches.size(), 3U);
+  int played = 0;
+  EXPECT_EQ(once.play([&](const auto&) { return ++played <= 8 ? Behaviour::is_skipped : Behaviour::passes; }), 0);
+  EXPECT_EQ(once.others(), 0U);
 }
 
 TEST(Suite, ANamedVariantIsRepeatedAndHasToBeReached) {
