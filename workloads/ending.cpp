@@ -5,6 +5,7 @@
 
 #include <faultline/fault_record.hpp>
 #include "loop.hpp"
+#include "maelstrom/workloads.hpp"
 
 namespace faultline {
 namespace {
@@ -271,6 +272,7 @@ void detail::end_with_recovery(Loop& loop, const Plan& plan, const RunOptions& o
 }
 
 Availability probe_service(const RecoveryPlan& recovery, World& world, const RunOptions& options) {
+  if (only_converges(recovery.workload)) return {Availability::Level::everywhere, Availability::Level::somewhere};
   if (!recovery.workload.only_key.empty()) return {Availability::Level::nowhere, Availability::Level::somewhere};
   // Nodes that have not served this long after the first are taken for followers that refuse clients.
   constexpr Duration wait_for_the_others = std::chrono::seconds(2);

@@ -8,6 +8,7 @@
 #include <set>
 
 #include "maelstrom/logs.hpp"
+#include "maelstrom/workloads.hpp"
 #include "proposed.hpp"
 #include "transactions.hpp"
 
@@ -50,7 +51,6 @@ Invocation write_probe(const WorkloadInfo& workload, Worker worker, std::int64_t
   if (workload.model == "log") return send_to_log(std::to_string(first_probe_number + worker), unique);
   if (workload.model == "echo") return {"echo", fresh_key, key};
   if (workload.model == "unique-ids") return {"generate", {}, key};
-  if (workload.model.ends_with("counter")) return {"add", 1, key};
   switch (workload.objects) {
     case Objects::values:
       return first_function(workload) == "get" ? Invocation{"put", fmt::format("{},", unique), key}
@@ -68,6 +68,11 @@ Invocation write_probe(const WorkloadInfo& workload, Worker worker, std::int64_t
       return {"grant", Value::map({{"ttl", probe_ttl_ms / 1000}}), {}};
   }
   FL_ASSERT(false && "unknown objects");
+}
+
+// A probe cannot show a kind of request that it does not send.
+Availability common_part(const Availability& a, const Availability& b) {
+  return {std::min(a.reads, b.reads), std::min(a.writes, b.writes)};
 }
 
 }  // namespace
@@ -92,8 +97,9 @@ std::optional<Invocation> ServiceProbe::next(Worker worker, Instant now) {
   Node& node = nodes_.at(static_cast<std::size_t>(worker));
   if (node.release) return node.release;
   const bool has_read = node.reads.succeeded || most().reads == Availability::Level::nowhere;
-  if (node.name.empty() || now < node.rests_until || (has_read && node.writes.succeeded)) return std::nullopt;
-  node.is_writing = has_read || (!node.writes.succeeded && !node.is_writing);
+  const bool has_written = node.writes.succeeded || most().writes == Availability::Level::nowhere;
+  if (node.name.empty() || now < node.rests_until || (has_read && has_written)) return std::nullopt;
+  node.is_writing = has_read || (!has_written && !node.is_writing);
   Invocation probe = node.is_writing ? write_probe(workload_, worker, ++last_value_) : read_probe(workload_, worker);
   if (is_recorded()) probe.key = workload_.only_key;
   return probe;
@@ -128,13 +134,16 @@ Availability::Level ServiceProbe::level_of(Attempts Node::* kind) const {
 Availability ServiceProbe::seen() const { return {level_of(&Node::reads), level_of(&Node::writes), was_redirected_}; }
 
 Availability ServiceProbe::most() const {
+  // A further write could make replicas exchange what they would otherwise have lost.
+  if (only_converges(workload_)) return {Availability::Level::everywhere, Availability::Level::nowhere};
   return {workload_.objects == Objects::locks || is_recorded() ? Availability::Level::nowhere
                                                                : Availability::Level::everywhere,
           Availability::Level::everywhere};
 }
 
 bool ServiceProbe::shows(const Availability& wanted) const {
-  return seen().reads >= wanted.reads && seen().writes >= wanted.writes;
+  const Availability owed = common_part(wanted, most());
+  return seen().reads >= owed.reads && seen().writes >= owed.writes;
 }
 
 bool ServiceProbe::holds_a_lock() const {
@@ -144,8 +153,9 @@ bool ServiceProbe::holds_a_lock() const {
 bool ServiceProbe::awaits_a_client() const { return std::ranges::any_of(nodes_, &Node::awaits_client); }
 
 SystemEvent ServiceProbe::stall(const Availability& wanted) const {
+  const Availability owed = common_part(wanted, most());
   const Availability now = seen();
-  const bool lacks_reads = now.reads < wanted.reads, lacks_writes = now.writes < wanted.writes;
+  const bool lacks_reads = now.reads < owed.reads, lacks_writes = now.writes < owed.writes;
   FL_ASSERT(lacks_reads || lacks_writes);
   // What no node serves is the graver part, and is reported alone.
   const bool no_reads = lacks_reads && now.reads == Availability::Level::nowhere;
@@ -157,9 +167,8 @@ SystemEvent ServiceProbe::stall(const Availability& wanted) const {
   for (const Node& node : nodes_) {
     if (node.name.empty()) continue;
     const auto answer = [](const Attempts& attempts) { return attempts.succeeded ? "ok" : attempts.error; };
-    if (wanted.writes != Availability::Level::nowhere)
-      event.log.push_back(node.name + " write: " + answer(node.writes));
-    if (wanted.reads != Availability::Level::nowhere) event.log.push_back(node.name + " read: " + answer(node.reads));
+    if (owed.writes != Availability::Level::nowhere) event.log.push_back(node.name + " write: " + answer(node.writes));
+    if (owed.reads != Availability::Level::nowhere) event.log.push_back(node.name + " read: " + answer(node.reads));
     const Attempts& failed = writes && !node.writes.succeeded ? node.writes : node.reads;
     if (failed.succeeded || (&failed == &node.reads && !reads)) continue;
     if (event.nodes.empty()) event.line = failed.error;

@@ -66,6 +66,17 @@ TEST(Recovery, EveryWorkloadIsProbedWithItsOwnFunctionsAndNoProbeIsRecorded) {
   }
 }
 
+TEST(Recovery, ASystemOfOneObjectOwesOnlyWhatItsProbesAskFor) {
+  for (const auto& [name, f] : {std::pair("register", "write"), {"g-set", "read"}}) {
+    ScriptedWorld world = world_where([](Process, const Event&) { return true; });
+    RecoveryPlan recovery = recovery_of(name, {all_nodes, all_nodes});
+    recovery.workload.only_key = "k";
+    EXPECT_TRUE(system_events(run({.recovery = recovery}, world, {.concurrency = 3}).history).empty()) << name;
+    EXPECT_EQ(world.dispatched.size(), 3U);
+    for (const Event& probe : world.dispatched) EXPECT_EQ(probe.f, f);
+  }
+}
+
 TEST(Recovery, AClusterThatServesAgainInTimeHasNoEvent) {
   EXPECT_TRUE(events_after([](Process, const Event& e) { return e.time > healed_at + 29s; }).empty());
 }

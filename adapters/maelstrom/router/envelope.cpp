@@ -1,6 +1,5 @@
 #include "envelope.hpp"
 
-#include <faultline/formats.hpp>
 #include <faultline/text.hpp>
 
 #include <simdjson.h>
@@ -16,6 +15,17 @@ Value shallow_value(simdjson::dom::element element) {
   return element.is_object() ? Value::map({}) : Value();
 }
 
+// The fast parser refuses integers of more than 64 bits, which some nodes use as ids. The envelope does not depend on them.
+std::string with_short_numbers(std::string line) {
+  constexpr int most_digits = 18;
+  int digits = 0;
+  std::erase_if(line, [&](char c) {
+    digits = c >= '0' && c <= '9' ? digits + 1 : 0;
+    return digits > most_digits;
+  });
+  return line;
+}
+
 }  // namespace
 
 struct EnvelopeReader::Parser {
@@ -28,19 +38,16 @@ EnvelopeReader::~EnvelopeReader() = default;
 
 Result<Envelope> EnvelopeReader::read(const std::string& line) {
   simdjson::dom::object message;
-  if (parser_->json.parse(line).get(message) != simdjson::SUCCESS) {
-    // Only the slower reader takes integers of more than 64 bits, which some nodes use as ids.
-    const auto value = parse_json(line);
-    if (!value || parser_->json.parse(to_json(value.value())).get(message) != simdjson::SUCCESS)
-      return Error::environment("it is not one JSON object");
-  }
+  const bool is_exact = parser_->json.parse(line).get(message) == simdjson::SUCCESS;
+  if (!is_exact && parser_->json.parse(with_short_numbers(line)).get(message) != simdjson::SUCCESS)
+    return Error::environment("it is not one JSON object");
   std::string_view source, destination;
   if (message["src"].get(source) != simdjson::SUCCESS) return Error::environment("it has no string `src`");
   if (message["dest"].get(destination) != simdjson::SUCCESS) return Error::environment("it has no string `dest`");
   if (message["body"].get(parser_->body) != simdjson::SUCCESS) return Error::environment("it has no object `body`");
   Envelope envelope{.source = std::string(source),
                     .destination = std::string(destination),
-                    .body = simdjson::minify(parser_->body),
+                    .body = is_exact ? simdjson::minify(parser_->body) : line,
                     .has_id = message["id"].error() == simdjson::SUCCESS};
   if (message.size() > (envelope.has_id ? 4U : 3U))
     return Error::environment("it has other keys than src, dest, body and id");

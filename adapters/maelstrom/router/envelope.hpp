@@ -11,7 +11,7 @@ namespace faultline::maelstrom {
 
 struct Envelope {
   std::string source, destination;
-  std::string type, body;  // the body as JSON
+  std::string type, body;  // the body is JSON, and only for display
   std::optional<std::int64_t> in_reply_to = {};
   bool has_id = false;
 };

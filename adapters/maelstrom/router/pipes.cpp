@@ -52,7 +52,7 @@ Result<live::DaemonStreams> Pipes::open(std::size_t node, const std::string& fir
                        watch(poller_, EPOLL_CTL_ADD, ends.output, EPOLLIN, node);
   if (!is_open) return pipe_error();
   ends.has_ended = false;
-  ends.queued.insert(0, first_line + "\n");
+  ends.queued = first_line + "\n";
   flush(ends);
   return live::DaemonStreams{ends.daemon_input.get(), ends.daemon_output.get()};
 }

@@ -17,7 +17,7 @@ class Pipes {
   explicit Pipes(std::size_t nodes) : nodes_(nodes) {}
 
   Result<void> set_up();
-  // Makes new pipes for the node. Its input begins with `first_line`, followed by what was written before its first start.
+  // Makes new pipes for the node. Its input begins with `first_line`.
   Result<live::DaemonStreams> open(std::size_t node, const std::string& first_line);
   void close_daemon_ends(std::size_t node);
   [[nodiscard]] bool has_ended(std::size_t node) const { return nodes_[node].has_ended; }

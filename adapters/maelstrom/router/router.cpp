@@ -90,6 +90,7 @@ Result<void> Router::route(std::size_t node, std::string& line, Instant now) {
   ++server_messages_;
   const bool is_to_peer = message.to != message.from && !is_service(message.to);
   have_peers_talked_ = have_peers_talked_ || is_to_peer;
+  if (is_to_peer && !nodes_[node].hears_peers) admit_peers(node);
   if (is_to_peer && options_.raft) message.raft = raft_.recognise(reader_.fields());
   if (message.raft) raft_.sent(node, *message.raft, now);
   if (is_to_peer && gate_.is_engaged()) {
@@ -135,9 +136,12 @@ void Router::deliver(Message message, Instant now) {
     return record(message, now);
   }
   const std::size_t node = indices_.at(message.to);
-  // A program may rely on its greetings coming before the gossip of a cluster that is already at work.
-  const bool is_restarting = nodes_[node].starts > 1 && !nodes_[node].awaited.empty() && !is_service(message.from);
-  message.is_lost = message.is_lost || is_restarting || pipes_.has_ended(node);
+  message.is_lost = message.is_lost || pipes_.has_ended(node);
+  if (!message.is_lost && !nodes_[node].hears_peers && message.from != message.to && indices_.contains(message.from)) {
+    constexpr std::size_t most_early = 1000;
+    if (nodes_[node].early.size() < most_early) return nodes_[node].early.push_back(std::move(message));
+    message.is_lost = true;
+  }
   if (!message.is_lost && !pipes_.write(node, message.line)) {
     ++overflows_;
     message.is_lost = true;
@@ -193,12 +197,18 @@ void Router::greeted(std::size_t node, const std::string& reply) {
   }
   if (awaited == "init" && !options_.topology.is_null())
     pipes_.write(node, greeting(node, Value::map({{"type", "topology"}, {"topology", options_.topology}})));
+  if (nodes_[node].awaited.empty()) admit_peers(node);
+}
+
+void Router::admit_peers(std::size_t node) {
+  nodes_[node].hears_peers = true;
+  for (Message& message : std::exchange(nodes_[node].early, {})) deliver(std::move(message), live::steady_now());
 }
 
 Result<live::DaemonStreams> Router::open_streams(const NodeName& node) {
   const std::lock_guard lock(mutex_);
   const std::size_t index = indices_.at(node);
-  ++nodes_[index].starts;
+  nodes_[index].hears_peers = false;
   nodes_[index].lines = 0;
   raft_.started(index);
   const Value all = Value::list(std::vector<Value>(options_.nodes.begin(), options_.nodes.end()));

@@ -69,7 +69,11 @@ class Router {
  private:
   struct Node {
     std::string awaited = "init";  // the greeting that it has to answer; empty once it is ready
-    std::int64_t starts = 0, lines = 0;
+    std::int64_t lines = 0;
+    // Programs rely on having handled their greetings before a peer's first message, so those wait until the node is ready,
+    // or itself turns to a peer.
+    bool hears_peers = false;
+    std::vector<Message> early = {};
   };
   struct Gated {
     Message message;
@@ -86,6 +90,7 @@ class Router {
   Message make_message(const std::string& from, const std::string& to, const Value& body, Value::Entry id);
   std::string greeting(std::size_t node, const Value& body);
   void greeted(std::size_t node, const std::string& reply);
+  void admit_peers(std::size_t node);
   void record(const Message& message, Instant ended);
 
   const RouterOptions options_;
