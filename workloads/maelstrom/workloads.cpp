@@ -12,21 +12,19 @@
 namespace faultline {
 namespace {
 
-constexpr const char* whole_system = "all";
-
 // `queues` stands for objects that cannot be read again, as in the workload `program`.
 constexpr WorkloadInfo maelstrom_infos[] = {
     {"lin-kv", "cas-register", "Maelstrom: reads, writes and compare-and-sets of unique values", Objects::values,
      "read|write|cas"},
-    {"echo", "echo", "Maelstrom: each request is sent back", Objects::queues, "echo", whole_system},
-    {"unique-ids", "unique-ids", "Maelstrom: no id is generated twice", Objects::queues, "generate", whole_system},
+    {"echo", "echo", "Maelstrom: each request is sent back", Objects::queues, "echo", "echo"},
+    {"unique-ids", "unique-ids", "Maelstrom: no id is generated twice", Objects::queues, "generate", "ids"},
     {"broadcast", "broadcast", "Maelstrom: each message reaches every node in the end", Objects::sets, "read|add",
-     whole_system},
-    {"g-set", "g-set", "Maelstrom: a set that only grows, and converges", Objects::sets, "read|add", whole_system},
+     "set"},
+    {"g-set", "g-set", "Maelstrom: a set that only grows, and converges", Objects::sets, "read|add", "set"},
     {"g-counter", "g-counter", "Maelstrom: a counter that only grows, and converges", Objects::values, "read|add",
-     whole_system},
+     "counter"},
     {"pn-counter", "pn-counter", "Maelstrom: a counter that rises and falls, and converges", Objects::values,
-     "read|add", whole_system},
+     "read|add", "counter"},
     {"txn-list-append", "txn", "Maelstrom: transactions that read lists and append to them", Objects::transactions,
      "txn"},
     {"txn-rw-register", "txn", "Maelstrom: transactions that read and write registers", Objects::transactions, "txn"},
@@ -59,11 +57,11 @@ Invocation next_transaction(const char* write, std::int64_t longest, LiveKeys& k
 }
 
 Invocation next_of_one_object(const WorkloadInfo& workload, std::int64_t& count, Rng& rng) {
-  if (workload.name == "echo") return {"echo", fmt::format("Please echo {}", count++), whole_system};
-  if (workload.name == "unique-ids") return {"generate", {}, whole_system};
-  if (rng.chance(0.5)) return {"read", {}, whole_system};
-  if (workload.objects == Objects::sets) return {"add", count++, whole_system};
-  return {"add", rng.between(workload.name == "pn-counter" ? -5 : 0, 4), whole_system};
+  if (workload.name == "echo") return {"echo", fmt::format("Please echo {}", count++), workload.only_key};
+  if (workload.name == "unique-ids") return {"generate", {}, workload.only_key};
+  if (rng.chance(0.5)) return {"read", {}, workload.only_key};
+  if (workload.objects == Objects::sets) return {"add", count++, workload.only_key};
+  return {"add", rng.between(workload.name == "pn-counter" ? -5 : 0, 4), workload.only_key};
 }
 
 Generator read_each_key_once(const History& history) {

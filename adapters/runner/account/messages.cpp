@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 #include <fstream>
+#include <map>
 #include <span>
 #include <tuple>
 
@@ -62,8 +63,9 @@ std::vector<DrawnMessage> messages_around(const std::filesystem::path& run_direc
   const auto clock = read_run_clock(run_directory);
   if (!clock || account.steps.empty()) return {};
   const auto steps = std::span(account.steps).subspan(account.first_drawn_step());
-  const Instant since = steps.front().time - std::chrono::seconds(1);
+  const Instant since = std::max(steps.front().time, Instant(std::chrono::seconds(1))) - std::chrono::seconds(1);
   std::vector<std::vector<DrawnMessage>> by_step(steps.size());
+  std::map<Instant, DrawnMessage> first_lost;  // by the time of the step that it follows
   for (const char* name : live::message_files) {
     std::ifstream file(run_directory / name);
     for (std::string line; std::getline(file, line);) {
@@ -72,6 +74,9 @@ std::vector<DrawnMessage> messages_around(const std::filesystem::path& run_direc
       auto message = message_in_line(line, *ended, *clock);
       if (!message) continue;
       const auto step = std::ranges::lower_bound(steps, *ended, {}, &FindingAccount::Step::time);
+      if (message->is_lost && step != steps.begin() && std::ranges::count(std::prev(step)->nodes, message->from) > 0 &&
+          first_lost.try_emplace(std::prev(step)->time, *message).second)
+        continue;
       const bool has_only_margin = step == steps.begin() && steps.size() > 1;
       keep_if_telling(
           by_step[static_cast<std::size_t>(step - steps.begin())], std::move(*message), *step,
@@ -80,6 +85,7 @@ std::vector<DrawnMessage> messages_around(const std::filesystem::path& run_direc
   }
   std::vector<DrawnMessage> all;
   for (auto& chosen : by_step) std::ranges::move(chosen, std::back_inserter(all));
+  for (auto& [time, message] : first_lost) all.push_back(std::move(message));
   std::ranges::stable_sort(all, {}, &DrawnMessage::sent);
   return all;
 }

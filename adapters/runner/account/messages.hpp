@@ -8,7 +8,8 @@
 namespace faultline::runner {
 
 // Returns some messages before each drawn step, in the order in which they were sent. Of those with the same ends, type
-// and fate it takes the last. It prefers kept messages, then those of the step's nodes. Damaged lines are skipped.
+// and fate it takes the last. It prefers kept messages, then those of the step's nodes. It adds the first message
+// that such a node loses after the step. Damaged lines are skipped.
 std::vector<FindingAccount::Message> messages_around(const std::filesystem::path& run_directory,
                                                      const FindingAccount& account);
 
