@@ -2,18 +2,39 @@
 
 #include <utility>
 
+#include "message_log.hpp"
+
 namespace faultline::live {
+
+void Gate::log_to(const std::filesystem::path& run_directory) {
+  const std::lock_guard lock(mutex_);
+  log_ = std::make_shared<MessageLog>(run_directory);
+}
+
+void Gate::record(const Waiting& waiting, bool passes) {
+  using enum MessageLog::Fate;
+  ++(passes ? counters_.passed : counters_.lost);
+  if (!log_) return;
+  const auto now = std::chrono::steady_clock::now();
+  const auto arrival = now - waiting.since > time_to_decide ? kept : delivered;
+  log_->record({.from = waiting.message.from,
+                .to = waiting.message.to,
+                .sent = waiting.since,
+                .ended = now,
+                .fate = passes ? arrival : lost,
+                .body = std::to_string(waiting.message.size) + " bytes"});
+}
 
 void Gate::submit(suite::GatedMessage message, Decided decided) {
   std::unique_lock lock(mutex_);
   const bool is_open = !is_engaged_;
   if (is_open || waiting_.size() >= most_waiting) {
-    if (!is_open) ++counters_.lost;
+    if (!is_open) record({message, std::chrono::steady_clock::now(), {}}, false);
     lock.unlock();
     return decided(is_open);
   }
   message.id = ++last_id_;
-  waiting_.emplace(message.id, std::move(decided));
+  waiting_.emplace(message.id, Waiting{message, std::chrono::steady_clock::now(), std::move(decided)});
   arrivals_.push_back(std::move(message));
   lock.unlock();
   announce();
@@ -30,10 +51,11 @@ Gate::Counters Gate::release() {
   is_engaged_ = false;
   arrivals_.clear();
   const auto waiting = std::exchange(waiting_, {});
-  counters_.passed += std::ssize(waiting);
+  for (const auto& [id, one] : waiting) record(one, true);
+  if (log_) log_->flush();
   const Counters counters = std::exchange(counters_, {});
   lock.unlock();
-  for (const auto& [id, decided] : waiting) decided(true);
+  for (const auto& [id, one] : waiting) one.decided(true);
   return counters;
 }
 
@@ -47,9 +69,9 @@ void Gate::decide(std::uint64_t id, bool passes) {
   std::unique_lock lock(mutex_);
   const auto waiting = waiting_.extract(id);
   if (waiting.empty()) return;
-  ++(passes ? counters_.passed : counters_.lost);
+  record(waiting.mapped(), passes);
   lock.unlock();
-  waiting.mapped()(passes);
+  waiting.mapped().decided(passes);
 }
 
 void Gate::on_news(std::function<void()> wake) {

@@ -5,12 +5,16 @@
 #pragma once
 
 #include <atomic>
+#include <filesystem>
 #include <functional>
+#include <memory>
 #include <mutex>
 
 #include "nemesis/suite/message.hpp"
 
 namespace faultline::live {
+
+class MessageLog;
 
 class Gate {
  public:
@@ -21,6 +25,11 @@ class Gate {
   // A message that finds so many waiting is lost at once.
   static constexpr std::size_t most_waiting = 2048;
 
+  // A message that passes after so long was held back by the script, and did not just wait for its sender's status.
+  static constexpr Duration time_to_decide = std::chrono::milliseconds(100);
+
+  // Stores each message with its fate for the run's page. A transport that knows more about them stores them itself.
+  void log_to(const std::filesystem::path& run_directory);
   // A transport need not submit anything while this is false.
   [[nodiscard]] bool is_engaged() const { return is_engaged_; }
   // Sets the message's id. `decided` is called once, from any thread and perhaps before this returns.
@@ -43,12 +52,21 @@ class Gate {
   bool take_news() { return has_news_.exchange(false); }
 
  private:
+  struct Waiting {
+    suite::GatedMessage message;
+    std::chrono::steady_clock::time_point since;
+    Decided decided;
+  };
+
+  void record(const Waiting& waiting, bool passes);
+
   std::atomic<bool> is_engaged_ = false, has_news_ = false;
   std::mutex mutex_;  // guards the rest
   std::uint64_t last_id_ = 0;
-  std::map<std::uint64_t, Decided> waiting_;
+  std::map<std::uint64_t, Waiting> waiting_;
   std::vector<suite::GatedMessage> arrivals_;
   Counters counters_;
+  std::shared_ptr<MessageLog> log_;
   std::function<void()> wake_;
 };
 

@@ -1,6 +1,7 @@
 #include "this_machine.hpp"
 
 #include "cpu_pressure.hpp"
+#include "gate/gate.hpp"
 #include "leftovers/mounts.hpp"
 #include "node_clock.hpp"
 #include "node_disk.hpp"
@@ -65,12 +66,14 @@ class ThisMachine final : public Machines {
 
   Result<std::unique_ptr<Network>> make_network(const std::vector<NodeName>& nodes,
                                                 const NetworkNeeds& needs) override {
-    return live::make_network({.nodes = nodes,
-                               .run_id = run_id_,
-                               .kind = network_,
-                               .framer = framer_,
-                               .needs = needs,
-                               .leftovers = journal_});
+    auto made = live::make_network({.nodes = nodes,
+                                    .run_id = run_id_,
+                                    .kind = network_,
+                                    .framer = framer_,
+                                    .needs = needs,
+                                    .leftovers = journal_});
+    if (made && needs.gate) made.value()->gate()->log_to(logs_.parent_path());
+    return made;
   }
 
   Result<void> prepare(NodePlace& place) override {

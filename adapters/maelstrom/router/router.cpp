@@ -111,7 +111,6 @@ void Router::reject(std::size_t node, const std::string& line, const Error& why)
 }
 
 void Router::submit(Gated gated) {
-  static constexpr Duration time_to_decide = std::chrono::milliseconds(100);
   const suite::GatedMessage waiting{.from = gated.message.from,
                                     .to = gated.message.to,
                                     .is_reply = gated.is_reply,
@@ -120,7 +119,7 @@ void Router::submit(Gated gated) {
     const std::lock_guard lock(mutex_);
     const Instant now = live::steady_now();
     message.is_lost = !passes;
-    message.was_kept = now - message.sent > time_to_decide;
+    message.was_kept = now - message.sent > live::Gate::time_to_decide;
     if (!passes) return record(message, now);
     links_.send(std::move(message), now);
     pipes_.wake();

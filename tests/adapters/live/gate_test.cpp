@@ -256,6 +256,20 @@ TEST_P(TransparentGateTest, EachDatagramHasItsOwnFate) {
 INSTANTIATE_TEST_SUITE_P(Networks, TransparentGateTest, testing::Values(NetworkKind::namespaces),
                          [](const auto&) { return "namespaces"; });
 
+TEST(Gate, EachFateIsStoredForThePage) {
+  const test::Folder folder;
+  Gate gate;
+  gate.log_to(folder.path());
+  gate.engage();
+  for (const char* to : {"n2", "n3"}) gate.submit({.from = "n1", .to = to, .size = 7}, [](bool) {});
+  gate.decide(1, false);
+  std::this_thread::sleep_for(2 * Gate::time_to_decide);
+  gate.release();
+  const std::string stored = test::read_file(folder / "messages.jsonl");
+  for (const char* part : {R"("to":"n2","fate":"lost")", R"("to":"n3","fate":"kept")", "7 bytes"})
+    EXPECT_NE(stored.find(part), std::string::npos) << stored;
+}
+
 TEST(Gate, AMessageBeyondTheBoundIsLostAtOnce) {
   Gate gate;
   gate.engage();
