@@ -65,9 +65,18 @@ class StatefulSet(AsAUser):
         self.deploy()
         self.expect(f'{RUN} --actions delete-pod', 1, 'cause: stalled: a member does not come back; log says: .*(already been bootstrapped|log corrupted)')
 
+    def test_the_actions_and_the_cron_job_of_version_0_3_pass(self) -> None:
+        released = ROOT / 'tests/adapters/cli/deployments/released'
+        self.deploy()
+        self.expect(f'{RUN.replace("file kubectl", f"file {released}/kubectl.toml")} --recovers-within 3m', 0, 'The actions succeed 4 of 4')
+        self.run_cron_job(released / 'cronjob.yaml')
+
     def test_the_cron_job_passes_with_its_own_rights(self):
         self.deploy()
-        shutil.copy(ROOT / 'adapters/cli/actions/cronjob.yaml', self.folder)
+        self.run_cron_job(ROOT / 'adapters/cli/actions/cronjob.yaml')
+
+    def run_cron_job(self, manifest: pathlib.Path) -> None:
+        shutil.copy(manifest, self.folder)
         self.edit('cronjob.yaml', 'registry.example/faultline-with-kubectl:latest', IMAGE)
         self.edit('cronjob.yaml', '--time-limit 5m', '--time-limit 1s')
         self.sh('kubectl apply -f cronjob.yaml; kubectl create job tonight --from cronjob/faultline')

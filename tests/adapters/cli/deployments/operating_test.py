@@ -1,10 +1,11 @@
 """What operators do to a running etcd while faultline tests it."""
 import json
 
-from as_a_user import AsAUser, needs_root
+from as_a_user import ROOT, AsAUser, needs_root
 from running_etcd import ALL, ONE, RunningEtcd
 
 SYSTEMCTL = '--actions-file systemctl --with user=root,unit=etcd --time-limit 1s'
+RELEASED = ROOT / 'tests/adapters/cli/deployments/released'  # The files that version 0.3 shipped.
 
 
 class Options(AsAUser):
@@ -30,6 +31,12 @@ class Options(AsAUser):
         self.write('own.toml', '[actions.a]\nrun = "true"\nfor = 5\non = "boss"\nundoo = ""')
         self.expect(f'{ONE} --actions-file own.toml', 64, "own.toml:5: error: unknown key 'undoo'.*:3: .*duration.*:4: .*leader")
         self.assertFalse((self.folder / 'runs').exists())
+
+    def test_the_action_files_and_the_documented_dry_runs_of_version_0_3_are_accepted(self) -> None:
+        for name, options in (('kubectl', 'context=staging,namespace=etcd --actions delete-leader'),
+                              ('systemctl', 'user=root,unit=etcd --actions restart-leader')):
+            for file in (name, RELEASED / f'{name}.toml'):
+                self.expect(f'{ONE} --cluster --actions-file {file} --with {options} --dry-run', 0, rf'\(on: leader\): {name} ')
 
 
 @needs_root
@@ -86,6 +93,13 @@ class Cluster(RunningEtcd):
         result = json.loads(self.sh(f'{ONE} --cluster {SYSTEMCTL} --yes --json'))
         self.assertEqual([goal['count'] for goal in result['tested'] if goal['name'].startswith('an effect of')], [1] * 4)
         self.assertRegex(result['versions']['effect'], r'restart-leader on m\d: a new term')
+
+    def test_real_the_file_for_systemctl_and_the_documented_commands_of_version_0_3_pass(self) -> None:
+        result = json.loads(self.sh(f'{ONE} --cluster {SYSTEMCTL.replace("systemctl", f"{RELEASED}/systemctl.toml")} --yes --json'))
+        self.assertEqual([goal['count'] for goal in result['tested'] if goal['name'].startswith('an effect of')], [1] * 4)
+        self.sh('faultline run --endpoints http://m1:2379 --cluster --max-outage 5s -- systemctl --host root@m2 restart etcd')
+        self.sh('faultline run --endpoints http://m1:2379,http://m2:2379,http://m3:2379 --time-limit 2s')
+        self.sh('faultline doctor --heal --endpoints http://m1:2379')
 
     def test_real_an_undo_survives_a_kill_of_its_guard_and_follows_an_interrupt(self):
         self.write('own.toml', '[actions.hold]\nrun = "touch held"\nfor = "1h"\nundo = "rm held"')
