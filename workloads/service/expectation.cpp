@@ -28,11 +28,26 @@ bool is_suspect(const Expectation& expectation) {
                                                       std::ranges::any_of(expectation.failures, has_failed_often));
 }
 
+bool is_given_up(const Expectation& expectation, Instant now) {
+  return (now - expectation.since) / most_limits_when_starved >= expectation.duty->limit;
+}
+
+WaitResult judge_state(const Expectation& expectation, Instant now) {
+  const Poll poll = expectation.last_poll;
+  if (poll == Poll::reached) return WaitResult::met;
+  if (poll == Poll::refuted) return WaitResult::broken;
+  const Duration limit = expectation.duty->limit;
+  if (expectation.waited(expectation.last_poll_began) > limit)
+    return poll == Poll::unknown ? WaitResult::not_observable : WaitResult::broken;
+  // If the limit has passed during a slow poll, the next poll decides.
+  if (expectation.waited(now) > limit || !is_given_up(expectation, now)) return WaitResult::waiting;
+  return poll == Poll::stuck ? WaitResult::broken : WaitResult::undecided;
+}
+
 WaitResult judge_within_limit(const Expectation& expectation, Instant now) {
   if (expectation.has_ended()) return expectation.was_served ? WaitResult::met : WaitResult::not_observable;
   // Other waits end with their step, or with the run.
-  const bool is_starved = expectation.subject.need == Need::step &&
-                          (now - expectation.since) / most_limits_when_starved >= expectation.duty->limit;
+  const bool is_starved = expectation.subject.need == Need::step && is_given_up(expectation, now);
   return is_starved ? WaitResult::undecided : WaitResult::waiting;
 }
 
@@ -73,6 +88,7 @@ bool Expectation::has_each_candidate_failed(std::size_t times) const {
 }
 
 WaitResult judge(const Expectation& expectation, Instant now) {
+  if (expectation.subject.need == Need::state) return judge_state(expectation, now);
   if (expectation.waited(now) <= expectation.duty->limit) return judge_within_limit(expectation, now);
   const WaitResult result = judge_beyond_limit(expectation, now);
   const bool is_against_system = result == WaitResult::broken || result == WaitResult::undecided;

@@ -36,6 +36,16 @@ enum class Need : std::uint8_t {
   reads,
   progress,  // a follower's position advances while the leader's does
   step,      // whatever a step of the run waits for
+  state,     // the nodes report a state when they are polled: they are ready, or their replicas agree
+};
+
+// What one poll of the nodes has shown of a state that they must reach.
+enum class Poll : std::uint8_t {
+  unknown,      // their answers say nothing about it
+  not_reached,  // more time may help
+  stuck,        // they keep answering without progress, which a lack of CPU time cannot explain
+  refuted,      // more time cannot help
+  reached,
 };
 
 struct Subject {
@@ -62,11 +72,13 @@ struct Expectation {
   Instant since = {};
   Instant ended = Instant::max();  // when it was served, the faults changed, or the requests ceased
   bool was_served = false;
-  Duration lost = {};  // the time in which Faultline itself did not run
+  Duration lost = {};  // the time in which Faultline itself, or a daemon that it polls, did not run
   std::size_t requests_in_flight = 0;
   Instant last_answer = {};
   std::map<std::string, Failures> failures = {};  // by node
   std::set<Value> failed_keys = {};               // the first few
+  Poll last_poll = Poll::unknown;                 // of a state
+  Instant last_poll_began = {};
 
   [[nodiscard]] bool has_ended() const { return ended != Instant::max(); }
   // How much of the limit had been used at that time.

@@ -1,8 +1,6 @@
 // The check between two episodes, and before the recovery check: do the followers catch up without help?
-#include <faultline/recovery.hpp>
-
 #include "catch_up.hpp"
-#include "supervision/overload.hpp"
+#include "supervision/node_wait.hpp"
 #include "supervision/supervisor.hpp"
 
 namespace faultline::live {
@@ -22,6 +20,13 @@ Result<NodeStatus> ask_replica(const StatusProbe& probe, const NodePlace& node, 
   if (status.applied && status.applied < status.commit && probe.has_applied_all(node, limit))
     status.applied = status.commit;
   return answer;
+}
+
+service::Poll poll_of(const CatchUp& catch_up, const NodeWait& wait) {
+  if (!catch_up.failure()) return catch_up.is_decided() ? service::Poll::reached : service::Poll::unknown;
+  // A starved node may keep its former members for longer than a difference usually lasts.
+  if (catch_up.is_decided() && !wait.has_lost_much_time()) return service::Poll::refuted;
+  return catch_up.stands_still() ? service::Poll::stuck : service::Poll::not_reached;
 }
 
 }  // namespace
@@ -78,28 +83,30 @@ Value Supervisor::await_replicas() {
   }
   const std::uint64_t faults_before = cluster_.faults_begun;
   CatchUp catch_up(recovery_limit_, std::move(doubtful), steady_now());
-  std::optional<Patience> patience;
-  CpuWait cpu_wait(cluster_);
+  std::optional<NodeWait> wait;  // It begins when a leader is seen.
+  WaitResult result = WaitResult::waiting;
   constexpr Duration longest_pause = std::chrono::milliseconds(200);
   for (Duration pause = std::chrono::milliseconds(20);; pause = std::min(2 * pause, longest_pause)) {
     const Indices replicas = replicas_to_await();
     if (replicas.empty()) return unchecked("too few members run");
     auto answers = ask_replicas(replicas, /*wants_digest=*/false);
     if (cluster_.stopping || cluster_.faults_begun != faults_before) return unchecked("it was interrupted");
-    const Instant now = steady_now();
-    catch_up.add(std::move(answers), now, status_->idle_nodes());
-    if (!patience && catch_up.leader_seen() != no_time) patience.emplace(now, recovery_limit_);
-    if (patience) cpu_wait.allow_for_starvation(*patience);
-    if (catch_up.is_decided() || (patience && patience->is_over(now))) break;
-    cluster_.sleep_unlocked(pause);
-    if (patience) patience->slept(pause, steady_now() - now);
+    catch_up.add(std::move(answers), steady_now(), status_->idle_nodes());
+    if (catch_up.leader_seen() == no_time) {
+      if (catch_up.is_decided()) return unchecked("there is no leader");
+      cluster_.sleep_unlocked(pause);
+      continue;
+    }
+    if (!wait) wait.emplace(cluster_, recovery_limit_);
+    result = wait->judge(poll_of(catch_up, *wait));
+    if (result == WaitResult::met) record_agreement("catch-up", catch_up.level_nodes(), *wait);
+    if (result != WaitResult::waiting) break;
+    wait->pause(pause, [&] { cluster_.sleep_unlocked(pause); });
   }
-  if (!patience) return unchecked("there is no leader");
   auto failure = catch_up.failure();
-  if (!failure) record_agreement("catch-up", catch_up.level_nodes(), catch_up.leader_seen());
   if (!failure) return node_list_as("caught_up", catch_up.caught_up());
   if (is_lag_of_damaged_nodes(*failure)) return node_list_as("behind", failure->nodes);
-  if (patience->is_starved() && !catch_up.stands_still()) {
+  if (result == WaitResult::undecided) {
     record({.kind = SystemEvent::Kind::inconclusive,
             .time = steady_now(),
             .what = "The replicas did not converge, but this machine was starved of CPU time."});

@@ -1,14 +1,22 @@
 // The end of a supervised run, after recovery and the final reads: replicas and the user's checks.
-#include <faultline/recovery.hpp>
-
 #include <algorithm>
 
 #include "history/base/phrases.hpp"
 #include "replicas.hpp"
-#include "supervision/overload.hpp"
+#include "supervision/node_wait.hpp"
 #include "supervision/supervisor.hpp"
 
 namespace faultline::live {
+namespace {
+
+service::Poll poll_of(const ReplicaComparison& comparison) {
+  const auto failure = comparison.failure();
+  if (!failure) return comparison.is_decided() ? service::Poll::reached : service::Poll::unknown;
+  if (comparison.is_decided()) return service::Poll::refuted;
+  return failure->kind == SystemEvent::Kind::inconclusive ? service::Poll::unknown : service::Poll::not_reached;
+}
+
+}  // namespace
 
 Result<void> Supervisor::check_final_state(const std::function<bool()>& is_stopping) {
   if (!has_diverged_) compare_replicas(is_stopping);
@@ -25,16 +33,8 @@ Result<void> Supervisor::check_final_state(const std::function<bool()>& is_stopp
   return {};
 }
 
-void Supervisor::record_agreement(const char* property, std::vector<std::string> nodes, Instant since) {
-  if (nodes.size() < 2) return;
-  record({.kind = SystemEvent::Kind::expectation,
-          .nodes = std::move(nodes),
-          .time = since,
-          .what = property,
-          .line = "the replicas to agree",
-          .waited = steady_now() - since,
-          .result = WaitResult::met,
-          .limit = recovery_limit_});
+void Supervisor::record_agreement(const char* property, std::vector<std::string> nodes, const NodeWait& wait) {
+  if (nodes.size() > 1) record(wait.note_of_success(property, "the replicas to agree", std::move(nodes)));
 }
 
 void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
@@ -54,10 +54,10 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
   // Without a majority, a node that is behind has nobody to catch up from.
   if (!probe.ask || 2 * sound.size() <= members || !(probe.is_required || status_->has_samples())) return;
   ReplicaComparison comparison;
-  Patience patience(steady_now(), recovery_limit_);
-  CpuWait cpu_wait(cluster_);
+  NodeWait wait(cluster_, recovery_limit_);
+  WaitResult result = WaitResult::waiting;
   std::set<std::string> roles;  // of the nodes that report their position or their members
-  for (;;) {
+  while (result == WaitResult::waiting) {
     auto answers = ask_replicas(sound, /*wants_digest=*/true);
     const Instant now = steady_now();
     for (const auto& [node, answer] : answers) {
@@ -69,10 +69,8 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
     // A node that has crashed meanwhile will not catch up. The others are compared without it.
     const auto is_down = [this](std::size_t node) { return cluster_.nodes[node].state() == State::down; };
     if (std::ranges::any_of(sound, is_down)) return compare_replicas(is_stopping);
-    cpu_wait.allow_for_starvation(patience);
-    if (comparison.is_decided() || patience.is_over(now)) break;
-    std::this_thread::sleep_for(pause);
-    patience.slept(pause, steady_now() - now);
+    result = wait.judge(poll_of(comparison));
+    if (result == WaitResult::waiting) wait.pause(pause, [&] { std::this_thread::sleep_for(pause); });
   }
   auto failure = comparison.failure();
   if (failure && is_lag_of_damaged_nodes(*failure)) return;
@@ -83,9 +81,9 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
          .what = "The followers were not compared with a leader, because the status probe saw only the roles " +
                  join(std::vector(roles.begin(), roles.end()), ", ") + "; name the leader's in [node] status.leader."});
   }
-  if (!failure) {
-    record_agreement("catch-up", comparison.caught_up(), comparison.began());
-    record_agreement("replicas", comparison.agreeing(), comparison.began());
+  if (result == WaitResult::met) {
+    record_agreement("catch-up", comparison.caught_up(), wait);
+    record_agreement("replicas", comparison.agreeing(), wait);
   }
   if (!failure && probe.compare) {
     std::vector<NodePlace> places;
@@ -97,7 +95,7 @@ void Supervisor::compare_replicas(const std::function<bool()>& is_stopping) {
     return record(std::move(*failure));
   }
   if (!failure || (failure->kind == SystemEvent::Kind::inconclusive && !probe.is_required)) return;
-  if (!comparison.is_decided() && patience.is_starved()) {
+  if (result == WaitResult::undecided) {
     failure = SystemEvent{.kind = SystemEvent::Kind::inconclusive,
                           .time = steady_now(),
                           .what = "The replicas did not converge, but this machine was starved of CPU time."};

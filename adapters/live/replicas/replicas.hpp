@@ -32,7 +32,6 @@ class ReplicaComparison {
   // All nodes if they have one digest, and otherwise none.
   [[nodiscard]] std::vector<std::string> agreeing() const;
   [[nodiscard]] std::vector<std::string> caught_up() const;
-  [[nodiscard]] Instant began() const { return began_; }
 
  private:
   [[nodiscard]] std::vector<std::string> differing() const;

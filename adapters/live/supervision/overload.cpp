@@ -1,5 +1,6 @@
 #include "overload.hpp"
 
+#include <algorithm>
 #include <sstream>
 
 #include "local/procfs.hpp"
@@ -29,22 +30,24 @@ bool was_starved(const ThreadTimes& gained, Duration elapsed) {
   return gained.waiting > elapsed / 2 && gained.waiting > 15 * gained.running;
 }
 
-void CpuWait::allow_for_starvation(Patience& patience) {
+Duration CpuWait::take_starved_time() {
   const Instant now = steady_now();
   // The first look only starts the clock, so that a short wait costs nothing.
   if (last_look_ == no_time) last_look_ = now;
   const Duration elapsed = now - last_look_;
-  if (elapsed < std::chrono::seconds(1) || !cluster_.machines->can(Ability::open_logs, {})) return;
+  if (elapsed < std::chrono::seconds(1) || !cluster_.machines->can(Ability::open_logs, {})) return {};
   last_look_ = now;
-  bool is_starved = false;
+  Duration starved{};
   for (const ClusterNode& node : cluster_.nodes) {
     if (node.state() != State::running) continue;
     for (const auto& [thread, times] : thread_times_of(node.pid())) {
       const ThreadTimes before = std::exchange(threads_.try_emplace(thread, times).first->second, times);
-      is_starved = is_starved || was_starved({times.running - before.running, times.waiting - before.waiting}, elapsed);
+      const ThreadTimes gained{times.running - before.running, times.waiting - before.waiting};
+      // The kernel counts a wait only when it ends, so it may have begun before the last look.
+      if (was_starved(gained, elapsed)) starved = std::max({starved, elapsed, gained.waiting});
     }
   }
-  if (is_starved) patience.slept({}, elapsed);
+  return starved;
 }
 
 }  // namespace faultline::live

@@ -1,10 +1,8 @@
 // CpuWait: whether a daemon is starved of CPU time, by its own wait for a core. Private to adapters/live.
 //
-// Patience notices when its own thread wakes late, but the scheduler can keep that one prompt while the daemons starve. The
+// A NodeWait notices when its own thread wakes late, but the scheduler can keep that one prompt while the daemons starve. The
 // machine's load says nothing about them, since it counts other cores too. Used under the cluster's lock.
 #pragma once
-
-#include <faultline/recovery.hpp>
 
 #include "cluster/cluster.hpp"
 
@@ -23,8 +21,8 @@ class CpuWait {
  public:
   explicit CpuWait(const Cluster& cluster) : cluster_(cluster) {}
 
-  // Counts the time since the last look as lost if a daemon was starved during it. It looks once a second.
-  void allow_for_starvation(Patience& patience);
+  // For how long a daemon has been starved since the last look. It looks once a second.
+  [[nodiscard]] Duration take_starved_time();
 
  private:
   const Cluster& cluster_;

@@ -1,9 +1,7 @@
 // The end of healing under a Supervisor: a member that does not come back is a finding, not an error of the harness.
-#include <faultline/recovery.hpp>
-
 #include <algorithm>
 
-#include "overload.hpp"
+#include "node_wait.hpp"
 #include "supervisor.hpp"
 
 namespace faultline::live {
@@ -38,9 +36,9 @@ Result<Indices> Supervisor::bring_back_members() {
   std::vector<unsigned> ready_start(nodes_.size(), 0);
   std::vector<std::string> answers(nodes_.size());
   Indices given_up, unready;
-  Patience patience(steady_now(), recovery_limit_);
-  CpuWait cpu_wait(cluster_);
-  for (bool is_over = false; !is_over;) {
+  NodeWait wait(cluster_, recovery_limit_);
+  WaitResult result = WaitResult::waiting;
+  while (result == WaitResult::waiting) {
     if (cluster_.stopping) return Error::environment("the run was ended before its nodes were ready");
     auto down = start_members_that_are_down();
     if (!down) return down;
@@ -59,20 +57,19 @@ Result<Indices> Supervisor::bring_back_members() {
     std::erase_if(unready, is_settled);
     // Without a majority the others cannot be expected to be ready.
     if (2 * given_up.size() >= members.size()) unready.clear();
-    cpu_wait.allow_for_starvation(patience);
-    const Instant before = steady_now();
-    is_over = unready.empty() || patience.is_over(before);
-    if (!is_over) std::this_thread::sleep_for(pause);
-    patience.slept(pause, steady_now() - before);
+    result = wait.judge(unready.empty() ? service::Poll::reached : service::Poll::not_reached);
+    if (result == WaitResult::waiting) wait.pause(pause, [&] { std::this_thread::sleep_for(pause); });
   }
   for (const std::size_t node : given_up)
     record_restart_failure(node, cluster_.nodes[node].daemon->end(), excuse_of(node));
-  if (!unready.empty() && patience.is_starved()) {
+  if (result == WaitResult::undecided) {
     record({.kind = SystemEvent::Kind::inconclusive,
             .time = steady_now(),
             .what = "Some nodes did not become ready again, but this machine was starved of CPU time."});
-  } else if (!unready.empty()) {
+  } else if (result == WaitResult::broken) {
     record_unready(unready, answers);
+  } else if (given_up.empty()) {
+    record(wait.note_of_success("readiness", "every member to be ready", {}));
   }
   is_healed_ = true;
   return given_up;

@@ -23,6 +23,8 @@ namespace faultline::live {
 // Whether a daemon's end or its last words show a segmentation fault, a corrupted heap, or a sanitizer's report.
 bool is_memory_error(const std::string& end, const LogExcerpt& words);
 
+class NodeWait;
+
 class Supervisor {
  public:
   Supervisor(Cluster& cluster, Duration recovery_limit) : cluster_(cluster), recovery_limit_(recovery_limit) {}
@@ -130,7 +132,7 @@ class Supervisor {
   void tell_status_watch(std::size_t node);
   void compare_replicas(const std::function<bool()>& is_stopping);
   // The evidence for a property of the replicas.
-  void record_agreement(const char* property, std::vector<std::string> nodes, Instant since);
+  void record_agreement(const char* property, std::vector<std::string> nodes, const NodeWait& wait);
   ReplicaComparison::Answers ask_replicas(const Indices& which, bool wants_digest);
   [[nodiscard]] bool is_lag_of_damaged_nodes(const SystemEvent& failure) const;
   [[nodiscard]] Indices replicas_to_await() const;

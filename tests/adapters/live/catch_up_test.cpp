@@ -1,8 +1,11 @@
 // The check between two episodes, and the judgement that a node is starved.
 #include <gtest/gtest.h>
 
+#include <faultline/recovery.hpp>
+
 #include "adapters/live/replicas/catch_up.hpp"
 #include "adapters/live/supervision/overload.hpp"
+#include "workloads/service/expectation.hpp"
 
 namespace faultline::live::catching_up {
 namespace {
@@ -75,6 +78,38 @@ TEST(Patience, AShortStarvationIsForgottenOnAQuietMachine) {
   for (int second = 0; second < 10; ++second) patience.slept(seconds(1), seconds(1));
   EXPECT_FALSE(patience.is_starved());
   EXPECT_TRUE(patience.is_over(Instant(seconds(31))));
+}
+
+// A poll in a wait whose limit is 10 s. All times are in seconds.
+struct TimedPoll {
+  service::Poll shows = service::Poll::not_reached;
+  int began = 0, took = 0, lost = 0;
+};
+
+WaitResult result_after(const TimedPoll& poll) {
+  const service::Duty duty{.kind = service::Duty::Kind::recovery, .limit = seconds(10), .is_promised = true};
+  return service::judge({.subject = {service::Need::state},
+                         .duty = std::make_shared<service::Duty>(duty),
+                         .lost = seconds(poll.lost),
+                         .last_poll = poll.shows,
+                         .last_poll_began = Instant(seconds(poll.began))},
+                        Instant(seconds(poll.began + poll.took)));
+}
+
+TEST(AwaitedState, IsBrokenOnlyByARefutationOrByAPollThatBeganAfterTheLimit) {
+  EXPECT_EQ(result_after({.began = 9, .took = 50}), WaitResult::waiting);
+  EXPECT_EQ(result_after({.began = 11}), WaitResult::broken);
+  EXPECT_EQ(result_after({.shows = service::Poll::refuted}), WaitResult::broken);
+  EXPECT_EQ(result_after({.shows = service::Poll::reached}), WaitResult::met);
+  EXPECT_EQ(result_after({.shows = service::Poll::unknown, .began = 11}), WaitResult::not_observable);
+}
+
+TEST(AwaitedState, GetsItsLostTimeBackAndIsUndecidedAfterFourLimitsUnlessItIsStuck) {
+  EXPECT_EQ(result_after({.began = 13, .lost = 4}), WaitResult::waiting);
+  EXPECT_EQ(result_after({.began = 15, .lost = 4}), WaitResult::broken);
+  EXPECT_EQ(result_after({.began = 40, .lost = 35}), WaitResult::undecided);
+  EXPECT_EQ(result_after({.shows = service::Poll::stuck, .began = 39, .lost = 35}), WaitResult::waiting);
+  EXPECT_EQ(result_after({.shows = service::Poll::stuck, .began = 40, .lost = 35}), WaitResult::broken);
 }
 
 TEST(CatchUp, AFollowerMustReachWhereTheLeaderWasAtFirst) {
