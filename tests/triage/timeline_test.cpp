@@ -195,12 +195,12 @@ TEST(Steps, EndAtTheFinding) {
 }
 
 TEST(RefusedRequests, MakeAReplayNoEvidenceUnlessTheFindingHadThemToo) {
-  const auto answered = [](const std::vector<Value>& refusals) {
+  const auto answered = [](const std::vector<Value>& refusals, bool is_unknown = false) {
     Recording run;
     Duration at{};
     for (const Value& refusal : refusals)
       run.fault(at += 1s, 1ms, {"action", {"n1"}, {}, Value::map({{"name", "compact"}})}, {},
-                Value::map({{"refused", refusal}}));
+                Value::map({{"refused", refusal}, {"unknown_request", is_unknown}}));
     return run.history();
   };
   const triage::StepNames refused = triage::actions_refused_before(answered({"HTTP 503"}), Instant::max());
@@ -209,7 +209,7 @@ TEST(RefusedRequests, MakeAReplayNoEvidenceUnlessTheFindingHadThemToo) {
   EXPECT_EQ(triage::refused_request(answered({"HTTP 503"}), refused), "");
   EXPECT_NE(triage::refused_request(answered({"HTTP 403"}), refused), "");
   EXPECT_EQ(triage::refused_request(answered({"HTTP 403"}), {"compact"}), "");
-  EXPECT_NE(triage::refused_request(answered({"HTTP 404"}), {"compact"}), "");
+  EXPECT_NE(triage::refused_request(answered({"no such route"}, true), {"compact"}), "");
 }
 
 }  // namespace

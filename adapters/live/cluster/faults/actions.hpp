@@ -10,6 +10,7 @@
 #include <faultline/nemesis.hpp>
 
 #include "cluster/handler.hpp"
+#include "refusals.hpp"
 #include "supervision/supervisor.hpp"
 
 namespace faultline::live {
@@ -129,6 +130,7 @@ class Handler<action::Administer> final : public FaultHandler {
       usual = std::min<Duration>(usual * 23 / 20, std::chrono::seconds(2));
     } else {
       done["refused"] = sent.error().message;
+      if (says_request_is_unknown(sent.error().message)) done[unknown_request_field] = true;
     }
     return done;
   }

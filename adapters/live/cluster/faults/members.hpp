@@ -2,6 +2,7 @@
 #pragma once
 
 #include "cluster/handler.hpp"
+#include "refusals.hpp"
 
 namespace faultline::live {
 
@@ -68,6 +69,8 @@ class Handler<action::Membership> final : public FaultHandler {
     }
     Fields value{{counter, Value::list(std::move(moved))}};
     if (!refused.empty()) value["refused"] = to_value(refused);
+    const auto is_unknown = [](const auto& refusal) { return says_request_is_unknown(refusal.second.as_text()); };
+    if (std::ranges::any_of(refused, is_unknown)) value[unknown_request_field] = true;
     return to_value(value);
   }
 

@@ -5,6 +5,7 @@
 #include <csignal>
 
 #include "cluster/handler.hpp"
+#include "refusals.hpp"
 
 namespace faultline::live {
 
@@ -48,7 +49,8 @@ class LearnerHandler final : public FaultHandler {
       return Error::environment("no spare node is left to be added");
     const auto refusal = cluster_.bring_in(spare, 2 * membership_step_limit, /*stays_learner=*/true);
     if (!refusal) return refusal.error();
-    if (refusal.value()) return Value::map({{"refused", *refusal.value()}});
+    if (const auto& why = refusal.value())
+      return Value::map({{"refused", *why}, {unknown_request_field, says_request_is_unknown(*why)}});
     return Value::map({{"learner", Value::list({Value(name(spare))})}});
   }
 
