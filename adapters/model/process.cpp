@@ -12,6 +12,7 @@
 #include <array>
 #include <csignal>
 
+#include "adapters/platform/process_group.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/platform/system.hpp"
 #include "command.hpp"
@@ -95,10 +96,8 @@ Result<void> ModelProcess::start() {
 }
 
 int ModelProcess::end() {
-  int status = 0;
-  if (pid_ == 0) return status;
-  for (const pid_t whom : {-pid_, pid_}) ::kill(whom, SIGKILL);
-  while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) continue;
+  if (pid_ == 0) return 0;
+  const int status = end_process_group(pid_);
   pid_ = 0;
   read_log();
   for (Descriptor* own : {&input_, &output_, &errors_}) own->reset();

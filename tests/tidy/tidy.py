@@ -11,6 +11,8 @@ import pathlib
 import re
 import sys
 
+PROCESS_GROUP = 'adapters/platform/process_group.hpp'
+
 # room: (rooms it may include, and single files of others; pure?)
 ROOMS = {
     'history/base': ((), True),
@@ -24,9 +26,9 @@ ROOMS = {
     'adapters/protocols': (('history', 'workloads', 'adapters/sim'), True),
     'adapters/live/clock': (('history/base',), False),
     'adapters/live/disk': (('history/base', 'nemesis/faultline/action.hpp', 'nemesis/faultline/node_view.hpp'), False),
-    'adapters/live': (('history', 'workloads', 'nemesis', 'adapters/live/clock', 'adapters/live/disk'), False),
+    'adapters/live': (('history', 'workloads', 'nemesis', 'adapters/live/clock', 'adapters/live/disk', PROCESS_GROUP), False),
     'adapters/live/ssh': (('history/base',), False),
-    'adapters/live/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk'), False),
+    'adapters/live/agent': (('history', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/disk', PROCESS_GROUP), False),
     'adapters/live/remote': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/live/clock', 'adapters/live/ssh',
                               'adapters/live/agent/wire/clock_json.hpp', 'adapters/live/agent/wire/disk_json.hpp',
                               'adapters/live/agent/wire/traffic_json.hpp', 'adapters/live/agent/wire/hex.hpp'), False),
@@ -34,7 +36,7 @@ ROOMS = {
     'adapters/http': (('history', 'adapters/live'), False),
     # Of etcd it uses the fence of locks, and base64.
     'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/etcd',
-                          'adapters/platform/toml_text.hpp', 'adapters/platform/reference_row.hpp'), False),
+                          'adapters/platform/toml_text.hpp', 'adapters/platform/reference_row.hpp', PROCESS_GROUP), False),
     'adapters/raft/core': (('history/base',), True),
     'adapters/raft/kv': (('history/base', 'adapters/raft/core'), True),
     'adapters/raft/storage': (('history/base', 'adapters/raft/core'), True),

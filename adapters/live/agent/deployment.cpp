@@ -16,6 +16,7 @@
 #include "adapters/live/local/ports.hpp"
 #include "adapters/live/local/procfs.hpp"
 #include "adapters/live/local/spawn.hpp"
+#include "adapters/platform/process_group.hpp"
 #include "history/base/descriptor.hpp"
 
 namespace faultline::live::agent {
@@ -89,9 +90,7 @@ Result<std::unique_ptr<ShellCommand>> ShellCommand::start(const std::string& com
 
 // Until the shell is reaped, the number of its process group cannot be reused.
 ShellCommand::~ShellCommand() {
-  if (result()) return;
-  for (const pid_t whom : {-pid_, pid_}) ::kill(whom, SIGKILL);
-  ::waitpid(pid_, nullptr, 0);
+  if (!result()) end_process_group(pid_);
 }
 
 const std::optional<ShellResult>& ShellCommand::result() {

@@ -6,6 +6,7 @@
 
 #include <faultline/live/leftovers.hpp>
 
+#include "adapters/platform/process_group.hpp"
 #include "history/base/descriptor.hpp"
 #include "local/pidfd.hpp"
 #include "local/procfs.hpp"
@@ -53,9 +54,9 @@ bool end_processes(const std::function<std::vector<pid_t>()>& find, Duration gra
   }
 }
 
-bool end_process_group(pid_t group) {
+bool kill_group_and_wait(pid_t group) {
   // The kernel reaches the whole group at once, also where /proc is not that of this pid namespace.
-  ::kill(-group, SIGKILL);
+  signal_process_group(group, SIGKILL);
   return end_processes([group] { return group_members(group); }, Duration());
 }
 

@@ -15,6 +15,6 @@ namespace faultline::live {
 bool end_processes(const std::function<std::vector<pid_t>()>& find, Duration grace);
 
 // Kills a process group in that way. REQUIRES: its leader has not been reaped, so that the number is not another group's.
-bool end_process_group(pid_t group);
+bool kill_group_and_wait(pid_t group);
 
 }  // namespace faultline::live

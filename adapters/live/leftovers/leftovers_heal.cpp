@@ -19,6 +19,7 @@
 #include <optional>
 #include <thread>
 
+#include "end_processes.hpp"
 #include "history/base/descriptor.hpp"
 #include "leftovers_format.hpp"
 #include "local/pidfd.hpp"
@@ -160,24 +161,6 @@ std::optional<Claims> read_claims(const fs::path& file) {
   return claims;
 }
 
-// Kills that very process: the pidfd pins it before its identity is compared, so a recycled pid is never hit. An errno, or 0.
-int kill_process(const ProcessIdentity& process) {
-  const Descriptor pinned(open_pidfd(process.pid));
-  if (!is_alive(process)) return 0;
-  const int done = pinned ? signal_pidfd(pinned.get(), SIGKILL) : ::kill(process.pid, SIGKILL);
-  return done == 0 || errno == ESRCH ? 0 : errno;
-}
-
-bool wait_until_gone(const ProcessIdentity& process) {
-  constexpr auto limit = std::chrono::seconds(5);
-  const auto until = std::chrono::steady_clock::now() + limit;
-  while (is_alive(process)) {
-    if (std::chrono::steady_clock::now() > until) return false;
-    std::this_thread::sleep_for(std::chrono::milliseconds(2));
-  }
-  return true;
-}
-
 class Healer {
  public:
   Healer(const Claims& claims, const HealNode& heal_node, HealedLeftovers& report)
@@ -216,11 +199,10 @@ class Healer {
   void kill(const ProcessIdentity& identity, const std::string& name) {
     if (!is_alive(identity)) return;
     // The leader keeps its group's number from being recycled, so the group is signalled while it lives.
-    if (const auto stat = read_stat(identity.pid); stat && stat->group == identity.pid) ::kill(-identity.pid, SIGKILL);
-    if (const int error = kill_process(identity); error != 0) {
-      return failed("cannot kill " + label(identity, name) + ": " + errno_text(error));
-    }
-    if (!wait_until_gone(identity)) return failed("killed " + label(identity, name) + ", but it does not end");
+    const bool leads_group = identity.pid > 1 && ::getpgid(identity.pid) == identity.pid;
+    const auto itself = [&] { return is_alive(identity) ? std::vector{identity.pid} : std::vector<pid_t>(); };
+    const bool has_ended = leads_group ? kill_group_and_wait(identity.pid) : end_processes(itself, Duration());
+    if (!has_ended) return failed("cannot kill " + label(identity, name) + ": it hangs, or belongs to another user");
     done("killed " + label(identity, name));
   }
 

@@ -13,9 +13,9 @@
 
 #include <faultline/text.hpp>
 
+#include "adapters/platform/process_group.hpp"
 #include "history/base/descriptor.hpp"
 #include "leftovers/signals.hpp"
-#include "pidfd.hpp"
 #include "ports.hpp"
 #include "procfs.hpp"
 #include "secrets/secrets.hpp"
@@ -89,7 +89,6 @@ struct Daemon::Run {
   bool forked = false;  // or failed to
   Result<void> start = Result<void>();
   std::optional<GatedChild> child;
-  Descriptor pinned;  // pidfd
   ProcessIdentity identity;
   State state = State::down;
   bool asked = false;  // to end
@@ -124,12 +123,7 @@ int Daemon::Run::signal_group(int number) {
     if (*member != identity.pid && ::getpgid(*member) != identity.pid)
       signal_member({identity.pid, family_mark}, *member, number);
   }
-  // Each process gets the signal once: many servers skip their orderly shutdown at a second SIGTERM.
-  if (::getpgid(identity.pid) == identity.pid) return ::kill(-identity.pid, number) == 0 ? 0 : errno;
-  const bool leader = pinned ? signal_pidfd(pinned.get(), number) == 0 : ::kill(identity.pid, number) == 0;
-  const int error = leader ? 0 : errno;
-  ::kill(-identity.pid, number);
-  return error;
+  return signal_process_group(identity.pid, number);
 }
 
 void Daemon::Run::supervise(const SpawnSpec& plan) {
@@ -142,7 +136,6 @@ void Daemon::Run::supervise(const SpawnSpec& plan) {
       start = spawned.error();
     } else {
       child = std::move(spawned).value();
-      pinned = Descriptor(open_pidfd(child->pid()));
       identity.pid = child->pid();
       state = State::running;
     }
@@ -163,9 +156,7 @@ void Daemon::Run::reap(pid_t pid) {
   const std::lock_guard lock(mutex);
   const std::vector<pid_t> orphans = family();
   for (const pid_t orphan : orphans) signal_member({pid, family_mark}, orphan, SIGKILL);
-  ::kill(-pid, SIGKILL);  // what it started and did not take along; the zombie still keeps the group's number ours
-  int status = 0;
-  ::waitpid(pid, &status, 0);
+  const int status = end_process_group(pid);  // This ends what it started and did not take along.
   end = describe_end(status);
   if (!orphans.empty() && !asked && status == 0)
     end += " and left a child behind: a daemon must stay in the foreground";

@@ -313,7 +313,7 @@ Result<CommandResult> run_command(const std::vector<std::string>& command, const
   const auto released = child.value().release();
   const bool ended = released.ok() && drain(out.value().reader, err.value().reader, result, until, is_stopping);
   const pid_t pid = child.value().pid();
-  if (!ended) end_process_group(pid);
+  if (!ended) kill_group_and_wait(pid);
   int status = 0;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }

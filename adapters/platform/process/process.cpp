@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "adapters/live/local/pidfd.hpp"
+#include "adapters/platform/process_group.hpp"
 
 namespace faultline::inline platform {
 
@@ -115,10 +116,7 @@ Child& Child::operator=(Child&& other) noexcept {
 }
 
 Child::~Child() {
-  if (pid_ > 0) {
-    signal(SIGKILL);
-    while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) continue;
-  }
+  if (pid_ > 0) end_process_group(pid_);
   drop();
 }
 
@@ -142,7 +140,7 @@ bool Child::awaits_terminal() const {
 }
 
 void Child::signal(int number) const {
-  if (pid_ > 0 && ::kill(-pid_, number) != 0) ::kill(pid_, number);
+  if (pid_ > 0) signal_process_group(pid_, number);
 }
 
 void wait_for_any(const std::vector<const Child*>& children, Duration most) {

@@ -12,6 +12,7 @@
 
 #include "adapters/live/local/spawn.hpp"
 #include "adapters/live/secrets/masking.hpp"
+#include "adapters/platform/process_group.hpp"
 #include "channel.hpp"
 #include "description/pattern.hpp"
 #include "history/bytes/input.hpp"
@@ -99,11 +100,8 @@ class Program final : public Channel, public std::enable_shared_from_this<Progra
 
   // Its status, as of wait(2).
   int end() {
-    int status = 0;
-    if (pid_ == 0) return status;
-    for (const pid_t whom : {-pid_, pid_}) ::kill(whom, SIGKILL);
-    while (::waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
-    }
+    if (pid_ == 0) return 0;
+    const int status = end_process_group(pid_);
     pid_ = 0;
     mask_own_log();
     boost::system::error_code ignored;
