@@ -103,6 +103,15 @@ Result<runner::ActionsFile> read_actions(Settings& settings) {
   return runner::parse_actions_file(file, text.value(), settings.list("actions"), settings.list("with"));
 }
 
+std::string plan_text(const runner::RunConfig& config, runner::ActionsFile::Wording wording) {
+  const runner::DeploymentConfig& deployment = config.deployment;
+  std::vector<std::string> lines =
+      split(deployment.command.empty() ? deployment.actions.plan(wording) : "\n  " + deployment.command, '\n');
+  std::ranges::transform(lines, lines.begin(), runner::shown_line);
+  return fmt::format("While it tests {}, faultline executes:{}", join(config.system.access.urls, ","),
+                     join(lines, "\n"));
+}
+
 }  // namespace
 
 Result<runner::DeploymentConfig> settle_deployment(Settings& settings) {
@@ -125,21 +134,16 @@ Result<runner::DeploymentConfig> settle_deployment(Settings& settings) {
 }
 
 std::string deployment_plan(const runner::RunConfig& config) {
-  const runner::DeploymentConfig& deployment = config.deployment;
-  std::vector<std::string> lines =
-      split(deployment.command.empty() ? deployment.actions.plan() : "\n  " + deployment.command, '\n');
-  std::ranges::transform(lines, lines.begin(), runner::shown_line);
-  return fmt::format("While it tests {}, faultline executes:{}", join(config.system.access.urls, ","),
-                     join(lines, "\n"));
+  return plan_text(config, runner::ActionsFile::Wording::shown);
 }
 
 Result<void> agree_to_deployment(const runner::RunConfig& config, bool says_yes, Console& console) {
   if (!config.deployment.acts()) return {};
   const bool has_actions = config.deployment.command.empty();
   const std::string plan = deployment_plan(config);
+  const std::string hash = hexadecimal(sha256(plan_text(config, runner::ActionsFile::Wording::hashed)));
   const auto state = live::leftovers_directory();
-  const auto record =
-      state && has_actions ? state.value() / "agreed" / hexadecimal(sha256(plan)) : std::filesystem::path();
+  const auto record = state && has_actions ? state.value() / "agreed" / hash : std::filesystem::path();
   std::error_code ignored;
   if (says_yes || has_yes_variable() || std::filesystem::exists(record, ignored)) {
     if (has_actions) console.note(plan);

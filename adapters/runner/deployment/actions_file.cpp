@@ -116,7 +116,7 @@ Result<ActionsFile> with_choices(ActionsFile file, const std::string& path, cons
 
 }  // namespace
 
-std::string ActionsFile::plan() const {
+std::string ActionsFile::plan(Wording wording) const {
   std::string text;
   const auto add = [&](const std::string& heading, const std::string& command) {
     if (!command.empty()) text += "\n  " + heading + ":";
@@ -127,7 +127,8 @@ std::string ActionsFile::plan() const {
   add("before each action, this must succeed", healthy);
   for (const ClusterAction& action : actions) {
     add(fmt::format("{} (on: {})", action.name, victim_words.at(static_cast<std::size_t>(action.on))), action.run);
-    add("and after " + to_text(action.lasts), action.undo);
+    const bool omits_wait = wording == Wording::shown && action.lasts == Duration();
+    add(omits_wait ? "and then" : "and after " + to_text(action.lasts), action.undo);
   }
   add("for a member that does not recover", logs);
   return text;

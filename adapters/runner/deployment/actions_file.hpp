@@ -24,8 +24,10 @@ struct ActionsFile {
   std::map<std::string, std::string> parameters = {};  // variables of all its commands
   std::string healthy = {}, logs = {}, identify = {};
 
+  // Stored consents and campaigns have a hash of the plan, so the wording that is hashed must never change.
+  enum class Wording : std::uint8_t { hashed, shown };
   // All that may be executed, for the user's consent.
-  [[nodiscard]] std::string plan() const;
+  [[nodiscard]] std::string plan(Wording wording = Wording::hashed) const;
 };
 
 // Keeps the `chosen` actions, or all if there is none. `given` has NAME=VALUE for parameters. `path` is for messages.

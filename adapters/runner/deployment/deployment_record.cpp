@@ -72,7 +72,8 @@ Property command_property(const DeploymentConfig& config, const OperatorRecord& 
   }
   if (!config.command.empty()) {
     const std::string command = clip(shown_line(config.command), 200);
-    property.evidence = fmt::format("{}: exit 0 after {}", command, to_text(operated.command_time));
+    if (property.count > 0)
+      property.evidence = fmt::format("{}: exit 0 after {}", command, to_text(operated.command_time));
     if (!property.doubt.empty()) property.doubt = command + ": " + property.doubt;
     return property;
   }
@@ -185,14 +186,15 @@ SystemEvent voters_finding(const DeploymentConfig& config, const DeploymentRecor
 
 SystemEvent lost_keys_finding(const live::WriteAudit& writes, Instant first_lost) {
   const char* const explanation = writes.is_rollback ? ": the cluster went back to older data" : "";
+  const Duration span = writes.last_lost - writes.first_lost;
+  const std::string others = span > Duration() ? "They were written within " + to_text(span) + ", and other" : "Other";
   return {.kind = SystemEvent::Kind::lost_writes,
           .time = first_lost,
           .what = lost_keys_text(writes) + explanation,
           .line = reports::write_once_signature,
           .log = writes.examples,
           .cause = writes.is_rollback ? reports::rollback_cause : "",
-          .detail = fmt::format("They were written within {}, and other clients' writes of that time may be gone too.",
-                                to_text(writes.last_lost - writes.first_lost))};
+          .detail = others + " clients' writes of that time may be gone too."};
 }
 
 }  // namespace

@@ -1,7 +1,9 @@
 """What operators do to a running etcd while faultline tests it."""
+import hashlib
 import json
+import shutil
 
-from as_a_user import ROOT, AsAUser, needs_root
+from as_a_user import ROOT, AsAUser, free_port, needs_root
 from running_etcd import ALL, ONE, RunningEtcd
 
 SYSTEMCTL = '--actions-file systemctl --with user=root,unit=etcd --time-limit 1s'
@@ -31,6 +33,16 @@ class Options(AsAUser):
         self.write('own.toml', '[actions.a]\nrun = "true"\nfor = 5\non = "boss"\nundoo = ""')
         self.expect(f'{ONE} --actions-file own.toml', 64, "own.toml:5: error: unknown key 'undoo'.*:3: .*duration.*:4: .*leader")
         self.assertFalse((self.folder / 'runs').exists())
+
+    def test_an_undo_without_a_wait_is_shown_without_a_time_and_keeps_the_consent_of_version_0_3(self) -> None:
+        self.write('own.toml', '[actions.a]\nrun = "true"\nundo = "true"')
+        endpoint = f'127.0.0.1:{free_port()}'
+        plan = f'While it tests {endpoint}, faultline executes:\n  a (on: any):\n      true\n  and after 0 ns:\n      true'
+        run = f'faultline run --endpoints {endpoint} --actions-file own.toml'
+        self.expect(run, 64, 'need your consent')
+        self.write(f'state/agreed/{hashlib.sha256(plan.encode()).hexdigest()}', plan)
+        self.addCleanup(shutil.rmtree, self.folder / 'state/agreed')
+        self.expect(run, 3, 'true and then: true')
 
     def test_the_action_files_and_the_documented_dry_runs_of_version_0_3_are_accepted(self) -> None:
         for name, options in (('kubectl', 'context=staging,namespace=etcd --actions delete-leader'),
