@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "adapters/platform/system.hpp"
+#include "earlier_divergence.hpp"
 #include "reports/run/experience.hpp"
 
 namespace faultline::runner {
@@ -10,6 +11,7 @@ namespace faultline::runner {
 void DeploymentRun::begin(Availability before, const std::filesystem::path& directory) {
   constexpr double most_keys_a_second = 50;
   if (running_ == nullptr) return;
+  directory_ = directory;
   record_.before = running_->state();
   const bool needs_operator = config_.deployment.acts() || config_.deployment.max_outage;
   if (!needs_operator && config_.faults.marks.empty()) return;
@@ -63,6 +65,17 @@ void DeploymentRun::finish() {
   if (operator_) record_.operated = operator_->finish(console_);
 }
 
+void DeploymentRun::require_comparison_after_divergence() {
+  if (!config_.system.access.follows_members || config_.system.access.skips_hashkv) return;
+  const auto gap = std::ranges::find(record_.unexamined, true, &live::Unexamined::hides_data);
+  if (gap == record_.unexamined.end()) return;
+  if (const auto run = earlier_divergence(directory_, record_.after)) {
+    gap->is_required = true;
+    gap->reason =
+        fmt::format("the members differed when they were last compared, in {}; {}", run->string(), gap->reason);
+  }
+}
+
 std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant now, ProbeRecord& probes) {
   const auto run_began = std::chrono::steady_clock::now() - now.time_since_epoch();
   record_.end = now;
@@ -71,6 +84,7 @@ std::vector<SystemEvent> DeploymentRun::conclude(const History& history, Instant
   if (running_ != nullptr) {
     record_.after = running_->state();
     record_.unexamined = running_->unexamined();
+    require_comparison_after_divergence();
     record_.has_compared_members = probes.has_compared_members;
     record_.was_cut_short = interrupts() > 0 || running_->lost() || record_.operated.has_unfinished_strike;
     if (interrupts() < 2) record_.writes = running_->audit_writes();

@@ -36,11 +36,13 @@ class DeploymentRun {
   std::vector<SystemEvent> conclude(const History& history, Instant now, ProbeRecord& probes);
 
  private:
+  void require_comparison_after_divergence();
   void look_for_own_fault(const live::ClusterState& state, Instant now);
 
   const RunConfig& config_;
   live::RunningTarget* const running_;
   Progress& console_;
+  std::filesystem::path directory_;
   DeploymentRecord record_;
   MemberChanges changes_;
   std::optional<OwnFault> own_fault_;

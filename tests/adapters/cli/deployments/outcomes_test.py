@@ -61,6 +61,24 @@ class Outcomes(RunningEtcd):
         self.expect(f'{CLUSTER} -- touch touched', 1, 'Before the command, .* m1 alone differs')
         self.sh('test ! -e touched')
 
+    def test_real_a_run_that_may_not_compare_the_stores_does_not_pass_members_that_are_known_to_differ(self) -> None:
+        def replace_in_store(old: str, new: str) -> None:
+            self.sh(f'members stop 3; LC_ALL=C sed -i s/{old}/{new}/g m3.etcd/member/snap/db; members start 3; ETCDCTL_USER=root:rootword members ready 3')
+
+        self.sh('members ctl 3 put /owner alice-alice; members ctl 3 defrag')
+        for words in ('user add root:rootword', 'user grant-role root root', 'user add ci:ciword', 'role add ci',
+                      'role grant-permission ci --prefix=true readwrite faultline/', 'user grant-role ci ci', 'auth enable'):
+            self.sh(f'members ctl 1 {words}')
+        as_root, as_ci = (f'{ONE} --cluster --time-limit 2s --user {user}:{user}word' for user in ('root', 'ci'))
+        self.expect(as_ci, 0, 'not tested: the comparison of HashKV')
+        replace_in_store('alice-alice', 'mabel-mabel')
+        self.expect(as_root, 1, 'm3 alone differs')
+        for _ in range(2):
+            self.expect(as_ci, 2, 'differed when they were last compared, in runs/')
+        replace_in_store('mabel-mabel', 'alice-alice')
+        self.sh(as_root)
+        self.sh(as_ci)
+
     def test_real_a_defragmentation_is_an_effect(self) -> None:
         self.sh('for n in 1 2 3 4; do head -c 900000 /dev/zero | tr "\\0" x | members ctl 1 put big; done; members ctl 1 compact 5 --physical')
         self.expect(f'{CLUSTER} -- members ctl 2 defrag', 0, 'the database of m2 shrank')
