@@ -342,8 +342,9 @@ class Check {
     const Budget budget{.stop = [this, begun, limit] { return poll(true) || now() - begun > limit; },
                         .memory_limit = memory_for_each(1),
                         .why = [this] { return why_stopped(); }};
+    const Stop is_overdue = [&] { return options_.explain_briefly && now() - begun > with_time_for_prefix(limit); };
     for (std::size_t key = 0; key < keys_->keys() && verdict_.anomalies.size() < most_explained; ++key) {
-      if (verdict_.by_key[key].kind == VerdictKind::invalid) explain_anomaly(key, budget);
+      if (verdict_.by_key[key].kind == VerdictKind::invalid) explain_anomaly(key, budget, is_overdue);
       // The core of a further key would stay as long as its history, and slow to confirm.
       if (options_.explain_briefly && !verdict_.anomalies.empty() && budget.stopped()) break;
     }
@@ -357,7 +358,7 @@ class Check {
   }
 
   // Whatever time is left: an invalid verdict without a core could not be checked by anybody.
-  void explain_anomaly(std::size_t key, Budget budget) {
+  void explain_anomaly(std::size_t key, Budget budget, const Stop& is_overdue) {
     // Explaining takes some three times what the items do.
     const auto made = keys_->items(key, {.stop = {}, .memory_limit = budget.memory_limit / 4});
     if (!made.unfinished.empty()) return;
@@ -369,7 +370,7 @@ class Check {
                                        [](const Item& item, OperationIndex other) { return item.operation < other; });
       found.core.push_back(static_cast<std::uint32_t>(at - made.items.begin()));
     }
-    verdict_.anomalies.push_back(explain(history_, view_, made.items, found, engine_, budget));
+    verdict_.anomalies.push_back(explain(history_, view_, made.items, found, engine_, budget, is_overdue));
     verdict_.anomalies.back().key = keys_->key(key);
   }
 
@@ -478,10 +479,10 @@ Result<Verdict> check_fitted(const History& history, const AnyModel& model, cons
   ModelView view = view_of(model, std::string(kind_in(model, history)), options.initial);
   if (const PlainModel* cumulative = as_cumulative(model)) {
     view.keeps_changes = true;
-    view.search = [cumulative](const Items& items, std::uint64_t max_steps) {
+    view.search_until = [cumulative](const Items& items, std::uint64_t max_steps, const Stop& stop) {
       // The core is long, so a built-in model gets as many steps as the verifier has. Those of a program cost more.
       const std::uint64_t steps = cumulative->name == program_model ? max_steps : VerifyOptions().max_steps;
-      return sweep(*cumulative, items, steps);
+      return sweep(*cumulative, items, steps, stop);
     };
   }
   ColumnEngine columns = column_engine(model, history, options);

@@ -56,8 +56,14 @@ std::string hinge_of_direction(const History& history, std::string_view model, C
 void tell_hinges(const History& history, std::string_view model, const CheckOptions& options, Verdict& verdict) {
   if (!options.explain || history.operation_count() > most_operations) return;
   const CheckOptions limited = with_explaining_deadline(options, verdict);
+  const auto now = [&] { return options.elapsed ? options.elapsed() : Duration(); };
+  const Duration begun = now();
   const std::string hinge = hinge_of_direction(history, model, limited);
-  if (hinge.empty()) return add_recording_hint(history, limited, verdict);
+  if (hinge.empty()) add_recording_hint(history, limited, verdict);
+  const Duration spent = now() - begun;
+  verdict.explaining += spent;
+  verdict.cost.time += spent;
+  if (hinge.empty()) return;
   verdict.reason += " " + hinge;
   if (!verdict.anomalies.empty()) verdict.anomalies.front().sentence += " " + hinge;
 }

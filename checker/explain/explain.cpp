@@ -27,8 +27,14 @@ constexpr std::size_t max_classified = 1'000;
 class Explainer {
  public:
   Explainer(const History& history, const ModelView& model, const Items& items, const Core& core, const Engine& engine,
-            const Budget& budget)
-      : history_(history), model_(model), all_(items), core_(core), engine_(engine), budget_(budget) {}
+            const Budget& budget, Stop is_overdue)
+      : history_(history),
+        model_(model),
+        all_(items),
+        core_(core),
+        engine_(engine),
+        budget_(budget),
+        is_overdue_(std::move(is_overdue)) {}
 
   Anomaly run() {
     anomaly_.key = history_.key(all_.front().invoked);
@@ -45,10 +51,10 @@ class Explainer {
 
  private:
   void find_prefix() {
-    // The search cannot be stopped, and takes long for a core that there was no time to shrink.
+    // The search takes long for a core that there was no time to shrink.
     constexpr std::size_t most_when_late = 100;
     if (core_.items.size() > most_when_late && !model_.keeps_changes && budget_.stopped()) return;
-    const BruteForceResult found = model_.search(core_.items, max_prefix_steps);
+    const BruteForceResult found = model_.search_until(core_.items, max_prefix_steps, is_overdue_);
     if (found.kind != VerdictKind::invalid) return;  // out of steps: what was found need not be the longest
     prefix_known_ = true;
     prefix_ = found.order;
@@ -263,6 +269,7 @@ class Explainer {
   const Core& core_;
   const Engine& engine_;
   const Budget& budget_;
+  const Stop is_overdue_;
   bool prefix_known_ = false;
   Order prefix_;
   std::vector<std::string> states_{""};  // before the prefix and after each of its steps
@@ -290,7 +297,7 @@ std::optional<Core> core_with_relaxed_cas(const History& history, const ModelVie
 }  // namespace
 
 Anomaly explain(const History& history, const ModelView& model, const Items& items, const SearchResult& found,
-                const Engine& engine, const Budget& budget) {
+                const Engine& engine, const Budget& budget, const Stop& is_overdue) {
   FL_ASSERT(found.kind == VerdictKind::invalid && !items.empty());
   SearchResult suspected = found;
   if (model.name == "register" || model.name == "cas-register") {
@@ -298,10 +305,10 @@ Anomaly explain(const History& history, const ModelView& model, const Items& ite
   }
   if (suspected.core.empty()) suspected.died_at = first_failure(model, items, found.died_at, engine, budget);
   Core core = shrink(model, items, suspected, engine, budget);
-  Anomaly anomaly = Explainer(history, model, items, core, engine, budget).run();
+  Anomaly anomaly = Explainer(history, model, items, core, engine, budget, is_overdue).run();
   if (auto other = core_with_relaxed_cas(history, model, items, core, anomaly, engine, budget);
       other && other->one_minimal) {
-    Anomaly clearer = Explainer(history, model, items, *other, engine, budget).run();
+    Anomaly clearer = Explainer(history, model, items, *other, engine, budget, is_overdue).run();
     if (anomaly.name == "no-legal-order" || clearer.name == anomaly.name) {
       core = std::move(*other);
       anomaly = std::move(clearer);
@@ -313,7 +320,7 @@ Anomaly explain(const History& history, const ModelView& model, const Items& ite
 
 Anomaly explain_core(const History& history, const ModelView& model, const Items& items, const Core& core,
                      const Engine& engine, const Budget& budget) {
-  Anomaly anomaly = Explainer(history, model, items, core, engine, budget).run();
+  Anomaly anomaly = Explainer(history, model, items, core, engine, budget, budget.stop).run();
   anomaly.sentence += recording_remarks(history, model, items, core.items, anomaly, engine, budget);
   return anomaly;
 }

@@ -13,9 +13,10 @@
 namespace faultline {
 
 // `items` are those of the key, `found` the engine's answer for them. REQUIRES: found.kind == invalid.
-// An exhausted budget makes the core larger, never the explanation wrong.
+// An exhausted budget makes the core larger, never the explanation wrong. Once `is_overdue`, a prefix that is hard to
+// find is left out too.
 Anomaly explain(const History& history, const ModelView& model, const Items& items, const SearchResult& found,
-                const Engine& engine, const Budget& budget);
+                const Engine& engine, const Budget& budget, const Stop& is_overdue = {});
 // The same for a core that has been chosen already. REQUIRES: it is a relaxation of `items` without a legal order.
 Anomaly explain_core(const History& history, const ModelView& model, const Items& items, const Core& core,
                      const Engine& engine, const Budget& budget);

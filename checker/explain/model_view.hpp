@@ -20,7 +20,7 @@ using Order = std::vector<std::uint32_t>;
 struct ModelView {
   std::string name;  // of the catalogue: known calls have their known meaning; any other: nothing is assumed of them
   Value initial;     // as in ModelOptions
-  std::function<BruteForceResult(const Items&, std::uint64_t max_steps)> search;
+  std::function<BruteForceResult(const Items&, std::uint64_t max_steps, const Stop&)> search_until;
   // For people: the state before the order and after each of its steps. REQUIRES: the order is legal.
   std::function<std::vector<std::string>(const Items&, const Order&)> states;
   // Why the call is illegal after the order, as a fragment of a sentence ("" if the model cannot say); none if it is
@@ -28,6 +28,10 @@ struct ModelView {
   std::function<std::optional<std::string>(const Items&, const Order&, const Call&)> refusal;
   std::function<bool(const Call&)> observer;
   bool keeps_changes = false;  // Only reads are relaxed; cumulative/cumulative.hpp says why.
+
+  [[nodiscard]] BruteForceResult search(const Items& items, std::uint64_t max_steps) const {
+    return search_until(items, max_steps, {});
+  }
 };
 
 namespace detail {
@@ -78,8 +82,8 @@ ModelView view_of(const M& model, std::string name, Value initial) {
   ModelView view;
   view.name = std::move(name);
   view.initial = std::move(initial);
-  view.search = [model](const Items& items, std::uint64_t max_steps) {
-    return with_concrete(model, [&](const auto& m) { return brute_force_with_memo(m, items, max_steps); });
+  view.search_until = [model](const Items& items, std::uint64_t max_steps, const Stop& stop) {
+    return with_concrete(model, [&](const auto& m) { return brute_force_with_memo(m, items, max_steps, stop); });
   };
   view.states = [model](const Items& items, const Order& order) {
     return with_concrete(model, [&](const auto& m) { return detail::states_along(m, items, order); });

@@ -84,15 +84,7 @@ class Demand {
     for (const Item& item : loose) {  // a failed cas looks at what any cas leaves behind
       if (failed_cas_ > 0 && item.call.f == "cas") looked_at_.insert(plain(cas_from(item.call)));
     }
-    bool grew = register_;
-    while (grew) {  // a chain of relaxed cas that ends at a value somebody looks at
-      grew = false;
-      for (const Item& item : loose) {
-        if (item.call.f == "cas" && looked_at_.contains(plain(cas_to(item.call)))) {
-          grew = looked_at_.insert(plain(cas_from(item.call))).second || grew;
-        }
-      }
-    }
+    if (register_) follow_cas_chains(loose);
     if (is_container(model) && !model.initial.is_null()) enqueued_ = elements_of(model.initial).size();
     for (const Item& item : kept) enqueued_ += inserts(item.call);
     if (model.name == "counter") room_ = counter_room(model.initial, kept, loose);
@@ -104,6 +96,8 @@ class Demand {
     const bool any = register_ && writes && !looked_at_.contains(plain(call.input));
     return any ? std::pair<std::string_view, Value>("any write", {}) : std::pair(call.f, call.input);
   }
+
+  [[nodiscard]] bool searches_texts() const { return model_.name == "kv" && kv_ == KvKind::texts; }
 
   // At most this many of a group. REQUIRES: no observer.
   [[nodiscard]] std::size_t of(const Call& call) const {
@@ -128,9 +122,8 @@ class Demand {
     if (is_container(model_)) {
       if (refused_) return SIZE_MAX;        // anything could have made it full
       if (removes(call)) return enqueued_;  // one for each element that could be in the way
-      return static_cast<std::size_t>(std::count_if(kept_.begin(), kept_.end(), [&](const Item& item) {
-        return removes(item.call) && item.call.output == call.input;
-      }));
+      const auto removed = removed_.find(call.input);
+      return removed == removed_.end() ? 0 : removed->second;
     }
     return SIZE_MAX;
   }
@@ -141,7 +134,25 @@ class Demand {
     return model_.name == "kv" && value.is_null() ? Value("") : value;
   }
 
+  // A chain of relaxed cas is of use if it ends at a value that some operation looks at.
+  void follow_cas_chains(const Items& loose) {
+    std::map<Value, std::vector<Value>> sources;
+    for (const Item& item : loose) {
+      if (item.call.f == "cas") sources[plain(cas_to(item.call))].push_back(plain(cas_from(item.call)));
+    }
+    std::vector<Value> pending(looked_at_.begin(), looked_at_.end());
+    while (!pending.empty()) {
+      const auto found = sources.find(pending.back());
+      pending.pop_back();
+      if (found == sources.end()) continue;
+      for (const Value& source : found->second) {
+        if (looked_at_.insert(source).second) pending.push_back(source);
+      }
+    }
+  }
+
   void look(const Call& call) {
+    if (removes(call)) ++removed_[call.output];
     if (call.f == "cas" && call.failed) ++failed_cas_;
     if (call.f == "cas") looked_at_.insert(plain(cas_from(call)));
     if (call.f == "contains") looked_at_.insert(call.input);
@@ -200,6 +211,7 @@ class Demand {
   std::set<Value> looked_at_;
   std::set<Value> added_;                    // by what is kept, to a set
   std::map<Value, std::size_t> most_shown_;  // by a kept read of a list
+  std::map<Value, std::size_t> removed_;     // by what is kept, from a container
   std::size_t failed_cas_ = 0;
   std::size_t enqueued_ = 0;
   std::optional<std::int64_t> room_;
@@ -227,7 +239,7 @@ bool settles(const ModelView& model, const Call& call, bool holds_nil) {
   return (locks || found_nothing) && !model.refusal({}, {}, call);
 }
 
-Items relaxed(const ModelView& model, const Items& items, const KeptItems& choice) {
+Items relaxed(const ModelView& model, const Items& items, const KeptItems& choice, const Stop& stop) {
   const EventIndex begin = choice.since == none ? 0 : items[choice.since].invoked;
   Items kept, loose;
   EventIndex last_return = 0;
@@ -247,8 +259,12 @@ Items relaxed(const ModelView& model, const Items& items, const KeptItems& choic
   }
   const Demand demand(model, kept, loose);
   std::map<std::pair<std::string_view, Value>, std::size_t> used;
+  // The demand for a text takes a pass over all that is kept.
+  const bool is_slow = stop && demand.searches_texts() && kept.size() * loose.size() > 10'000;
+  bool is_stopped = false;
   for (Item& item : loose) {
-    if (used[demand.group(item.call)]++ < demand.of(item.call)) kept.push_back(std::move(item));
+    is_stopped = is_stopped || (is_slow && stop());
+    if (is_stopped || used[demand.group(item.call)]++ < demand.of(item.call)) kept.push_back(std::move(item));
   }
   std::sort(kept.begin(), kept.end(), [](const Item& a, const Item& b) { return a.invoked < b.invoked; });
   return kept;

@@ -30,6 +30,7 @@ bool is_blind(const ModelView& model, const Call& call);
 
 // The kept items as they are, the relaxed ones that matter as open; by invocation. REQUIRES: kept items invoked before
 // `since` had returned are blind.
-Items relaxed(const ModelView& model, const Items& items, const KeptItems& choice);
+// After `stop`, relaxed operations may stay that are of no use.
+Items relaxed(const ModelView& model, const Items& items, const KeptItems& choice, const Stop& stop = {});
 
 }  // namespace faultline

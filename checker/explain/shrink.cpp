@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <utility>
 
 namespace faultline {
 
@@ -70,7 +71,8 @@ class Shrinker {
     const Budget step{.stop = [&] { return ++polls > limit || (budget_.stop && budget_.stop()); },
                       .memory_limit = budget_.memory_limit,
                       .kind_only = true};
-    const SearchResult found = engine_(relaxed(model_, items, choice), step);
+    asked_ = relaxed(model_, items, choice, budget_.stop);
+    const SearchResult found = engine_(asked_, step);
     polls_ += polls;
     if (found.kind == VerdictKind::unknown) {
       const bool stopped = budget_.stop && budget_.stop();
@@ -100,8 +102,14 @@ class Shrinker {
 
   bool accept(KeptItems choice) {
     const bool accepted = ask(choice) == Answer::accepted;
-    if (accepted) choice_ = std::move(choice);
-    return accepted;
+    if (!accepted) return false;
+    choice_ = std::move(choice);
+    accepted_ = std::exchange(asked_, {});
+    return true;
+  }
+
+  [[nodiscard]] Items current() const {
+    return accepted_ ? *accepted_ : relaxed(model_, items_, choice_, budget_.stop);
   }
 
   // Where values repeat, a core without a start makes every earlier cas optional. They then lead from any value to any
@@ -110,7 +118,7 @@ class Shrinker {
     constexpr std::size_t most_repeated = 30;
     std::set<Value> targets;
     std::size_t repeated = 0;
-    for (const Item& item : relaxed(model_, items_, choice)) {
+    for (const Item& item : relaxed(model_, items_, choice, budget_.stop)) {
       const bool is_optional_cas = item.completed == none && item.call.f == "cas" && item.call.input.is_pair();
       if (is_optional_cas && !targets.insert(item.call.input.as_list()[1]).second) ++repeated;
     }
@@ -161,7 +169,7 @@ class Shrinker {
 
   void halve() {
     const std::size_t first_chunk = focus_.relaxed_last.empty() ? kept().size() / 2 : kept().size();
-    for (std::size_t chunk = first_chunk; chunk > 0; chunk /= 2) {
+    for (std::size_t chunk = first_chunk; chunk > 0 && !spent(); chunk /= 2) {
       const std::vector<std::uint32_t> candidates = kept();
       for (std::size_t from = 0; from < candidates.size() && !spent(); from += chunk) {
         KeptItems choice = choice_;
@@ -174,7 +182,7 @@ class Shrinker {
 
   // Among the few left there may be a later start, which makes the former one needless.
   void advance_start() {
-    if (choice_.since == none) return;
+    if (choice_.since == none || spent()) return;
     std::vector<std::uint32_t> starts = kept();
     std::reverse(starts.begin(), starts.end());
     for (const std::uint32_t start : starts) {
@@ -188,9 +196,9 @@ class Shrinker {
   // A read of an old value is hard to believe if nobody seems to have written it. Writes that returned before the start
   // do not make anything legal, so the last one of each such value may be shown.
   void show_old_values() {
-    if (choice_.since == none) return;
+    if (choice_.since == none || spent()) return;
     std::set<Value> shown{model_.initial};
-    for (const Item& item : relaxed(model_, items_, choice_)) {
+    for (const Item& item : current()) {
       if (is_blind(model_, item.call)) shown.insert(item.call.input);
     }
     for (const std::uint32_t reader : kept()) {
@@ -214,7 +222,7 @@ class Shrinker {
 
   // Without a start the proof is easier to follow, if it still is one.
   void drop_start() {
-    if (choice_.since == none) return;
+    if (choice_.since == none || spent()) return;
     KeptItems choice = choice_;
     choice.since = none;
     if (!has_many_ways(choice)) accept(std::move(choice));
@@ -248,7 +256,7 @@ class Shrinker {
   }
 
   Answer relax_single(std::uint32_t i) {
-    const Items small = relaxed(model_, items_, choice_);
+    const Items small = current();
     KeptItems others{.kept = std::vector<bool>(small.size(), true)};
     for (std::size_t j = 0; j < small.size(); ++j) others.kept[j] = small[j].operation != items_[i].operation;
     const Answer answer = ask_about(small, others);
@@ -260,7 +268,7 @@ class Shrinker {
   }
 
   [[nodiscard]] Core result(bool all_tried) const {
-    return {.items = relaxed(model_, items_, choice_),
+    return {.items = current(),
             .since = choice_.since == none ? none : items_[choice_.since].operation,
             .one_minimal = all_tried,
             .doubt = first_doubt_};
@@ -273,6 +281,8 @@ class Shrinker {
   const Focus& focus_;
   const bool holds_nil_;
   KeptItems choice_;
+  Items asked_;                    // the problem of the latest search
+  std::optional<Items> accepted_;  // that of `choice_`, once a search has refuted it
   std::uint64_t polls_ = 0;
   std::size_t looked_at_ = 0;
   std::string doubt_;        // why the latest answer was unknown

@@ -9,10 +9,13 @@ namespace faultline {
 
 inline Duration explaining_limit(const CheckOptions& options, Duration search) {
   if (!options.explain_briefly) return options.explain_limit;
-  // The rest of the second, or of the factor of ten, is for the step that is in progress when the time ends.
-  constexpr Duration least = std::chrono::milliseconds(800);
-  return std::min(options.explain_limit, std::max(least, 8 * search));
+  // The rest of the second, or of the factor of ten, is for the prefix and for the step in progress.
+  constexpr Duration least = std::chrono::milliseconds(700);
+  return std::min(options.explain_limit, std::max(least, 7 * search));
 }
+
+// Shrinking may use up that limit. The search for the core's longest legal prefix, which follows it, ends at this one.
+inline Duration with_time_for_prefix(Duration limit) { return limit + limit / 5; }
 
 // The options with a time limit at which the time for explaining this verdict ends.
 inline CheckOptions with_explaining_deadline(CheckOptions options, const Verdict& verdict) {
