@@ -28,6 +28,7 @@ std::string extra_name(const std::string& path) {
 void Mapper::begin(Members members) {
   row_.reset(members);
   f_ = {};
+  lacks_key_part_ = false;
   selected_ = &general_;
   if (std::exchange(resolved_entries_, mapping_.entries.size()) == mapping_.entries.size()) return;
   general_ = resolve({});
@@ -69,6 +70,9 @@ const Value* Mapper::find(Role role) {
   const Value* best = nullptr;
   for (Entry* entry : entries(role)) {
     const Value* found = entry->path == no_path ? &nothing : row_.find(entry->path);
+    if (found == nullptr && role == Role::key) {
+      if (const Value* joined = find_joined_key(*entry)) return joined;
+    }
     if (found == nullptr) continue;
     entry->is_used = true;
     row_.take(found);
@@ -76,6 +80,23 @@ const Value* Mapper::find(Role role) {
     if (best == nullptr || best->is_null()) best = found;
   }
   return best;
+}
+
+const Value* Mapper::find_joined_key(Entry& entry) {
+  std::vector<Value> parts;
+  bool has_all = true;
+  for (const std::string& path : key_parts(entry)) {
+    const Value* found = row_.find(path);
+    has_all = has_all && found != nullptr;
+    if (found != nullptr) row_.take(found);
+    parts.push_back(found == nullptr || is_blank(*found) ? Value() : *found);
+  }
+  if (std::ranges::all_of(parts, &Value::is_null)) return nullptr;
+  // An entry with a misspelt part stays unused, and is refused at the end.
+  entry.is_used = entry.is_used || has_all;
+  lacks_key_part_ = std::ranges::any_of(parts, &Value::is_null);
+  joined_key_ = joined_key(parts);
+  return &joined_key_;
 }
 
 Value Mapper::field(Role role) {
@@ -140,6 +161,8 @@ bool Mapper::has_returned() {
 std::variant<Content, Complaint> Mapper::content(LineKind kind) {
   Content content;
   content.key = field(Role::key);
+  // A completion that repeats only a part of its key has that of its invocation.
+  if (lacks_key_part_ && kind == LineKind::completion) content.key = {};
   for (Entry* entry : selected_->others) {
     const bool is_extra = is_field(entry->role);
     const bool is_flag = is_outcome(entry->role);

@@ -76,6 +76,7 @@ class Mapper {
   [[nodiscard]] const std::vector<Entry*>& entries(Role role) const {
     return selected_->by_role[static_cast<std::size_t>(role)];
   }
+  const Value* find_joined_key(Entry& entry);
   std::optional<Value> field_or_rest(Role role);
   void keep_unused(Content& content, LineKind kind);
 
@@ -100,6 +101,8 @@ class Mapper {
   Mapping mapping_;
   Account& account_;
   Row row_;
+  Value joined_key_;
+  bool lacks_key_part_ = false;  // in this line
   std::string_view f_;
   std::size_t resolved_entries_ = SIZE_MAX;  // the size of the mapping when these were made
   Resolved general_;

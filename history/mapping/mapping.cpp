@@ -10,6 +10,7 @@
 
 #include "bytes/ascii.hpp"
 #include "bytes/clean.hpp"
+#include "history/base/phrases.hpp"
 #include "words.hpp"
 
 namespace faultline::mapped {
@@ -179,6 +180,24 @@ std::string Mapping::advice(std::string_view additions) const {
   std::vector<Entry> given;
   std::ranges::copy_if(entries, std::back_inserter(given), &Entry::is_given);
   return as_option(given.empty() ? std::string(additions) : fmt::format("{},{}", spelled(given), additions));
+}
+
+std::vector<std::string> key_parts(const Entry& entry) {
+  if (entry.role != Role::key || entry.path.find('+') == std::string::npos) return {};
+  return split(entry.path, '+');
+}
+
+Value joined_key(std::span<const Value> parts) {
+  std::vector<std::string> texts;
+  for (const Value& part : parts) {
+    // A text keeps its quotes if it could be taken for two parts, or for a value of another type.
+    const std::string_view text = part.is_string() ? part.as_text() : "";
+    const bool is_word = !text.empty() && text.find_first_of("0123456789-:#[{(") != 0 &&
+                         text.find_first_of("/\"") == std::string_view::npos;
+    const bool is_bare = is_word && text != "nil" && text != "true" && text != "false";
+    texts.push_back(is_bare ? std::string(text) : part.to_string());
+  }
+  return join(texts, "/");
 }
 
 std::vector<std::string_view> split_items(std::string_view line, bool has_comments) {

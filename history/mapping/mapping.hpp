@@ -1,7 +1,7 @@
 // Mapping: how the fields and words of a file become those of a history. It is the language of --fields, which
 // docs/histories.md describes. Each entry has Faultline's word on the left and the file's on the right:
 //
-//   [OPERATION.]FIELD=PATH              key=input.key    cas.expected=args.0    value=input.*    key=-
+//   [OPERATION.]FIELD=PATH              key=input.key    cas.expected=args.0    value=input.*    key=-    key=table+id
 //   [OPERATION.]OUTCOME[.PATH]=WORD     info=*timeout*   absent.output.found=false
 //   f.OPERATION=WORD                    f.put=SET
 //   skip=OPERATION, ignore=PATH, time-unit=UNIT, duration-unit=UNIT
@@ -62,6 +62,11 @@ struct Mapping {
 
   std::vector<Entry> entries;
 };
+
+// The paths of an entry such as key=table+id; none for any other entry.
+std::vector<std::string> key_parts(const Entry& entry);
+// The key that several fields make, such as users/7. Different parts give different keys.
+Value joined_key(std::span<const Value> parts);
 
 // The items of a mapping in one line, which commas separate. In a line of a file, # begins a comment.
 std::vector<std::string_view> split_items(std::string_view line, bool has_comments = false);

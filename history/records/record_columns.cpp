@@ -131,7 +131,10 @@ std::string listing(std::span<const std::string> names) {
 
 bool ColumnGuess::is_claimed(std::string_view path) const {
   return std::ranges::any_of(mapping_.entries, [&](const Entry& entry) {
-    return entry.path == path && entry.operation.empty() && !is_outcome(entry.role);
+    // The client may be a part of the key, and still the client.
+    const bool is_key_part =
+        std::ranges::count(key_parts(entry), path) > 0 && fit_of(std::string(path), Role::process) == Fit::no;
+    return (entry.path == path || is_key_part) && entry.operation.empty() && !is_outcome(entry.role);
   });
 }
 
@@ -146,9 +149,13 @@ void ColumnGuess::add(Role role, const std::string& path, std::string_view opera
 
 // The user may spell a column with other capitals and separators than the file does.
 std::optional<Complaint> ColumnGuess::resolve_given() {
+  const auto has_column = [&](const std::string& path) {
+    return std::ranges::any_of(columns_, [&](const std::string& name) { return begins_at(path, name); });
+  };
   const auto exists = [&](const Entry& entry) {
-    return entry.path == no_path ||
-           std::ranges::any_of(columns_, [&](const std::string& name) { return begins_at(entry.path, name); });
+    const std::vector<std::string> parts = key_parts(entry);
+    return entry.path == no_path || has_column(entry.path) ||
+           (!parts.empty() && std::ranges::all_of(parts, has_column));
   };
   for (Entry& entry : mapping_.entries) {
     if (entry.path.empty() || exists(entry)) continue;

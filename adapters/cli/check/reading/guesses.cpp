@@ -54,7 +54,7 @@ History read_otherwise(const FileFields& unread, const OtherReading& reading) {
     }
     Event event = history.event(i);
     if (is_late) event.extra = {};
-    if (!reading.key.empty()) event.key = field_at(unread.of(o), reading.key);
+    if (!reading.key.empty()) event.key = key_at(unread, reading.key, o);
     if (event.type != EventType::invoke) {
       if (outcomes[o] == mapped::Role::absent) event.value = {};
       if (outcomes[o] == mapped::Role::info) event.type = EventType::info;
@@ -79,7 +79,10 @@ bool doubts_values(const MappingProposal& proposal) {
 }
 
 MappingProposal completed(MappingProposal proposal, const FileFields& unread, OutcomeContext context) {
-  for (const std::string& path : possible_keys(unread, proposal.places)) proposal.open_fields.insert(path);
+  const bool has_joined_key = proposal.places.key.find('+') != std::string::npos;
+  if (!has_joined_key) {
+    for (const std::string& path : possible_keys(unread, proposal.places)) proposal.open_fields.insert(path);
+  }
   proposal.open_fields.erase(proposal.places.argument);
   proposal.open_fields.erase(proposal.places.result);
   context.places = proposal.places;
@@ -258,7 +261,9 @@ class Guesses {
     for (const std::string& key : keys) {
       for (OtherReading reading : readings) {
         reading.key = key;
-        std::erase_if(reading.changes, [&](const auto& change) { return change.field->path == key; });
+        const std::vector<std::string> parts = split(key, '+');
+        std::erase_if(reading.changes,
+                      [&](const auto& change) { return std::ranges::count(parts, change.field->path) > 0; });
         // It is no chance if the history stays legal for much longer than it did without the key.
         reading.end = static_cast<EventIndex>(std::min<std::uint64_t>(none, 4 * std::uint64_t{likely.end} + 100));
         if (is_cured_by_key(reading)) return reading;
@@ -305,9 +310,12 @@ class Guesses {
       const bool may_refuse = !is_complete && !settings_.given("model-program");
       return may_refuse || field.may_be_refusal || field.kind == OutcomeField::Kind::unsettled;
     });
-    const bool may_lack_keys = !is_complete && verdict_.model != transactions_model;
-    if (const auto found =
-            reading_against_violation(open, may_lack_keys ? possible_keys(unread_) : std::vector<std::string>())) {
+    std::vector<std::string> keys;
+    if (!is_complete && verdict_.model != transactions_model) {
+      keys = possible_keys(unread_);
+      std::ranges::move(possible_joined_keys(unread_), std::back_inserter(keys));
+    }
+    if (const auto found = reading_against_violation(open, keys)) {
       const OtherReading reading = simplified(*found);
       return refusal(reading,
                      fmt::format("a violation shows as the file was read, but not with {}", reading.entries()));
@@ -322,7 +330,7 @@ class Guesses {
 
   [[nodiscard]] Error refusal(const OtherReading& reading, const std::string& difference) const {
     const MappingProposal proposal = completed({.places = {.key = reading.key}}, unread_, context_);
-    std::string question = "whether that field is the key";
+    std::string question = "whether that is the key";
     EventIndex event = history_.invoked(0);
     if (!reading.changes.empty()) {
       const OtherReading::Change& change = reading.changes.front();

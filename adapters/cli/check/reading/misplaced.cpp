@@ -4,6 +4,7 @@
 #include <tuple>
 #include <unordered_set>
 
+#include "history/base/phrases.hpp"
 #include "history/mapping/vocabulary.hpp"
 
 namespace faultline::cli {
@@ -82,13 +83,37 @@ Places best_places(const Columns& arguments, const Columns& results, bool has_ap
   return best_rank.first || name_has_part(best.argument, {"val"}) ? best : Places{};
 }
 
+// The unread fields that every operation has, and whose values repeat. REQUIRES: there is an operation.
+std::vector<std::string> repeating_fields(const FileFields& unread, const Places& places) {
+  const History& history = unread.history();
+  std::map<std::string, std::unordered_set<Value>> columns;
+  for (const auto& [path, value] : unread.of(0)) {
+    const bool is_in_argument = path.starts_with(unread.path_of(mapped::Role::value, "") + ".");
+    const bool is_data = is_in_argument && places.argument.empty() && !name_has_part(path, {"key"});
+    if (!names_circumstance(path) && !is_data && columns.size() < most_columns) columns.try_emplace(path);
+  }
+  for (OperationIndex o = 0; o < history.operation_count() && !columns.empty(); ++o) {
+    const Fields fields = unread.of(o);
+    std::erase_if(columns, [&](const auto& column) {
+      const Value value = field_at(fields, column.first);
+      return mapped::is_blank(value) || value.is_boolean() || value.is_real();
+    });
+    for (auto& [path, values] : columns) values.insert(fields.at(path));
+  }
+  std::vector<std::string> paths;
+  for (const auto& [path, values] : columns) {
+    if (values.size() > 1 && values.size() < history.operation_count()) paths.push_back(path);
+  }
+  return paths;
+}
+
 }  // namespace
 
 Operation operation_with(const FileFields& unread, const Places& places, OperationIndex operation) {
   Operation moved = unread.history().operation(operation);
   if (places.key.empty() && !places.moves_values()) return moved;
   const Fields fields = unread.of(operation);
-  if (!places.key.empty()) moved.key = field_at(fields, places.key);
+  if (!places.key.empty()) moved.key = key_at(unread, places.key, operation);
   if (mapped::may_find_nothing(moved.f)) {
     if (!places.result.empty()) moved.output = field_at(fields, places.result);
   } else if (fields.contains(places.argument)) {
@@ -121,25 +146,42 @@ std::vector<std::string> possible_keys(const FileFields& unread, const Places& p
   const History& history = unread.history();
   if (history.keys().size() > 1 || history.operation_count() == 0 || unread.layout().mapping.tells(mapped::Role::key))
     return {};
-  std::map<std::string, std::unordered_set<Value>> columns;
-  for (const auto& [path, value] : unread.of(0)) {
-    const bool is_in_argument = path.starts_with(unread.path_of(mapped::Role::value, "") + ".");
-    const bool is_data = is_in_argument && places.argument.empty() && !name_has_part(path, {"key"});
-    if (!names_circumstance(path) && !is_data && columns.size() < most_columns) columns.try_emplace(path);
+  return repeating_fields(unread, places);
+}
+
+std::vector<std::string> possible_joined_keys(const FileFields& unread) {
+  constexpr std::size_t most_fields = 6;
+  const History& history = unread.history();
+  const std::string known = unread.path_of(mapped::Role::key, "");
+  const bool is_settled = history.keys().size() > 1 || unread.layout().mapping.tells(mapped::Role::key);
+  if (history.operation_count() == 0 || (known.empty() && is_settled)) return {};
+  std::vector<std::string> fields = repeating_fields(unread, {});
+  std::erase_if(fields, [](const std::string& path) { return path.find('+') != std::string::npos; });
+  fields.resize(std::min(fields.size(), most_fields));
+  std::vector<std::string> keys;
+  for (const std::size_t size : {2U, 3U}) {
+    for (unsigned subset = 1; subset < 1U << fields.size(); ++subset) {
+      std::vector<std::string> parts;
+      for (std::size_t i = 0; i < fields.size(); ++i) {
+        if ((subset >> i & 1U) != 0) parts.push_back(fields[i]);
+      }
+      if (!known.empty()) parts.push_back(known);
+      if (parts.size() == size) keys.push_back(join(parts, "+"));
+    }
   }
-  for (OperationIndex o = 0; o < history.operation_count() && !columns.empty(); ++o) {
-    const Fields fields = unread.of(o);
-    std::erase_if(columns, [&](const auto& column) {
-      const Value value = field_at(fields, column.first);
-      return mapped::is_blank(value) || value.is_boolean() || value.is_real();
-    });
-    for (auto& [path, values] : columns) values.insert(fields.at(path));
+  return keys;
+}
+
+Value key_at(const FileFields& unread, const std::string& path, OperationIndex operation) {
+  const Fields fields = unread.of(operation);
+  if (fields.contains(path)) return fields.at(path);
+  std::vector<Value> parts;
+  for (const std::string& part : split(path, '+')) {
+    const bool is_unread = fields.contains(part);
+    parts.push_back(is_unread ? fields.at(part) : unread.history().key(unread.history().invoked(operation)));
+    if (!is_unread) break;  // The key that was read comes last, and may have parts of its own.
   }
-  std::vector<std::string> paths;
-  for (const auto& [path, values] : columns) {
-    if (values.size() > 1 && values.size() < history.operation_count()) paths.push_back(path);
-  }
-  return paths;
+  return mapped::joined_key(parts);
 }
 
 std::set<std::string> possible_arguments(const FileFields& unread) {

@@ -24,6 +24,12 @@ Places places_of_values(const FileFields& unread);
 // In a history without keys: the fields that every operation has, and whose values repeat.
 std::vector<std::string> possible_keys(const FileFields& unread, const Places& places = {});
 
+// Keys of several fields, such as table+id: up to two such fields beside the key that was read, or else two or three.
+std::vector<std::string> possible_joined_keys(const FileFields& unread);
+
+// The key of the operation by a path from one of these two lists.
+Value key_at(const FileFields& unread, const std::string& path, OperationIndex operation);
+
 // If operations of one name all lack an argument that they need: their unread fields, and those of reads without results.
 std::set<std::string> possible_arguments(const FileFields& unread);
 

@@ -18,6 +18,7 @@ class ProposalWriter {
       : unread_(unread),
         history_(unread.history()),
         proposal_(proposal),
+        key_parts_(mapped::key_parts({.role = mapped::Role::key, .path = proposal.places.key})),
         entries_(unread.layout().mapping.entries),
         ignored_(unread.layout().unread.begin(), unread.layout().unread.end()) {}
 
@@ -26,9 +27,12 @@ class ProposalWriter {
     for (const mapped::Entry& entry : unread_.layout().implied) ignored_.erase(entry.path);
     move_result();
     move_argument();
+    if (!key_parts_.empty())
+      std::erase_if(entries_, [](const mapped::Entry& entry) { return entry.role == Role::key; });
     std::ranges::stable_sort(entries_, {},
                              [](const mapped::Entry& entry) { return std::min(entry.role, Role::invoke); });
     lines_.push_back(mapped::spelled(entries_));
+    write_choice_of_key();
     write_open_fields();
     write_outcomes();
     write_ignored();
@@ -77,9 +81,18 @@ class ProposalWriter {
       replace(Role::result, former);
   }
 
+  void write_choice_of_key() {
+    if (key_parts_.empty()) return;
+    const std::string former = unread_.path_of(Role::key, "");
+    lines_.emplace_back("# Replace FIELD with key in the line that names the whole key, and delete the other line.");
+    lines_.push_back("FIELD=" + mapped::quoted_word(proposal_.places.key));
+    lines_.push_back("FIELD=" + mapped::quoted_word(former.empty() ? std::string(mapped::no_path) : former));
+  }
+
   void write_open_fields() {
     if (proposal_.open_fields.empty()) return;
     lines_.emplace_back("# Replace FIELD with key, value, expected, cas.value or result, or with ignore.");
+    if (proposal_.open_fields.size() > 1) lines_.emplace_back("# A key in two fields is one entry: key=A+B.");
     for (const std::string& path : proposal_.open_fields) lines_.push_back("FIELD=" + mapped::quoted_word(path));
   }
 
@@ -168,6 +181,7 @@ class ProposalWriter {
   const FileFields& unread_;
   const History& history_;
   const MappingProposal& proposal_;
+  const std::vector<std::string> key_parts_;
   std::vector<mapped::Entry> entries_;
   std::set<std::string> ignored_;
   std::vector<std::string> lines_;

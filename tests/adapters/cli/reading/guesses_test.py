@@ -1,4 +1,5 @@
 """`check` says what it has guessed or left out, and its explanations are true."""
+import itertools
 import json
 
 from as_a_user import AsAUser
@@ -24,6 +25,29 @@ class Guesses(AsAUser):
         self.expect('faultline check h.jsonl', 64, r'h.jsonl:2.*cas.OUTCOME.won=false.*ignore=won')
         self.sh('faultline check h.jsonl --fields cas.mismatch.won=false', 1)
         self.sh('faultline check h.jsonl --fields ignore=won')
+
+    def test_a_key_in_several_fields_accuses_nobody_and_either_proposed_key_gets_its_verdict(self) -> None:
+        for names in (('table', 'key'), ('bucket', 'slot'), ('db', 'table', 'key')):
+            keys = [{'key': None} | dict(zip(names, parts)) for parts in itertools.product('ab', repeat=len(names))]
+            rows = [key | {'op': op, field: f'v{n}'} for op, field in (('put', 'value'), ('get', 'result')) for n, key in enumerate(keys)]
+            self.records(*rows)
+            self.expect('faultline check h.jsonl', 64, 'but not with key=' + r'\+'.join(names))
+            lines = self.said.split('--fields FILE:')[1].splitlines()
+            choices = [line for line in lines if 'FIELD=' in line]
+            for name, deleted in (('whole', choices[1]), ('former', choices[0])):
+                self.write(name, '\n'.join(line.replace('FIELD=', 'key=') for line in lines if line != deleted))
+            self.sh('faultline check h.jsonl --fields whole')
+            self.sh('faultline check h.jsonl --fields former', 1)
+            self.records(*rows, rows[0] | {'value': 'new'}, rows[len(keys)])
+            self.expect('faultline check h.jsonl --fields whole', 1, 'a/a stale-read')
+
+    def test_the_parts_of_a_key_stay_apart_and_need_not_be_repeated_in_a_completion(self) -> None:
+        keys = (('a/b', 'c'), ('a', 'b/c'), ('a', 1), ('a', '1'))
+        events = [{'process': 0, 'f': f, 'key': key, 'value': n} | own for f in ('write', 'read') for n, (table, key) in enumerate(keys)
+                  for own in ({'type': 'invoke', 'table': table}, {'type': 'ok'})]
+        self.write('h.jsonl', ''.join(json.dumps(event) + '\n' for event in events))
+        self.assertEqual(json.loads(self.sh('faultline check h.jsonl --json --fields key=table+key'))['keys'], 4)
+        self.expect('faultline check h.jsonl --fields key=tabel+key', 64, 'tabel')
 
     def test_a_word_in_the_result_may_be_a_refusal(self):
         self.records(PUT, cas('z', 'q', result='lost'), GET)
