@@ -63,7 +63,11 @@ class CauseNamer {
     std::map<Group, int> attempts;
     for (const Burst& burst : bursts_) {
       if (leaders_.contains(group_of(burst)) || ++attempts[group_of(burst)] > most_attempts) continue;
-      if (auto proof = proof_for(burst)) leaders_.emplace(group_of(burst), described(std::move(*proof), burst));
+      auto proof = proof_for(burst);
+      if (!proof) continue;
+      const bool is_only_inversion = class_of(*proof, burst) != class_of_cause(*proof, burst);
+      const auto stale = is_only_inversion ? stale_read_like(burst) : std::nullopt;
+      leaders_.emplace(group_of(burst), stale ? *stale : described(std::move(*proof), burst));
     }
   }
 
@@ -129,7 +133,37 @@ class CauseNamer {
     return best;
   }
 
+  // The first read with the same cause that has missed an acknowledged write, if that can be proved.
+  [[nodiscard]] std::optional<Anomaly> stale_read_like(const Burst& first) const {
+    const auto fits = [&](const WrongRead* wrong) {
+      if (wrong->acknowledged == none || !is_plain_read(history_, wrong->read)) return false;
+      return !first.circumstance ||
+             std::ranges::count(circumstances_of(history_, roles_, losses_, *wrong), *first.circumstance) > 0;
+    };
+    for (const Burst& burst : bursts_) {
+      if (group_of(burst) != group_of(first)) continue;
+      const auto stale = std::ranges::find_if(burst.reads, fits);
+      if (stale == burst.reads.end()) continue;
+      const Burst rest{.reads = {stale, burst.reads.end()}, .circumstance = burst.circumstance};
+      auto proof = proof_for(rest);
+      if (!proof) break;
+      return described(std::move(*proof), rest);
+    }
+    return std::nullopt;
+  }
+
+  // An inversion is called stale only if its own read has missed an acknowledged write in the recorded history.
   [[nodiscard]] std::string class_of(const Anomaly& anomaly, const Burst& burst) const {
+    const auto shows_it_stale = [&](const WrongRead& wrong) {
+      return wrong.read == anomaly.culprit && wrong.acknowledged != none;
+    };
+    if (anomaly.name == "inversion" && !burst.is_loss && std::ranges::none_of(reads_.wrong, shows_it_stale))
+      return anomaly.name;
+    return class_of_cause(anomaly, burst);
+  }
+
+  // The class under which all anomalies of the burst's cause are filed.
+  [[nodiscard]] std::string class_of_cause(const Anomaly& anomaly, const Burst& burst) const {
     if (burst.is_loss) return anomaly.name == "lost-element" ? anomaly.name : "lost-write";
     if (!is_about_missed_write(anomaly)) return anomaly.name;
     if (anomaly.name == "lost-write" || burst.circumstance) return "stale-read";
@@ -203,8 +237,10 @@ class CauseNamer {
       if (!sentence.empty()) anomaly.sentence = sentence + " " + anomaly.sentence;
     };
     const WrongRead& wrong = burst.first();
+    std::string cause = burst.cause(history_);
+    if (cause.empty()) cause = class_of_cause(anomaly, burst);
     anomaly.name = class_of(anomaly, burst);
-    if (const std::string cause = burst.cause(history_); cause != anomaly.name) anomaly.cause = cause;
+    if (cause != anomaly.name) anomaly.cause = cause;
     if (burst.circumstance) prepend(circumstance_sentence(history_, roles_, losses_, wrong, *burst.circumstance));
     prepend(fault_sentence(burst));
     if (anomaly.name == "lost-element" && anomaly.contradicted == wrong.missed && is_shown_later(history_, wrong))

@@ -150,6 +150,21 @@ TEST(AnomalyCause, AReadThatIsBarelyStaleIsToldWithTheClearestOne) {
   EXPECT_TRUE(has_words(cluster.wait().read("n1", 1).sentence(), "into the run, is stale by 3")) << cluster.sentence();
 }
 
+TEST(AnomalyCause, AnInversionIsNotCalledStaleAndGivesWayToAReadThatIs) {
+  for (const bool has_probe : {false, true}) {
+    ScriptedCluster cluster("register", has_probe);
+    cluster.write("n1", 1).ask("n1", "write", 2, EventType::info).read("n1", 2).read("n2", 1);
+    EXPECT_EQ(cluster.report().verdict.value().anomalies.at(0).name, "inversion");
+
+    cluster.use_key("y").write("n1", 1).write("n1", 2).read("n2", 1);
+    const std::vector<Anomaly> anomalies = cluster.report().verdict.value().anomalies;
+    EXPECT_EQ(anomalies.at(0).key, Value("y"));
+    EXPECT_EQ(anomalies.at(0).name, "stale-read");
+    EXPECT_EQ(anomalies.at(1).name, "inversion");
+    EXPECT_EQ(cluster.causes(), Causes{has_probe ? "follower" : "stale-read"});
+  }
+}
+
 TEST(AnomalyCause, AHealthyFailoverHasNone) {
   ScriptedCluster cluster;
   cluster.write("n1", 1).elect("n2", 2, {"n3"}).write("n2", 2).restart({"n1"}, 2).read_everywhere(2);
