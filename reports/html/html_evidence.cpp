@@ -9,6 +9,7 @@
 #include "facts.hpp"
 #include "html_parts.hpp"
 #include "pictures/timeline_svg.hpp"
+#include "prefix_caveat.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -75,7 +76,7 @@ void write_steps(HtmlWriter& html, const History& history, const Anomaly& anomal
   const bool with_key = anomaly.key.is_list();
   html.open("div", {{"class", "table"}}).open("table").open("thead").open("tr");
   html.element("th", {{"scope", "col"}, {"class", "n"}}, "#").element("th", {{"scope", "col"}}, "operation");
-  html.element("th", {{"scope", "col"}}, "state after").close("tr").close("thead").open("tbody");
+  html.element("th", {{"scope", "col"}}, "state in this order").close("tr").close("thead").open("tbody");
   for (std::size_t i = from; i < to; ++i) {
     const PrefixStep& step = anomaly.prefix[i];
     if (step.operation >= history.operation_count()) continue;
@@ -233,6 +234,7 @@ void write_evidence(HtmlWriter& html, const History& history, const Anomaly& ano
       .text(fmt::format("· {} of {}, then stuck", placed, core.size()))
       .close("span")
       .close(heading_tag);
+  html.element("p", {}, prefix_caveat(history, anomaly));
   write_prefix(html, history, anomaly);
   write_candidates(html, history, anomaly);
   html.close("section").close("div").line_break();

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "escapes.hpp"
+#include "prefix_caveat.hpp"
 #include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
@@ -44,7 +45,7 @@ std::string prefix_lines(const ReportInput& input, const Anomaly& anomaly) {
     text +=
         fmt::format("{} {} : {}\n", candidate.legal ? "?" : "✗", operation(candidate.operation), spoken(candidate.why));
   }
-  return text;
+  return text.empty() ? text : text + prefix_caveat(*input.history, anomaly) + "\n";
 }
 
 // Keeps the line breaks of a text made of lines, each of them harmless.

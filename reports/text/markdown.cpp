@@ -9,6 +9,7 @@
 
 #include "escapes.hpp"
 #include "facts.hpp"
+#include "prefix_caveat.hpp"
 #include "properties/property_list.hpp"
 #include "run/goal_list.hpp"
 #include "story.hpp"
@@ -36,9 +37,9 @@ std::string operation_cell(const History& history, OperationIndex operation, boo
 
 std::string prefix_table(const History& history, const Anomaly& anomaly) {
   const bool with_key = anomaly.key.is_list();
-  std::string text;
+  std::string text = prefix_caveat(history, anomaly) + "\n\n";
   const std::size_t skipped = anomaly.prefix.size() - std::min(anomaly.prefix.size(), max_rows);
-  text += "| # | operation | state after |\n|---|---|---|\n";
+  text += "| # | operation | state in this order |\n|---|---|---|\n";
   if (skipped > 0) text += "| | " + prose(counted(skipped, "earlier step")) + " | |\n";
   for (std::size_t i = skipped; i < anomaly.prefix.size(); ++i) {
     const PrefixStep& step = anomaly.prefix[i];

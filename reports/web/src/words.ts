@@ -78,11 +78,11 @@ export function details(d: Data, o: number): Detail[] {
   const anomaly = d.header.anomalies[which]!;
   const place = anomaly.prefix.findIndex(step => step[0] === o);
   if (place >= 0) {
-    add('state before', place > 0 ? anomaly.prefix[place - 1]![1] : 'initial');
-    add('state after', anomaly.prefix[place]![1]);
+    add('in the counterexample, before', place > 0 ? anomaly.prefix[place - 1]![1] : 'initial');
+    add('in the counterexample, after', anomaly.prefix[place]![1]);
     add('role', `step ${place + 1} of the longest legal prefix`);
   } else if (d.mark[o] === UNPLACEABLE) {
-    add('state before', anomaly.prefix.length > 0 ? anomaly.prefix[anomaly.prefix.length - 1]![1] : 'initial');
+    add('in the counterexample, before', anomaly.prefix.length > 0 ? anomaly.prefix[anomaly.prefix.length - 1]![1] : 'initial');
     add('role', 'cannot be linearized');
   } else {
     add('role', d.mark[o] === CONTEXT ? 'context of the counterexample' : 'part of the counterexample');
