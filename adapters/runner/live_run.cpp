@@ -5,6 +5,7 @@
 #include <faultline/live/live_world.hpp>
 #include <faultline/raft_invariants.hpp>
 #include <faultline/story.hpp>
+#include <faultline/tested.hpp>
 #include <faultline/text.hpp>
 
 #include <fmt/format.h>
@@ -157,13 +158,13 @@ class LiveRun {
     return recovery;
   }
 
-  // Only a violation is worth the wait: a history that is undecided now would stay so.
+  // Replicas that differ only in indeterminate updates leave the history undecided, and may still converge.
   [[nodiscard]] bool has_converged(const History& history) const {
     CheckOptions options{.consistency = config_.check.consistency};
     options.explain = false;
     options.cancelled = [] { return interrupts() > 0; };
     const auto verdict = check(history, config_.workload.model, options);
-    return !verdict || verdict.value().kind != VerdictKind::invalid;
+    return !verdict || searched(verdict.value()) == VerdictKind::valid;
   }
 
   // What the target has observed since the last call, as notes.

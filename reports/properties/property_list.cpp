@@ -62,7 +62,7 @@ void add_history_verdict(std::vector<Property>& list, const ReportInput& input) 
                                       .unit = "operation"};
   const auto durability = std::ranges::find(list, "durability", &Property::id);
   if (durability == list.end() || is_valid) return;
-  durability->count = 0;
+  durability->count = durability->attempts = 0;
   durability->lack = "only a consistent history can show that";
 }
 

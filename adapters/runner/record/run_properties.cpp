@@ -115,8 +115,11 @@ void add_keys_read_back(Property& property, const RunConfig& config, const Histo
     };
     while (after_writes > 0 && !begins_write(history.event(after_writes - 1))) --after_writes;
     const UnreadKeys unread = unread_keys(config.workload, history, after_writes);
-    property.count = unread.written - unread.count;
-    property.attempts = unread.written;
+    if (unread.count > 0) {
+      property.lack = fmt::format("{} of {} written keys were not read at the end", unread.count, unread.written);
+      return;
+    }
+    property.count = property.attempts = unread.written;
     property.evidence = "read back at the end";
   }
 }

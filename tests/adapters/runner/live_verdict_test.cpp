@@ -175,5 +175,32 @@ TEST(LiveVerdict, AnAuditThatFailsWithoutABrokenPromiseIsUndecided) {
   }
 }
 
+// The row in verdict.json of a run that writes 1 to the keys 0 and 1, and then gets these results from them.
+Property durability_after(const std::vector<int>& results) {
+  History history;
+  const auto perform = [&](const char* f, int key, int value) {
+    for (const EventType type : {EventType::invoke, EventType::ok})
+      EXPECT_TRUE(history.append({.type = type, .process = 0, .f = f, .key = key, .value = value}).ok());
+  };
+  for (const int key : {0, 1}) perform("write", key, 1);
+  for (int key = 0; const int result : results) perform("read", key++, result);
+  const RunConfig config{.workload = find_workload("register").value()};
+  ReportInput input{.history = &history, .verdict = check(history, config.workload.model, {}).value()};
+  input.properties = run_properties(config, history, {});
+  const std::vector<Property> list = read_properties(render_verdict_json(input));
+  return *std::ranges::find(list, "durability", &Property::id);
+}
+
+TEST(Durability, HoldsOnlyIfEveryKeyWasReadBackAndAHuntCountsOnlySuchRuns) {
+  EXPECT_EQ(durability_after({1, 1}).state(), Property::State::held);
+  EXPECT_EQ(durability_after({1}).state(), Property::State::not_tested);
+  EXPECT_EQ(durability_after({1}).lack, "1 of 2 written keys were not read at the end");
+  std::vector<Property> sum;
+  for (const Property& run : {durability_after({1, 1}), durability_after({1}), durability_after({1, 7})})
+    add_property(sum, run);
+  EXPECT_EQ(sum.front().count, 2U);
+  EXPECT_EQ(sum.front().attempts, 2U);
+}
+
 }  // namespace
 }  // namespace faultline::runner
