@@ -225,6 +225,7 @@ class LiveRun {
       target_.observe_now();
       target_.examine_stuck_nodes(system_events(result.history));
     }
+    probes_.was_interrupted = interrupts() > 0;
     if (compares_running_members())
       console_.note(fmt::format("{}: {}", live::replica_summary_key, target_.describe().at(live::replica_summary_key)));
     const Instant now = world.now();

@@ -18,8 +18,11 @@ TestGoal goal_with_count(TestGoal::Area area, const char* name, std::uint64_t co
   return {area, name, std::max<std::uint64_t>(count, 1), count, count == 0 ? why_none : ""};
 }
 
-std::string why_recovery_is_unknown(const ProbeRecord& record) {
-  if (!record.has_probed_recovery) return "too few nodes came back";
+std::string why_recovery_is_unknown(const History& history, const ProbeRecord& record) {
+  if (!record.has_probed_recovery) {
+    const bool lacks_nodes = !system_events(history, SystemEvent::Kind::restart_failed).empty();
+    return record.why_unchecked(lacks_nodes ? "too few nodes came back" : "the run ended before that check");
+  }
   const bool was_served = record.before_faults.writes != Availability::Level::nowhere;
   return was_served ? "" : "its write did not succeed even before the faults";
 }
@@ -86,17 +89,18 @@ std::vector<TestGoal> probe_goals(const RunConfig& config, const History& histor
   using enum TestGoal::Area;
   const SystemConfig& system = config.system;
   const std::vector<SystemEvent> samples = system_events(history, SystemEvent::Kind::status);
-  const std::string unrecovered = why_recovery_is_unknown(record);
+  const std::string unrecovered = why_recovery_is_unknown(history, record);
   std::vector<TestGoal> goals{goal_with_count(probe, "recovery", unrecovered.empty() ? 1 : 0, unrecovered)};
   if (has_status_probe(system))
     goals.push_back(goal_with_count(probe, "status", samples.size(), "no node answered the probe"));
   if (record.can_compare_members) {
     goals.push_back(goal_with_count(probe, "member comparison", record.has_compared_members ? 1 : 0,
-                                    "too few members were sound and answered at the end"));
+                                    record.why_unchecked("too few members were sound and answered at the end")));
   }
   if (system.description && !system.description->checks.empty() && !system.is_running()) {
     const std::size_t checks = record.has_checked_final_state ? system.description->checks.size() : 0;
-    goals.push_back(goal_with_count(probe, "check commands", checks, "the cluster had not recovered"));
+    goals.push_back(
+        goal_with_count(probe, "check commands", checks, record.why_unchecked("the cluster had not recovered")));
   }
   if (const auto redirects = system.description ? goal_of_redirects(history) : std::nullopt)
     goals.push_back(*redirects);

@@ -19,6 +19,12 @@ struct ProbeRecord {
   std::vector<TestGoal> of_deployment = {};  // the command, actions, marks, and members that were not examined
   std::vector<Property> of_deployment_properties = {};  // they come first, and replace those with their ids
   std::string effect = {};
+  bool was_interrupted = false;
+
+  // Why a check at the end of the run has no evidence. The cluster is not to blame for an interrupt.
+  [[nodiscard]] std::string why_unchecked(const char* otherwise) const {
+    return was_interrupted ? "the run was interrupted" : otherwise;
+  }
 };
 
 std::vector<TestGoal> probe_goals(const RunConfig& config, const History& history, const ProbeRecord& record);

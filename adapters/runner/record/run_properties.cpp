@@ -40,11 +40,12 @@ Property stated_failover(const RunConfig& config) {
 }
 
 // The properties that only a status probe can show.
-std::vector<Property> stated_by_status(const SystemConfig& system) {
+std::vector<Property> stated_by_status(const SystemConfig& system, const ProbeRecord& record) {
   const auto status = system.description ? system.description->node.status.value_or(systems::StatusDescription())
                                          : systems::StatusDescription();
   const auto lack = [&](bool is_described, const char* fields, const char* otherwise) {
-    return is_described || !system.description ? otherwise : fmt::format("add {} to [node] status", fields);
+    return is_described || !system.description ? record.why_unchecked(otherwise)
+                                               : fmt::format("add {} to [node] status", fields);
   };
   const bool has_positions = !status.role.empty() && !(status.applied.empty() && status.commit.empty());
   const bool has_terms = !status.term.empty() || !status.log.empty();
@@ -63,7 +64,7 @@ bool can_show_lost_writes(const RunConfig& config) {
   return level.empty() || level == "linearizable" || is_counted || only_converges(config.workload);
 }
 
-std::vector<Property> stated_properties(const RunConfig& config) {
+std::vector<Property> stated_properties(const RunConfig& config, const ProbeRecord& record) {
   const SystemConfig& system = config.system;
   const Objects objects = config.workload.objects;
   std::vector<Property> list{usual_property("consistency")};
@@ -77,13 +78,14 @@ std::vector<Property> stated_properties(const RunConfig& config) {
     list.back().claim = "No outage is longer than " + to_text(*limit);
     list.back().is_required = true;
   }
-  list.push_back(stated("recovery", "time", "the recovery check at the end did not succeed"));
+  list.push_back(stated("recovery", "time", record.why_unchecked("the recovery check at the end did not succeed")));
   list.back().claim = "A healed cluster serves within " + to_text(system.recovery_limit);
   if (system.is_running()) return list;
   list.push_back(stated("crashes", "node", ""));
-  if (system.nodes > 1 && !system.maelstrom) std::ranges::move(stated_by_status(system), std::back_inserter(list));
+  if (system.nodes > 1 && !system.maelstrom)
+    std::ranges::move(stated_by_status(system, record), std::back_inserter(list));
   if (system.description && !system.description->checks.empty())
-    list.push_back(stated("assertions", "command", "the cluster had not recovered"));
+    list.push_back(stated("assertions", "command", record.why_unchecked("the cluster had not recovered")));
   if (config.faults.has_episodes())
     list.push_back(stated("episodes", "episode", "none came to its end; give it more time"));
   if (!config.faults.packages.empty()) list.push_back(stated("faults", "fault", "none had an effect"));
@@ -206,7 +208,7 @@ void show_nodes(service::ServiceWatch& watch, const std::vector<NodeView>& views
 
 std::vector<Property> run_properties(const RunConfig& config, const History& history, const ProbeRecord& record) {
   const std::vector<SystemEvent> waits = system_events(history, SystemEvent::Kind::expectation);
-  std::vector<Property> own = stated_properties(config);
+  std::vector<Property> own = stated_properties(config, record);
   own.push_back(stated("operations", "operation", "none succeeded"));
   own.push_back(usual_property("observation"));
   std::vector<Property> list = record.of_deployment_properties;

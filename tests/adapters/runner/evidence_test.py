@@ -239,3 +239,12 @@ class Watches(WithStore):
         for gateway.mode, error in (('silent', 'their streams stayed silent'), ('ends', 'the server ended the stream')):
             self.expect(f'{run} http://127.0.0.1:{gateway.server_port}', 2, f'no watch delivered an event: {error}')
             self.expect('faultline check runs/latest/history.jsonl', 0, '✓ Revisions are consistent.*not tested: watch')
+
+
+class Interrupt(AsAUser):
+    def test_the_checks_that_an_interrupt_prevents_are_not_blamed_on_the_nodes(self) -> None:
+        self.sh('faultline run --nemesis none --rate 50/s --time-limit 10m & '
+                """until grep -qs '"ok"' runs/*/*/history.jsonl; do sleep 0.1; kill -0 $!; done; kill $!; wait""")
+        summary = self.read('runs/latest/summary.md')
+        self.assertRegex(summary, 'A healed cluster serves.*the run was interrupted')
+        self.assertNotRegex(summary, 'too few|did not succeed')
