@@ -108,7 +108,8 @@ std::string plan_text(const runner::RunConfig& config, runner::ActionsFile::Word
   std::vector<std::string> lines =
       split(deployment.command.empty() ? deployment.actions.plan(wording) : "\n  " + deployment.command, '\n');
   std::ranges::transform(lines, lines.begin(), runner::shown_line);
-  return fmt::format("While it tests {}, faultline executes:{}", join(config.system.access.urls, ","),
+  const char* const line_break = wording == runner::ActionsFile::Wording::shown ? "\n" : "";
+  return fmt::format("While it tests {}, faultline executes:{}{}", join(config.system.access.urls, ","), line_break,
                      join(lines, "\n"));
 }
 

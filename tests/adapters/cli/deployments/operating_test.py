@@ -2,8 +2,9 @@
 import hashlib
 import json
 import shutil
+import socket
 
-from as_a_user import ROOT, AsAUser, free_port, needs_root
+from as_a_user import ROOT, AsAUser, needs_root
 from running_etcd import ALL, ONE, RunningEtcd
 
 SYSTEMCTL = '--actions-file systemctl --with user=root,unit=etcd --time-limit 1s'
@@ -36,8 +37,10 @@ class Options(AsAUser):
 
     def test_an_undo_without_a_wait_is_shown_without_a_time_and_keeps_the_consent_of_version_0_3(self) -> None:
         self.write('own.toml', '[actions.a]\nrun = "true"\nundo = "true"')
-        endpoint = f'127.0.0.1:{free_port()}'
-        plan = f'While it tests {endpoint}, faultline executes:\n  a (on: any):\n      true\n  and after 0 ns:\n      true'
+        refusing = self.enterContext(socket.socket())
+        refusing.bind(('127.0.0.1', 0))
+        endpoint = f'127.0.0.1:{refusing.getsockname()[1]}'
+        plan = f'While it tests {endpoint}, faultline executes:  a (on: any):\n      true\n  and after 0 ns:\n      true'
         run = f'faultline run --endpoints {endpoint} --actions-file own.toml'
         self.expect(run, 64, 'need your consent')
         self.write(f'state/agreed/{hashlib.sha256(plan.encode()).hexdigest()}', plan)
