@@ -95,6 +95,27 @@ TEST(VerdictVerification, ConfirmsAViolationByItsCore) {
   EXPECT_EQ(verified(history, verdict).outcome, Verification::Outcome::confirmed);
 }
 
+TEST(Explaining, LeavesOutAPrefixThatIsHardToFindOnceItIsOverdue) {
+  constexpr int writers = 9;
+  History history;
+  std::vector<OperationIndex> writes;
+  writes.reserve(writers);
+  for (int writer = 0; writer < writers; ++writer) writes.push_back(history.invoke(writer, "write", writer));
+  for (const OperationIndex write : writes) history.ok(write);
+  history.ok(history.invoke(0, "read"), writers);
+  const auto prefix_without_time = [&](bool is_brief) {
+    CheckOptions options;
+    Duration now{};
+    options.threads = 1;
+    options.elapsed = [&now] { return now += std::chrono::microseconds(1); };
+    options.explain_limit = {};
+    options.explain_briefly = is_brief;
+    return check(history, "register", options).value().anomalies.at(0).prefix;
+  };
+  EXPECT_EQ(std::ssize(prefix_without_time(false)), writers);
+  EXPECT_TRUE(prefix_without_time(true).empty());
+}
+
 TEST(VerdictVerification, ConfirmsNothingWhenTheTimeIsUp) {
   for (const std::string_view model : {"register", "fifo-queue"}) {
     const History history = of(model, 1, 10'000);
