@@ -164,7 +164,10 @@ class Guesses {
       return entry.is_given || (!has_records && entry.path == name_of(entry.role));
     };
     const auto has_entry = [&](const std::string& path) {
-      return std::ranges::count(layout_.mapping.entries, path, &mapped::Entry::path) > 0;
+      // Two entries for the key are alternatives. If the second stays unread, both may have been meant as its parts.
+      return std::ranges::any_of(layout_.mapping.entries, [&](const mapped::Entry& entry) {
+        return entry.path == path && entry.role != mapped::Role::key;
+      });
     };
     return std::ranges::all_of(layout_.mapping.entries, is_stated) && std::ranges::all_of(layout_.unread, has_entry);
   }

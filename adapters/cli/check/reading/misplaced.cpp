@@ -152,8 +152,8 @@ std::vector<std::string> possible_keys(const FileFields& unread, const Places& p
 std::vector<std::string> possible_joined_keys(const FileFields& unread) {
   constexpr std::size_t most_fields = 6;
   const History& history = unread.history();
-  const std::string known = unread.path_of(mapped::Role::key, "");
   const bool is_settled = history.keys().size() > 1 || unread.layout().mapping.tells(mapped::Role::key);
+  const std::string known = is_settled ? unread.path_of(mapped::Role::key, "") : "";
   if (history.operation_count() == 0 || (known.empty() && is_settled)) return {};
   std::vector<std::string> fields = repeating_fields(unread, {});
   std::erase_if(fields, [](const std::string& path) { return path.find('+') != std::string::npos; });

@@ -38,6 +38,8 @@ class Guesses(AsAUser):
                 self.write(name, '\n'.join(line.replace('FIELD=', 'key=') for line in lines if line != deleted))
             self.sh('faultline check h.jsonl --fields whole')
             self.sh('faultline check h.jsonl --fields former', 1)
+            alternatives = ','.join(f'key={name}' for name in names)
+            self.sh(f'faultline check h.jsonl --fields call=call,return=return,process=client,f=op,value=value,result=result,{alternatives}', 64)
             self.records(*rows, rows[0] | {'value': 'new'}, rows[len(keys)])
             self.expect('faultline check h.jsonl --fields whole', 1, 'a/a stale-read')
 
@@ -48,6 +50,11 @@ class Guesses(AsAUser):
         self.write('h.jsonl', ''.join(json.dumps(event) + '\n' for event in events))
         self.assertEqual(json.loads(self.sh('faultline check h.jsonl --json --fields key=table+key'))['keys'], 4)
         self.expect('faultline check h.jsonl --fields key=tabel+key', 64, 'tabel')
+
+    def test_the_states_of_a_shrunk_history_are_not_shown_as_the_recorded_ones(self) -> None:
+        self.events(*[(kind, 0, f, value) for f, value in (('add', 1), ('add', 1), ('read', 5)) for kind in ('invoke', 'ok')])
+        self.sh('faultline check h.jsonl --model counter --report page.html', 1)
+        self.assertIn('counterexample alone, with 2 acknowledged operations taken as optional', self.read('page.html'))
 
     def test_a_word_in_the_result_may_be_a_refusal(self):
         self.records(PUT, cas('z', 'q', result='lost'), GET)
