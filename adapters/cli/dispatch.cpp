@@ -65,6 +65,10 @@ int dispatch(const std::vector<std::string>& words, const Commands& commands) {
     return usage_exit;
   }
   const std::string& word = words[0];
+  if (word == "help" && words.size() > 1 && !words[1].starts_with('-')) {
+    const VerbSpec* topic = find_verb(words[1]);
+    return topic ? print(help_text(*topic)) : unknown_verb(words[1]);
+  }
   if (word == "--help" || word == "-h" || word == "help") return print(help_text());
   if (word == "--man") return print(man_page());
   if (word == "--version") {

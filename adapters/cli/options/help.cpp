@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "help_layout.hpp"
 #include "options.hpp"
 #include "units.hpp"
 
@@ -61,11 +62,50 @@ std::string explained(std::string_view term, std::string_view meaning, std::size
 
 constexpr std::size_t option_indent = 26;
 
-std::string option_lines(std::span<const OptionSpec> options) {
-  std::string out;
-  for (const auto& [names, option] : entries_of(options))
-    out += explained(names, description_of(*option), option_indent);
+std::string option_section(std::string_view heading, const std::vector<Entry>& entries) {
+  if (entries.empty()) return {};
+  std::string out = fmt::format("\n{}:\n", heading);
+  for (const auto& [names, option] : entries) out += explained(names, description_of(*option), option_indent);
   return out;
+}
+
+// --set is in no table, because it is no key of a configuration.
+std::vector<OptionSpec> options_with_set(const VerbSpec& verb) {
+  std::vector<OptionSpec> options = verb.options;
+  const auto add_set = [&](std::string_view placeholder, const char* help) {
+    options.push_back({"set", OptionKind::text, placeholder, "", help, ""});
+  };
+  if (verb.name == "run" || verb.name == "hunt") {
+    add_set("KEY=VALUE",
+            "set a configuration key, such as nemesis.pause.interval=5s, or a parameter of the description; "
+            "`faultline reference settings` lists the keys");
+  } else if (verb.name == "replay") {
+    add_set("KEY=VALUE", "change an option or a parameter of the recorded run");
+  } else if (verb.name == "doctor" || verb.name == "suite") {
+    add_set("NAME=VALUE", "set a parameter of the description");
+  }
+  return options;
+}
+
+std::string grouped_options(const VerbSpec& verb, const std::vector<OptionGroup>& groups) {
+  std::vector<OptionSpec> options = options_with_set(verb);
+  // The end of the help explains each fault.
+  for (OptionSpec& option : options) {
+    if (option.placeholder == "FAULTS") option.choices.clear();
+  }
+  std::vector<Entry> remaining = entries_of(options);
+  std::string out;
+  for (const OptionGroup& group : groups) {
+    std::vector<Entry> members;
+    for (const std::string& name : split(group.names, ' ')) {
+      const auto entry = std::ranges::find_if(remaining, [&](const Entry& one) { return one.first->name == name; });
+      if (entry == remaining.end()) continue;
+      members.push_back(*entry);
+      remaining.erase(entry);
+    }
+    out += option_section(group.heading, members);
+  }
+  return out + option_section(groups.empty() ? "Options" : "Other options", remaining);
 }
 
 // The workloads or packages of faults that the verb has, each as `entry` writes it, under the heading.
@@ -142,30 +182,24 @@ std::string help_text() {
   std::string out =
       "Faultline injects faults into distributed systems, and checks their histories for linearizability.\n\n";
   out += "  faultline run --time-limit 30s          three nodes, faults, a verdict and a report\n";
+  out += "  faultline init mykv                     begin a test of your own system\n";
+  out += "  faultline hunt --system mykv            look for its bugs, unattended\n";
   out += "  faultline check history.jsonl           check a history that was recorded elsewhere\n\nSubcommands:\n";
   for (const VerbSpec& verb : verbs()) out += fmt::format("  {:<10} {}\n", verb.name, verb.summary);
-  out += "\n`faultline SUBCOMMAND --help` lists its options. Also: --version, --man, --completion bash|zsh|fish\n";
+  out += "\n`faultline help SUBCOMMAND` lists its options. Also: --version, --man, --completion bash|zsh|fish\n";
   return out + fmt::format("Exit codes: {}\n", exit_code_list());
 }
 
 std::string help_text(const VerbSpec& verb) {
-  std::string out = fmt::format("  {}\n\n{}\n\nusage: faultline {} {} [options]\n\n", verb.example, verb.summary,
-                                verb.name, verb.arguments);
-  out += option_lines(verb.options);
-  if (verb.name == "run" || verb.name == "hunt") {
-    out += explained("--set KEY=VALUE",
-                     "set a configuration key, such as nemesis.pause.interval=5s, or a parameter of the description; "
-                     "`faultline reference settings` lists the keys",
-                     option_indent);
-  } else if (verb.name == "replay") {
-    out += explained("--set KEY=VALUE", "change an option or a parameter of the recorded run", option_indent);
-  } else if (verb.name == "doctor" || verb.name == "suite") {
-    out += explained("--set NAME=VALUE", "set a parameter of the description", option_indent);
-  }
-  out += "\n" + option_lines(common_options());
+  const HelpLayout layout = help_layout(verb.name);
+  std::string out = fmt::format("  {}\n      {}\n", verb.example, verb.summary);
+  for (const auto& [purpose, command] : layout.examples) out += fmt::format("  {}\n      {}\n", command, purpose);
+  out += fmt::format("\nusage: faultline {}{}{} [options]\n", verb.name, verb.arguments.empty() ? "" : " ",
+                     verb.arguments);
+  out += grouped_options(verb, layout.groups) + option_section("Output", entries_of(common_options()));
   const auto line = [](std::string_view name, std::string_view meaning) { return explained(name, meaning, 15); };
   out += choices_explained(find_option(verb, "workload"), "\nWorkloads:\n", workloads(), line);
-  out += choices_explained(find_option(verb, "nemesis"), "\nFaults:\n", packages(), line);
+  out += choices_explained(find_option(verb, "nemesis"), "\nFaults (or `none`):\n", packages(), line);
   return out + fmt::format("\nExit codes: {}\n", exit_code_list());
 }
 

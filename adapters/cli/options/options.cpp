@@ -522,7 +522,7 @@ const std::vector<VerbSpec>& verb_table() {
       {"init", "[NAME]", "write a description and a client for your own system, ready to run",
        "faultline init mykv --client python", 0, 1, init_options()},
       {"doctor", "", "check what this machine supports, or test a description and its client",
-       "faultline doctor --heal", 0, 0, doctor_options()},
+       "faultline doctor --system mykv", 0, 0, doctor_options()},
       {"uninstall",
        "",
        "remove the agent and the uploads from remote nodes",

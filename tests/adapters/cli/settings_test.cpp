@@ -1,4 +1,5 @@
 #include "adapters/cli/options/settings.hpp"
+#include "adapters/cli/options/help_layout.hpp"
 #include "adapters/cli/options/units.hpp"
 
 #include <gtest/gtest.h>
@@ -114,6 +115,33 @@ TEST_F(SettingsTest, EveryVerbsHelpFitsAHundredColumnsAndStartsWithAnExample) {
       EXPECT_LE(std::ranges::count_if(line, [](char c) { return (c & 0xC0) != 0x80; }), 100) << line;
     EXPECT_EQ(help.find("\n  pause         pauses daemons") != help.npos, find_option(verb, "nemesis") != nullptr);
     EXPECT_TRUE(help.starts_with("  faultline ")) << verb.name;
+  }
+}
+
+TEST_F(SettingsTest, HelpListsEachOptionOnceAndGroupsThemWhereTheyAreMany) {
+  for (const VerbSpec& verb : verbs()) {
+    const std::string help = help_text(verb);
+    EXPECT_EQ(help.find("Other options"), help.npos) << verb.name;
+    EXPECT_TRUE(verb.options.size() <= 10 || help.find("[options]\n\nCommon options:") != help.npos) << verb.name;
+    for (const OptionSpec& option : verb.options) {
+      const std::string entry = (option.help.empty() ? ", --" : "\n  --") + std::string(option.name) + " ";
+      EXPECT_NE(help.find(entry), help.npos) << verb.name << entry;
+      EXPECT_EQ(help.find(entry), help.rfind(entry)) << verb.name << entry;
+    }
+    for (const OptionGroup& group : help_layout(verb.name).groups) {
+      for (const std::string& name : split(group.names, ' '))
+        EXPECT_TRUE(name == "set" || find_option(verb, name) != nullptr) << verb.name << " --" << name;
+    }
+  }
+}
+
+TEST_F(SettingsTest, TheExamplesOfTheHelpAreValidCommandLines) {
+  for (const VerbSpec& verb : verbs()) {
+    for (const HelpExample& example : help_layout(verb.name).examples) {
+      const std::vector<std::string> words = split(example.command, ' ');
+      EXPECT_EQ(words.at(1), verb.name);
+      EXPECT_TRUE(Settings::parse(verb, {words.begin() + 2, words.end()}).ok()) << example.command;
+    }
   }
 }
 
