@@ -13,6 +13,7 @@
 #include "ledger/findings_table.hpp"
 #include "ledger/run_options.hpp"
 #include "ledger/triage.hpp"
+#include "moved_pages.hpp"
 
 namespace faultline::campaign {
 
@@ -57,9 +58,10 @@ struct Times {
 // Each as far as it goes; the first problem.
 Result<void> write_pages(const fs::path& out, const Matrix& matrix, const CampaignReport& report,
                          const std::vector<std::string>& lines) {
+  const CampaignReport for_ci = with_relative_commands(report);
   const std::vector<std::pair<const char*, std::string>> files{
-      {"campaign.json", result_json(matrix, report, lines)}, {"junit.xml", render_campaign_junit(report)},
-      {"summary.md", render_campaign_markdown(report)},      {"annotations.txt", render_campaign_annotations(report)},
+      {"campaign.json", result_json(matrix, report, lines)}, {"junit.xml", render_campaign_junit(for_ci)},
+      {"summary.md", render_campaign_markdown(for_ci)},      {"annotations.txt", render_campaign_annotations(for_ci)},
       {"badge.svg", render_campaign_badge(report)},          {"index.html", render_campaign_html(report)}};
   Result<void> first_problem;
   for (const auto& [name, bytes] : files) {

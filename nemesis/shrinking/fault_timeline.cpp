@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "episodes/episode_sentence.hpp"
 #include "episodes/situations.hpp"
 #include "victims.hpp"
 
@@ -240,8 +241,8 @@ Schedule repeated(const Schedule& schedule, std::size_t rounds) {
 
 std::string schedule_text(const Schedule& schedule) {
   if (const std::size_t count = schedule.episodes.size(); count > 0)
-    return (count == 1 ? "the episode " : fmt::format("{} episodes, the last of them ", count)) +
-           to_text(schedule.episodes.back());
+    return (count == 1 ? "" : fmt::format("{} episodes; in the last, ", count)) +
+           composed::episode_sentence(schedule.episodes.back());
   constexpr std::size_t most = 4;
   std::span<const Decision> shown = schedule.decisions;
   if (shown.empty()) return "no fault";

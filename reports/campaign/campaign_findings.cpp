@@ -1,12 +1,15 @@
 // The findings on a campaign's page: their overview, their details, and the tables that accept them.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <sstream>
+#include <utility>
 
 #include <faultline/formats.hpp>
 
 #include "campaign_parts.hpp"
 #include "campaign_words.hpp"
+#include "history/base/phrases.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -30,21 +33,69 @@ void write_run_link(HtmlWriter& html, const CampaignFinding& f, const std::strin
   }
 }
 
+// A browser would break a line at the hyphen of "stale-read".
+void write_whole_words(HtmlWriter& html, const std::string& text) {
+  html.open("bdi");
+  std::string_view space;
+  for (const std::string& word : split(text, ' ')) {
+    html.text(std::exchange(space, " "));
+    if (word.find('-') == std::string::npos) {
+      html.text(word);
+    } else {
+      html.element("span", {{"class", "whole"}}, word);
+    }
+  }
+  html.close("bdi");
+}
+
+// A narrow page has no heads of columns, and shows the label instead.
+void write_overview_cell(HtmlWriter& html, const char* label, const std::string& text) {
+  html.open("td", {{"data-label", label}});
+  write_whole_words(html, text);
+  html.close("td");
+}
+
 void write_overview_row(HtmlWriter& html, const CampaignFinding& f) {
-  html.open("tr").open("th", {{"scope", "row"}});
-  html.value_element("a", {{"href", "#" + anchor_of(f)}}, cause_text(f.cause, f.anomaly)).close("th");
-  html.element("td", {{"class", "state " + std::string(state_word(f.state))}}, state_word(f.state));
+  html.open("tr").open("th", {{"scope", "row"}}).open("a", {{"href", "#" + anchor_of(f)}});
+  write_whole_words(html, cause_text(f.cause, f.anomaly));
+  html.close("a");
+  if (const MatchedIssue issue = matched_issue(f); issue.name.empty()) {
+    html.element("div", {{"class", "state " + std::string(state_word(f.state))}}, state_text(f)).close("th");
+    write_overview_cell(html, "what happened", outside(f.sentence, 400));
+    write_overview_cell(html, "faults", f.schedule.empty() ? "see its report" : spoken(f.schedule));
+  } else {
+    if (f.state != FindingState::fresh) html.element("div", {{"class", "state"}}, state_text(f));
+    html.close("th");
+    write_overview_cell(html, "matches", outside(issue.name));
+    write_overview_cell(html, "release", outside(issue.fix));
+  }
   std::string rate = rate_text(f);
   if (!f.common_settings.empty()) rate += "; always with " + with_commas(f.common_settings);
-  html.value_element("td", {}, rate);
-  html.value_element("td", {}, f.schedule.empty() ? "see its report" : spoken(f.schedule));
-  html.open("td");
-  if (!f.since.empty()) {
-    html.value(outside(f.since));
-  } else if (!f.run_ids.empty()) {
-    write_run_link(html, f, f.run_ids.front());
+  write_overview_cell(html, "seen", rate);
+  html.close("tr").line_break();
+}
+
+void write_overview_table(HtmlWriter& html, const CampaignReport& report, bool of_known_issues) {
+  const auto belongs = [&](const CampaignFinding& f) { return matched_issue(f).name.empty() != of_known_issues; };
+  if (std::ranges::none_of(report.findings, belongs)) return;
+  open_table(html, "overview");
+  if (of_known_issues) {
+    html.element("caption", {}, "Known issues of this release");
+    heads(html, {"finding", "matches", "release", "seen"});
+  } else {
+    heads(html, {"finding", "what happened", "faults", "seen"});
   }
-  html.close("td").close("tr").line_break();
+  html.open("tbody");
+  std::size_t shown = 0;
+  for (const CampaignFinding& f : report.findings) {
+    if (belongs(f) && shown++ < most_drawn_findings) write_overview_row(html, f);
+  }
+  close_table(html);
+}
+
+std::string_view heading_of(FindingGroup group) {
+  if (group == FindingGroup::matched) return "Failures that match a known issue";
+  return group == FindingGroup::accepted ? "Known failures" : "Failures";
 }
 
 void write_finding(HtmlWriter& html, const CampaignReport& report, const CampaignFinding& f) {
@@ -59,6 +110,7 @@ void write_finding(HtmlWriter& html, const CampaignReport& report, const Campaig
   html.open("p").value(spoken(f.sentence)).close("p");
   for (const std::string& cause : f.only_with)
     html.open("p").text("Seen only together with this failure of a node: ").value(outside(cause)).close("p");
+  if (!f.schedule.empty()) html.open("p").text("Faults: ").value(spoken(f.schedule)).close("p");
   std::string mixes;
   for (const std::string& mix : f.mixes) mixes += (mixes.empty() ? "" : "; ") + mix_text(report, mix);
   html.open("p", {{"class", "soft"}})
@@ -105,23 +157,18 @@ void write_finding(HtmlWriter& html, const CampaignReport& report, const Campaig
 }  // namespace
 
 void write_findings_overview(HtmlWriter& html, const CampaignReport& report) {
-  if (report.findings.empty()) return;
-  open_table(html, "overview");
-  heads(html, {"cause", "state", "seen in", "smallest schedule", "first seen"});
-  html.open("tbody");
-  for (std::size_t i = 0; i < std::min(report.findings.size(), most_drawn_findings); ++i)
-    write_overview_row(html, report.findings[i]);
-  close_table(html);
+  write_overview_table(html, report, false);
+  write_overview_table(html, report, true);
 }
 
-void write_campaign_findings(HtmlWriter& html, const CampaignReport& report, bool known) {
+void write_campaign_findings(HtmlWriter& html, const CampaignReport& report, FindingGroup group) {
   std::size_t count = 0;
-  for (const CampaignFinding& f : report.findings) count += (f.state == FindingState::known) == known ? 1 : 0;
+  for (const CampaignFinding& f : report.findings) count += group_of(f) == group ? 1 : 0;
   if (count == 0) return;
-  open_section(html, fmt::format("{} ({})", known ? "Known failures" : "Failures", count));
+  open_section(html, fmt::format("{} ({})", heading_of(group), count));
   std::size_t shown = 0;
   for (const CampaignFinding& f : report.findings) {
-    if ((f.state == FindingState::known) == known && shown++ < most_drawn_findings) write_finding(html, report, f);
+    if (group_of(f) == group && shown++ < most_drawn_findings) write_finding(html, report, f);
   }
   if (count > most_drawn_findings)
     html.element("p", {}, fmt::format("and {} more in campaign.json", count - most_drawn_findings));

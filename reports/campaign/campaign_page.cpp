@@ -32,8 +32,19 @@ constexpr const char* campaign_rules = R"css(
 .cell.broken{color:var(--broken);font-weight:650}
 .cell.planted{color:var(--fault)}
 .state{font-weight:650;white-space:nowrap}
-.overview td,.overview th{vertical-align:top}
-.overview tbody th{white-space:normal;overflow-wrap:anywhere;min-width:14em}
+td,tbody th{overflow-wrap:break-word}
+.overview{table-layout:fixed;margin-bottom:14px}
+.overview caption{text-align:left;font-weight:650}
+.overview td,.overview th{vertical-align:top;padding-right:18px}
+.overview thead th:nth-child(2){width:34%}
+.overview thead th:nth-child(4){width:17%}
+.whole{display:inline-block;max-width:100%;text-decoration:inherit}
+@media (max-width:900px){
+.overview thead{display:none}
+.overview tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}
+.overview td,.overview th{display:block;border:0;padding:1px 0}
+.overview td::before{content:attr(data-label) ": ";color:var(--soft)}
+}
 .finding{border-top:1px solid var(--line);padding:10px 0}
 .finding h3{margin:0 0 4px}
 .finding p{margin:2px 0;max-width:80em;overflow-wrap:anywhere}
@@ -324,9 +335,7 @@ void write_coverage(HtmlWriter& html, const CampaignReport& report) {
 void write_situations(HtmlWriter& html, const HuntSummary& hunt) {
   if (hunt.situations.empty()) return;
   open_section(html, "Situations that were seen to happen");
-  html.element("p", {},
-               fmt::format("The hunt played {}. It says nothing about a situation that never happened.",
-                           counted(hunt.episodes, "episode")));
+  html.element("p", {}, "The hunt says nothing about a situation that never happened.");
   open_table(html, "");
   heads(html, {"situation", "seen"});
   html.open("tbody");
@@ -371,12 +380,13 @@ std::string render_campaign_html(const CampaignReport& report) {
   if (report.hunt) write_findings_overview(html, report);
   write_properties(html, campaign_properties(report));
   write_facts(html, report);
-  write_campaign_findings(html, report, false);
+  write_campaign_findings(html, report, FindingGroup::unmatched);
+  write_campaign_findings(html, report, FindingGroup::matched);
   if (report.hunt) write_situations(html, *report.hunt);
   write_canaries(html, report);
   write_notes(html, "Broken runs", report.broken, "why", "took");
   write_matrix(html, report);
-  write_campaign_findings(html, report, true);
+  write_campaign_findings(html, report, FindingGroup::accepted);
   write_known_tables(html, report);
   write_gone(html, report);
   write_notes(html, "Undecided runs", report.unknowns, "why", "took");

@@ -1,8 +1,9 @@
-// The parts of a campaign's page that are written in several files.
+// The parts of a campaign's report that are written in several files.
 #pragma once
 
 #include <faultline/campaign_report.hpp>
 
+#include "campaign_words.hpp"
 #include "html/html_parts.hpp"
 
 namespace faultline::reports {
@@ -22,10 +23,12 @@ inline void open_table(HtmlWriter& html, std::string_view kind = {}) {
 
 inline void close_table(HtmlWriter& html) { html.close("tbody").close("table").close("div"); }
 
+std::string hunt_for_terminal(const CampaignReport& report);
+
 // One row for each finding of a hunt.
 void write_findings_overview(HtmlWriter& html, const CampaignReport& report);
-// The details of the findings that are known, or of the others.
-void write_campaign_findings(HtmlWriter& html, const CampaignReport& report, bool known);
+// The details of the findings of one group.
+void write_campaign_findings(HtmlWriter& html, const CampaignReport& report, FindingGroup group);
 // A [[known]] table for each finding that has none.
 void write_known_tables(HtmlWriter& html, const CampaignReport& report);
 

@@ -6,6 +6,7 @@
 #include <set>
 #include <string>
 
+#include "campaign_parts.hpp"
 #include "campaign_words.hpp"
 #include "properties/property_list.hpp"
 #include "text/escapes.hpp"
@@ -91,6 +92,9 @@ std::string findings_text(const CampaignReport& report) {
   }
   if (report.findings.size() > most_summarised)
     text += fmt::format("\nand {} more\n", report.findings.size() - most_summarised);
+  if (!report.folder.empty())
+    text += fmt::format("\nThe commands expect the results in {}. Those in its index.html follow it to any place.\n",
+                        as_code(report.folder));
   return text;
 }
 
@@ -206,14 +210,14 @@ std::string render_campaign_annotations(const CampaignReport& report) {
 }
 
 std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
+  if (report.hunt) return utf8 ? hunt_for_terminal(report) : to_ascii(hunt_for_terminal(report));
   std::string text = campaign_headline(report) + "\n" + spoken(campaign_sentence(report)) + "\n";
-  const std::size_t most_blocks = report.hunt ? 20 : 5;
+  constexpr std::size_t most_blocks = 5;
   std::size_t blocks = 0;
   for (const CampaignFinding& f : report.findings) {
     if (f.state == FindingState::known || ++blocks > most_blocks) continue;
     text += fmt::format("{}  {}  {}  {}\n  {}\n  {}\n", state_text(f), f.id, outside(title_of(f)), rate_text(f),
                         spoken(f.sentence), spoken(f.repro));
-    if (!f.schedule.empty()) text += fmt::format("  smallest schedule: {}\n", spoken(f.schedule));
     if (!f.first_failing.empty()) text += fmt::format("  first failing version: {}\n", outside(f.first_failing));
   }
   if (blocks > most_blocks) text += fmt::format("and {} more\n", blocks - most_blocks);
@@ -223,12 +227,8 @@ std::string render_campaign_terminal(const CampaignReport& report, bool utf8) {
                           outside(c.expected), c.otherwise.empty() ? "" : "; instead: " + outside(c.otherwise));
   }
   if (campaign_counts(report).canaries_missed > 0) text += std::string(advice_on_planted_bugs) + "\n";
+  if (blocks > 0) text += "\n";
   text += properties_for_terminal(campaign_properties(report));
-  if (report.hunt && !report.hunt->situations.empty()) {
-    text += "seen in " + counted(report.hunt->episodes, "episode") + ":\n";
-    for (const HuntSituation& one : report.hunt->situations)
-      text += fmt::format("  {:<48} {}\n", one.text, frequency_text(one));
-  }
   for (std::size_t i = 0; i < std::min(report.broken.size(), most_blocks); ++i)
     text += fmt::format("broken  {}  {}\n", outside(report.broken[i].run), spoken(report.broken[i].text));
   return utf8 ? text : to_ascii(text);

@@ -26,7 +26,23 @@ std::string_view state_word(FindingState state) {
   FL_ASSERT(false && "unknown state");
 }
 
+// The opening "Matches NAME, FIX. " is how runs store the match, and what the `says` of [[known]] tables relies on.
+MatchedIssue matched_issue(const CampaignFinding& finding) {
+  constexpr std::string_view opening = "Matches ";
+  const std::string& text = finding.sentence;
+  const std::size_t comma = std::min(text.find(", fixed in "), text.find(", with no known fix"));
+  if (!text.starts_with(opening) || comma == std::string::npos) return {};
+  const std::size_t fix = comma + 2;
+  return {text.substr(opening.size(), comma - opening.size()), text.substr(fix, text.find(". ", fix) - fix)};
+}
+
+FindingGroup group_of(const CampaignFinding& finding) {
+  if (finding.state == FindingState::known) return FindingGroup::accepted;
+  return matched_issue(finding).name.empty() ? FindingGroup::unmatched : FindingGroup::matched;
+}
+
 std::string state_text(const CampaignFinding& finding) {
+  if (finding.state == FindingState::fresh && group_of(finding) == FindingGroup::matched) return "known issue";
   return finding.state == FindingState::again ? "still failing since " + outside(finding.since.substr(0, 10))
                                               : std::string(state_word(finding.state));
 }
@@ -137,6 +153,29 @@ std::string_view verdict_tone(const CampaignReport& report) {
 
 }  // namespace reports
 
+namespace {
+
+// "3 failures, 1 new, 2 matching known issues"
+std::string failures_text(const CampaignReport& report, std::size_t failures) {
+  std::size_t fresh = 0, matched = 0;
+  for (const CampaignFinding& finding : report.findings) {
+    if (group_of(finding) == FindingGroup::matched) {
+      ++matched;
+    } else if (finding.state == FindingState::fresh) {
+      ++fresh;
+    }
+  }
+  const auto share = [failures](std::size_t count, std::string_view what) -> std::string {
+    if (count == 0) return {};
+    if (count < failures) return fmt::format(", {} {}", count, what);
+    return fmt::format(", {}{}", count == 1 ? "" : "all ", what);
+  };
+  return counted(failures, "failure") + share(fresh, "new") +
+         share(matched, matched == 1 ? "matching a known issue" : "matching known issues");
+}
+
+}  // namespace
+
 std::string stage_text(const std::string& stage) {
   if (stage == "sampled") return "random faults";
   if (stage == "aimed") return "faults at an event";  // Only stored hunts have this stage.
@@ -189,10 +228,7 @@ std::string campaign_headline(const CampaignReport& report) {
   const CampaignCounts counts = campaign_counts(report);
   std::size_t failures = 0;
   for (const CampaignFinding& finding : report.findings) failures += finding.state == FindingState::known ? 0 : 1;
-  const std::string found = fmt::format("{}{}", counted(failures, "failure"),
-                                        counts.fresh == 0          ? ""
-                                        : counts.fresh == failures ? (failures == 1 ? ", new" : ", all new")
-                                                                   : fmt::format(", {} new", counts.fresh));
+  const std::string found = failures_text(report, failures);
   const std::string verdict = campaign_verdict(report);
   if (report.going_on) return failures > 0 ? "✗ Still running; so far " + found : "… Still running; no failure so far";
   if (verdict == "violated") return "✗ " + found;
@@ -244,6 +280,12 @@ std::string campaign_sentence(const CampaignReport& report) {
   for (const CampaignCell& cell : report.cells) planted += cell.canary ? cell.runs - cell.not_run : 0;
   for (const CampaignCanary& canary : report.canaries) found += canary.found > 0 ? 1 : 0;
   for (const auto& [kind, fault] : c.faults) asked += fault.runs, bit += fault.bit;
+  // Live runs count each fault, where the coverage counts a kind of fault once in a run.
+  const auto faults = std::ranges::find(report.properties, "faults", &Property::id);
+  if (faults != report.properties.end() && c.simulated_runs == 0) {
+    asked = faults->attempts;
+    bit = faults->count;
+  }
   add(planted, "with an expected finding");
   text += fmt::format(". {} of {} succeeded", grouped(c.ok), counted(c.operations, "operation"));
   if (asked > 0)

@@ -26,7 +26,17 @@ std::vector<std::string> campaign_excuses(const CampaignReport& report);
 std::string frequency_text(const HuntSituation& situation);
 std::string_view verdict_tone(const CampaignReport& report);  // good, bad, unknown, broken
 
-// "new", "still failing since 2026-11-01"
+// The bug of the system's release that a finding matches. The name is empty if there is none.
+struct MatchedIssue {
+  std::string name, fix;  // "etcd issue #15220", "fixed in 3.4.25, 3.5.8"
+};
+MatchedIssue matched_issue(const CampaignFinding& finding);
+
+// Reports keep these apart. A finding that matches an issue still fails the campaign, until a [[known]] table accepts it.
+enum class FindingGroup : std::uint8_t { unmatched, matched, accepted };
+FindingGroup group_of(const CampaignFinding& finding);
+
+// "new", "known issue", "still failing since 2026-11-01"
 std::string state_text(const CampaignFinding& finding);
 // What a finding is called: its cause, or else its class.
 std::string cause_text(const std::string& cause, const std::string& anomaly);

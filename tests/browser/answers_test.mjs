@@ -29,6 +29,7 @@ const answers = {
   unknown: [/time limit/],
   outage: [/No violation in/, /No write succeeded for 2.1 s after n1 was cut off/, /into the run/],
   'sized-100000': [/no operation ever wrote -1/, /into the run/],
+  hunt: [/1 new, 1 matching a known issue/, /the leader is paused/, /fixed in 3.4.25/],
   campaign: [/new/, /[Kk]nown failures/, /1 earlier failure was not seen/, /intermittent/, /since 2026-11-18/],
 };
 
@@ -48,6 +49,19 @@ const firstScreen = page => page.evaluate(() => {
   return text.replace(/\s+/g, ' ');
 });
 
+// The words of a hunt's tables that lie on more than one line.
+const brokenWords = page => page.evaluate(() => [...document.querySelectorAll('.overview')].flatMap(table => {
+  const walker = document.createTreeWalker(table, NodeFilter.SHOW_TEXT), range = document.createRange(), broken = [];
+  while (walker.nextNode()) {
+    for (const word of walker.currentNode.data.matchAll(/\S+/g)) {
+      range.setStart(walker.currentNode, word.index);
+      range.setEnd(walker.currentNode, word.index + word[0].length);
+      if (range.getClientRects().length > 1) broken.push(word[0]);
+    }
+  }
+  return broken;
+}));
+
 const browser = await launch();
 for (const [name, patterns] of only ? [[only, answers[only]]] : Object.entries(answers)) {
   await test(name, async () => {
@@ -62,7 +76,7 @@ for (const [name, patterns] of only ? [[only, answers[only]]] : Object.entries(a
     await shoot(bare.page, 'bare');
     await bare.context.close();
 
-    const {page, said, context} = await open(browser, pathOf(name), {paints: name !== 'campaign'});
+    const {page, said, context} = await open(browser, pathOf(name), {paints: !['campaign', 'hunt'].includes(name)});
     const seen = await firstScreen(page), wrong = [...patterns, /faultline [a-z]+ /].filter(pattern => !pattern.test(seen));
     await page.evaluate(axe);
     for (const [colorScheme, width] of [['light', 1240], ['dark', 400]]) {
@@ -71,6 +85,10 @@ for (const [name, patterns] of only ? [[only, answers[only]]] : Object.entries(a
       await page.waitForFunction(() => document.documentElement.scrollWidth <= innerWidth);
       await shoot(page, colorScheme);
       wrong.push(...await page.evaluate(async () => (await window.axe.run({resultTypes: ['violations']})).violations.map(v => `${v.id}: ${v.nodes[0].html}`)));
+    }
+    for (const width of name === 'hunt' ? [1280, 390] : []) {
+      await page.setViewportSize({width, height: 700});
+      wrong.push(...await brokenWords(page));
     }
     if (name === 'simulated') assert.match(await page.locator('.cmd').first().innerText(), /faultline \w+ \S*\/moved/);
     await context.close();

@@ -5,7 +5,7 @@ import {join} from 'node:path';
 import {axe, launch, open} from './chromium.mjs';
 
 const [pages, screenshots] = process.argv.slice(2);
-const names = readdirSync(pages).filter(name => name.endsWith('.html') && name !== 'campaign.html').map(name => name.slice(0, -5)).sort();
+const names = readdirSync(pages).filter(name => name.endsWith('.html') && !['campaign.html', 'hunt.html'].includes(name)).map(name => name.slice(0, -5)).sort();
 const path = name => join(pages, `${name}.html`);
 const browser = await launch();
 let failed = 0;

@@ -7,6 +7,7 @@
 #include <fstream>
 #include <string>
 
+#include "history/base/phrases.hpp"
 #include "markup.hpp"
 
 namespace faultline {
@@ -69,6 +70,63 @@ TEST(Samples, AMorningWithANewAKnownAFlakyAndAFixedFailure) {
   const std::string page = render_campaign_html(report);
   EXPECT_EQ(markup::parse(page).error, "");
   if (const char* folder = std::getenv("FL_SAMPLES")) std::ofstream(std::string(folder) + "/campaign.html") << page;
+}
+
+CampaignReport hunt_with(std::size_t unmatched, std::size_t matched) {
+  CampaignReport report = unmatched + matched > 0 ? failing_night(FindingState::fresh) : clean_night();
+  report.hunt = HuntSummary{.situations = {{"vote", "a node failed in an election"}}};
+  report.folder = "hunts/raft";
+  report.findings.assign(unmatched + matched, finding(FindingState::fresh));
+  for (std::size_t i = 0; i < report.findings.size(); ++i) {
+    CampaignFinding& one = report.findings[i];
+    one.id = std::to_string(10'000'000 + i);
+    one.cause = i < unmatched ? "lost-write: deposed-leader" : "progress-before-events";
+    one.sentence =
+        "Client 1 read r0 = 3 from n1, although write 4 was acknowledged by n2 and had completed 1.2 s before.";
+    if (i >= unmatched)
+      one.sentence.insert(0, "Matches etcd issue #" + std::to_string(i) + ", fixed in 3.4.25, 3.5.8. ");
+    one.schedule = "the leader is paused and misses writes, then a non-voter joins, then all nodes lose power";
+    one.common_settings = {"snapshot-every=25"};
+  }
+  return report;
+}
+
+TEST(Samples, AHuntWithNewFindingsAndKnownIssues) {
+  const std::string page = render_campaign_html(hunt_with(1, 1));
+  EXPECT_EQ(markup::parse(page).error, "");
+  if (const char* folder = std::getenv("FL_SAMPLES")) std::ofstream(std::string(folder) + "/hunt.html") << page;
+}
+
+TEST(HuntTerminal, FitsOneScreenAndEndsWithTheVerdict) {
+  for (const std::size_t unmatched : {0U, 1U, 4U, 60U}) {
+    for (const std::size_t matched : {0U, 20U}) {
+      CampaignReport report = hunt_with(unmatched, matched);
+      for (char letter = 'a'; letter <= 'z'; ++letter) report.excused[std::string(300, letter)] = {};
+      const std::string text = render_campaign_terminal(report, true);
+      EXPECT_LE(std::ranges::count(text, '\n'), 30) << text;
+      for (const std::string& row : split(text, '\n'))
+        EXPECT_LE(std::ranges::count_if(row, [](char c) { return (c & 0xC0) != 0x80; }), 100) << row;
+      EXPECT_TRUE(text.ends_with("report: hunts/raft/index.html\n" + campaign_headline(report) + "\n")) << text;
+      EXPECT_EQ(text.find("faultline replay") != text.npos, unmatched > 0) << text;
+      EXPECT_NE(text.find("more in the report"), text.npos) << text;
+    }
+  }
+}
+
+TEST(HuntTerminal, AKnownIssueIsNotCalledNewButStillFails) {
+  EXPECT_EQ(campaign_headline(hunt_with(2, 0)), "✗ 2 failures, all new");
+  EXPECT_EQ(campaign_headline(hunt_with(2, 1)), "✗ 3 failures, 2 new, 1 matching a known issue");
+  EXPECT_EQ(campaign_headline(hunt_with(0, 2)), "✗ 2 failures, all matching known issues");
+  EXPECT_EQ(campaign_exit_code(hunt_with(0, 2)), 1);
+  const std::string text = render_campaign_terminal(hunt_with(0, 1), true);
+  EXPECT_NE(text.find("etcd issue #0, fixed in 3.4.25, 3.5.8: progress-before-events\n"), text.npos) << text;
+}
+
+TEST(HuntTerminal, CountsFaultsAsItsPropertiesDo) {
+  CampaignReport report = hunt_with(0, 0);
+  report.properties = {
+      {.id = "faults", .claim = "The faults take effect", .count = 49, .attempts = 59, .unit = "fault"}};
+  EXPECT_NE(campaign_sentence(report).find("49 of 59 requested faults"), std::string::npos);
 }
 
 TEST(CampaignVerdict, CleanNightIsZero) {

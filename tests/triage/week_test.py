@@ -29,7 +29,7 @@ class Week(WithStore):
         self.assertEqual(list(monday), BUGS)
         self.assertLessEqual(max(finding['faults'] for finding in monday.values()), 3)
         page = html.unescape(re.sub('<[^>]*>', '', self.read('monday/index.html')))
-        self.assertRegex(page, r'(?s)smallest schedule.*(n1|the leader) is paused.*Failures \(3\)')
+        self.assertRegex(page, r'(?s)what happened.*(n1|the leader) is paused.*Failures \(3\)')
 
         table, = (one for one in re.findall(r'(?s)\[\[known\]\].*?why = ""', page) if 'KeyError' in one)
         self.write('known.toml', table.replace('YYYY-MM-DD', '2999-01-01').replace('""', '"filed"'))

@@ -6,6 +6,7 @@
 
 #include "adapters/live/leftovers/mounts.hpp"
 #include "adapters/platform/read_file.hpp"
+#include "adapters/platform/spelling.hpp"
 #include "history/base/phrases.hpp"
 #include "run_facts.hpp"
 
@@ -77,6 +78,8 @@ void HuntEngine::start_next() {
   RunSpec spec = planned.spec;
   if (spec.options.contains("preset") && planned.stage != usual_stage && planned.stage != slow_failover_stage)
     spec.options["experience"] = fs::absolute(folder_.path() / "hunt.json");
+  activity_.add_run(folder_.path() / "runs" / spec.id,
+                    fmt::format("{} on the workload {}", stage_text(planned.stage), spec.options.at("workload")));
   start_run(pool_, matrix_,
             {.spec = std::move(spec),
              .campaign = folder_.path(),
@@ -89,6 +92,7 @@ void HuntEngine::start_next() {
 
 void HuntEngine::finish_run(const PlannedRun& planned, EndedRun ended) {
   const Record record = ended.record;
+  activity_.remove_run(folder_.path() / "runs" / planned.spec.id);
   ++runs_ended_;
   run_seconds_ += record.measured.seconds;
   run_cpu_seconds_ += record.measured.cpu_seconds;
@@ -151,9 +155,10 @@ void HuntEngine::show_progress() {
   const auto clock = [](Duration time) {
     return fmt::format("{}:{:02}", time / minutes(1), time % minutes(1) / seconds(1));
   };
-  console_.progress(fmt::format("{} / {}  runs: {}  findings: {}  in parallel: {}", clock(spent()),
-                                clock(matrix_.budget.total), matrix_.runs.size(), state_.findings.size(),
-                                pool_.running()));
+  std::string activity = activity_.text();
+  if (activity.empty() && !shrinking_.empty()) activity = "fewer faults for " + shrinking_.begin()->first;
+  console_.progress(fmt::format("{} / {}  {} found{}{}", clock(spent()), clock(matrix_.budget.total),
+                                state_.findings.size(), activity.empty() ? "" : "  trying: ", harmless_line(activity)));
   if (pool_.has_stopped() || !(std::exchange(has_news_, false) || watch_.elapsed() >= next_page_)) return;
   publish_();
   next_page_ = watch_.elapsed() + minutes(1);

@@ -5,6 +5,7 @@
 // of the budget, and bundled again (hunt_findings.cpp). One thread.
 #pragma once
 
+#include "activity.hpp"
 #include "hunt_directory.hpp"
 #include "job_capacity.hpp"
 #include "planner.hpp"
@@ -67,6 +68,7 @@ class HuntEngine {
   std::size_t runs_ended_ = 0, broken_in_a_row_ = 0, undecided_kept_ = 0;
   std::uint64_t kept_bytes_ = 0;
   Duration next_page_{};
+  HuntActivity activity_;
   bool has_news_ = false;
   JobPool pool_;
 };

@@ -8,6 +8,7 @@
 
 #include "adapters/campaign/hunt/hunt_directory.hpp"
 #include "adapters/campaign/ledger/record.hpp"
+#include "adapters/campaign/moved_pages.hpp"
 #include "adapters/campaign/pages.hpp"
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/system.hpp"
@@ -145,6 +146,9 @@ int merge_command(const Settings& settings, Console& console) {
                           ? merge_shards_of_hunt(matrix.value(), toml, settings.arguments(), pages, console)
                           : merge_matrices(matrix.value(), toml, settings.arguments(), pages, console);
   if (!report) return fail(report.error(), console);
+  for (const char* copies : {"runs", "findings"}) {
+    if (auto done = campaign::readdress_reports(out / copies); !done) console.error(done.error().to_string());
+  }
   print_campaign(report.value(), out, console);
   if (settings.flag("open")) open_in_browser(out / "index.html", console);
   return campaign::final_exit_code(report.value());

@@ -3,15 +3,18 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "adapters/campaign/moved_pages.hpp"
 #include "adapters/campaign/pages.hpp"
 
 namespace faultline::cli {
 
 void print_campaign(const CampaignReport& report, const std::filesystem::path& out, Console& console) {
-  console.summary(render_campaign_markdown(report));
+  const CampaignReport from_here = campaign::with_relative_commands(report);
+  console.summary(render_campaign_markdown(from_here));
   if (!console.json()) {
-    console.result(render_campaign_terminal(report, console.style().utf8) +
-                   fmt::format("report: {}\n", (out / "index.html").string()));
+    console.result(render_campaign_terminal(from_here, console.style().utf8));
+    // A hunt has named its page above its verdict.
+    if (!report.hunt) console.result(fmt::format("report: {}\n", (out / "index.html").string()));
     return;
   }
   const CampaignCounts counts = campaign_counts(report);

@@ -118,13 +118,14 @@ Result<runner::FinishedRun> write_pages_about(Finding wanted, const Reproducer& 
 }
 
 // The faults and the rate are those of `source`; the options and the finding are the copy's, which are masked.
-Result<Reproducer> write_reproducer(const Reproducer& source, const History& history, const Bundler& bundler,
-                                    const fs::path& copy, const ReadOptionsFile& read_options) {
+// Returns the faults in words.
+Result<std::string> write_reproducer(const Reproducer& source, const History& history, const Bundler& bundler,
+                                     const fs::path& copy, const ReadOptionsFile& read_options) {
   auto read = read_recorded_run(copy, "", read_options);
-  if (!read) return read;
+  if (!read) return read.error();
   Reproducer& saved = read.value();
   saved.keep_first_finding();
-  if (saved.run.is_deterministic) return read;  // its replay is exact, and compares its files
+  if (saved.run.is_deterministic) return saved.faults_text();  // its replay is exact, and compares its files
   cut_at_finding(saved, FaultTimeline(history, evident_at(saved.findings.front())));
   if (auto written = write_file(copy / "schedule.json", to_json(to_value(saved.episode)) + "\n"); !written)
     return written.error();
@@ -140,14 +141,15 @@ Result<Reproducer> write_reproducer(const Reproducer& source, const History& his
     saved.rate_on_images = source.rate_on_images;
     saved.dependence = source.dependence;
     saved.run.time_limit = source.run.time_limit;
-  } else {
-    lead_with_last_episode(saved);
   }
+  // The repetitions that make a replay likelier to succeed were not part of the run.
+  std::string faults = saved.faults_text();
+  if (source.rate.recurred == 0) lead_with_last_episode(saved);
   for (const std::string& action : source.may_refuse) saved.may_refuse.insert(bundler.masked(action));
   saved.learn_from(history, evident_at(saved.findings.front()));
   saved.steps = source.steps.empty() ? steps_before(history, evident_at(saved.findings.front())) : source.steps;
   if (auto written = write_finding_file(copy / finding_file, saved); !written) return written.error();
-  return read;
+  return faults;
 }
 
 // Of the copy, so that its words are masked too.
@@ -160,14 +162,14 @@ Result<Bundle> write_account(const Reproducer& source, const Bundler& bundler, c
   const auto& [outcome, history, report] = run.value();
   if (interrupts() > 0) return Error::environment("bundling was interrupted");
   if (!report.unwritten.empty()) return Error::environment(report.unwritten.front());
-  const auto saved = write_reproducer(source, *history, bundler, copy, request.read_options);
-  if (!saved) return saved.error();
+  const auto faults = write_reproducer(source, *history, bundler, copy, request.read_options);
+  if (!faults) return faults.error();
   const Finding& finding = outcome.findings.front();
   const auto steps = runner::numbered_steps(report.account);
   if (auto written = write_file(copy / "README.md", account_of(finding, *report.run, report.account, bundler));
       !written)
     return written.error();
-  return Bundle{finding, saved.value().faults_text(), steps};
+  return Bundle{finding, faults.value(), steps};
 }
 
 // What was at `out` is removed only once the new bundle stands in its place.

@@ -201,6 +201,9 @@ time-limit = "1s"
         finding, = json.loads(self.read('merged/campaign.json'))['findings']
         self.assertEqual(finding['failed'], len(runs))
         self.assertIn('panic: planted', self.read(f'merged/findings/{finding["id"]}/README.md'))
+        self.sh(f'! grep -rE " {self.folder}/[12]/" merged --include=report.html --include=summary.md')
+        self.assertIn(f'replay {self.folder}/merged/findings/{finding["id"]} ', self.read(f'merged/findings/{finding["id"]}/report.html'))
+        self.assertIn(f'replay merged/findings/{finding["id"]} ', self.read('merged/summary.md'))
         self.write('known.toml', f'[[known]]\ntarget = "store"\nclass = "{finding["class"]}"\nuntil = 2999-01-01\nwhy = "planted"\n')
         self.sh(f'faultline hunt {self.SHORT} --budget 1s --known known.toml --json', None)
         self.assertIn(self.code, (0, 2), self.said)

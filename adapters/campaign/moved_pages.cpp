@@ -1,0 +1,70 @@
+#include "moved_pages.hpp"
+
+#include "adapters/platform/read_file.hpp"
+#include "adapters/platform/spelling.hpp"
+#include "adapters/platform/system.hpp"
+
+namespace faultline::campaign {
+namespace {
+
+namespace fs = std::filesystem;
+
+std::string with_path_replaced(std::string text, const std::string& from, const std::string& to) {
+  for (std::size_t at = 0; (at = text.find(from, at)) != std::string::npos; at += to.size())
+    text.replace(at, from.size(), to);
+  return text;
+}
+
+bool is_plain_path(const std::string& path) { return path.size() > 1 && path[0] == '/' && shell_word(path) == path; }
+
+// The directory that the commands of a page name. It is empty if the page does not say.
+std::string directory_named_by(const std::string& page) {
+  constexpr std::string_view attribute = "<main data-folder=\"";
+  const std::size_t found = page.find(attribute);
+  if (found == std::string::npos) return {};
+  const std::size_t begin = found + attribute.size();
+  return page.substr(begin, page.find('"', begin) - begin);
+}
+
+Result<void> readdress_run(const fs::path& run) {
+  const auto page = read_file(run / "report.html");
+  if (!page) return page.error();
+  const std::string was = directory_named_by(page.value()), is = whole_path(run);
+  if (was == is || !is_plain_path(was) || !is_plain_path(is)) return {};
+  // The page comes last, so that a merge which was interrupted can be repeated.
+  for (const char* name : {"summary.md", "junit.xml", "verdict.json", "report.json", "report.html"}) {
+    if (std::error_code ignored; !fs::is_regular_file(fs::symlink_status(run / name, ignored))) continue;
+    auto text = read_file(run / name);
+    if (!text) return text.error();
+    if (auto written = write_file(run / name, with_path_replaced(std::move(text).value(), was, is)); !written)
+      return written;
+  }
+  return {};
+}
+
+}  // namespace
+
+CampaignReport with_relative_commands(CampaignReport report) {
+  const std::string relative = path_from_here(report.folder);
+  if (relative.starts_with('-')) return report;
+  for (CampaignFinding& finding : report.findings) {
+    for (const char* word_start : {" ", " '"})
+      finding.repro = with_path_replaced(finding.repro, word_start + report.folder + "/", word_start + relative + "/");
+  }
+  report.folder = relative;
+  return report;
+}
+
+Result<void> readdress_reports(const fs::path& directory) {
+  std::vector<fs::path> runs;
+  std::error_code error;
+  for (fs::recursive_directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
+    if (at->path().filename() == "report.html") runs.push_back(at->path().parent_path());
+  }
+  for (const fs::path& run : runs) {
+    if (auto done = readdress_run(run); !done) return done;
+  }
+  return {};
+}
+
+}  // namespace faultline::campaign

@@ -1,0 +1,12 @@
+// A composed episode in words, for a reader who does not know its parts. Pure.
+#pragma once
+
+#include <faultline/composed_episode.hpp>
+
+namespace faultline::composed {
+
+// "the leader is paused until it has missed some writes, then all nodes lose power"
+// It tells the plan, in the order of its steps. Only to_text() has all that a replay needs.
+std::string episode_sentence(const ComposedEpisode& episode);
+
+}  // namespace faultline::composed

@@ -1,0 +1,57 @@
+// How a hunt tells what it tries and what it has found: episodes in words, and commands that outlast a move.
+#include <gtest/gtest.h>
+
+#include <unistd.h>
+
+#include <filesystem>
+#include <fstream>
+
+#include "adapters/campaign/hunt/activity.hpp"
+#include "adapters/campaign/moved_pages.hpp"
+#include "nemesis/episodes/episode_sentence.hpp"
+
+namespace faultline::campaign {
+namespace {
+
+TEST(EpisodeSentence, TellsTheStepsInTheirOrder) {
+  const auto told = [](std::string_view parts) { return composed::episode_sentence(parse_episode(parts).value()); };
+  EXPECT_EQ(told("load=steady,seed=7"), "clients write and read");
+  EXPECT_EQ(told("disruption=pause,disruption-on=leader,length=changes,restart=power,restart-on=all"),
+            "the leader is paused and misses writes, then all nodes lose power");
+  EXPECT_EQ(told("disruption=partition,length=long,strike=kill,strike-at=return,call=3"),
+            "a follower is cut off and misses a snapshot, then the absent node is killed at file call 3 of its return");
+  EXPECT_EQ(told("condition=slow-disk,condition-on=all,disruption=kill,command=compact,command-at=before,load=burst"),
+            "the action compact runs, then a follower is killed (with a slow disk on all nodes and a burst of writes)");
+}
+
+TEST(HuntActivity, FollowsTheEpisodesOfTheOldestRunAsTheyAreWritten) {
+  const auto run = std::filesystem::temp_directory_path() / ("faultline-activity-" + std::to_string(::getpid()));
+  HuntActivity activity;
+  activity.add_run(run, "first");
+  activity.add_run(run / "other", "second");
+  EXPECT_EQ(activity.text(), "first");
+
+  std::filesystem::create_directories(run / "1/name/utc");
+  std::ofstream history(run / "1/name/utc/history.jsonl");
+  history << R"({"type":"info","process":-1,"f":"episode","value":{"parts":"disrup)" << std::flush;
+  EXPECT_EQ(activity.text(), "first");
+  history << "tion=kill\"}}\n" << std::flush;
+  EXPECT_EQ(activity.text(), "a follower is killed");
+
+  activity.remove_run(run);
+  EXPECT_EQ(activity.text(), "second");
+  std::filesystem::remove_all(run);
+}
+
+TEST(MovedPages, CommandsForCiNameTheCampaignFromTheWorkingDirectory) {
+  const auto command_for = [](const std::string& folder) {
+    const CampaignReport report{.findings = {{.repro = "faultline replay '" + folder + "/findings/1'"}},
+                                .folder = folder};
+    return with_relative_commands(report).findings.front().repro;
+  };
+  EXPECT_EQ(command_for(std::filesystem::current_path() / "last night"), "faultline replay 'last night/findings/1'");
+  EXPECT_EQ(command_for("/far away"), "faultline replay '/far away/findings/1'");
+}
+
+}  // namespace
+}  // namespace faultline::campaign
