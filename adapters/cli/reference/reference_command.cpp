@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include <map>
+
 #include "adapters/campaign/ledger/keys.hpp"
 #include "adapters/systems/description/keys.hpp"
 #include "commands.hpp"
@@ -21,17 +23,28 @@
 namespace faultline::cli {
 namespace {
 
-std::string option_table(std::span<const OptionSpec> options) {
-  std::string table = options.empty() ? "" : table_head({"option", "meaning", "default"}), meaning;
+// A row that an earlier subcommand has word for word is only named. `first_owners` has the subcommand of each row so far.
+std::string option_table(std::span<const OptionSpec> options, std::string_view verb,
+                         std::map<std::string, std::string_view>& first_owners) {
+  std::string rows, meaning;
+  std::map<std::string_view, std::vector<std::string>> shared;
   for (const OptionSpec& option : options) {
     if (!option.help.empty()) meaning = option.help;
     const std::string name =
         fmt::format("`--{}{}{}`", option.name, option.placeholder.empty() ? "" : " ", option.placeholder);
-    table += table_row({name,
-                        option.choices.empty() ? meaning : meaning + "; values: " + as_code(split(option.choices, '|')),
-                        option.fallback.empty() ? "" : fmt::format("`{}`", option.fallback)});
+    std::string values = option.choices.empty() ? "" : "; values: " + as_code(split(option.choices, '|'));
+    if (option.placeholder == "FAULTS" && option.name != "nemesis") values.clear();
+    const std::string row =
+        table_row({name, meaning + values, option.fallback.empty() ? "" : fmt::format("`{}`", option.fallback)});
+    if (const auto [owner, is_new] = first_owners.emplace(row, verb); is_new) {
+      rows += row;
+    } else {
+      shared[owner->second].push_back(fmt::format("--{}", option.name));
+    }
   }
-  return table;
+  std::string text = rows.empty() ? "" : table_head({"option", "meaning", "default"}) + rows;
+  for (const auto& [owner, names] : shared) text += fmt::format("\nAs for [{0}](#{0}): {1}.\n", owner, as_code(names));
+  return text;
 }
 
 template <class Rows>
@@ -45,14 +58,15 @@ std::string described_choices(const std::string& column, const Rows& rows) {
 }
 
 std::string options_page() {
+  std::map<std::string, std::string_view> first_owners;
   std::string page =
       "Results go to stdout, and progress to stderr. Every option of `run` is also a key of its configuration file.\n"
       "`run`, `hunt`, `replay` and `doctor` also take [`--set KEY=VALUE`](settings.md).\n\n## Options of all "
       "subcommands\n" +
-      option_table(common_options());
+      option_table(common_options(), "", first_owners);
   for (const VerbSpec& verb : verbs()) {
     page += fmt::format("\n## {0}\n\n`faultline {0}{1}{2}`: {3}.\n{4}", verb.name, verb.arguments.empty() ? "" : " ",
-                        verb.arguments, verb.summary, option_table(verb.options));
+                        verb.arguments, verb.summary, option_table(verb.options, verb.name, first_owners));
   }
   return page + "\n## Workloads\n" + described_choices("workload", workloads()) +
          described_choices("with `--target maelstrom`", maelstrom_workloads()) + "\n## Fault groups\n" +
@@ -83,12 +97,12 @@ constexpr std::pair<std::string_view, std::string_view> fault_key_meanings[] = {
     {"mechanism", "How the fault is injected"}};
 
 std::string fault_settings() {
-  std::string table = table_head({"key", "meaning", "values"});
+  // Keys with the same meaning and values share a row.
+  std::map<std::pair<std::string, std::string>, std::vector<std::string>> keys;
   const auto add = [&](const Package& group, std::string_view key, const std::vector<std::string>& values) {
     const auto* meaning = std::ranges::find_if(fault_key_meanings, [&](const auto& one) { return one.first == key; });
     FL_ASSERT(meaning != std::end(fault_key_meanings));
-    table +=
-        table_row({fmt::format("`nemesis.{}.{}`", group.name, key), std::string(meaning->second), as_code(values)});
+    keys[{std::string(meaning->second), as_code(values)}].push_back(fmt::format("nemesis.{}.{}", group.name, key));
   };
   for (const Package& group : packages()) {
     if (group.name == sequences_package) continue;
@@ -99,6 +113,8 @@ std::string fault_settings() {
     }
     if (const auto mechanisms = mechanisms_of(group.name); !mechanisms.empty()) add(group, "mechanism", mechanisms);
   }
+  std::string table = table_head({"key", "meaning", "values"});
+  for (const auto& [row, names] : keys) table += table_row({as_code(names), row.first, row.second});
   return table;
 }
 
