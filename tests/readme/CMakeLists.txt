@@ -1,5 +1,5 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
-faultline_user_tests(readme inline reference)
+faultline_user_tests(readme guide inline reference)
 
 # Other tests run the commands of these pages: release.deterministic, tests/install/bare-root, RemoteManual, tiers.suite,
 # install.ten_lines_against_the_package, subjects.slow_systems, and the one below.

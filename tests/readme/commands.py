@@ -24,14 +24,18 @@ def commands(text):
             yield line
 
 
+def stated_exit_code(command: str) -> int:
+    stated = re.search(r'# exit (\d+)', command)
+    return int(stated.group(1)) if stated else 0
+
+
 def run_all(folder, environment, text):
     failed = 0
     for command in commands(text):
         bare = command.split('   #')[0].rstrip()
         if bare.startswith(RUNS_THIS_TEST):
             continue
-        stated = re.search(r'# exit (\d+)', command)
-        expected = int(stated.group(1)) if stated else 0
+        expected = stated_exit_code(command)
         done = subprocess.run(['bash', '-c', command], cwd=folder, env=environment, stdin=subprocess.DEVNULL,
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors='replace',
                               timeout=COMMAND_LIMIT_SECONDS, check=False)

@@ -119,7 +119,7 @@ class Reference(AsAUser):
             self.assertEqual({name for name in listed[table] if f'"{name}"' not in text} - {'not-LEVEL', 'I:NAME', 'H:CLASS'}, set(), table)
 
     def test_no_block_of_commands_escapes_the_tests(self):
-        for page in [ROOT / 'README.md', *(ROOT / 'docs').glob('*.md')]:
+        for page in [ROOT / 'README.md', *(ROOT / 'docs').rglob('*.md')]:
             for language, block in re.findall(r'^ *```(\w*)\n(.*?)^ *```', page.read_text(), re.S | re.M):
                 if language not in ('sh', 'toml'):
                     self.assertNotRegex(block, r'^\s*(\$ |\w+=\S+ )?(\./)?(faultline|raftd|cmake|ninja|ctest|tests/|sudo|apt)', page)

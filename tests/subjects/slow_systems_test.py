@@ -45,7 +45,7 @@ class SlowSystems(Rows):
 
     def nats_row(self, issue):
         self.environment['PATH'] = f'{self.directory_of("nats-2.15.3")}:{self.environment["PATH"]}'
-        return 'faultline run --target nats --seed 1 ' + re.search(rf'issue {issue}\) \| `(.*?)`', (ROOT / 'docs/catalogue.md').read_text())[1]
+        return 'faultline run --target nats --seed 1 ' + re.search(rf'issue {issue}\) \| `(.*?)`', (ROOT / 'docs/known-behaviour.md').read_text())[1]
 
     def test_nats_serves_a_replica_that_has_lost_messages_of_a_damaged_block(self):
         command = self.nats_row(7549)
