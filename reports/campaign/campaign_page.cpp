@@ -36,9 +36,10 @@ td,tbody th{overflow-wrap:break-word}
 .overview{table-layout:fixed;margin-bottom:14px}
 .overview caption{text-align:left;font-weight:650}
 .overview td,.overview th{vertical-align:top;padding-right:18px}
-.overview thead th:nth-child(2){width:34%}
-.overview thead th:nth-child(4){width:17%}
-.whole{display:inline-block;max-width:100%;text-decoration:inherit}
+.overview thead th:nth-child(1){width:21%}
+.overview thead th:nth-child(4){width:12%}
+.whole{display:inline-block;max-width:100%}
+a .whole{text-decoration:underline}
 @media (max-width:900px){
 .overview thead{display:none}
 .overview tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}

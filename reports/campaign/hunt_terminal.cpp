@@ -50,7 +50,7 @@ std::string blocks_within(const std::vector<std::string>& blocks, std::size_t ro
 
 std::string finding_row(const CampaignFinding& finding) {
   return screen_paragraph(fmt::format("✗ {}  ", outside(finding.id, 16)),
-                          fmt::format("{}  ({}; {} of {})", fitted(cause_text(finding.cause, finding.anomaly), 64),
+                          fmt::format("{}  ({}; {} of {})", fitted(cause_text(finding.cause, finding.anomaly), 120),
                                       state_text(finding), finding.failed, counted(finding.runs, "run")),
                           2);
 }
@@ -58,7 +58,7 @@ std::string finding_row(const CampaignFinding& finding) {
 // The command stays on one row, so that it can be copied.
 std::string finding_block(const CampaignFinding& finding) {
   std::string text = finding_row(finding) + screen_paragraph("    ", spoken(finding.sentence), 3);
-  if (!finding.schedule.empty()) text += screen_paragraph("    faults: ", spoken(finding.schedule), 2);
+  if (!finding.schedule.empty()) text += screen_paragraph("    faults: ", spoken(finding.schedule), 4);
   return text + "    " + spoken(finding.repro) + "\n";
 }
 

@@ -24,11 +24,11 @@ TEST(EpisodeSentence, TellsTheStepsInTheirOrder) {
             "the action compact runs, then a follower is killed (with a slow disk on all nodes and a burst of writes)");
 }
 
-TEST(HuntActivity, FollowsTheEpisodesOfTheOldestRunAsTheyAreWritten) {
+TEST(HuntActivity, TellsTheEpisodeThatBeganLast) {
   const auto run = std::filesystem::temp_directory_path() / ("faultline-activity-" + std::to_string(::getpid()));
   HuntActivity activity;
-  activity.add_run(run, "first");
-  activity.add_run(run / "other", "second");
+  activity.add_run(run / "other", "first");
+  activity.add_run(run, "second");
   EXPECT_EQ(activity.text(), "first");
 
   std::filesystem::create_directories(run / "1/name/utc");
@@ -39,7 +39,7 @@ TEST(HuntActivity, FollowsTheEpisodesOfTheOldestRunAsTheyAreWritten) {
   EXPECT_EQ(activity.text(), "a follower is killed");
 
   activity.remove_run(run);
-  EXPECT_EQ(activity.text(), "second");
+  EXPECT_EQ(activity.text(), "first");
   std::filesystem::remove_all(run);
 }
 

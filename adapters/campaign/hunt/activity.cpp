@@ -41,18 +41,27 @@ void HuntActivity::remove_run(const fs::path& directory) {
   runs_.remove_if([&](const Run& run) { return run.directory == directory; });
 }
 
-std::string HuntActivity::text() {
-  if (runs_.empty()) return {};
-  Run& run = runs_.front();
-  if (!run.history.is_open()) run.history.open(history_below(run.directory));
-  run.history.clear();
-  for (std::string piece; std::getline(run.history, piece);) {
-    run.partial_line += piece;
-    if (run.history.eof()) break;
-    if (const auto episode = episode_begun_by(std::exchange(run.partial_line, {})))
-      run.text = composed::episode_sentence(*episode);
+bool HuntActivity::Run::catch_up() {
+  if (!history.is_open()) history.open(history_below(directory));
+  history.clear();
+  bool has_begun = false;
+  for (std::string piece; std::getline(history, piece);) {
+    partial_line += piece;
+    if (history.eof()) break;
+    if (const auto episode = episode_begun_by(std::exchange(partial_line, {}))) {
+      text = composed::episode_sentence(*episode);
+      has_begun = true;
+    }
   }
-  return run.text;
+  return has_begun;
+}
+
+std::string HuntActivity::text() {
+  for (auto next = runs_.begin(); next != runs_.end();) {
+    const auto run = next++;
+    if (run->catch_up()) runs_.splice(runs_.begin(), runs_, run);
+  }
+  return runs_.empty() ? "" : runs_.front().text;
 }
 
 }  // namespace faultline::campaign

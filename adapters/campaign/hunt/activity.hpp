@@ -1,6 +1,6 @@
 // HuntActivity: what a hunt is trying at this moment, in words for its progress line.
 //
-// The runs are child processes, so it follows the history of the oldest one for the note with which an episode begins.
+// The runs are child processes, so it follows their histories for the note with which an episode begins.
 #pragma once
 
 #include <filesystem>
@@ -16,7 +16,7 @@ class HuntActivity {
   void add_run(std::filesystem::path directory, std::string plan);
   void remove_run(const std::filesystem::path& directory);
 
-  // "the leader is paused, then all nodes restart". It is empty if no run is in flight.
+  // The episode that began last: "the leader is paused, then all nodes restart". It is empty if no run is in flight.
   std::string text();
 
  private:
@@ -25,9 +25,12 @@ class HuntActivity {
     std::string text;
     std::ifstream history = {};
     std::string partial_line = {};
+
+    // Reads what the history has gained, and returns whether an episode has begun.
+    bool catch_up();
   };
 
-  std::list<Run> runs_;  // the oldest first
+  std::list<Run> runs_;  // The first is the one that is told.
 };
 
 }  // namespace faultline::campaign

@@ -87,7 +87,8 @@ constexpr ReferenceRow kind_parameters[] = {
     {"packet", "links, pairs, streams", "As for `clog`"},
     {"packet", "direction", "`in` or `out`: only the links into the fault's nodes, or out of them"},
     {"crash_point", "call",
-     "The [file system call](#power-losses-and-calls), or [`any`](../episodes.md#the-sweep-of-file-calls). Default: "
+     "The [file system call](#power-losses-and-calls), or [`any`](../episodes.md#crashing-a-node-at-each-file-call). "
+     "Default: "
      "`fsync`"},
     {"crash_point", "nth", "The occurrence that counts. Default: 1"},
     {"crash_point", "edge", "`before` (default) or `after` the call"},
