@@ -5,6 +5,7 @@
 #include <array>
 
 #include "history/base/phrases.hpp"
+#include "suite/catalogue.hpp"
 
 namespace faultline::composed {
 namespace {
@@ -63,12 +64,18 @@ std::string strike_phrase(const ComposedEpisode& episode) {
 
 std::string restart_phrase(const ComposedEpisode& episode) {
   using Restart = ComposedEpisode::Restart;
-  const bool is_of_all = episode.restart_on == ComposedEpisode::Restarted::all;
+  const bool is_of_all = episode.restart_on == ComposedEpisode::Restarted::all || !episode.test.empty();
   if (is_of_all && episode.restart == Restart::kill) return "all nodes restart";
   if (is_of_all && episode.restart == Restart::power) return "all nodes lose power";
   return phrase_for<Restart::truncate>(episode.restart, "", "a node restarts", "a node loses power",
                                        "leadership is transferred", "a node restarts with a flipped bit",
                                        "a node restarts with a truncated file");
+}
+
+std::string test_phrase(const ComposedEpisode& episode) {
+  const auto test = suite::find_test(episode.test);
+  const std::string name = episode.test + (episode.variant.empty() ? "" : ":" + episode.variant);
+  return test ? fmt::format("the test \"{}\" ({})", test.value()->title, name) : "the test " + name;
 }
 
 std::string joined_phrases(std::vector<std::string> phrases, std::string_view separator) {
@@ -79,8 +86,7 @@ std::string joined_phrases(std::vector<std::string> phrases, std::string_view se
 }  // namespace
 
 std::string episode_sentence(const ComposedEpisode& episode) {
-  if (!episode.test.empty())
-    return "the suite's test " + episode.test + (episode.variant.empty() ? "" : ", variant " + episode.variant);
+  if (!episode.test.empty()) return joined_phrases({test_phrase(episode), restart_phrase(episode)}, ", then ");
   const bool commands_first = episode.command_at == ComposedEpisode::Timing::before;
   const bool wakes_cut_off = episode.wake == ComposedEpisode::Wake::cut_off;
   std::string steps = joined_phrases({commands_first ? command_phrase(episode) : "", absence_phrase(episode),

@@ -50,6 +50,10 @@ class Guide(AsAUser):
         [code] = re.findall(r'^```go\n(.*?)^```', ''.join(page.read_text() for page in CHAPTERS), re.S | re.M)
         self.assertIn(code, (ROOT / 'adapters/examples/etcd-raft/storage.go').read_text())
 
+    def test_the_failure_in_the_readme_is_one_that_the_guide_shows(self) -> None:
+        [shown] = re.findall(r'^```text\n(.*?)^```', (ROOT / 'README.md').read_text(), re.S | re.M)
+        self.assertIn(shown, ''.join(page.read_text() for page in CHAPTERS))
+
     def test_other_numbers_pass_and_other_words_do_not(self) -> None:
         [(_, shown)] = examples('```sh\ntrue\n```\n\n<!-- varies: 2 -->\n```text\n✓ 1 run … 0.5 s\nluck\ndone\n```\n')
         self.assertEqual(missing_lines(shown, '✓ 1,200 runs\n in 20 ms\ndone'), [])

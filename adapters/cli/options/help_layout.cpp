@@ -15,7 +15,7 @@ HelpLayout run_layout() {
        {"watch a running etcd while a command upgrades it",
         "faultline run --endpoints http://n1:2379 --cluster -- ./upgrade.sh"}},
       {{common_heading, "target system workload nemesis time-limit online seed set out"},
-       {"The nodes", "nodes binary server-flags upgrade-to fsync log-entries max-clock-drift gomaxprocs"},
+       {"The nodes", "nodes binary server-flags upgrade-to fsync log-entries max-clock-drift gomaxprocs maelstrom"},
        {"Where they run", "network compose nodes-of inventory yes deterministic guest-path"},
        {"The clients",
         "concurrency rate keys reads protocol operation-timeout replace-after silence cold-keys value-size ttl "
@@ -33,6 +33,18 @@ HelpLayout run_layout() {
 std::vector<HelpLayout> testing_layouts() {
   return {
       run_layout(),
+      {"suite",
+       {{"play all tests on your own Raft", "faultline suite --system mykv"},
+        {"repeat one test", "faultline suite --system mykv --test figure-8"}},
+       {{common_heading, "system target list test set known out"},
+        {"Each run", "parallel seed workload nemesis without recovers-within fails-over-within"},
+        {"The nodes", "nodes network binary server-flags reads gomaxprocs maelstrom"}}},
+      {"maelstrom",
+       {},
+       {{common_heading, "workload bin node-count time-limit rate concurrency nemesis"},
+        {"The network", "nodes latency latency-dist topology nemesis-interval"},
+        {"The workload", "availability consistency-models key-count max-txn-length max-writes-per-key"},
+        {"Runs and their logs", "test-count seed out log-stderr log-net-send log-net-recv"}}},
       {"hunt",
        {{"hunt in your own system", "faultline hunt --system mykv"},
         {"fail only on bugs that etcd is not known to have", "faultline hunt --target etcd --known etcd"}},
@@ -40,7 +52,7 @@ std::vector<HelpLayout> testing_layouts() {
         {"What it tries",
          "workload nemesis without actions episodes regressions seed time-limit election-time recovery-time mvcc "
          "avoid"},
-        {"The nodes", "nodes binary server-flags upgrade-to gomaxprocs"},
+        {"The nodes", "nodes binary server-flags upgrade-to gomaxprocs maelstrom"},
         {"Where they run", "parallel network compose nodes-of inventory yes deterministic"},
         {"Checking", "consistency model-program recovers-within fails-over-within"},
         {"In CI", "shard history"}}},
