@@ -6,7 +6,7 @@
 namespace faultline::suite {
 namespace {
 
-MessageFilter::Link link_of(const GatedMessage& message) { return {message.from, message.to}; }
+Link link_of(const GatedMessage& message) { return {message.from, message.to}; }
 
 }  // namespace
 
@@ -16,6 +16,7 @@ Fate MessageFilter::fate_of(const Link& link) const {
 }
 
 void MessageFilter::reconsider() {
+  have_links_changed_ = true;
   for (Entry& entry : entries_) {
     if (entry.fate != Fate::wait) continue;
     entry.fate.reset();
@@ -43,6 +44,7 @@ void MessageFilter::set_rule(Rule rule) {
 }
 
 void MessageFilter::freeze() {
+  have_links_changed_ = true;
   for (auto& [link, fate] : links_) {
     if (fate == Fate::pass) fate = Fate::wait;
   }
@@ -125,7 +127,15 @@ void MessageFilter::advance(Instant now, const IsSampled& is_sampled) {
   }
 }
 
-GateOrders MessageFilter::take_orders() { return std::exchange(orders_, {}); }
+GateOrders MessageFilter::take_orders() {
+  if (std::exchange(have_links_changed_, false)) {
+    std::set<Link>& free = orders_.free_links.emplace();
+    for (const auto& [link, fate] : links_) {
+      if (fate == Fate::pass && !rule_.fate) free.insert(link);
+    }
+  }
+  return std::exchange(orders_, {});
+}
 
 bool MessageFilter::has_waiting(const Link& link) const {
   return std::ranges::any_of(

@@ -31,7 +31,6 @@ struct Rule {
 
 class MessageFilter {
  public:
-  using Link = std::pair<NodeName, NodeName>;  // from, to
   // Whether the node's status is at least as new as that. If it is not, it is requested.
   using IsSampled = std::function<bool(const NodeName&, Instant)>;
 
@@ -78,7 +77,7 @@ class MessageFilter {
 
   Duration election_time_{};
   Instant now_ = {};
-  bool spares_connections_ = false;
+  bool spares_connections_ = false, have_links_changed_ = false;
   std::map<Link, Fate> links_;  // a link that is missing loses
   Rule rule_;
   std::list<Entry> entries_;                                 // in the order of arrival; the gate bounds their number

@@ -27,9 +27,9 @@ void Gate::record(const Waiting& waiting, bool passes) {
 
 void Gate::submit(suite::GatedMessage message, Decided decided) {
   std::unique_lock lock(mutex_);
-  const bool is_open = !is_engaged_;
+  const bool is_open = !is_engaged_ || free_links_.contains({message.from, message.to});
   if (is_open || waiting_.size() >= most_waiting) {
-    if (!is_open) record({message, std::chrono::steady_clock::now(), {}}, false);
+    if (is_engaged_) record({message, std::chrono::steady_clock::now(), {}}, is_open);
     lock.unlock();
     return decided(is_open);
   }
@@ -63,6 +63,11 @@ std::vector<suite::GatedMessage> Gate::take_arrivals(Instant now) {
   const std::lock_guard lock(mutex_);
   for (suite::GatedMessage& message : arrivals_) message.arrived = now;
   return std::exchange(arrivals_, {});
+}
+
+void Gate::set_free_links(std::set<suite::Link> links) {
+  const std::lock_guard lock(mutex_);
+  free_links_ = std::move(links);
 }
 
 void Gate::decide(std::uint64_t id, bool passes) {

@@ -41,6 +41,8 @@ class Gate {
 
   // The messages that were submitted since the last call. Their time of arrival is `now`.
   std::vector<suite::GatedMessage> take_arrivals(Instant now);
+  // The messages of these links pass at once, so that a busy run loop does not slow them down.
+  void set_free_links(std::set<suite::Link> links);
   // An id that no longer waits is ignored.
   void decide(std::uint64_t id, bool passes);
 
@@ -65,6 +67,7 @@ class Gate {
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Waiting> waiting_;
   std::vector<suite::GatedMessage> arrivals_;
+  std::set<suite::Link> free_links_;
   Counters counters_;
   std::shared_ptr<MessageLog> log_;
   std::function<void()> wake_;

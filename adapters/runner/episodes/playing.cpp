@@ -57,6 +57,7 @@ class EpisodeDriver final : public Generator::Node, public std::enable_shared_fr
   void give_gate_orders() const {
     if (cluster_.gate == nullptr) return;
     const suite::GateOrders orders = player_.take_gate_orders();
+    if (orders.free_links) cluster_.gate->set_free_links(*orders.free_links);
     for (const std::uint64_t id : orders.lose) cluster_.gate->decide(id, false);
     for (const std::uint64_t id : orders.pass) cluster_.gate->decide(id, true);
     for (const NodeName& node : orders.ask) cluster_.request_status(node);

@@ -61,7 +61,7 @@ void stale_tail(Scenario& t) {
     t.talk({old, a});
     t.hold({a}, {old});  // These will be committed, but the old leader does not know it.
     t.offer(old, shared);
-    t.wait(0.4);
+    t.wait(0.25);
   }
   t.silence();
   t.offer(old, t.number("tail", 4));

@@ -75,6 +75,14 @@ TEST_F(Filter, AKeptMessageCrossesACutLinkWithTheRestOfItsConnection) {
   EXPECT_EQ(after(0).pass, (Ids{1, 2}));
 }
 
+TEST_F(Filter, ALinkIsFreeOnlyWhileItPassesAndThereIsNoRule) {
+  filter.set_link({"a", "b"}, Fate::pass);
+  filter.set_link({"b", "a"}, Fate::wait);
+  EXPECT_EQ(after(0).free_links, std::set<Link>{Link("a", "b")});
+  filter.set_rule({[](const Message&) { return Fate::pass; }});
+  EXPECT_EQ(after(0).free_links, std::set<Link>());
+}
+
 TEST_F(Filter, EveryMessageGetsExactlyOneFateWhateverAScriptDoes) {
   constexpr std::array nodes{"a", "b", "c"};
   Rng rng(89);
