@@ -45,21 +45,12 @@ void Player::level_cluster() {
   });
 }
 
-// A split vote doubles the time, so the shorter of two elections counts.
 void Player::measure_election() {
-  for (int round = 0; round < 2; ++round) {
-    script_.then([this] {
-      at_.victim = leader_;
-      at_.absence = inject(faults_.absence(Parts::Disruption::partition, leader_, members()));
-    });
-    script_.then([this] {
-      away_.insert(at_.victim);
-      expect_leader(std::max(options_.failover_limit, options_.first_election_limit),
-                    [this, began = now_](bool is_elected) {
-                      if (is_elected) measured_elections_.push_back(now_ - began);
-                      away_.clear();
-                      heal(at_.absence);
-                    });
+  const auto report = [this](Duration took) { measured_elections_.push_back(took); };
+  for (std::size_t round = 0; round < 3; ++round) {
+    script_.then([this, report, round] {
+      if (measured_elections_.size() < round) return;
+      use_stage([&] { stage_.then([this, report] { suite::measure_election(stage_, report); }); });
     });
     then(&Player::level_cluster);
   }

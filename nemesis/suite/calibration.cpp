@@ -36,14 +36,28 @@ void measure_reconnection(Stage& stage, const NodeName& leader, const NodeName& 
   }
   stage.then([=, &stage] {
     const auto traffic = listen_to(stage, leader, follower);
-    stage.await([traffic] { return !traffic->requests.empty(); }, stage.elections(1),
-                [&stage](bool has_reconnected) {
-                  if (!has_reconnected) stage.filter().spare_connections();
-                });
+    const auto has_reconnected = [traffic] { return !traffic->requests.empty(); };
+    stage.await(has_reconnected, stage.elections(1), [&stage](bool is_in_time) {
+      if (!is_in_time) stage.filter().spare_connections();
+    });
+    stage.await([=, &stage] { return has_reconnected() || !stage.status(leader).leads(); },
+                stage.setting().recovery_limit);
   });
 }
 
 }  // namespace
+
+void measure_election(Stage& stage, const std::function<void(Duration)>& report) {
+  const Nodes& nodes = stage.setting().nodes;
+  for (const NodeName& follower : nodes) stage.filter().set_link({nodes.front(), follower}, Fate::wait);
+  const auto has_new_term = [&stage, term = stage.term(nodes.front())](const NodeName& node) {
+    return stage.poll(node).term > term;
+  };
+  stage.await([=] { return std::ranges::any_of(nodes, has_new_term); }, stage.setting().failover_limit,
+              [&stage, report, began = stage.now()](bool has_begun) {
+                if (has_begun) report(stage.now() - began);
+              });
+}
 
 void measure_transport(Stage& stage) {
   const NodeName leader = stage.setting().nodes.front(), follower = stage.setting().nodes.back();

@@ -69,6 +69,8 @@ void Scenario::wait(double elections) {
 }
 
 void Scenario::play(Stage& stage) const {
+  if (needs_.commit_index && !stage.sees_positions())
+    return stage.then([&stage] { stage.rule_out("the status has no commit index"); });
   for (const Step& step : steps_) stage.then([step, &stage] { step(stage); });
 }
 

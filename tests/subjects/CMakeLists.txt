@@ -1,1 +1,1 @@
-faultline_user_tests(subjects rows slow_systems)
+faultline_user_tests(subjects rows slow_systems witnesses)

@@ -51,7 +51,8 @@ std::shared_ptr<Election> hold_election(Stage& stage, const Nodes& group, const 
   const Instant favoured_until = stage.now() + stage.elections(favourite.empty() ? 0 : 5);
   const auto fate = [=, &stage](const Message& message) {
     if (has_winner()) return Fate::wait;
-    if (stage.now() < favoured_until && message.from != favourite && is_rival_request(stage, message))
+    const bool teaches_term = !stage.filter().sees_replies() && stage.term(message.from) > stage.term(favourite) + 1;
+    if (stage.now() < favoured_until && message.from != favourite && !teaches_term && is_rival_request(stage, message))
       return Fate::lose;
     election->unseen.erase(message.from);
     if (message.is_unseen) election->unseen.insert(message.from);
@@ -171,10 +172,11 @@ Node Scenario::keep_vote(const Node& a, const Node& b, bool is_pre_vote) {
       if (!(*candidate).empty()) return Fate::wait;
       const std::int64_t term = stage.term(message.from);
       const bool is_first_in_term = term > (*candidacies)[message.to];
-      if (term > old_term && (is_first_in_term || !message.answers || says_candidate(stage.status(message.from))))
+      const bool is_request = stage.filter().sees_replies() && !message.is_reply;
+      if (term > old_term && (is_first_in_term || is_request || says_candidate(stage.status(message.from))))
         (*candidacies)[message.from] = term;
       const bool is_vote = term > old_term && term > (*candidacies)[message.from];
-      if (!message.answers || !(is_vote || is_pre_vote)) return Fate::pass;
+      if (!is_vote && !(is_pre_vote && message.answers)) return Fate::pass;
       *candidate = message.to;
       return Fate::keep;
     };

@@ -97,7 +97,6 @@ void Scenario::talk_for(int messages, const Group& group) {
 void Scenario::talk_until_commit(const Node& leader, const Node& follower) {
   needs_.commit_index = true;
   add([=](Stage& stage) {
-    if (!stage.sees_positions()) return stage.rule_out("the status has no commit index");
     const std::int64_t before = stage.state().commit_marks[*leader];
     const auto has_committed = [=, &stage] { return stage.commit(*leader) > before; };
     stage.connect_only({*leader, *follower});
@@ -135,8 +134,9 @@ void Scenario::await_catch_up(const Node& follower, const Node& leader) {
   add([=](Stage& stage) {
     if (!stage.sees_positions()) return stage.sleep(stage.elections(1));
     const std::int64_t goal = stage.commit(*leader);
-    const auto is_level = [=, &stage] {
-      return stage.poll(*follower).applied.value_or(stage.commit(*follower)) >= goal;
+    // An applied index may skip the entries that carry no command.
+    const auto is_level = [=, &stage, applied = stage.status(*leader).applied] {
+      return stage.poll(*follower).applied >= applied && stage.commit(*follower) >= goal;
     };
     stage.require(is_level, stage.patience(12), *follower + " did not catch up");
     stage.then([=, &stage] { stage.tell(fmt::format("{} catches up to index {}.", *follower, goal)); });
