@@ -12,6 +12,7 @@
 2 client 3 read → [1] : {1}
 ? client 2 add 2 : add 2 by client 2 (line 4) may have happened and leads to {1 2}, but read by client 4 (line 8) stays impossible
 ✗ client 4 read → [2] : read by client 4 (line 8) returned 2, which is not in the set {1} (line 3)
+These states follow from the operations of the counterexample alone, with 2 acknowledged operations taken as optional. The system may never have been in them.
 faultline replay runs/register-partition/20261120T021406Z
 faultline check runs/register-partition/20261120T021406Z/minimal.jsonl --model set
 faultline verify runs/register-partition/20261120T021406Z/history.jsonl runs/register-partition/20261120T021406Z/certificate.json

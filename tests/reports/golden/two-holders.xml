@@ -11,6 +11,7 @@
       <failure type="two-holders" message="Processes 0 and 1 both held lock mylock for 1.43 s.">1 client 0 acquire : held by process 0
 ✗ client 1 acquire : acquire by process 1 (line 8) succeeded, but process 0 holds the lock (line 2)
 ? client 3 release : may have happened, but process 3 holds nothing to release
+These states follow from the operations of the counterexample alone. The system may never have been in them.
 faultline run runs/lock-pause/20261120T021406Z/run.toml
 faultline check runs/lock-pause/20261120T021406Z/minimal.jsonl --model mutex
 faultline verify runs/lock-pause/20261120T021406Z/history.jsonl runs/lock-pause/20261120T021406Z/certificate.json
