@@ -22,39 +22,51 @@ void StatusWatch::begin(const std::function<bool()>& enter, Duration attempt_lim
   has_begun_ = true;
   for (std::size_t node = 0; node < nodes_.size(); ++node) {
     if (nodes_[node].logged) take(nodes_[node], *nodes_[node].logged);
-    if (!probe_.ask && !on_request_.attempted) continue;
+    // The log has its own thread, because a restarted etcd takes part in elections long before it answers.
+    if (reads_logs()) threads_.emplace_back([this, node](const std::stop_token& stop) { poll_log(stop, node); });
+    if (!probe_.ask) continue;
     threads_.emplace_back([this, enter, node, attempt_limit](const std::stop_token& stop) {
-      if (enter()) poll(stop, node, attempt_limit);
+      if (enter()) poll_probe(stop, node, attempt_limit);
     });
   }
 }
 
 void StatusWatch::request(std::size_t node) {
   std::unique_lock lock(mutex_);
-  nodes_[node].is_requested = true;
+  ++nodes_[node].requests;
   lock.unlock();
-  requested_[node].notify_one();
+  requested_[node].notify_all();
 }
 
-void StatusWatch::poll(const std::stop_token& stop, std::size_t index, Duration attempt_limit) {
-  Node& node = nodes_[index];
+void StatusWatch::poll(const std::stop_token& stop, std::size_t node, const std::function<Duration()>& sample) {
+  std::uint64_t served = 0;
+  const auto is_requested = [&] { return nodes_[node].requests > served; };
   std::unique_lock lock(mutex_);
   while (!stop.stop_requested()) {
-    const bool is_requested = std::exchange(node.is_requested, false);
+    const bool was_requested = is_requested();
+    served = nodes_[node].requests;
     lock.unlock();
-    if (reads_logs()) {
-      const Instant began = steady_now();
-      on_request_.read_log(index);
-      const std::lock_guard relock(mutex_);
-      node.log_read = began;
-    }
-    const bool has_answered = probe_.ask && ask_once(index, attempt_limit);
-    if (is_requested) on_request_.attempted();
-    // A node that has forgotten its term learns it again with the first heartbeat, so a new daemon is asked more often.
-    const Duration pause = has_answered || probe_.in_log ? probe_.interval : probe_.interval / 5;
+    const Duration pause = sample();
+    if (was_requested) on_request_.attempted();
     lock.lock();
-    requested_[index].wait_for(lock, stop, pause, [&node] { return node.is_requested; });
+    requested_[node].wait_for(lock, stop, pause, is_requested);
   }
+}
+
+void StatusWatch::poll_log(const std::stop_token& stop, std::size_t node) {
+  poll(stop, node, [&] {
+    const Instant began = steady_now();
+    on_request_.read_log(node);
+    const std::lock_guard lock(mutex_);
+    nodes_[node].log_read = began;
+    return probe_.interval;
+  });
+}
+
+// A node that has forgotten its term learns it again with the first heartbeat, so a new daemon is asked more often.
+void StatusWatch::poll_probe(const std::stop_token& stop, std::size_t node, Duration attempt_limit) {
+  poll(stop, node,
+       [&] { return ask_once(node, attempt_limit) || probe_.in_log ? probe_.interval : probe_.interval / 5; });
 }
 
 bool StatusWatch::ask_once(std::size_t index, Duration attempt_limit) {
@@ -164,7 +176,7 @@ std::vector<NodeName> StatusWatch::leaders() const {
 
 NodeView StatusWatch::view_of(const Node& node) const {
   NodeView view{.name = node.place.name, .is_up = node.is_running, .status = node.answer, .sampled = node.asked};
-  if (!probe_.ask) {
+  if (!probe_.ask || (reads_logs() && !node.answer && node.logged)) {
     // What a log says holds until it says something else. Only a waiting message cannot bear the delay of reading it.
     view.status = node.logged;
     view.sampled = reads_logs() ? node.log_read : steady_now();

@@ -16,7 +16,7 @@ namespace faultline::live {
 class StatusWatch {
  public:
   using Record = std::function<void(SystemEvent)>;
-  // What request() needs. Both are called in the node's thread, without the lock.
+  // What request() needs. Both are called in the threads of the nodes, without the lock.
   struct OnRequest {
     std::function<void(std::size_t node)> read_log;  // passes all that is in the log by now to read_line()
     std::function<void()> attempted;
@@ -71,11 +71,14 @@ class StatusWatch {
     Instant asked = {};                               // for that answer
     std::optional<std::int64_t> first_progress = {};  // in its present role and term
     bool has_advanced = false;                        // beyond that
-    bool is_requested = false;
+    std::uint64_t requests = 0;
     Instant log_read = {};  // all that it had logged by then has been read
   };
 
-  void poll(const std::stop_token& stop, std::size_t node, Duration attempt_limit);
+  // Repeats `sample` after the pause that it returns, and at each request.
+  void poll(const std::stop_token& stop, std::size_t node, const std::function<Duration()>& sample);
+  void poll_log(const std::stop_token& stop, std::size_t node);
+  void poll_probe(const std::stop_token& stop, std::size_t node, Duration attempt_limit);
   [[nodiscard]] bool reads_logs() const { return probe_.in_log && on_request_.read_log; }
   [[nodiscard]] NodeView view_of(const Node& node) const;
   // Whether the node has given an answer since its start.

@@ -110,9 +110,11 @@ TEST(StatusWatch, AStatusFromALogIsAsOldAsTheLastReadOfIt) {
   EXPECT_TRUE(watch.views()[0].status.value().leads());
 }
 
-TEST(StatusWatch, ARequestedSampleHasTheTermOfTheLogAndTheCommitIndexOfTheAnswer) {
+TEST(StatusWatch, TheLogGivesRoleAndTermEvenWhileTheProbeHangs) {
   std::counting_semaphore<> attempted(0);
-  const auto ask = [](const NodePlace&, Duration, bool) -> Result<NodeStatus> {
+  std::atomic<bool> hangs = true;
+  const auto ask = [&](const NodePlace&, Duration, bool) -> Result<NodeStatus> {
+    hangs.wait(true);
     return NodeStatus{.role = "follower", .term = 1, .commit = 7};
   };
   StatusWatch watch({.ask = ask, .in_log = status_by_pattern(R"(now (?<role>\w+) (?<term>\d+))", "master")},
@@ -122,6 +124,10 @@ TEST(StatusWatch, ARequestedSampleHasTheTermOfTheLogAndTheCommitIndexOfTheAnswer
               {.read_log = [&](std::size_t node) { watch.read_line(node, "now master 2"); },
                .attempted = [&] { attempted.release(); }});
   watch.request(0);
+  attempted.acquire();
+  EXPECT_EQ(watch.views()[0].status.value_or(NodeStatus()).to_string(), "leader in term 2");
+  hangs = false;
+  hangs.notify_all();
   attempted.acquire();
   EXPECT_EQ(watch.views()[0].status.value().to_string(), "leader in term 2, commit 7");
 }
