@@ -18,13 +18,14 @@ namespace {
 
 class NodeLanes {
  public:
-  NodeLanes(HtmlWriter& html, const History& history, const FindingAccount& account, std::size_t first)
+  NodeLanes(HtmlWriter& html, const History& history, const FindingAccount& account, std::size_t first, double width)
       : html_(html),
         steps_(std::span(account.steps).subspan(first)),
         messages_(account.messages),
         first_(first),
         faults_(fault_records(history)),
-        lane_height_(messages_.empty() ? 62 : 92) {
+        lane_height_(messages_.empty() ? 62 : 92),
+        right_(width) {
     for (const FindingAccount::Step& step : steps_) {
       for (const std::string& node : step.nodes) lanes_[node];
     }
@@ -41,7 +42,7 @@ class NodeLanes {
   void draw() {
     const double bottom = lane_height_ * static_cast<double>(lanes_.size());
     html_.open("svg", {{"class", "timeline"},
-                       {"viewBox", fmt::format("0 0 {} {}", right, bottom + 40)},
+                       {"viewBox", fmt::format("0 0 {} {}", right_, bottom + 40)},
                        {"role", "img"},
                        {"aria-label", "The steps below, on a lane for each node"}});
     double top = 0;
@@ -55,13 +56,14 @@ class NodeLanes {
     for (const FindingAccount::Message& message : messages_) draw_message(message);
     const auto has_lane = [this](const std::string& node) { return lanes_.contains(node); };
     draw_steps([&](const auto& step) { return std::ranges::none_of(step.nodes, has_lane); }, bottom);
-    for (std::size_t n = 0; n < steps_.size(); ++n)
-      write("tick", x_of_step(n) - 9, bottom + 36, spacing(), to_text(steps_[n].time.time_since_epoch()));
+    const auto steps_per_tick = static_cast<std::size_t>(std::ceil(9 * character / spacing()));
+    for (std::size_t n = 0; n < steps_.size(); n += steps_per_tick)
+      write("tick", x_of_step(n) - 9, bottom + 36, margin, to_text(steps_[n].time.time_since_epoch()));
     html_.close("svg");
   }
 
  private:
-  static constexpr double left = 56, right = 1240, margin = 120, character = 7.2;
+  static constexpr double left = 56, margin = 120, character = 7.2;
   static constexpr std::size_t most_lanes = 12;
 
   // Lanes without a step go first.
@@ -113,15 +115,15 @@ class NodeLanes {
   }
 
   [[nodiscard]] double spacing() const {
-    return (right - left - 2 * margin) / static_cast<double>(std::max<std::size_t>(steps_.size() - 1, 1));
+    return (right_ - left - 2 * margin) / static_cast<double>(std::max<std::size_t>(steps_.size() - 1, 1));
   }
   [[nodiscard]] double x_of_step(std::size_t n) const {
-    return right - margin - spacing() * static_cast<double>(steps_.size() - 1 - n);
+    return right_ - margin - spacing() * static_cast<double>(steps_.size() - 1 - n);
   }
 
   [[nodiscard]] double x_of(Instant time) const {
     const auto next = moments_.lower_bound(time);
-    if (next == moments_.end()) return right;
+    if (next == moments_.end()) return right_;
     if (next->first == time) return next->second;
     if (next == moments_.begin()) return left;
     const auto until_next = [&](Instant from) {
@@ -156,7 +158,7 @@ class NodeLanes {
       const double at = x + dx * (row - y) / dy + 4;
       if (message.type.empty() || at < type_rows_[row]) continue;
       const std::string type = fitted(outside(message.type), 20);
-      write("label tick", at, row, right - at, type);
+      write("label tick", at, row, right_ - at, type);
       type_rows_[row] = at + character * static_cast<double>(columns(type));
       break;
     }
@@ -187,7 +189,7 @@ class NodeLanes {
                               ? std::ranges::count(named.as_list(), Value(node)) > 0
                               : fault.victims.contains(node);
       const double from = x_of(fault.start.invoked_at),
-                   to = fault.stop.invoked == none ? right : x_of(fault.stop.invoked_at);
+                   to = fault.stop.invoked == none ? right_ : x_of(fault.stop.invoked_at);
       if (is_absence && is_hit && fault.was_injected() && from < to) box("stripe", from, to, top, lane_height_ - 3);
     }
   }
@@ -198,11 +200,11 @@ class NodeLanes {
   }
 
   void draw_states(const std::vector<SystemEvent>& states, double top) {
-    html_.empty("path", {{"class", "rule"}, {"d", fmt::format("M{} {}H{}", left, top + 44, right)}});
+    html_.empty("path", {{"class", "rule"}, {"d", fmt::format("M{} {}H{}", left, top + 44, right_)}});
     for (auto state = states.begin(), next = state; state != states.end(); state = next) {
       const std::string role = role_text(*state);
       next = std::find_if(state, states.end(), [&](const SystemEvent& later) { return role_text(later) != role; });
-      const double from = x_of(state->time), to = (next == states.end() ? right : x_of(next->time)) - 2;
+      const double from = x_of(state->time), to = (next == states.end() ? right_ : x_of(next->time)) - 2;
       if (to <= from || role.empty()) continue;
       html_.open("g", {{"class", state->kind == SystemEvent::Kind::exited ? "fail" : "ok"}})
           .element("title", {}, outside(role));
@@ -218,14 +220,14 @@ class NodeLanes {
   // From the right, so that the last sample has its place. Members are shown only where some samples differ in them.
   void draw_positions(const std::vector<SystemEvent>& states, double top) {
     const bool shows_members = have_members_changed();
-    double taken_from = right;
+    double taken_from = right_;
     for (auto state = states.rbegin(); state != states.rend() && state->time >= steps_.front().time; ++state) {
       const NodeStatus& status = state->status;
       const auto position = status.applied ? status.applied : status.commit;
       std::string text = position ? fmt::format("at {}", *position) : "";
       if (shows_members && !status.members.empty()) text += " " + fitted(outside(status.members), 24);
       const double width = character * static_cast<double>(columns(text) + 1);
-      const double x = std::min(x_of(state->time), right - width);
+      const double x = std::min(x_of(state->time), right_ - width);
       if (text.empty() || x + width > taken_from + 1) continue;
       write("tick", x, top + 56, width, text);
       taken_from = x;
@@ -244,7 +246,7 @@ class NodeLanes {
 
   template <class Belongs>
   void draw_steps(Belongs belongs, double top) {
-    double taken_from = right;
+    double taken_from = right_;
     for (std::size_t n = steps_.size(); n-- > 0;) {
       if (!belongs(steps_[n])) continue;
       const double x = x_of_step(n);
@@ -253,7 +255,8 @@ class NodeLanes {
       html_.element("text",
                     {{"class", "number"}, {"x", coordinate(x)}, {"y", coordinate(top + 16)}, {"text-anchor", "middle"}},
                     std::to_string(first_ + n + 1));
-      write("label", x + 12, top + 16, taken_from - x - 12, steps_[n].label);
+      const double room = taken_from - x - 12;
+      if (room >= 8 * character) write("label", x + 12, top + 16, room, steps_[n].label);
       html_.close("g");
       taken_from = x - 9;
     }
@@ -264,7 +267,7 @@ class NodeLanes {
   const std::span<const FindingAccount::Message> messages_;
   const std::size_t first_;
   const std::vector<FaultRecord> faults_;
-  const double lane_height_;
+  const double lane_height_, right_;
   std::map<Instant, double> moments_;                      // the x of each step, and of each end of a message
   std::map<double, double> type_rows_;                     // by y: the x up to which that row is taken
   std::map<std::string, std::vector<SystemEvent>> lanes_;  // by node: its samples, and its ends as `exited`
@@ -279,8 +282,9 @@ std::string message_line(const FindingAccount::Message& message) {
                      outside(message.to), fate, outside(message.body.empty() ? message.type : message.body, 600));
 }
 
-void draw_lanes(HtmlWriter& html, const History& history, const FindingAccount& account, std::size_t first) {
-  NodeLanes(html, history, account, first).draw();
+void draw_lanes(HtmlWriter& html, const History& history, const FindingAccount& account, std::size_t first,
+                double width) {
+  NodeLanes(html, history, account, first, width).draw();
 }
 
 }  // namespace faultline::reports

@@ -10,7 +10,8 @@
 namespace faultline::reports {
 
 // The steps are evenly spaced, so time is not to scale. REQUIRES: first < account.steps.size().
-void draw_lanes(HtmlWriter& html, const History& history, const FindingAccount& account, std::size_t first);
+void draw_lanes(HtmlWriter& html, const History& history, const FindingAccount& account, std::size_t first,
+                double width = 1240);
 
 // Returns a line such as `1.2 s  n1 → n2 (lost)  {"type":"vote"}`.
 std::string message_line(const FindingAccount::Message& message);

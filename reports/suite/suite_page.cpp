@@ -3,6 +3,7 @@
 
 #include "html/html_parts.hpp"
 #include "html/style_sheet.hpp"
+#include "pictures/lanes_svg.hpp"
 #include "shell.hpp"
 #include "suite_report.hpp"
 #include "words.hpp"
@@ -22,8 +23,8 @@ constexpr const char* suite_rules = R"css(
 .suite article:target,.suite main:not(:has(:target)) article.shown{display:block}
 .suite article>h2{font-size:19px;line-height:1.35;color:var(--text)}
 .suite article>p,.suite .commands{margin:8px 0}
-.suite .evidence{display:block}
-.suite .story strong{color:var(--bad);font-weight:400}
+.suite .story{margin:12px 0}
+.suite .story li:last-child{color:var(--bad)}
 @media (max-width:900px){.suite{display:flex;flex-direction:column-reverse}}
 )css";
 
@@ -51,8 +52,20 @@ void write_test_list(HtmlWriter& html, const SuiteReport& report) {
   html.close("nav");
 }
 
+void write_test_steps(HtmlWriter& html, const SuiteFailure& failure) {
+  const std::vector<FindingAccount::Step>& steps = failure.account.steps;
+  if (steps.size() < 2) return;
+  html.open("figure", {{"class", "wide"}});
+  draw_lanes(html, *failure.history, failure.account, failure.first_drawn_step, 860);
+  html.element("figcaption", {{"class", "legend"}},
+               "Time is not to scale. Arrows are some of the messages: × is a lost one, and a red one was held back.");
+  html.close("figure").open("ol", {{"class", "story"}});
+  for (const FindingAccount::Step& step : steps) html.value_element("li", {}, outside(step.text, 600) + ".");
+  html.close("ol");
+}
+
 void write_test_failure(HtmlWriter& html, const SuiteFailure& failure) {
-  if (failure.run != nullptr) write_account(html, *failure.run);
+  write_test_steps(html, failure);
   html.open("ul", {{"class", "commands"}}).open("li");
   html.value_element("code", {{"class", "cmd"}}, harmless(failure.command)).close("li").close("ul");
   html.open("p").text(failure.rate_text()).text(" ");
@@ -76,8 +89,9 @@ void write_test(HtmlWriter& html, const SuiteReport& report, const SuiteTest& te
   html.open("article", {{"id", std::string(test.name)}, {"class", shows_finding ? "shown" : ""}});
   if (test.failure) {
     html.value_element("h2", {}, spoken(test.failure->sentence));
-    html.open("p").text("The test is about this rule: ").element("strong", {}, test.title);
-    html.text(fmt::format(" ({}). {} {}", test.source, test.story, test.advice)).close("p");
+    const std::string rule =
+        fmt::format("The test is about this rule: {} ({}). {} {}", test.title, test.source, test.story, test.advice);
+    html.element("p", {}, test.failure->advice.empty() ? rule : test.failure->advice);
     write_test_failure(html, *test.failure);
   } else {
     html.element("h2", {}, test.title).element("p", {}, fmt::format("{} {}.", test.story, test.source));

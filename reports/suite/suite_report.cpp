@@ -75,11 +75,16 @@ std::string SuiteReport::why_undecided() const {
   if (4 * reached < 3 * applying)
     return fmt::format("only {} of the {} tests that apply were reached, and a pass needs three in four", reached,
                        applying);
-  std::size_t passes = 0, misses = 0;
+  std::size_t passes = 0, misses = 0, known_failures = 0;
   for (const SuiteTest& test : tests) {
-    passes += variants_in_state(test, passed) + variants_in_state(test, known);
+    passes += variants_in_state(test, passed);
+    known_failures += variants_in_state(test, known);
     misses += variants_in_state(test, not_reached) + variants_in_state(test, not_run);
   }
+  // A run ends at its first finding, so a known one that most runs have leaves little tested.
+  if (!are_tests_named && known_failures > 3 * passes)
+    return fmt::format("known findings ended {} variants, and only {} passed", known_failures, passes);
+  passes += known_failures;
   if (passes >= misses) return {};
   return fmt::format("only {} of {} variants were reached, and a pass needs half", passes, passes + misses);
 }

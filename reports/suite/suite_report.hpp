@@ -27,7 +27,10 @@ struct SuiteFailure {
   std::string directory;  // of its run, relative to the suite's
   std::size_t repeats = 0, recurrences = 0;
   std::string sentence = {};
-  const ReportInput* run = nullptr;  // null if it was not read
+  std::string advice = {};           // If not empty, it replaces the rule and advice of the test.
+  const History* history = nullptr;  // null if the run was not read
+  FindingAccount account = {};
+  std::size_t first_drawn_step = 0;
 
   // "Alone, it recurred in 3 of 3 runs."; empty if it was not repeated.
   [[nodiscard]] std::string rate_text() const;

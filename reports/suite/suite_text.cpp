@@ -15,6 +15,7 @@ namespace {
 
 std::vector<std::string> failure_lines(const SuiteReport& report, const SuiteTest& test, const SuiteFailure& failure) {
   std::vector<std::string> lines{spoken(failure.sentence), fmt::format("{}. {}", test.source, test.advice)};
+  if (!failure.advice.empty()) lines.back() = failure.advice;
   if (failure.repeats > 0) lines.push_back(failure.rate_text());
   lines.push_back(harmless(failure.command));
   lines.push_back(harmless(fmt::format("run: {}/{}", report.directory, failure.directory)));

@@ -8,6 +8,8 @@
 #include "adapters/campaign/hunt/suite_engine.hpp"
 #include "adapters/campaign/suite/suite_results.hpp"
 #include "adapters/platform/spelling.hpp"
+#include "adapters/runner/account/messages.hpp"
+#include "adapters/runner/account/test_steps.hpp"
 #include "adapters/runner/record/conclude.hpp"
 #include "campaign/hunt_command.hpp"
 #include "campaign/preparation.hpp"
@@ -93,6 +95,19 @@ Result<runner::FinishedRun> reopen_run(const fs::path& path, const reports::Suit
   return runner::conclude_recorded(recorded_config(settings.value()), directory.value(), quiet, {}, presentation);
 }
 
+void add_steps(reports::SuiteFailure& failure, const runner::FinishedRun& run, const fs::path& directory) {
+  constexpr std::size_t most_drawn = 24;
+  const std::vector<FindingAccount::Step>& steps = run.report.account.steps;
+  if (steps.empty()) return;
+  failure.sentence = run.outcome.findings.front().sentence;
+  failure.history = run.history.get();
+  failure.account.steps = steps;
+  failure.first_drawn_step = steps.size() - std::min(steps.size(), most_drawn);
+  failure.account.messages = runner::messages_around(directory, failure.account, failure.first_drawn_step);
+  const auto test = runner::last_test_before(*run.history, steps.back().time);
+  if (test && test->has_only_failed_restart) failure.advice = join(test->about.lines, " ");
+}
+
 // Gives each failure its sentence and its steps. Returns the runs, to which the report then points.
 std::list<runner::FinishedRun> explain_failures(reports::SuiteReport& report, Console& console) {
   std::list<runner::FinishedRun> runs;
@@ -110,13 +125,7 @@ std::list<runner::FinishedRun> explain_failures(reports::SuiteReport& report, Co
       console.error(run.error().to_string());
       continue;
     }
-    runner::FinishedRun& read = runs.emplace_back(std::move(run).value());
-    if (!read.outcome.findings.empty()) failure.sentence = read.outcome.findings.front().sentence;
-    // The suite's page says these in its own words, or leaves them to the run's page.
-    read.report.account.trials.clear();
-    read.report.account.clues.clear();
-    read.report.account.episode.clear();
-    failure.run = &read.report;
+    add_steps(failure, runs.emplace_back(std::move(run).value()), directory);
   }
   return runs;
 }

@@ -58,11 +58,12 @@ void keep_if_telling(std::vector<DrawnMessage>& chosen, DrawnMessage message, co
 
 }  // namespace
 
-std::vector<DrawnMessage> messages_around(const std::filesystem::path& run_directory, const FindingAccount& account) {
+std::vector<DrawnMessage> messages_around(const std::filesystem::path& run_directory, const FindingAccount& account,
+                                          std::optional<std::size_t> first_step) {
   constexpr std::size_t most_messages = 48, most_before_first_step = 4;
   const auto clock = read_run_clock(run_directory);
   if (!clock || account.steps.empty()) return {};
-  const auto steps = std::span(account.steps).subspan(account.first_drawn_step());
+  const auto steps = std::span(account.steps).subspan(first_step.value_or(account.first_drawn_step()));
   const Instant since = std::max(steps.front().time, Instant(std::chrono::seconds(1))) - std::chrono::seconds(1);
   std::vector<std::vector<DrawnMessage>> by_step(steps.size());
   std::map<Instant, DrawnMessage> first_lost;  // by the time of the step that it follows

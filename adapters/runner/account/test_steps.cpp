@@ -1,6 +1,10 @@
 #include "test_steps.hpp"
 
+#include <faultline/fault_record.hpp>
+
 #include <fmt/format.h>
+
+#include <algorithm>
 
 #include "nemesis/episodes/situations.hpp"
 #include "nemesis/suite/catalogue.hpp"
@@ -23,6 +27,18 @@ std::optional<PlayedTest> last_test_before(const History& history, Instant end) 
   for (auto [time, text] : records.back().test_steps) {
     if (text.ends_with('.')) text.pop_back();
     if (time <= end) played.steps.push_back({time, {}, "", std::move(text)});
+  }
+  const auto is_final_restart = [&](const FaultRecord& fault) {
+    const Instant time = fault.start.invoked_at;
+    return fault.kind == FaultKind::kill && time > records.back().test_steps.back().time && time <= end;
+  };
+  played.has_only_failed_restart = episode.restart != ComposedEpisode::Restart::absent &&
+                                   std::ranges::any_of(fault_records(history), is_final_restart);
+  if (played.has_only_failed_restart) {
+    const char* event = episode.restart == ComposedEpisode::Restart::power ? "lost power" : "were killed";
+    played.about.lines = {fmt::format("The test {}:{} passed its own audit, and the harm showed after all nodes {}.",
+                                      test.name, episode.variant, event),
+                          "Look at what a node stores and syncs, and at what it restores when it starts."};
   }
   return played;
 }

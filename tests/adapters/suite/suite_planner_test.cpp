@@ -161,6 +161,11 @@ TEST(Suite, AKnownFindingFailsNothingAndDropsNoVariant) {
   for (const auto& variant : fake.test("figure-8").variants) EXPECT_EQ(variant.state, SuiteState::known);
 }
 
+TEST(Suite, AKnownFindingThatEndsEveryRunIsNoPass) {
+  FakeSuite fake{.is_finding_known = true};
+  EXPECT_EQ(fake.play([](const auto&) { return Behaviour::fails; }), 2);
+}
+
 TEST(Suite, AMissedVariantIsTriedAgainAndThenNamesItsStep) {
   FakeSuite second_try, never;
   std::set<std::string> tried;
