@@ -194,8 +194,13 @@ void SuitePlanner::learn_failure(const SuiteBatch& batch, const SuiteRun& run) {
   }
   failed.has_failed_alone = failed.has_failed_alone || was_alone;
   failed.runs_alone = true;
-  // Harm may show only in the next test. If so, its cause would fail another innocent one.
-  if (position > 0 && repeats_ > 0) cases_[batch.cases[position - 1]].runs_alone = true;
+  if (repeats_ == 0) return;
+  // Harm may show only in the next test, or in the checks after the last. Its cause must not fail another test again.
+  const bool is_after_all_audits = !run.episodes.empty() && run.episodes.back().ended != no_time &&
+                                   run.episodes.back().ended < evident_at(seen.finding);
+  for (std::size_t earlier = 0; earlier < position; ++earlier) {
+    if (is_after_all_audits || earlier + 1 == position) cases_[batch.cases[earlier]].runs_alone = true;
+  }
 }
 
 void SuitePlanner::learn(const SuiteBatch& batch, const SuiteRun& run) {

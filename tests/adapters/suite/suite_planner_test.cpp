@@ -22,6 +22,7 @@ enum class Behaviour : std::uint8_t {
   has_no_verdict,
   fails,
   fails_unnoticed,
+  fails_at_end,
   fails_next
 };
 using System = std::function<Behaviour(const ComposedEpisode&)>;
@@ -53,8 +54,9 @@ struct FakeSuite {
       if (behaviour == is_skipped)
         played.episodes.back().test_result = {composed::TestResult::Reach::inapplicable, "no role"};
       if (behaviour == has_no_verdict) played.record.outcome = Outcome::unknown;
-      if (behaviour == fails || behaviour == fails_unnoticed) {
-        const Finding finding{.detector = "diverged", .sentence = "", .time = began + 1s};
+      if (behaviour == fails || behaviour == fails_unnoticed || behaviour == fails_at_end) {
+        const Finding finding{
+            .detector = "diverged", .sentence = "", .time = began + (behaviour == fails_at_end ? 1000s : 1s)};
         played.sightings.push_back({finding, "0badc0de", {.is_accepted = is_finding_known}});
         played.record.outcome = Outcome::invalid;
       }
@@ -129,7 +131,8 @@ TEST(Suite, OnlyTheTestsOfReadsTakeFurtherReadPaths) {
 }
 
 TEST(Suite, AFailureIsLaidToItsOwnTestEvenIfItShowsLater) {
-  for (const Behaviour behaviour : {Behaviour::fails, Behaviour::fails_unnoticed, Behaviour::fails_next}) {
+  for (const Behaviour behaviour :
+       {Behaviour::fails, Behaviour::fails_unnoticed, Behaviour::fails_at_end, Behaviour::fails_next}) {
     FakeSuite fake{with_parameters};
     EXPECT_EQ(fake.play(with(behaviour, {"figure-8"})), 1);
     EXPECT_EQ(fake.others(), 1U);
