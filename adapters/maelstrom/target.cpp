@@ -93,6 +93,7 @@ std::unique_ptr<live::Target> make_target(live::TargetOptions run, const Options
       .nodes = run.names, .run_directory = run.run_directory, .seed = seed, .latency = options.latency};
   if (workload.name == "broadcast") routing.topology = options.neighbours(run.names);
   if (workload.only_key.empty()) routing.raft = options.raft;
+  routing.needs_status = run.needs.gate || !options.raft.term.empty();
   return std::make_unique<NodesTarget>(std::move(run), std::move(routing), workload);
 }
 

@@ -1,15 +1,28 @@
 #include "suite_engine.hpp"
 
+#include <faultline/formats.hpp>
 #include <faultline/rng.hpp>
 
 #include <fmt/format.h>
 
 #include "adapters/live/leftovers/mounts.hpp"
+#include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "hunt_directory.hpp"
 #include "run_facts.hpp"
 
 namespace faultline::campaign {
+namespace {
+
+// Returns what the run says of the names by which it inferred the status, if it did that.
+std::string inferred_status_in(const std::filesystem::path& run) {
+  const auto text = read_file(run / "verdict.json");
+  const auto verdict = text ? parse_json(text.value()) : text.error();
+  const Value names = verdict ? verdict.value().get("versions").get("inferred status") : Value();
+  return names.is_string() ? "inferred status: " + harmless_line(names.as_text()) : "";
+}
+
+}  // namespace
 
 SuiteEngine::SuiteEngine(Matrix& matrix, SuiteCases& cases, FindingTally& tally, Setup setup, Progress& console)
     : matrix_(matrix),
@@ -65,6 +78,9 @@ void SuiteEngine::finish_run(const RunSpec& spec, const SuiteBatch& batch, Ended
   console_.log(fmt::format("{}: {} after {:.1f} s, {:.1f} s of CPU, for {} tests. {}", spec.id,
                            to_string(record.outcome), record.measured.seconds, record.measured.cpu_seconds,
                            batch.cases.size(), harmless_line(record.sentence)));
+
+  if (const std::string names = inferred_status_in(directory); !names.empty() && announced_notes_.insert(names).second)
+    console_.note(names);
 
   bool has_miss = false;
   for (const std::size_t index : batch.cases) {

@@ -37,6 +37,7 @@ class SuiteEngine {
   const std::string began_ = utc_compact();  // It keeps the runs apart from earlier ones in the same directory.
   std::size_t runs_begun_ = 0, broken_in_a_row_ = 0, undecided_kept_ = 0;
   std::set<std::string> announced_;  // the names of tests
+  std::set<std::string> announced_notes_;
   JobCapacity capacity_;
   JobPool pool_;
 };

@@ -61,6 +61,7 @@ std::string lack_for(const ChosenVariant& variant, const SuiteOffer& offer) {
   }
   if (offer.size_lacks.contains(needs.nodes)) return offer.size_lacks.at(needs.nodes);
   if (needs.commit_index && !offer.commit_index_lack.empty()) return offer.commit_index_lack;
+  if (needs.snapshot && !offer.snapshot_lack.empty()) return offer.snapshot_lack;
   if (needs.compaction && !offer.compaction_lack.empty()) return offer.compaction_lack;
   return needs.learner ? offer.learner_lack : "";
 }

@@ -14,7 +14,7 @@ struct SuiteOffer {
   std::string lack = {};                                // for every test
   std::map<std::string, std::string> group_lacks = {};  // by fault group
   std::map<std::size_t, std::string> size_lacks = {};   // by the number of nodes
-  std::string commit_index_lack = {}, compaction_lack = {}, learner_lack = {};
+  std::string commit_index_lack = {}, snapshot_lack = {}, compaction_lack = {}, learner_lack = {};
   std::string compaction = {};  // the action that takes a snapshot
   // The parameters that the user has left open, each with its default and then its sampled values.
   std::map<std::string, std::vector<std::string>> parameters = {};

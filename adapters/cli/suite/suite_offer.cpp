@@ -58,9 +58,13 @@ std::string lack_of_group(std::string group, const campaign::Options& given, con
     if (!described->is_durable && (group == "power" || group == "slow-sync" || group == "disk" || group == "crash"))
       return "the description says durable = false";
   }
+  if (config.system.maelstrom && (group == "membership" || group == "transfer"))
+    return "Maelstrom's protocol has no request for that";
   if (lists(given, "without", group) || (given.contains("nemesis") && !lists(given, "nemesis", group)))
     return fmt::format("the fault {} is left out", group);
   if (given.contains("nemesis") || std::ranges::count(possible, group) > 0) return {};
+  if (config.system.maelstrom)
+    return "it needs nodes that keep their state on disk; then name " + group + " in --nemesis";
   return fmt::format("the fault {} is not available here; `faultline doctor` shows why", group);
 }
 
@@ -113,6 +117,7 @@ campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner
     offer.commit_index_lack = "[node] status has neither `commit` nor `applied`";
   if (!offer.group_lacks.contains(std::string(actions_package))) offer.compaction = snapshot_action(config);
   if (offer.compaction.empty()) offer.compaction_lack = "the system has no action named snapshot";
+  if (system.maelstrom) offer.snapshot_lack = offer.compaction_lack = "the snapshots of these nodes cannot be seen";
   if (!runner::episode_options(config, {}).adds_without_vote) offer.learner_lack = "[membership] has no `promote`";
   return offer;
 }
@@ -135,7 +140,8 @@ SuiteSubject suite_subject(const campaign::Options& given, Settings settings, ru
                            const std::vector<std::string>& workloads) {
   const std::string workload = suite_workload(workloads);
   std::string lack = lack_of_system(config);
-  if (lack.empty() && workload.empty()) lack = "the suite needs the workload kv-append, cas-register or register";
+  if (lack.empty() && workload.empty())
+    lack = "the suite needs the workload kv-append, cas-register, register or lin-kv";
   if (!lack.empty()) return {.offer = {.lack = lack}, .options = {}};
 
   config.workload = find_workload(workload).value();

@@ -171,7 +171,6 @@ std::optional<NodeStatus> RaftStatus::status(std::size_t node) const {
 }
 
 std::string RaftStatus::recognised() const {
-  if ((seen_.term + given_.term + given_.commit + given_.leader + given_.candidate).empty()) return {};
   const auto part = [](const char* key, const std::string& name, const char* placeholder) {
     return name.empty() ? fmt::format("no {0} (--set maelstrom.{0}={1})", key, placeholder)
                         : fmt::format("{} by `{}`", key, clip(name, 40));

@@ -36,8 +36,9 @@ class RaftStatus {
   [[nodiscard]] std::optional<NodeStatus> status(std::size_t node) const;
   // Returns a sample for each change of a role or a term since the last call.
   std::vector<SystemEvent> take_samples() { return std::exchange(samples_, {}); }
-  // Says which names were recognised, and how to name the others. It is empty if none was recognised or given.
+  // Says which names were recognised, and how to name the others.
   [[nodiscard]] std::string recognised() const;
+  [[nodiscard]] bool has_seen_terms() const { return !seen_.term.empty(); }
 
  private:
   struct Node {

@@ -299,7 +299,8 @@ std::vector<SystemEvent> Router::take_samples() {
 
 std::map<std::string, std::string> Router::describe() const {
   const std::lock_guard lock(mutex_);
-  std::map<std::string, std::string> facts{{"warning", warning_}, {"inferred status", raft_.recognised()}};
+  std::map<std::string, std::string> facts{{"warning", warning_}};
+  if (options_.needs_status || raft_.has_seen_terms()) facts["inferred status"] = raft_.recognised();
   if (const auto operations = static_cast<double>(operations_); operations > 0) {
     facts["messages per operation"] = fmt::format("{:.2f} between servers ({} in all), {:.2f} with clients ({})",
                                                   static_cast<double>(server_messages_) / operations, server_messages_,

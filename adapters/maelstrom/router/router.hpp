@@ -23,6 +23,7 @@ struct RouterOptions {
   Latency latency = {};
   Value topology = {};                 // null: nodes are not told one
   std::optional<RaftNames> raft = {};  // without them no status is inferred
+  bool needs_status = false;           // describe() then also says that none was recognised
 };
 
 class Router {
