@@ -1,5 +1,6 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 faultline_user_tests(readme guide inline reference)
+set_tests_properties(readme.guide.slow_the_example_is_broken_found_fixed_and_guarded PROPERTIES TIMEOUT 1800 PROCESSORS 2 COST 600)
 
 # Other tests run the commands of these pages: release.deterministic, tests/install/bare-root, RemoteManual, tiers.suite,
 # install.ten_lines_against_the_package, subjects.slow_systems, and the one below.
