@@ -34,7 +34,9 @@ std::string lack_of_system(const runner::RunConfig& config) {
 }
 
 // An append shows an entry that was applied twice or skipped, however often the key is written afterwards.
-std::string suite_workload(const std::vector<std::string>& workloads) {
+// The client of etcd and raftd reads before it appends, so a leader that is cut off would get no entry from it.
+std::string suite_workload(const std::vector<std::string>& workloads, const runner::SystemConfig& system) {
+  if (!system.description && std::ranges::count(workloads, "register") > 0) return "register";
   for (const char* name : {"kv-append", "cas-register", "register", "lin-kv"}) {
     if (std::ranges::count(workloads, name) > 0) return name;
   }
@@ -138,7 +140,7 @@ std::map<std::string, std::vector<std::string>> open_parameters(const campaign::
 
 SuiteSubject suite_subject(const campaign::Options& given, Settings settings, runner::RunConfig config,
                            const std::vector<std::string>& workloads) {
-  const std::string workload = suite_workload(workloads);
+  const std::string workload = suite_workload(workloads, config.system);
   std::string lack = lack_of_system(config);
   if (lack.empty() && workload.empty())
     lack = "the suite needs the workload kv-append, cas-register, register or lin-kv";

@@ -42,7 +42,8 @@ const std::map<std::string, std::string>& counter_by_kind() {
                                                        {"wipe", "wiped"},
                                                        {"pressure", "slowed_events"},
                                                        {"action", "performed"},
-                                                       {"load", "throttled"}};
+                                                       {"load", "throttled"},
+                                                       {"gate", "gated_messages"}};
   return rows;
 }
 
