@@ -136,6 +136,15 @@ class FirstRun(AsAUser):
         self.assertGreater(next(event for event in reversed(self.history()) if event['f'] == 'stop-partition')['value']['done']['dropped_packets'], 0)
         self.assertIn(f'uid {os.geteuid() or 65534};', self.read('runs/latest/nodes/n1/daemon.log'))
 
+    @unittest.skipUnless(HAS_USER_NAMESPACES, 'needs user namespaces')
+    def test_slow_an_ordinary_user_holds_messages_in_both_networks(self):
+        self.write('test.json', '{"version":2,"election_time":"500ms","episodes":["test=old-leader-read,variant=plain"]}')
+        self.sh(f'cp "$(dirname {FAULTLINE})/raftd" .')
+        self.become_an_ordinary_user()
+        for network in ('namespaces', 'proxy'):
+            self.expect(f'faultline run --binary ./raftd --reads local --schedule test.json --network {network}', 1, 'deposed leader')
+            self.assertIn('"fate":"lost"', self.read('runs/latest/messages.jsonl'))
+
     def test_a_description_that_names_the_loopback_address_keeps_the_proxy(self):
         self.describe(LINES)
         self.edit('system.toml', '"{index}", "{client}"', '"{index}", "127.0.0.1:{client.port}"')
