@@ -102,7 +102,8 @@ std::vector<ChosenVariant> variants_of(const suite::Test& test, bool is_named) {
 Result<std::vector<ChosenVariant>> variants_named(const std::string& name) {
   const std::vector<std::string> parts = split(name, ':');
   const auto test = suite::find_test(parts.empty() ? "" : parts.front());
-  if (!test) return Error::bad_input("--test: " + test.error().message, "`faultline suite --list` lists the tests");
+  if (!test)
+    return Error::bad_input("--test: " + test.error().message, test.error().remedy + " (see `faultline suite --list`)");
   std::vector<ChosenVariant> variants = variants_of(*test.value(), true);
   if (parts.size() == 1) return variants;
   std::erase_if(variants, [&](const ChosenVariant& one) { return one.variant != parts[1]; });
