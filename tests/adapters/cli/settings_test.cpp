@@ -81,7 +81,8 @@ TEST_F(SettingsTest, AnUnknownChoiceGetsItsNearestMatch) {
   EXPECT_EQ(
       problems("workload = \"regster\"\n"),
       "test.toml:1:12: error: workload = regster: 'regster' is not one of register, cas-register, kv-append, set, "
-      "queue, lock, fenced-lock, lease, append, wr, long-fork, write-skew, bank, mvcc, program; did you mean "
+      "queue, log, lock, fenced-lock, lease, append, wr, long-fork, write-skew, bank, mvcc, program, lin-kv, echo, "
+      "unique-ids, broadcast, g-set, g-counter, pn-counter, txn-list-append, txn-rw-register, kafka; did you mean "
       "'register'?");
 }
 

@@ -51,3 +51,9 @@ class Nodes(AsAUser):
             self.sh(f'faultline run {TARGET} --server-flags lin-kv --preset hunt --recovery-time 200ms --time-limit 3s --seed {seed}', None)
             self.assertIn(self.code, (0, 2), self.said)
             self.assertNotRegex(json.dumps([event for event in self.history() if event['f'].startswith('start-')]), 'kill|restart|duplicate')
+
+    def test_the_suite_steers_a_raft_by_its_messages(self) -> None:
+        suite = f'faultline suite {TARGET} --test shorter-log --parallel 1'
+        self.expect(f'{suite} --server-flags lin-kv', 0, 'leader by `append_entries`.*1 passed')
+        self.expect(f'{suite} --server-flags "lin-kv votes-for-any-log"', 1, '1 failed')
+        self.expect(f'{suite} --server-flags lin-kv --set maelstrom.term=epoch', 2, 'no term .--set maelstrom.term=FIELD')
