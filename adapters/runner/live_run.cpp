@@ -146,7 +146,7 @@ class LiveRun {
                           .nodes = target_.nodes(),
                           .limit = config_.system.recovery_limit,
                           .is_durable = !config_.system.description || config_.system.description->is_durable};
-    if (config_.check.consistency == "eventual")
+    if (config_.check.consistency == "eventual" && !has_one_final_read())
       recovery.has_converged = std::bind_front(&LiveRun::has_converged, this);
     if (running_ != nullptr) recovery.departed = [this] { return running_->departed(); };
     recovery.waited = [this] { return operator_ ? operator_->waited() : Duration(); };
@@ -166,6 +166,9 @@ class LiveRun {
     const auto verdict = check(history, config_.workload.model, options);
     return !verdict || searched(verdict.value()) == VerdictKind::valid;
   }
+
+  // Maelstrom's counters get all their time to converge, and no second chance.
+  [[nodiscard]] bool has_one_final_read() const { return config_.workload.model.ends_with("counter"); }
 
   // What the target has observed since the last call, as notes.
   std::vector<Event> take_events(Instant now) {
@@ -271,6 +274,11 @@ class LiveRun {
                           : main_generator(config_, plan_)};
     if (!config_.faults.packages.empty()) plan.heal = plan_.faults.heal;
     plan.final = final_reads_for(plan_.workload, config_.check.consistency);
+    if (has_one_final_read()) {
+      plan.final = [this](const History& history) {
+        return sequence({sleep(config_.system.recovery_limit), plan_.workload.final_reads(history)});
+      };
+    }
     plan.recovery = recovery;
     return plan;
   }
@@ -280,6 +288,7 @@ class LiveRun {
                        .seed = config_.seed,
                        .time_limit = operator_ ? Duration::max() : config_.time_limit,
                        .operation_timeout = config_.operation_timeout};
+    if (has_one_final_read()) options.final_limit += config_.system.recovery_limit;
     options.replace_after = config_.replace_after;
     options.overlaps_faults = config_.faults.schedule.has_value();
     options.holds_faults = may_hold_faults(config_.faults);

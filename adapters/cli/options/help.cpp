@@ -10,6 +10,7 @@
 #include "help_layout.hpp"
 #include "options.hpp"
 #include "units.hpp"
+#include "workloads/maelstrom/workloads.hpp"
 
 namespace faultline::cli {
 
@@ -198,7 +199,8 @@ std::string help_text(const VerbSpec& verb) {
                      verb.arguments);
   out += grouped_options(verb, layout.groups) + option_section("Output", entries_of(common_options()));
   const auto line = [](std::string_view name, std::string_view meaning) { return explained(name, meaning, 15); };
-  out += choices_explained(find_option(verb, "workload"), "\nWorkloads:\n", workloads(), line);
+  const auto listed_workloads = verb.name == "maelstrom" ? maelstrom_workloads() : workloads();
+  out += choices_explained(find_option(verb, "workload"), "\nWorkloads:\n", listed_workloads, line);
   out += choices_explained(find_option(verb, "nemesis"), "\nFaults (or `none`):\n", packages(), line);
   return out + fmt::format("\nExit codes: {}\n", exit_code_list());
 }

@@ -5,7 +5,7 @@
 
 namespace faultline::cli {
 
-inline std::vector<OptionSpec> maelstrom_flags(std::string workloads, std::string fault_groups) {
+inline std::vector<OptionSpec> maelstrom_flags(std::string workloads) {
   using enum OptionKind;
   return {
       {"workload", choice, "WORKLOAD", "lin-kv", "workload that the clients run; also -w", std::move(workloads)},
@@ -18,7 +18,8 @@ inline std::vector<OptionSpec> maelstrom_flags(std::string workloads, std::strin
       {"test-count", number, "N", "1", "number of runs; the first that does not pass is the last", ""},
       {"latency", number, "MILLISECONDS", "", "mean delay of a message between servers (default: 0)", ""},
       {"latency-dist", choice, "KIND", "constant", "distribution of that delay", "constant|uniform|exponential"},
-      {"nemesis", list, "FAULTS", "none", "fault groups to inject", std::move(fault_groups)},
+      {"nemesis", list, "FAULTS", "none", "fault groups to inject",
+       "partition|kill|pause|rolling|directed|clog|packet|power|crash|clock|disk|pressure|none"},
       {"nemesis-interval", text, "SECONDS", "10", "mean duration of a fault", ""},
       {"topology", choice, "SHAPE", "grid", "neighbours that broadcast nodes are told",
        "grid|line|total|tree|tree2|tree3|tree4"},

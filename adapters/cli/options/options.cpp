@@ -505,7 +505,7 @@ const std::vector<VerbSpec>& verb_table() {
        "faultline hunt --target etcd --budget 10m", 0, 0, hunt_options()},
       {"maelstrom", "test|serve", "test a node written for Jepsen's Maelstrom, with Maelstrom's command line",
        "faultline maelstrom test -w lin-kv --bin ./node --node-count 3 --time-limit 20 --nemesis partition", 1, many,
-       maelstrom_flags(maelstrom_choices(), live_choices().packages)},
+       maelstrom_flags(maelstrom_choices())},
       {"suite", "", "test a Raft against the counterexample of each of its rules", "faultline suite --target raft", 0,
        0, suite_options()},
       {"bundle", "RUN", "write a failing live run as a directory for the system's maintainers, without secrets",

@@ -39,6 +39,7 @@ class Workloads(AsAUser):
 
     def test_pn_counter(self) -> None:
         self.tells_apart('pn-counter', 'lost')
+        self.assertEqual(sum(event['type'] == 'ok' and 'final?' in event for event in self.history()), 6)
 
     def test_lin_kv(self) -> None:
         self.tells_apart('lin-kv', 'stale-read', f'--time-limit 6 --latency 10 {PARTITIONS}')
