@@ -33,14 +33,16 @@ constexpr const char* campaign_rules = R"css(
 .cell.planted{color:var(--fault)}
 .state{font-weight:650;white-space:nowrap}
 td,tbody th{overflow-wrap:break-word}
-.overview{table-layout:fixed;margin-bottom:14px}
+.overview{margin-bottom:14px}
 .overview caption{text-align:left;font-weight:650}
 .overview td,.overview th{vertical-align:top;padding-right:18px}
 .overview thead th:nth-child(1){width:21%}
-.overview thead th:nth-child(4){width:12%}
-.whole{display:inline-block;max-width:100%}
+.overview thead th:nth-child(4){width:18%}
+.whole{white-space:nowrap}
 a .whole{text-decoration:underline}
 @media (max-width:900px){
+.overview{table-layout:fixed}
+.whole{display:inline-block;max-width:100%;white-space:normal}
 .overview thead{display:none}
 .overview tr{display:block;padding:8px 0;border-bottom:1px solid var(--line)}
 .overview td,.overview th{display:block;border:0;padding:1px 0}
