@@ -6,7 +6,7 @@ from pathlib import Path
 from links import prose
 
 PROGRAMS = 'faultline raftd apt apt-get cmake ctest curl docker etcdctl git kill ninja npm podman ssh sudo systemctl'.split()
-PLACEHOLDER = re.compile(r'(?<![\w=])[A-Z][A-Z_]+(?![\w=])|…')
+PLACEHOLDER = re.compile(r'(?<![\w=])[A-Z][A-Z_]+(?![\w=])|…|\w\|\w')
 
 
 def inline_commands(page: Path, root: Path, subcommands: set[str]) -> list[str]:

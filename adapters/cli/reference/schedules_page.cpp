@@ -71,6 +71,7 @@ constexpr ReferenceRow kind_parameters[] = {
     {"membership", "keeps_running", "If `true`, a removed member runs until the fault ends"},
     {"membership", "once",
      "If `true`, the fault's node is asked once to remove itself, or to add a spare that is never started"},
+    {"membership", "contact", "With `once`: this node is asked instead, to remove the fault's node"},
     {"membership", "non_voter", "If `true`, the new member is not promoted, and stays until another node has to join"},
     {"clog", "links",
      "Pairs of a sender and a receiver, as in `[[\"n1\",\"n2\"],[\"c0\",\"n1\"]]`. Default: all links of the fault's "
