@@ -7,6 +7,7 @@
 
 #include "adapters/maelstrom/target.hpp"
 #include "adapters/platform/system.hpp"
+#include "episodes/playing.hpp"
 
 namespace faultline::runner {
 namespace {
@@ -185,8 +186,8 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
   if (config.faults.has("learner") && !system.description && !machines) ++options.spares;
   if (system.gomaxprocs) options.environment["GOMAXPROCS"] = std::to_string(*system.gomaxprocs);
   options.catch_up_entries = system.log_entries;
-  // The tests of the suite wait for many elections and snapshots. The user's own flags may set other timeouts.
-  if (options.needs.gate && !system.description && system.server_flags.empty()) {
+  // The tests of the suite wait for many elections and snapshots.
+  if (options.needs.gate && is_tuned_for_suite(system)) {
     options.election_timeout = std::chrono::milliseconds(300);
     options.heartbeat_interval = std::chrono::milliseconds(50);
     options.catch_up_entries = system.log_entries.value_or(20);

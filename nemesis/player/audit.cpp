@@ -100,8 +100,10 @@ void Player::undo(Id& member_change) {
   script_.then([this, id] {
     if (at_.voter == 0) has_voter_ = false;
     at_.doubtful.clear();
-    if (!nemesis_.report(id).get("refused").is_null())
+    if (!nemesis_.report(id).get("refused").is_null()) {
+      if (!episode_.test.empty()) notes_.push_back(episode_end_note());  // Its audits have passed.
       return stop(WaitResult::not_owed, "the system may refuse a member change");
+    }
     expect_leader(elections(10));
   });
 }

@@ -38,6 +38,7 @@ struct PlayerOptions {
   std::size_t preload_value_size = 0;           // zero: the system takes no large values
   Duration longest_election = Duration::max();  // the user's limit, which caps the measured time
   Duration first_election_limit{};              // if it is longer than failover_limit
+  bool takes_snapshots_often = false;           // the nodes were set up to drop an entry within 64 writes
 };
 
 class Player {
@@ -179,6 +180,7 @@ class Player {
   [[nodiscard]] suite::Setting test_setting() const;
   void use_stage(const std::function<void()>& add_steps);
   void play_script();
+  void undo_changes_of_test();
 
   // --- audit.cpp ---
   void audit();

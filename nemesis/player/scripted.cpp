@@ -81,7 +81,8 @@ suite::Setting Player::test_setting() const {
           .overwritten_key = at_.keys[overwritten],
           .is_spare_free = !options_.spares.empty() && !has_non_voter_,
           .sees_positions = sees_positions_,
-          .do_followers_write = watch_.does_every_node_serve(service::Need::writes)};
+          .do_followers_write = watch_.does_every_node_serve(service::Need::writes),
+          .takes_snapshots_often = options_.takes_snapshots_often};
 }
 
 void Player::use_stage(const std::function<void()>& add_steps) {
@@ -113,9 +114,15 @@ void Player::play_script() {
     audit();
     // A node that may have been removed is not restarted. The others are, with the members that the test has left.
     if (state.doubtful.empty()) then(&Player::restart);
-    for (auto change = state.member_changes.rbegin(); change != state.member_changes.rend(); ++change)
-      script_.then([this, id = *change]() mutable { undo(id); });
+    then(&Player::undo_changes_of_test);
   });
+}
+
+// The spare node leaves last, which keeps the majority large. If it leads, a founder that returns may not find it.
+void Player::undo_changes_of_test() {
+  std::vector<Id> changes = stage_.state().member_changes;
+  if (std::ranges::count(options_.spares, leader_) == 0) std::ranges::reverse(changes);
+  for (const Id change : changes) script_.then([this, id = change]() mutable { undo(id); });
 }
 
 }  // namespace faultline::composed

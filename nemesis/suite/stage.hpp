@@ -33,6 +33,7 @@ struct Setting {
   std::vector<std::uint64_t> filler_keys = {};
   std::uint64_t deleted_key = 0, overwritten_key = 0;  // both have a value
   bool is_spare_free = false, sees_positions = false, do_followers_write = false;
+  bool takes_snapshots_often = false;  // see PlayerOptions
 };
 
 // What the steps of one test tell each other, and the audits after them.

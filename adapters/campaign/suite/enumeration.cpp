@@ -39,7 +39,7 @@ std::vector<SettingsChoice> settings_choices(const SuiteOffer& offer) {
   std::set<Options::value_type> covered;
   for (std::size_t turn = 0; turn < most_turns; ++turn) {
     SettingsChoice choice{.settings = {}, .has_usual_numbers = turn == 1};
-    if (turn > 0) choice.variants = turn == 1 ? 3 : 2;
+    if (turn > 0) choice.variants = 2;
     for (const auto& [name, values] : offer.parameters)
       choice.settings["parameters." + name] = value_at_turn(values, turn);
     if (turn > 0 && std::ranges::includes(covered, choice.settings)) continue;

@@ -110,6 +110,7 @@ Generator play_episodes(const RunConfig& config, Generator workload, PlayedClust
       .preload_value_size = preload_value_size(config),
       .longest_election = config.system.failover_limit.value_or(config.system.recovery_limit),
       .first_election_limit = std::min<Duration>(config.system.recovery_limit, config.time_limit / 2)};
+  options.takes_snapshots_often = is_tuned_for_suite(config.system) && !config.system.log_entries;
   // Each further client would be a program that has to start.
   if (description && !description->client.run.empty()) options.clients_per_node = kept_clients_per_node;
   // The clients of mvcc follow the faults.

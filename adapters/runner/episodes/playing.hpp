@@ -21,6 +21,11 @@ struct PlayedCluster {
 Generator play_episodes(const RunConfig& config, Generator workload, PlayedCluster cluster,
                         service::ServiceWatch& watch);
 
+// Whether the nodes get short timeouts and frequent snapshots for the Raft suite. The user's own flags may set others.
+inline bool is_tuned_for_suite(const SystemConfig& system) {
+  return !system.description && !system.maelstrom && system.server_flags.empty();
+}
+
 // How long an episode keeps the leader away if no other is elected, and none is owed. That is enough to report it.
 Duration longest_failover(const SystemConfig& system);
 

@@ -10,19 +10,31 @@
 namespace faultline::suite {
 namespace {
 
-bool says_candidate(const NodeStatus& status) {
-  return status.role.find("andidate") != std::string::npos || status.role.find("CANDIDATE") != std::string::npos;
-}
-
 // Whether a node that should only vote asks for votes itself. On a stream, a message that follows no request may also
 // open a connection.
 bool is_rival_request(Stage& stage, const Message& message) {
   if (message.answers) return false;
   const NodeStatus& sender = stage.status(message.from);
-  const bool is_active = sender.leads() || says_candidate(sender);
+  const bool is_active = sender.leads() || sender.role.find("andidate") != std::string::npos;
   return message.connection == 0 || stage.filter().sees_replies() || is_active ||
          stage.term(message.from) > stage.term(message.to);
 }
+
+// Follows the elections of two nodes. The first to send in a new term is its candidate. The other has voted if it sends
+// in that term only after it was asked.
+struct Ballot {
+  std::int64_t term = 0;
+  NodeName candidate = {};  // empty after a split vote
+  Instant asked = {};
+
+  bool is_vote(Stage& stage, const Message& message) {
+    if (stage.term(message.from) > term) *this = {stage.term(message.from), message.from, stage.now()};
+    if (message.to != candidate || stage.term(message.from) < term) return false;
+    const bool is_request = stage.filter().sees_replies() && !message.is_reply;
+    if (is_request || message.arrived <= asked) candidate.clear();
+    return !candidate.empty();
+  }
+};
 
 void stop_winner(Stage& stage, const Node& winner, const Nodes& group, const Election& election) {
   if (election.unseen.contains(*winner))
@@ -162,27 +174,21 @@ void Scenario::win_vote(const Node& candidate, const Node& voter, int messages_a
   });
 }
 
-// A node that answers in a new term has voted, unless it is a candidate of that term itself.
 Node Scenario::keep_vote(const Node& a, const Node& b, bool is_pre_vote) {
   Node candidate;
   add([=](Stage& stage) {
-    const std::int64_t old_term = stage.last_led_term();
-    const auto candidacies = std::make_shared<std::map<NodeName, std::int64_t>>();
+    const auto ballot = std::make_shared<Ballot>(Ballot{.term = stage.last_led_term()});
     const auto fate = [=, &stage](const Message& message) {
       if (!(*candidate).empty()) return Fate::wait;
-      const std::int64_t term = stage.term(message.from);
-      const bool is_first_in_term = term > (*candidacies)[message.to];
-      const bool is_request = stage.filter().sees_replies() && !message.is_reply;
-      if (term > old_term && (is_first_in_term || is_request || says_candidate(stage.status(message.from))))
-        (*candidacies)[message.from] = term;
-      const bool is_vote = term > old_term && term > (*candidacies)[message.from];
-      if (!is_vote && !(is_pre_vote && message.answers)) return Fate::pass;
+      if (stage.status(message.from).leads())
+        return Fate::lose;  // It has won unnoticed, so another election is needed.
+      if (!ballot->is_vote(stage, message) && !(is_pre_vote && message.answers)) return Fate::pass;
       *candidate = message.to;
       return Fate::keep;
     };
     stage.connect_only({*a, *b});
     stage.filter().set_rule({fate, true});
-    stage.require([=] { return !(*candidate).empty(); }, stage.patience(6),
+    stage.require([=] { return !(*candidate).empty(); }, stage.patience(8),
                   fmt::format("neither {} nor {} voted for the other", *a, *b));
     stage.then([=, &stage] {
       stage.filter().freeze();

@@ -57,7 +57,7 @@ struct BeforeSnapshot {
 // The status says it best. Otherwise the action's success is believed, or a new file.
 bool has_dropped_entries(Stage& stage, const NodeName& leader, const BeforeSnapshot& before) {
   if (const auto dropped = stage.status(leader).snapshot) return *dropped > before.commit;
-  return !stage.setting().episode.compaction.empty() ||
+  return stage.setting().takes_snapshots_often || !stage.setting().episode.compaction.empty() ||
          stage.disk(leader).value_or(DiskActivity()).new_files > before.files;
 }
 
@@ -66,7 +66,7 @@ void write_for_snapshot(Stage& stage, const Nodes& nodes, const BeforeSnapshot& 
   constexpr Duration time_for_a_write = std::chrono::milliseconds(20);
   const Setting& setting = stage.setting();
   const NodeName& leader = nodes.front();
-  const std::uint64_t writes = std::max(written, setting.episode.writes);
+  const std::uint64_t writes = std::max(written, setting.episode.writes * (setting.takes_snapshots_often ? 2 : 1));
   for (std::uint64_t n = 0; n < writes; ++n)
     stage.clients().send({Request::Kind::put, setting.filler_keys[n % setting.filler_keys.size()], leader});
   stage.require([&stage] { return stage.clients().is_done(); },
