@@ -121,6 +121,9 @@ class Stage {
   // Waits until a node that was started gives its status.
   void await_start(const NodeName& node);
   [[nodiscard]] bool sees_positions() const { return setting_.sees_positions; }
+  // Whether an earlier test on this cluster has written for a snapshot in vain.
+  [[nodiscard]] bool lacks_snapshots() const { return lacks_snapshots_; }
+  void note_lack_of_snapshots() { lacks_snapshots_ = true; }
   // The same as status(), for a condition: it has the node sampled more often than usual.
   const NodeStatus& poll(const NodeName& node);
 
@@ -135,6 +138,7 @@ class Stage {
   composed::Script script_;
   MessageFilter filter_;
   Instant now_ = {};
+  bool lacks_snapshots_ = false;
   std::int64_t last_led_term_ = 0;
   std::map<NodeName, Instant> asked_;
   Nodes to_ask_;

@@ -191,6 +191,8 @@ Node Scenario::keep_vote(const Node& a, const Node& b, bool is_pre_vote) {
     stage.require([=] { return !(*candidate).empty(); }, stage.patience(8),
                   fmt::format("neither {} nor {} voted for the other", *a, *b));
     stage.then([=, &stage] {
+      if (is_pre_vote && stage.term(*candidate) > stage.last_led_term())
+        return stage.rule_out("no pre-vote came before the new term");
       stage.filter().freeze();
       stage.tell(fmt::format("{} asks for a vote in term {}, and the answer of {} is delayed.", *candidate,
                              stage.term(*candidate), stage.filter().kept().back().from));

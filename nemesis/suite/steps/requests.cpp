@@ -48,6 +48,8 @@ void commit_within(Stage& stage, const Nodes& group, const Node& leader, int att
   });
 }
 
+constexpr const char* no_snapshot = "no snapshot was seen; add an action named snapshot, or `snapshot` to the status";
+
 // The leader's state before the writes that are to end in a snapshot.
 struct BeforeSnapshot {
   std::int64_t commit = 0;
@@ -79,8 +81,10 @@ void write_for_snapshot(Stage& stage, const Nodes& nodes, const BeforeSnapshot& 
               [=, &stage, total = written + writes](bool has_dropped) {
                 if (has_dropped)
                   return stage.tell(fmt::format("{} commits {} writes, and takes a snapshot.", leader, total));
-                if (total < most_writes) return write_for_snapshot(stage, nodes, before, total);
-                stage.rule_out(fmt::format("no snapshot was seen within {} writes; add an action `snapshot`", total));
+                const bool can_see_it = stage.status(leader).snapshot || stage.disk(leader);
+                if (can_see_it && total < most_writes) return write_for_snapshot(stage, nodes, before, total);
+                stage.note_lack_of_snapshots();
+                stage.rule_out(no_snapshot);
               });
 }
 
@@ -155,6 +159,7 @@ void Scenario::outgrow(const Node& leader, const Group& followers) {
   needs_.snapshot = true;
   add([=](Stage& stage) { stage.look(*leader); });
   add([=](Stage& stage) {
+    if (stage.lacks_snapshots()) return stage.rule_out(no_snapshot);
     Nodes nodes = names_of(followers);
     nodes.insert(nodes.begin(), *leader);
     stage.clients().send({Request::Kind::remove, stage.setting().deleted_key, *leader});

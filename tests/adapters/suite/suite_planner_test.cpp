@@ -214,7 +214,7 @@ TEST(Suite, AStatusWithoutRolesEndsItUnlessAnotherClusterHasThem) {
   EXPECT_EQ(never.play([](const auto&) { return Behaviour::is_skipped; }), 2);
   EXPECT_EQ(never.batches.size(), 3U);
   int played = 0;
-  EXPECT_EQ(once.play([&](const auto&) { return ++played <= 8 ? Behaviour::is_skipped : Behaviour::passes; }), 0);
+  EXPECT_EQ(once.play([&](const auto&) { return ++played <= 12 ? Behaviour::is_skipped : Behaviour::passes; }), 0);
   EXPECT_EQ(once.others(), 0U);
 }
 
