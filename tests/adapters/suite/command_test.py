@@ -3,6 +3,7 @@ import json
 import shutil
 import signal
 import subprocess
+import time
 import xml.etree.ElementTree as ET
 
 from as_a_user import ROOT, AsAUser
@@ -54,6 +55,11 @@ class Suite(AsAUser):
         self.assertEqual(json.loads(self.read('out/suite.json'))['verdict'], 'interrupted')
 
     def test_slow_a_hunt_plays_tests_and_lists_them(self) -> None:
-        self.sh('faultline hunt --target raft --budget 30s --parallel 2 --out out', None)
-        self.assertIn(self.code, (0, 2), self.said)
+        hunt = self.start('faultline hunt --target raft --budget 4m --parallel 2 --out out --quiet', stdout=subprocess.DEVNULL)
+        self.eventually((self.folder / 'out/hunt.json').exists)
+        while hunt.poll() is None and not any(case['passes'] for case in json.loads(self.read('out/hunt.json'))['suite']):
+            time.sleep(0.5)
+        hunt.send_signal(signal.SIGINT)
+        self.assertEqual(hunt.wait(), 130)
+        self.assertEqual(json.loads(self.read('out/hunt.json'))['findings'], {})
         self.assertRegex(self.read('out/index.html'), r'The tests of the Raft suite pass.*[1-9]\d* passed')
