@@ -159,7 +159,7 @@ class Verdicts(AsAUser):
         self.sh(f'{HUNT} --budget 15s; ! grep -w kill hunt/results.jsonl')
 
     def test_slow_a_hunt_is_not_clean_without_each_named_fault(self):
-        self.expect(f'{HUNT} --nemesis pause,rolling --budget 2s --parallel 1', 2, 'not tested: rolling')
+        self.expect(f'{HUNT} --nemesis pause,rolling --budget 2s --parallel 1', 2, 'not tested: (pause, )?rolling')
         was_paused = json.loads(self.read('hunt/campaign.json'))['coverage']['faults'].get('pause', {}).get('bit', 0) > 0
         self.assertEqual('not tested: pause' in self.said, not was_paused, self.said)
 
