@@ -48,14 +48,21 @@ void Router::run(const std::stop_token& stop) {
   for (Instant next = Instant::max(); !stop.stop_requested();) {
     const std::vector<std::size_t> writers = pipes_.wait(next - live::steady_now());
     std::unique_lock lock(mutex_);
-    const Instant now = live::steady_now();
+    const auto let_others_in = [&lock] {
+      lock.unlock();
+      lock.lock();
+    };
     for (const std::size_t node : writers) {
       for (std::string& line : pipes_.read(node)) {
-        if (const auto routed = route(node, line, now); !routed) reject(node, line, routed.error());
+        if (const auto routed = route(node, line, live::steady_now()); !routed) reject(node, line, routed.error());
+        let_others_in();
       }
     }
-    const Instant later = live::steady_now();
-    while (auto message = links_.take(later)) deliver(std::move(*message), later);
+    const Instant now = live::steady_now();
+    while (auto message = links_.take(now)) {
+      deliver(std::move(*message), now);
+      let_others_in();
+    }
     pipes_.flush();
     next = links_.next_arrival();
     std::vector<Gated> gated = std::exchange(gated_, {});

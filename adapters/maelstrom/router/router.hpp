@@ -68,6 +68,18 @@ class Router {
   [[nodiscard]] std::map<std::string, std::string> describe() const;
 
  private:
+  // In a storm of messages the router's thread would take a plain mutex again before any waiting thread had woken up.
+  class FairMutex {
+   public:
+    void lock() {
+      const std::lock_guard is_next(queue_);
+      held_.lock();
+    }
+    void unlock() { held_.unlock(); }
+
+   private:
+    std::mutex queue_, held_;
+  };
   struct Node {
     std::string awaited = "init";  // the greeting that it has to answer; empty once it is ready
     std::int64_t lines = 0;
@@ -98,7 +110,7 @@ class Router {
   std::map<NodeName, std::size_t> indices_;
   live::Gate gate_;
   std::atomic<std::int64_t> operations_ = 0, clients_ = 0;
-  mutable std::mutex mutex_;  // guards the rest
+  mutable FairMutex mutex_;  // guards the rest
   std::vector<Node> nodes_;
   Pipes pipes_;
   Links links_;

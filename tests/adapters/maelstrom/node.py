@@ -35,10 +35,16 @@ class Echo(Node):
                 return {'echo': body['echo'], 'mood': 'fine'}
             case 'refuses':
                 return error(11)
+            case 'storms':
+                for _ in range(200):
+                    self.on_again({})
             case 'hangs':
                 subprocess.Popen(['sleep', '600'], start_new_session=True)
                 time.sleep(600)
         return {'echo': body['echo']}
+
+    def on_again(self, body: Body) -> None:
+        self.send(self.name, {'type': 'again'})
 
 
 class UniqueIds(Node):

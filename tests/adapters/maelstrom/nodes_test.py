@@ -36,6 +36,10 @@ class Nodes(AsAUser):
         self.expect(f'faultline run {TARGET} -w echo --server-flags "echo hangs" --nodes 1 --nemesis none --time-limit 1s '
                     '--operation-timeout 500ms --recovers-within 2s', 1, 'stalled')
 
+    def test_clients_are_served_in_a_storm_of_messages(self) -> None:
+        self.sh(f'{ECHO} storms --node-count 3 --time-limit 3 --availability total')
+        self.assertGreater(len(self.history()), 40)
+
     def test_too_little_availability_is_a_finding(self) -> None:
         self.sh(f'{ECHO} refuses --availability 0.5')
         self.expect(f'{ECHO} refuses --availability total', 1, 'required availability is 100 %')
