@@ -121,7 +121,7 @@ std::size_t SuitePlanner::cases_left() const {
 }
 
 std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const {
-  constexpr std::size_t rounds_alone = 3, least_cases = 2, most_cases = 12, most_member_changes = 3;
+  constexpr std::size_t least_cases = 2, most_cases = 12, most_member_changes = 3;
   const std::vector<std::size_t> waiting = waiting_cases();
   const SuiteCase& first = cases_[waiting.front()];
   std::vector<std::size_t> chosen, member_changes;

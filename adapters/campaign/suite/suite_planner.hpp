@@ -12,6 +12,9 @@
 
 namespace faultline::campaign {
 
+// How often a case is played on a cluster that it has to itself.
+inline constexpr std::size_t rounds_alone = 3;
+
 inline constexpr const char* suite_stage = "suite";
 
 // The work of one cluster.

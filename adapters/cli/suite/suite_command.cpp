@@ -11,6 +11,7 @@
 #include "adapters/runner/account/messages.hpp"
 #include "adapters/runner/account/test_steps.hpp"
 #include "adapters/runner/record/conclude.hpp"
+#include "adapters/triage/finding_file.hpp"
 #include "campaign/hunt_command.hpp"
 #include "campaign/preparation.hpp"
 #include "check/judge.hpp"
@@ -18,6 +19,7 @@
 #include "history/base/phrases.hpp"
 #include "nemesis/episodes/fields.hpp"
 #include "reports/text/escapes.hpp"
+#include "reproduce/conversion.hpp"
 #include "run/configure.hpp"
 #include "suite_offer.hpp"
 
@@ -82,6 +84,19 @@ Result<fs::path> make_suite_directory(const Settings& settings, const std::strin
                             "choose a writable one with --out");
 }
 
+// Stores the repeats with the run, so that `replay --confirm` knows how many runs show a fix.
+Result<void> save_rate(const fs::path& run, const reports::SuiteFailure& failure, const std::string& cause) {
+  auto read = triage::read_reproducer(run, cause, read_run_options);
+  if (!read) return read.error();
+  triage::Reproducer& reproducer = read.value();
+  if (failure.recurrences == 0 || reproducer.episode.episodes.empty()) return {};
+  reproducer.keep_first_finding();
+  reproducer.episode.episodes.resize(1);  // A failure that has recurred keeps a run that began with its test.
+  reproducer.rounds = campaign::rounds_alone;
+  reproducer.rate = {.replays = failure.repeats, .recurred = failure.recurrences};
+  return write_finding_file(run / triage::finding_file, reproducer);
+}
+
 // Checks a failure's run again, so that its page is about this finding and has its rate.
 Result<runner::FinishedRun> reopen_run(const fs::path& path, const reports::SuiteFailure& failure,
                                        const std::string& cause) {
@@ -125,6 +140,8 @@ std::list<runner::FinishedRun> explain_failures(reports::SuiteReport& report, Co
       console.error(run.error().to_string());
       continue;
     }
+    if (const auto saved = save_rate(directory, failure, finding.cause); !saved)
+      console.error(saved.error().to_string());
     add_steps(failure, runs.emplace_back(std::move(run).value()), directory);
   }
   return runs;

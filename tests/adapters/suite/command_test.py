@@ -31,6 +31,7 @@ class Suite(AsAUser):
         self.assertIn(failure['repro'], ET.fromstring(self.read('out/junit.xml')).findtext('.//failure', ''))
         self.expect(failure['repro'], 1, '0 passed, 1 failed')
         self.expect(f'faultline report {failure["run"]}', 1, r'1\. n. leads term.*The test old-leader-read:plain is about this rule')
+        self.sh(f'faultline replay {failure["run"]} --confirm --set reads=index')
         self.sh(f'faultline shrink {failure["run"]} --faults --candidates 3', 1)
         self.sh(f'faultline bundle {failure["run"]}/shrunk --out finding')
         self.assertIn('## The test', self.read('finding/README.md'))
