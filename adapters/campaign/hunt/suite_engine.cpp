@@ -103,8 +103,8 @@ void SuiteEngine::finish_run(const RunSpec& spec, const SuiteBatch& batch, Ended
 }
 
 void SuiteEngine::show_progress() {
-  console_.progress(fmt::format("{} of {} played  failed tests: {}  clusters: {}", all_cases_ - planner_.cases_left(),
-                                all_cases_, announced_.size(), pool_.running()));
+  console_.progress(fmt::format("variants left: {}  failed tests: {}  clusters: {} running, {} done",
+                                planner_.cases_left(), announced_.size(), pool_.running(), matrix_.runs.size()));
 }
 
 }  // namespace faultline::campaign

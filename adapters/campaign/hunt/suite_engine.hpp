@@ -33,7 +33,6 @@ class SuiteEngine {
   const Setup setup_;
   Progress& console_;
   SuitePlanner planner_;
-  const std::size_t all_cases_ = planner_.cases_left();
   const std::string began_ = utc_compact();  // It keeps the runs apart from earlier ones in the same directory.
   std::size_t runs_begun_ = 0, broken_in_a_row_ = 0, undecided_kept_ = 0;
   std::set<std::string> announced_;  // the names of tests
