@@ -89,8 +89,6 @@ Result<void> Router::route(std::size_t node, std::string& line, Instant now) {
   Message message{options_.nodes[node],     std::move(envelope.destination), std::move(line),
                   std::move(envelope.type), std::move(envelope.body),        now};
   if (is_client(message.to)) {
-    if (!envelope.in_reply_to)
-      warning_ = "a message to a client has no integer `in_reply_to`: " + quoted_line(message.body);
     answer_client(std::move(message), envelope.in_reply_to.value_or(0));
     return {};
   }
@@ -160,6 +158,9 @@ void Router::answer_client(Message message, std::int64_t in_reply_to) {
   ++client_messages_;
   if (links_.has_cuts() && !have_peers_talked_) ++independent_replies_;
   const auto request = requests_.find(message.to);
+  if (in_reply_to < 1 || (request != requests_.end() && in_reply_to > request->second.message_id))
+    warning_ = fmt::format("{} sent a client a message whose `in_reply_to` is not the `msg_id` of a request: {}",
+                           message.from, quoted_line(message.body));
   const bool is_awaited = request != requests_.end() && request->second.message_id == in_reply_to;
   message.is_lost = !is_awaited || links_.drops(message.from, request->second.worker);
   record(message, live::steady_now());

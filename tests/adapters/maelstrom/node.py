@@ -29,6 +29,8 @@ class Echo(Node):
                     print('x' * 65536, end='')
             case 'misaddresses':
                 self.send('n7', {})
+            case 'miscounts':
+                self.reply(self.sender, {**body, 'msg_id': 99}, {})
             case 'forgets':
                 return {}
             case 'adds':

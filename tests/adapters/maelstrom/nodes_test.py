@@ -27,6 +27,7 @@ class Nodes(AsAUser):
         self.expect(f'{ECHO} floods', 3, 'longer than 16 MiB')
         self.expect(f'{ECHO} forgets', 3, 'node n1 gave a malformed reply.*it has no `echo`')
         self.expect(f'{ECHO} adds', 0, 'warning: echo_ok has the field `mood`')
+        self.expect(f'{ECHO} miscounts', 0, 'warning: n1 sent a client a message whose `in_reply_to`.*99')
 
     def test_a_crash_shows_its_stderr(self) -> None:
         self.expect(f'{ECHO} crashes', 1, 'crashed.*out of echoes')
