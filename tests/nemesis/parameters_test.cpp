@@ -235,7 +235,7 @@ TEST(Packages, EveryFaultTheyDrawIsValidAndKeepsToTheModel) {
       }
     }
   }
-  for (const Kind& kind : kinds()) EXPECT_TRUE(drawn.contains(std::string(kind.name))) << kind.name;
+  for (const Kind& kind : kinds()) EXPECT_EQ(drawn.contains(std::string(kind.name)), kind.name != "gate") << kind.name;
 }
 
 TEST(Packages, AWordWithoutWeightIsNeverDrawn) {

@@ -53,7 +53,11 @@ TEST(Clues, ABrokenConnectionDoesNotHideALaterExceptionOfAnotherType) {
 }
 
 TEST(Clues, NameAKeyThatDiffersOnlyIfAReadShowedOne) {
-  const Finding diverged{.nodes = {"n1", "n2"}, .origin = Origin::nodes, .cause = "diverged: different digests"};
+  const Finding diverged{.detector = "diverged",
+                         .signature = "different digests",
+                         .nodes = {"n1", "n2"},
+                         .origin = Origin::nodes,
+                         .cause = "diverged: different digests"};
   const Finding read{.sentence = "It is stale.", .key = 7, .nodes = {"n2"}, .cause = "follower"};
   EXPECT_EQ(clue_lines(false, {diverged}, {}), Lines{"No read of this run shows one."});
   EXPECT_EQ(clue_lines(false, {diverged, read}, {}), Lines{"Key 7: It is stale."});

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "activity.hpp"
+#include "adapters/campaign/job_capacity.hpp"
 #include "hunt_directory.hpp"
-#include "job_capacity.hpp"
 #include "planner.hpp"
 
 namespace faultline::campaign {

@@ -1,10 +1,10 @@
 // SuiteEngine runs the batches of a SuitePlanner side by side, until every case has its result. One thread.
 #pragma once
 
+#include "adapters/campaign/job_capacity.hpp"
 #include "adapters/campaign/run_job.hpp"
 #include "adapters/campaign/suite/suite_planner.hpp"
 #include "adapters/platform/progress.hpp"
-#include "job_capacity.hpp"
 
 namespace faultline::campaign {
 

@@ -87,7 +87,8 @@ const std::map<std::string, std::set<std::string>>& unnamed_operations_by_worklo
       {"fenced-lock", {}}, {"lease", {}},
       {"append", {}},      {"wr", {}},
       {"long-fork", {}},   {"write-skew", {}},
-      {"bank", {}},        {"mvcc", {"grant", "revoke", "compact", "defragment", "begin"}}};
+      {"bank", {}},        {"mvcc", {"grant", "revoke", "compact", "defragment", "begin"}},
+      {"log", {}}};
   return rows;
 }
 
@@ -249,6 +250,7 @@ TEST(Goals, AKindThatNeverWorksIsNamedAlthoughItsGroupDoes) {
     const std::string group(kind.package);
     const auto is_sibling = [&](const Kind& other) { return other.package == group; };
     if (kind.name == group || std::ranges::count_if(kinds(), is_sibling) < 2) continue;
+    if (kind.name == "gate") continue;  // No group samples it. A test whose gate sees no message is not reached.
     SCOPED_TRACE(kind.name);
     RecordedRun run({group});
     for (int i = 0; i < 100; ++i) {
