@@ -49,7 +49,7 @@ class Workloads(AsAUser):
         self.tells_apart('txn-list-append', 'G|lost|incompatible', '--consistency-models read-committed,serializable')
 
     def test_txn_rw_register(self) -> None:
-        self.tells_apart('txn-rw-register', 'G|lost|missed-write', '--max-txn-length 2 --key-count 3')
+        self.tells_apart('txn-rw-register', 'G|lost|missed-write|missed-own-write', '--max-txn-length 2 --key-count 3')
         self.assertEqual({len(event['value']) for event in self.history()[:50] if event['f'] == 'txn'}, {1, 2})
 
     def test_kafka(self) -> None:

@@ -17,7 +17,7 @@ class Catalogue(AsAUser):
 
     def test_every_system_is_listed_and_can_be_copied(self):
         listed = {entry['name']: entry for entry in json.loads(self.sh('faultline targets --json'))['targets']}
-        self.assertEqual(list(listed), ['raft', 'etcd', 'redis', *NAMES])
+        self.assertEqual(list(listed), ['raft', 'etcd', 'redis', 'maelstrom', *NAMES])
         for name in NAMES:
             self.assertTrue(listed[name]['about'], name)
             self.assertEqual(bool(listed[name]['actions']), '[actions' in (ROOT / f'adapters/catalogue/{name}/system.toml').read_text(), name)
