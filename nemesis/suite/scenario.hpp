@@ -71,7 +71,8 @@ class Scenario {
   void await_catch_up(const Node& follower, const Node& leader);
 
   // --- steps/exchanges.cpp: single messages ---
-  // An exchange between two nodes begins with the first message that is larger than a heartbeat. `cause` sets it off.
+  // An exchange between two nodes begins with the first message that is larger than a heartbeat, or with a
+  // follower's request. `cause` sets it off.
   struct Exchange {
     Node from, to;
     std::function<void()> cause;

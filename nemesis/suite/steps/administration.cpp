@@ -10,7 +10,8 @@
 namespace faultline::suite {
 namespace {
 
-// The request has been taken once it is answered or shows in the status. Otherwise a part of an election must do.
+// The request has been taken once it is answered or shows in the status. Otherwise the node must still lead when the
+// request can have arrived, and gets a part of an election for it.
 void request_change(Stage& stage, const NodeName& leader, const Fault& change) {
   if (!stage.status(leader).leads()) return stage.miss(leader + " no longer led when it was to change the members");
   const Stage::Id request = stage.state().member_changes.emplace_back(stage.nemesis().start(change));
@@ -18,7 +19,10 @@ void request_change(Stage& stage, const NodeName& leader, const Fault& change) {
     return stage.nemesis().is_settled(request) || stage.poll(leader).members != before;
   };
   constexpr Duration time_to_start_a_command = std::chrono::milliseconds(100);
-  stage.await(is_taken, stage.elections(0.3) + time_to_start_a_command);
+  stage.await(is_taken, time_to_start_a_command);
+  stage.require([=, &stage] { return is_taken() || stage.status(leader).leads(); }, {},
+                leader + " stepped down before it had taken the change of members");
+  stage.await(is_taken, stage.elections(0.3));
 }
 
 }  // namespace

@@ -18,12 +18,16 @@ void Scenario::watch_exchange(int nth, bool keeps, const Exchange& exchange) {
   const Node from = exchange.from, to = exchange.to;
   const auto seen = std::make_shared<int>(0);
   add([=](Stage& stage) {
-    const std::size_t heartbeat = stage.status(*from).leads() ? stage.heartbeats().request : stage.heartbeats().reply;
+    const auto opens = [&stage, leads = stage.status(*from).leads()](const Message& message) {
+      if (leads) return message.size >= stage.heartbeats().request + least_payload;
+      const bool is_request = stage.filter().sees_replies() && !message.is_reply;
+      return is_request || message.size >= stage.heartbeats().reply + least_payload;
+    };
     stage.connect({*from, *to});
     stage.filter().set_rule({[=](const Message& message) {
       const bool is_forth = message.from == *from && message.to == *to;
       const bool is_back = message.from == *to && message.to == *from;
-      const bool counts = *seen > 0 ? is_forth || is_back : is_forth && message.size >= heartbeat + least_payload;
+      const bool counts = *seen > 0 ? is_forth || is_back : is_forth && opens(message);
       if (!counts) return Fate::pass;
       ++*seen;
       if (keeps) return *seen == nth ? Fate::keep : Fate::pass;

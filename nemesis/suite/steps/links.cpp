@@ -124,6 +124,11 @@ void Scenario::let_replicate(const Node& leader, const Node& follower) {
       return Fate::pass;
     }});
     stage.await([=, &stage] { return *turns >= 2 * round_trips || !stage.status(*leader).leads(); }, stage.patience(1));
+    // The follower may ignore an old term, and the leader a node that it removes.
+    const auto was_tried = [=, &stage] {
+      return *turns > 0 || !stage.status(*leader).leads() || stage.state().doubtful.contains(*follower);
+    };
+    stage.require(was_tried, {}, fmt::format("{} sent nothing to {}", *leader, *follower));
     stage.let_react(*leader);
   });
 }

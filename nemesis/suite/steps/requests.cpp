@@ -57,9 +57,10 @@ struct BeforeSnapshot {
 };
 
 // The status says it best. Otherwise the action's success is believed, or a new file.
-bool has_dropped_entries(Stage& stage, const NodeName& leader, const BeforeSnapshot& before) {
+bool has_dropped_entries(Stage& stage, const NodeName& leader, const BeforeSnapshot& before,
+                         bool has_action_succeeded) {
   if (const auto dropped = stage.status(leader).snapshot) return *dropped > before.commit;
-  return stage.setting().takes_snapshots_often || !stage.setting().episode.compaction.empty() ||
+  return stage.setting().takes_snapshots_often || has_action_succeeded ||
          stage.disk(leader).value_or(DiskActivity()).new_files > before.files;
 }
 
@@ -74,18 +75,25 @@ void write_for_snapshot(Stage& stage, const Nodes& nodes, const BeforeSnapshot& 
   stage.require([&stage] { return stage.clients().is_done(); },
                 stage.patience(4) + time_for_a_write * static_cast<Duration::rep>(writes),
                 leader + " did not commit the writes for a snapshot");
-  for (const NodeName& node : setting.episode.compaction.empty() ? Nodes() : nodes)
-    stage.then([=, &stage] { stage.await_fault(stage.start_action(stage.setting().episode.compaction, node)); });
+  const auto requests = std::make_shared<std::vector<Stage::Id>>();
+  for (const NodeName& node : setting.episode.compaction.empty() ? Nodes() : nodes) {
+    stage.then([=, &stage] {
+      stage.await_fault(requests->emplace_back(stage.start_action(stage.setting().episode.compaction, node)));
+    });
+  }
+  const auto is_taken = [=, &stage] {
+    return has_dropped_entries(stage, leader, before,
+                               !requests->empty() && stage.nemesis().has_succeeded(requests->front()));
+  };
   stage.look(leader);
-  stage.await([=, &stage] { return has_dropped_entries(stage, leader, before); }, stage.elections(0.5),
-              [=, &stage, total = written + writes](bool has_dropped) {
-                if (has_dropped)
-                  return stage.tell(fmt::format("{} commits {} writes, and takes a snapshot.", leader, total));
-                const bool can_see_it = stage.status(leader).snapshot || stage.disk(leader);
-                if (can_see_it && total < most_writes) return write_for_snapshot(stage, nodes, before, total);
-                stage.note_lack_of_snapshots();
-                stage.rule_out(no_snapshot);
-              });
+  stage.await(is_taken, stage.elections(0.5), [=, &stage, total = written + writes](bool has_dropped) {
+    if (has_dropped) return stage.tell(fmt::format("{} commits {} writes, and takes a snapshot.", leader, total));
+    const bool can_see_it = stage.status(leader).snapshot || stage.disk(leader);
+    if (can_see_it && total < most_writes) return write_for_snapshot(stage, nodes, before, total);
+    if (!requests->empty()) return stage.miss(leader + " dropped no entries for the action `snapshot`");
+    stage.note_lack_of_snapshots();
+    stage.rule_out(no_snapshot);
+  });
 }
 
 }  // namespace
@@ -135,8 +143,8 @@ void Scenario::write_steadily(const Node& node, double elections) {
 
 void Scenario::await_answers(const Node& node) {
   add([=](Stage& stage) {
-    stage.await([=, &stage] { return stage.clients().in_flight(*node, Request::Kind::append) == 0; },
-                stage.patience(6));
+    stage.require([=, &stage] { return stage.clients().in_flight(*node, Request::Kind::append) == 0; },
+                  stage.setting().recovery_limit, "clients still waited for " + *node + "; shorten their timeout");
   });
 }
 
