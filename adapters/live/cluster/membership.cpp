@@ -46,12 +46,14 @@ Result<void> Cluster::ask_members(const MembershipControl::Step& step, std::size
       if (nodes[i].state() == State::running) contacts.push_back(i);
     }
     // A node that is cut off would use up a whole attempt, so the newest leader is asked first.
-    if (const auto claims = supervisor ? supervisor->known_leaders() : std::vector<NodeName>(); !claims.empty())
-      std::ranges::stable_partition(contacts, [&](std::size_t i) { return places[i].name == claims.front(); });
+    const auto claims = supervisor ? supervisor->known_leaders() : std::vector<NodeName>();
+    const auto leads = [&](std::size_t i) { return !claims.empty() && places[i].name == claims.front(); };
+    std::ranges::stable_partition(contacts, leads);
     std::stable_partition(contacts.begin(), contacts.end(), [&](std::size_t i) { return i != node; });
     if (&step == &options.membership->add && nodes[node].is_joining) std::erase(contacts, node);
-    // A node that has been removed may not know of later changes.
-    std::erase_if(contacts, [&](std::size_t i) { return i != node && nodes[i].is_leaving && !members().empty(); });
+    // A node that has been removed may not know of later changes. One whose removal failed may have become the leader.
+    std::erase_if(contacts,
+                  [&](std::size_t i) { return i != node && nodes[i].is_leaving && !leads(i) && !members().empty(); });
     for (const std::size_t contact : contacts) {
       const Duration limit = std::min<Duration>(options.attempt_limit, until - Steady::now());
       if (limit <= Duration::zero() || stopping) break;
