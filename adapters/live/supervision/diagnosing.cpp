@@ -22,9 +22,9 @@ bool is_native_crash(const std::string& end) {
   });
 }
 
-// The whole lines between two offsets of a log, or their last megabyte.
-std::string log_between(const NodeDaemon& daemon, std::uint64_t begin, std::uint64_t end) {
-  constexpr std::uint64_t most_bytes = 1 << 20;
+// The whole lines between two offsets of a log, or their last megabyte. More than three logs share three megabytes.
+std::string log_between(const NodeDaemon& daemon, std::uint64_t begin, std::uint64_t end, std::size_t logs = 1) {
+  const std::uint64_t most_bytes = (std::uint64_t{3} << 20U) / std::max<std::size_t>(logs, 3);
   begin = std::max(begin, end - std::min(end, most_bytes));
   std::string text;
   for (std::uint64_t offset = begin; offset < end;) {
@@ -111,7 +111,8 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
   const Instant since = std::max(waited_since, steady_now() - 2 * recovery_limit_) + recovery_limit_ / 5;
   std::vector<StallLog> logs;
   std::optional<std::size_t> harmed;  // a stuck node whose process has seen a call fail
-  for (const std::size_t node : cluster_.members()) {
+  const Indices members = cluster_.members();
+  for (const std::size_t node : members) {
     if (cluster_.nodes[node].state() != State::running) continue;
     const NodeName& name = cluster_.places[node].name;
     if (asks_for_leader) evidence.leads[name] = std::ranges::count(leaders, name) > 0;
@@ -123,8 +124,8 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
     LogFollower& log = *nodes_[node].log;
     logs.push_back({.node = name,
                     .is_stuck = is_stuck,
-                    .healthy = log_between(daemon, 0, log.size_at(healthy_until_)),
-                    .recent = log_between(daemon, log.size_at(since), log.size_at(Instant::max()))});
+                    .healthy = log_between(daemon, 0, log.size_at(healthy_until_), members.size()),
+                    .recent = log_between(daemon, log.size_at(since), log.size_at(Instant::max()), members.size())});
   }
   std::vector<std::string> absent;
   for (const NodePlace& place : cluster_.places) {

@@ -94,6 +94,7 @@ void Pipes::flush(Node& node) {
 std::vector<std::string> Pipes::read(std::size_t node) {
   Node& ends = nodes_[node];
   const ssize_t size = ::read(ends.output.get(), chunk_.data(), chunk_.size());
+  ends.was_full = 2 * size > std::ssize(chunk_);
   if (size == 0) close(ends);
   if (size <= 0) return {};
   std::vector<std::string> lines;

@@ -27,6 +27,8 @@ class Pipes {
   void flush();
   // Returns the lines that one read has completed. One that grows beyond most_bytes is returned without its end.
   std::vector<std::string> read(std::size_t node);
+  // Whether the last read found the pipe nearly full, so that the node may have had to wait.
+  [[nodiscard]] bool was_full(std::size_t node) const { return nodes_[node].was_full; }
 
   // Returns the nodes that have written something. It also returns when a full pipe has room again, and after wake().
   [[nodiscard]] std::vector<std::size_t> wait(Duration limit) const;
@@ -37,7 +39,7 @@ class Pipes {
     Descriptor input, output, daemon_input, daemon_output;
     std::string queued, partial_line;
     std::size_t written = 0;  // of `queued`
-    bool has_ended = false;
+    bool has_ended = false, was_full = false;
   };
 
   void flush(Node& node);

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+
 namespace faultline::maelstrom {
 namespace {
 
@@ -59,6 +61,7 @@ void Router::run(const std::stop_token& stop) {
       }
     }
     const Instant now = live::steady_now();
+    check_backlog(writers, now);
     while (auto message = links_.take(now)) {
       deliver(std::move(*message), now);
       let_others_in();
@@ -113,6 +116,21 @@ void Router::reject(std::size_t node, const std::string& line, const Error& why)
       fmt::format("node {}: line {} of its stdout is no message, because {}: {}", options_.nodes[node],
                   nodes_[node].lines, why.message, quoted_line(line)),
       why.remedy.empty() ? "print one message on each line of stdout, and everything else to stderr" : why.remedy);
+}
+
+// Beyond a client's deadline, timeouts and missing elements would be the router's doing, and be blamed on the nodes.
+void Router::check_backlog(const std::vector<std::size_t>& writers, Instant now) {
+  constexpr std::chrono::seconds longest{5};
+  const auto waiting = std::ranges::find_if(writers, [this](std::size_t node) { return pipes_.was_full(node); });
+  if (waiting == writers.end()) return backlog_.reset();
+  if (!backlog_) backlog_ = {now, server_messages_};
+  const std::int64_t seconds = (now - backlog_->since) / std::chrono::seconds(1);
+  if (problem_ || seconds < longest.count()) return;
+  problem_ = Error::environment(
+      fmt::format("for {} s the nodes, such as {}, sent more than the {} messages a second that Faultline could route",
+                  seconds, options_.nodes[*waiting], (server_messages_ - backlog_->earlier_messages) / seconds),
+      "look for retries without a pause in messages.jsonl, lower --rate, or use the optimised build (./faultline "
+      "--optimised)");
 }
 
 void Router::submit(Gated gated) {

@@ -59,7 +59,7 @@ class Router {
 
   // These serve the Target.
   [[nodiscard]] Result<void> readiness(std::size_t node) const;
-  // Returns the first way in which a node broke the protocol.
+  // Returns the first way in which a node broke the protocol, or exceeded a limit.
   [[nodiscard]] std::optional<Error> problem() const;
   [[nodiscard]] std::optional<NodeStatus> status(std::size_t node) const;
   [[nodiscard]] Nodes leaders() const;
@@ -88,6 +88,11 @@ class Router {
     bool hears_peers = false;
     std::vector<Message> early = {};
   };
+  // Since when some node's output has filled its pipe in every round, and how many messages were routed before that.
+  struct Backlog {
+    Instant since;
+    std::int64_t earlier_messages = 0;
+  };
   struct Gated {
     Message message;
     bool is_reply = false;
@@ -98,6 +103,7 @@ class Router {
   // The caller of these holds the lock.
   Result<void> route(std::size_t node, std::string& line, Instant now);
   void reject(std::size_t node, const std::string& line, const Error& why);
+  void check_backlog(const std::vector<std::size_t>& writers, Instant now);
   void answer_client(Message message, std::int64_t in_reply_to);
   void deliver(Message message, Instant now);
   Message make_message(const std::string& from, const std::string& to, const Value& body, Value::Entry id);
@@ -123,6 +129,7 @@ class Router {
   std::int64_t last_id_ = 0, client_messages_ = 0, server_messages_ = 0, overflows_ = 0;
   bool have_peers_talked_ = false;
   std::int64_t independent_replies_ = 0;  // that were given during a partition, before that
+  std::optional<Backlog> backlog_;
   std::optional<Error> problem_;
   std::string warning_;
   std::jthread thread_;

@@ -40,6 +40,10 @@ class Echo(Node):
             case 'storms':
                 for _ in range(200):
                     self.on_again({})
+            case 'overloads':
+                lines = f'{{"src":"{self.name}","dest":"{self.name}","body":{{"type":"again"}}}}\n' * 100_000
+                while True:
+                    print(lines, end='')
             case 'hangs':
                 subprocess.Popen(['sleep', '600'], start_new_session=True)
                 time.sleep(600)

@@ -41,6 +41,10 @@ class Nodes(AsAUser):
         self.sh(f'{ECHO} storms --node-count 3 --time-limit 3 --availability total')
         self.assertGreater(len(self.history()), 40)
 
+    def test_more_messages_than_can_be_routed_are_an_error_and_no_stall(self) -> None:
+        self.expect(f'{ECHO} overloads --node-count 5 --time-limit 60', 3, r'sent more than the \d+ messages a second')
+        self.assertNotIn('stalled', self.said)
+
     def test_too_little_availability_is_a_finding(self) -> None:
         self.sh(f'{ECHO} refuses --availability 0.5')
         self.expect(f'{ECHO} refuses --availability total', 1, 'required availability is 100 %')
