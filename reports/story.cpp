@@ -115,6 +115,7 @@ std::string promise(const ReportInput& input, bool is_kept) {
   if (input.verdict->mvcc && !is_kept) return "Guarantee violated";
   if (input.verdict->mvcc)
     return watch_events(*input.verdict) > 0 ? "Revisions and watches are consistent" : "Revisions are consistent";
+  if (input.verdict->model == "unique-ids" && is_kept) return "All ids are unique";
   if (input.verdict->model == "consensus") return is_kept ? "All agree" : "No agreement";
   if (input.verdict->model == "atomic-commit") return is_kept ? "All or nothing" : "Not atomic";
   if (input.verdict->model.starts_with("bank-total")) return is_kept ? "The accounts add up" : "The accounts are wrong";
@@ -212,7 +213,9 @@ std::string history_words(const ReportInput& input) {
 
 std::string consistency_claim(const ReportInput& input) {
   std::string words = promise(input, true);
-  if (input.verdict->mvcc || input.verdict->model.starts_with("bank-total")) return words;
+  const std::string& model = input.verdict->model;
+  if (input.verdict->mvcc || model.starts_with("bank-total") || model == "unique-ids") return words;
+  if (model == "log") return "Each key is a consistent log";
   words[0] = static_cast<char>(words[0] - 'A' + 'a');
   return (isolation_of(input) != nullptr ? "Transactions meet the level " : "Operations are ") + words;
 }
