@@ -68,6 +68,7 @@ Result<bool> choose_tested_system(Settings& run, const fs::path& source, const S
   for (const char* name : {"system", "binary", "out", "check-time-limit", "deterministic"}) {
     if (asked.given(name)) run.set(name, asked.text(name));
   }
+  const Settings before_set = run;  // What --set changes is no change of a file.
   if (auto set = run.set_keys(asked.deferred_keys()); !set) return set.error();
 
   bool has_changed = has_other_binary || !asked.deferred_keys().empty() || asked.given("deterministic");
@@ -75,7 +76,7 @@ Result<bool> choose_tested_system(Settings& run, const fs::path& source, const S
     console.note("system: the bundle's copy, as it was when the finding was made; --system names your current one");
   } else if (run.is_described()) {
     console.note("system: " + harmless_line(path_from_here(run.description_path())));
-    has_changed = note_changed_files(run, source, console) || has_changed;
+    has_changed = note_changed_files(before_set, source, console) || has_changed;
   } else if (!run.given("endpoints")) {
     console.note("system: " +
                  harmless_line(run.given("binary") ? run.text("binary") : "the installed " + run.text("target")));
