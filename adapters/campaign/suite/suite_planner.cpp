@@ -69,6 +69,11 @@ std::size_t failed_episode(const SuiteRun& run, bool is_known) {
   return begun == 0 ? 0 : static_cast<std::size_t>(begun) - 1;
 }
 
+bool has_lost_all_power(const composed::EpisodeRecord& played) {
+  return played.episode.restart == ComposedEpisode::Restart::power &&
+         std::ranges::count(played.situations, "cluster-restart") > 0;
+}
+
 }  // namespace
 
 SuitePlanner::SuitePlanner(SuiteCases& cases, std::size_t repeats)
@@ -179,10 +184,22 @@ void SuitePlanner::learn_whether_testable(const SuiteRun& run) {
   common_lack_ = lack;
 }
 
+// A system that does not survive a power loss would fail every test that ends with one, whatever its rule is.
+void SuitePlanner::replace_final_power_losses(const SuiteCase& failed) {
+  for (SuiteCase& one : cases_) {
+    const bool is_restart_named = one.wanted_passes > 1;
+    if (&one != &failed && one.restart == "power" && !one.has_failed() && !is_restart_named) one.restart = "kill";
+  }
+}
+
 void SuitePlanner::learn_failure(const SuiteBatch& batch, const SuiteRun& run) {
   const Sighting& seen = leading_sighting(run.sightings, cases_);
   const std::size_t position = std::min(failed_episode(run, seen.known.is_accepted), batch.cases.size() - 1);
   SuiteCase& failed = cases_[batch.cases[position]];
+  if (repeats_ > 0 && position < run.episodes.size() && has_lost_all_power(run.episodes[position])) {
+    if (failed.restart != "power") return;  // Another case has shown that meanwhile.
+    replace_final_power_losses(failed);
+  }
   const bool was_alone = batch.cases[position] == batch.cases.front();
   const bool had_new_finding = failed.has_failed() && !failed.is_known;
   if (had_new_finding && seen.known.is_accepted) return;

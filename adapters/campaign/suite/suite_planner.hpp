@@ -54,6 +54,7 @@ class SuitePlanner {
   [[nodiscard]] std::vector<std::size_t> waiting_cases() const;
   [[nodiscard]] std::vector<std::size_t> choose_cases(std::size_t clusters) const;
   void learn_whether_testable(const SuiteRun& run);
+  void replace_final_power_losses(const SuiteCase& failed);
   void learn_failure(const SuiteBatch& batch, const SuiteRun& run);
 
   SuiteCases& cases_;

@@ -23,6 +23,7 @@ enum class Behaviour : std::uint8_t {
   fails,
   fails_unnoticed,
   fails_at_end,
+  fails_at_restart,
   fails_next
 };
 using System = std::function<Behaviour(const ComposedEpisode&)>;
@@ -49,6 +50,10 @@ struct FakeSuite {
       const Instant began(10s * static_cast<int>(played.episodes.size()));
       played.episodes.push_back({.episode = episode, .began = began, .elections = {250ms}});
       played.episodes.back().test_result = {composed::TestResult::Reach::reached};
+      if (behaviour == fails_at_restart) {
+        played.episodes.back().situations = {"cluster-restart"};
+        behaviour = fails;
+      }
       if (behaviour == misses)
         played.episodes.back().test_result = {composed::TestResult::Reach::missed, "n1 did not win"};
       if (behaviour == is_skipped)
@@ -156,6 +161,16 @@ TEST(Suite, OneMistakeThatFailsTwoTestsIsToldOnce) {
   EXPECT_EQ(fake.play(with(Behaviour::fails, {"figure-8", "lease"})), 1);
   EXPECT_TRUE(fake.prints("The same finding as figure-8."));
   EXPECT_FALSE(fake.prints("--test lease"));
+}
+
+TEST(Suite, AFinalPowerLossFailsOnlyOneTest) {
+  FakeSuite fake{with_parameters};
+  const auto never_syncs = [](const ComposedEpisode& episode) {
+    return episode.restart == ComposedEpisode::Restart::power ? Behaviour::fails_at_restart : Behaviour::passes;
+  };
+  EXPECT_EQ(fake.play(never_syncs), 1);
+  EXPECT_EQ(fake.others(), 1U);
+  EXPECT_TRUE(fake.prints("recurred in 3 of 3 runs"));
 }
 
 TEST(Suite, AKnownFindingFailsNothingAndDropsNoVariant) {
