@@ -30,6 +30,7 @@ void Player::audit() {
     load_ = Parts::Load::silence;
   });
   then(&Player::compare_replicas);
+  if (!episode_.test.empty()) then(&Player::overtake_followers);
   script_.then([this] {
     std::vector<std::uint64_t> keys = at_.keys;
     Rng rng = faults_.chance("old keys").fork(begun_);
@@ -64,6 +65,20 @@ void Player::compare_replicas() {
                       stop(WaitResult::broken, fmt::format("the replicas did not agree in episode {}", begun_));
                   });
                 });
+}
+
+// A follower that has applied entries which were then overwritten is ahead of its leader, and so seems to have caught up.
+// That harm would show only in a later test, or never.
+void Player::overtake_followers() {
+  constexpr std::int64_t most_writes = 200;
+  const auto of_leader = position_of(leader_);
+  if (!of_leader) return;
+  std::int64_t lead = 0;
+  for (const NodeName& node : members()) lead = std::max(lead, position_of(node).value_or(0) - *of_leader);
+  if (lead == 0) return;
+  send_writes(static_cast<std::uint64_t>(std::min(lead + 1, most_writes)), {Request::Kind::put});
+  require_answers("the writes of its audit");
+  then(&Player::compare_replicas);
 }
 
 // Every node must serve if every node has been seen to. Otherwise each is still read once, since it may answer wrongly.

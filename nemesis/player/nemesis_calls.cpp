@@ -38,7 +38,8 @@ void NemesisCalls::complete(const Event& completion) {
   Call& call = calls_.at(id - 1);
   const bool is_fault = !call.fault.is_null();
   call.report = is_fault ? completion.value.get("done") : completion.value;
-  call.was_refused = call.was_refused || !completion.error().is_null() || !call.report.get("refused").is_null();
+  call.error = completion.error();
+  call.was_refused = call.was_refused || !call.error.is_null() || !call.report.get("refused").is_null();
   call.stage = is_fault && call.stage == Stage::starting ? Stage::in_force : Stage::over;
   call.started = completion.time;
   if (is_fault) last_change_ = completion.time;

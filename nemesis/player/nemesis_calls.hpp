@@ -31,6 +31,8 @@ class NemesisCalls {
   [[nodiscard]] bool has_succeeded(Id id) const;
   // What the world reported of its last step, or the answer to ask().
   [[nodiscard]] Value report(Id id) const { return id == 0 ? Value() : calls_[id - 1].report; }
+  // Why the world could not take its last step; null if it could.
+  [[nodiscard]] const Value& error(Id id) const { return calls_.at(id - 1).error; }
   // When the last start or stop completed. An older status sample may be out of date.
   [[nodiscard]] Instant last_change() const { return last_change_; }
 
@@ -43,7 +45,7 @@ class NemesisCalls {
     Stage stage = Stage::wanted;
     Instant started = {};
     bool was_refused = false;
-    Value report = {};
+    Value report = {}, error = {};
   };
 
   Id add(Call call);

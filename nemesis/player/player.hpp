@@ -186,6 +186,7 @@ class Player {
   void audit();
   [[nodiscard]] Nodes silent_members() const;
   void compare_replicas();
+  void overtake_followers();
   void require_service(Request::Kind kind, const std::vector<std::uint64_t>& keys);
   void undo(Id& member_change);
   void restart();

@@ -131,8 +131,8 @@ class Scenario {
   void kill(const Node& node);
   void pause(const Node& node);
   void cut_power(const Node& node);
-  // The node's syncs are held while the leader takes writes. Then it loses power, and all or a part of those.
-  void cut_power_during_writes(const Node& node, const Node& leader, bool tears);
+  // The node's syncs are held while the leader takes writes. Then it loses power; `disk` is as for the fault `kill`.
+  void cut_power_during_writes(const Node& node, const Node& leader, const std::string& disk = "lose_unsynced");
   // Ends any of these four.
   void start(const Node& node);
   void restart(const Node& node);
@@ -141,7 +141,8 @@ class Scenario {
   void age(const Node& node);
   // While the steps last, the node's writes to its disk fail.
   void fail_disk(const Node& node, const std::function<void()>& steps);
-  void slow_disks();
+  // Each of their file calls takes so long, until the test ends.
+  void slow_disks(const Group& group, double elections);
 
   // --- steps/administration.cpp ---
   // These three send one request, and do not wait for its answer. The system may refuse it.

@@ -115,8 +115,13 @@ void Stage::await_fault(Id id) {
 Stage::Id Stage::inject(const Fault& fault) {
   const Id id = state_.faults.emplace_back(nemesis().start(fault));
   await_fault(id);
-  require([this, id] { return nemesis().has_succeeded(id); }, {},
-          fmt::format("the fault '{}' could not be injected", fault.kind));
+  then([this, id, kind = fault.kind] {
+    if (nemesis().has_succeeded(id)) return;
+    const Value& error = nemesis().error(id);
+    std::string reason = error.is_string() ? std::string(error.as_text()) : "it was refused";
+    if (const std::size_t remedy = reason.find("\n "); remedy != std::string::npos) reason.replace(remedy, 2, ";");
+    miss(fmt::format("the fault '{}' could not be injected: {}", kind, reason));
+  });
   return id;
 }
 

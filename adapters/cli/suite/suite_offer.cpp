@@ -110,6 +110,7 @@ campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner
     const std::string group(package.name);
     if (auto lack = lack_of_group(group, given, config, possible); !lack.empty()) offer.group_lacks[group] = lack;
   }
+  if (offer.group_lacks.contains("power")) offer.group_lacks["slow-sync"] = offer.group_lacks.at("power");
   if (offer.group_lacks.contains("partition")) offer.lack = offer.group_lacks.at("partition");
   for (std::size_t nodes = 1; nodes <= most_nodes; ++nodes) {
     if (auto lack = lack_of_size(nodes, given, system); !lack.empty()) offer.size_lacks[nodes] = lack;

@@ -9,7 +9,11 @@ void rely_on(Scenario& t, const Node& victim, const Node& leader, const Node& fo
   const Node third = t.other({leader, follower});
   t.talk({leader, follower});
   t.write(leader);
-  t.cut_power_during_writes(victim, leader, false);
+  if (t.has("idle")) {
+    t.cut_power(victim);  // This also works on a disk image, whose syncs cannot be held.
+  } else {
+    t.cut_power_during_writes(victim, leader);
+  }
   t.silence();
   t.start(victim);
   t.carry_on({victim, third});
@@ -45,9 +49,13 @@ void synced_truncation(Scenario& t) {
 void torn_write(Scenario& t) {
   const auto [first, follower, third] = t.cluster();
   const Node victim = t.has("leader") ? first : follower;
-  t.cut_power_during_writes(victim, first, true);
-  t.start(victim);
-  t.carry_on({first, follower});  // This write lies behind whatever the recovery has left.
+  Node leader = first;
+  // About one power loss in four leaves a damaged tail. One that a recovery keeps is still there after the others.
+  for (const char* disk : {"reordered", "torn", "reordered", "reordered", "reordered"}) {
+    t.cut_power_during_writes(victim, leader, disk);
+    t.start(victim);
+    leader = t.carry_on({first, follower});  // This write lies behind whatever the recovery has left.
+  }
   t.silence();
   t.restart(victim);
   t.carry_on({victim, third});
@@ -72,7 +80,7 @@ Topic durability_tests() {
        .source = "Ongaro's thesis, section 3.8",
        .advice = "Look at whether the log is synced before a follower replies, and before the leader counts "
                  "itself.",
-       .variants = {"plain", "leader"},
+       .variants = {"plain", "leader", "idle"},
        .script = synced_write},
       {.name = "synced-compaction",
        .title = "Writes after a snapshot are durable",
@@ -91,7 +99,7 @@ Topic durability_tests() {
        .script = synced_truncation},
       {.name = "torn-write",
        .title = "Recovery leaves a sound log",
-       .story = "A power loss tears a write. The node restarts, takes another write, and restarts again.",
+       .story = "Five power losses may each tear a write. The node takes another write after each, and then restarts.",
        .source = "Ongaro's thesis, section 3.8",
        .advice = "Look at whether recovery cuts a torn tail off the file before it appends.",
        .variants = {"plain", "leader"},

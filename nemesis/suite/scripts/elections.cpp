@@ -23,11 +23,31 @@ void two_candidates(Scenario& t) {
   t.wait(0.6);
 }
 
+// A voter that still knows the term refuses a pre-vote for it, so the latecomer must have got one before.
+void forgotten_vote_after_pre_vote(Scenario& t) {
+  const auto [winner, a, b] = t.cluster();
+  t.kill(winner);
+  const Node latecomer = t.keep_vote(a, b, /*is_pre_vote=*/true);
+  const Node voter = t.other({winner, latecomer});
+  t.silence();
+  t.start(winner);
+  t.elect(winner, {voter});
+  t.silence();
+  t.hold({latecomer}, {voter});
+  t.age(voter);
+  t.wait(1);  // A node that has just started may not vote yet.
+  t.deliver();
+  t.talk({latecomer, voter});
+  t.wait(0.5);
+}
+
 void forgotten_vote(Scenario& t) {
+  if (t.has("pre-vote")) return forgotten_vote_after_pre_vote(t);
   const auto [leader, a, latecomer] = t.cluster();
   t.kill(latecomer);  // It keeps the old term, and so will ask for the one that is about to be won.
   t.silence();
   t.restart(leader);
+  if (t.has("slow-disks")) t.slow_disks({leader, a}, 0.06);  // The vote may be sent during its sync.
   const Node winner = t.elect({leader, a});
   const Node voter = t.other({winner, latecomer});
   t.silence();
@@ -100,10 +120,12 @@ void lone_candidate(Scenario& t) {
 
 void old_leader(Scenario& t) {
   const auto [old, a, b] = t.cluster();
+  if (t.has("pause")) t.pause(old);  // Otherwise it may step down for lack of a quorum.
   const Node successor = t.elect({a, b});
   const Node voter = t.other({old, successor});
   t.silence();
   t.age(voter);
+  if (t.has("pause")) t.start(old);
   t.try_write(old);
   t.talk({old, voter});
   t.let_replicate(old, voter);
@@ -167,7 +189,7 @@ Topic election_tests() {
        .story = "A voter restarts or loses power, and another candidate then asks it for the same term.",
        .source = "Raft paper, figure 2",
        .advice = "Look at whether the term and the vote are synced before the reply, and read at a start.",
-       .variants = {"plain", "power"},
+       .variants = {"plain", "power", "pre-vote+power", "slow-disks+power"},
        .script = forgotten_vote},
       {.name = "late-vote",
        .title = "A late vote does not count",
@@ -203,7 +225,7 @@ Topic election_tests() {
        .story = "The old leader sends a write to a node that has voted for its successor.",
        .source = "Raft paper, section 5.1",
        .advice = "Look at where a follower checks the term of a request, and at whether its own term is durable.",
-       .variants = {"plain", "power", "restart"},
+       .variants = {"plain", "power", "pause+restart"},
        .script = old_leader},
       {.name = "minority",
        .title = "Only a majority decides",

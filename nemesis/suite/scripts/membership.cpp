@@ -75,7 +75,11 @@ void removed_voter(Scenario& t) {
 void missed_change(Scenario& t) {
   const auto [leader, absent, third] = t.cluster();
   t.kill(absent);
-  t.add_voter();
+  if (t.has("learner")) {
+    t.add_learner();
+  } else {
+    t.add_voter();
+  }
   if (t.has("snapshot")) t.outgrow(leader, {third});
   t.start(absent);
   t.await_catch_up(absent, leader);
@@ -127,10 +131,10 @@ Topic membership_tests() {
        .script = removed_voter},
       {.name = "missed-change",
        .title = "A returning node learns the members",
-       .story = "A voter joins while a follower is down. That follower returns by the log or by a snapshot.",
+       .story = "A member joins while a follower is down. That follower returns by the log or by a snapshot.",
        .source = "Ongaro's thesis, section 5.1",
        .advice = "Look at whether a snapshot carries the configuration, and at whether it is restored.",
-       .variants = {"snapshot", "compact+restart"},
+       .variants = {"snapshot", "compact+restart", "learner+snapshot"},
        .script = missed_change},
       {.name = "unwritten-change",
        .title = "A change that was not written has no effect",

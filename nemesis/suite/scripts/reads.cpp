@@ -44,9 +44,11 @@ void old_replies(Scenario& t) {
   }
   if (t.has("pause")) t.pause(old);
   t.carry_on({a, b});
-  if (t.has("pause")) t.start(old);
+  const bool wakes_last = t.has("queued");  // It then finds the read and the replies before it looks at its timers.
+  if (t.has("pause") && !wakes_last) t.start(old);
   t.read(old);
   t.deliver();
+  if (t.has("pause") && wakes_last) t.start(old);
   t.read(old);
 }
 
@@ -109,7 +111,7 @@ Topic read_tests() {
        .story = "Replies from before an election reach the old leader after a read has begun.",
        .source = "Ongaro's thesis, section 6.4",
        .advice = "Look at whether a reply counts only for reads that began before its request was sent.",
-       .variants = {"plain", "earlier-read", "transfer", "pause"},
+       .variants = {"plain", "earlier-read", "transfer", "pause", "pause+queued"},
        .script = old_replies},
       {.name = "follower-read",
        .title = "A follower reads only what is current",

@@ -85,7 +85,7 @@ void stale_tail(Scenario& t) {
 
 void chain_of_leaders(Scenario& t) {
   auto [leader, a, b] = t.cluster();
-  if (t.has("slow-disks")) t.slow_disks();
+  if (t.has("slow-disks")) t.slow_disks(t.all(), 0.03);
   t.silence();
   for (int round = 0; round < 3; ++round) {
     t.try_write(leader, 3);

@@ -63,6 +63,9 @@ std::shared_ptr<Election> hold_election(Stage& stage, const Nodes& group, const 
   const Instant favoured_until = stage.now() + stage.elections(favourite.empty() ? 0 : 5);
   const auto fate = [=, &stage](const Message& message) {
     if (has_winner()) return Fate::wait;
+    // Some leaders stay in office through a restart, and their heartbeats would prevent the election.
+    const bool is_followed = stage.status(message.from).leads() && stage.term(message.to) <= stage.term(message.from);
+    if (is_followed && !message.answers && message.from != favourite) return Fate::lose;
     const bool teaches_term = !stage.filter().sees_replies() && stage.term(message.from) > stage.term(favourite) + 1;
     if (stage.now() < favoured_until && message.from != favourite && !teaches_term && is_rival_request(stage, message))
       return Fate::lose;

@@ -33,14 +33,15 @@ void Scenario::cut_power(const Node& node) {
   stop_node(node, "kill", "loses power", Value::map({{"disk", "lose_unsynced"}}));
 }
 
-void Scenario::cut_power_during_writes(const Node& node, const Node& leader, bool tears) {
-  needs_.groups.insert({"power", "slow-sync"});
+void Scenario::cut_power_during_writes(const Node& node, const Node& leader, const std::string& disk) {
+  const bool tears = disk != "lose_unsynced";
+  needs_.groups.insert("slow-sync");
   add([=](Stage& stage) {
-    const Fault loss = composed::fault_on(
-        {*node}, "kill", {{"disk", tears ? "torn" : "lose_unsynced"}, {"hold", exact(rounded(stage.elections(0.5)))}});
+    const Fault loss =
+        composed::fault_on({*node}, "kill", {{"disk", disk}, {"hold", exact(rounded(stage.elections(0.5)))}});
     // The fault starts at once, and is awaited after the writes.
     stage.sleep(stage.elections(0.08));
-    stage.then([=, &stage] { stage.send_writes(*leader, tears ? 12 : 2, composed::ClientRequest::Effort::if_free); });
+    stage.then([=, &stage] { stage.send_writes(*leader, tears ? 3 : 2, composed::ClientRequest::Effort::if_free); });
     stage.state().absences[*node] = stage.inject(loss);
     stage.then([=, &stage] {
       stage.tell(fmt::format("{} is sent writes while no sync of {} completes. Then {} loses power{}.", *leader, *node,
@@ -111,12 +112,12 @@ void Scenario::fail_disk(const Node& node, const std::function<void()>& steps) {
   });
 }
 
-void Scenario::slow_disks() {
+void Scenario::slow_disks(const Group& group, double elections) {
   needs_.groups.insert("disk");
-  add([](Stage& stage) {
-    const Duration latency = rounded(stage.elections(0.03));
-    stage.tell(fmt::format("Every disk takes {} for a call.", to_text(latency)));
-    stage.inject(composed::fault_on(stage.setting().nodes, "slow_disk", {{"latency", exact(latency)}}));
+  add([=](Stage& stage) {
+    const Duration latency = rounded(stage.elections(elections));
+    stage.tell(fmt::format("Each file call of {} takes {}.", listed(names_of(group)), to_text(latency)));
+    stage.inject(composed::fault_on(names_of(group), "slow_disk", {{"latency", exact(latency)}}));
   });
 }
 

@@ -53,6 +53,24 @@ TEST(SuiteScripts, ATestDoesNotApplyWithoutAStatus) {
   EXPECT_EQ(result_of_test(cluster, {.test = "figure-8"}).reach, TestResult::Reach::inapplicable);
 }
 
+TEST(SuiteScripts, AFaultThatCannotBeInjectedMissesTheTestWithItsReason) {
+  ToyCluster cluster;
+  cluster.shows_heartbeats = true;
+  cluster.refused_kind = "kill";
+  EXPECT_EQ(result_of_test(cluster, {.test = "synced-write"}).detail,
+            "the fault 'kill' could not be injected: refused");
+}
+
+TEST(SuiteScripts, AFollowerThatIsStuckAheadOfItsLeaderFailsTheAudit) {
+  for (const std::int64_t entries : {0, 100}) {
+    ToyCluster cluster;
+    cluster.shows_heartbeats = true;
+    cluster.overwritten_entries = entries;
+    const bool has_passed = episode_records(cluster.play({{.test = "minority"}})).at(0).ended != no_time;
+    EXPECT_EQ(has_passed, entries == 0);
+  }
+}
+
 TEST(SuiteScripts, EveryVariantEndsAndHealsOnAClusterThatItCannotSteer) {
   for (const ComposedEpisode& episode : all_variants()) {
     SCOPED_TRACE(to_text(episode));

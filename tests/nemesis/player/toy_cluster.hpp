@@ -18,7 +18,8 @@ class ToyCluster {
   Availability::Level serving = Availability::Level::everywhere;  // as the first probe has seen it
   bool shows_heartbeats = false;                                  // to the gate, whose orders change nothing
   std::string refused_kind;
-  bool loses_restarted_nodes = false;  // they never catch up again
+  std::int64_t overwritten_entries = 0;  // n3 has applied so many, and stands still once the leader has passed them
+  bool loses_restarted_nodes = false;    // they never catch up again
 
   // Every episode has ended after this long, whatever the cluster does.
   static constexpr Duration longest_episode = std::chrono::minutes(2);
@@ -82,7 +83,7 @@ class ToyCluster {
       replica.was_killed = replica.was_killed || has_fault(name, {"kill"});
       if (is_away(name)) replica.last_away = now_;
       if (now_ - replica.last_away < catching_up || (loses_restarted_nodes && replica.was_killed)) continue;
-      replica.applied = index_;
+      replica.applied = name == "n3" && overwritten_entries > 0 ? overwritten_entries : index_;
       if (now_ - last_heartbeat_ < election || name == "n4") continue;
       leader_ = name;
       last_heartbeat_ = now_;
@@ -117,7 +118,10 @@ class ToyCluster {
       return event;
     }
     if (event.f == await_replicas_f) {
-      const auto is_lost = [this](const auto& one) { return loses_restarted_nodes && one.second.was_killed; };
+      const auto is_lost = [this](const auto& one) {
+        return (loses_restarted_nodes && one.second.was_killed) ||
+               (overwritten_entries > 0 && overwritten_entries < index_);
+      };
       event.value = Value::map({{std::ranges::any_of(replicas_, is_lost) ? "behind" : "caught_up", Value::list({})}});
       return event;
     }
