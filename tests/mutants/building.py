@@ -23,7 +23,7 @@ from pathlib import Path
 from patches import Mutant, apply
 
 INCLUDE = re.compile(rb'^[ \t]*#[ \t]*include[ \t]*(["<])([^">]+)[">]', re.MULTILINE)
-PROGRAMS = {"drive": "mutants_drive", "judge": "mutants_judge", "faultline": "faultline"}
+PROGRAMS = {"drive": "mutants_drive", "judge": "mutants_judge", "faultline": "faultline", "raftd": "raftd"}
 # What costs time to compile and finds nothing in one scripted run: optimisation, sanitizers, names for a debugger.
 SLOW = re.compile(r"-O\w*|-g\w*|-fsanitize=.*|-fno-sanitize.*|-D_GLIBCXX_ASSERTIONS")
 
