@@ -8,10 +8,10 @@ import tomllib
 from as_a_user import ROOT, AsAUser
 
 SCRIPTS = ['tests/install/bare-root', 'tests/install/stand-ins', 'tests/kernel/run', 'tests/bench/deterministic', 'tests/bench/page',
-           'tests/bench/registers', 'tests/bench/recorded', 'tests/bench/maelstrom']
+           'tests/bench/registers', 'tests/bench/recorded', 'tests/bench/maelstrom', 'tests/bench/protocols']
 PARTS = ['debian-12', 'debian-13', 'stand-ins', 'kernel', 'deterministic', 'benchmarks']
 TESTS = ['bare-root bookworm', 'bare-root trixie', 'stand-ins build/bench/bin/faultline', 'run build/quick', 'SEEDS=15 deterministic', 'page',
-         'registers', 'recorded', 'maelstrom']
+         'registers', 'recorded', 'maelstrom', 'protocols 2000']
 
 
 def packages_by_group():
@@ -56,7 +56,7 @@ class Extended(AsAUser):
 
     def test_a_part_ends_when_its_build_or_its_packages_fail(self):
         self.stub('bin/cmake', 1)
-        self.assertEqual(self.reached('tests/extended kernel benchmarks', 1), ['page', 'registers', 'recorded', 'maelstrom'])
+        self.assertEqual(self.reached('tests/extended kernel benchmarks', 1), ['page', 'registers', 'recorded', 'maelstrom', 'protocols 2000'])
         self.stub('.ci/install', 3)
         self.assertEqual(self.reached('tests/extended', 1), [])
 

@@ -26,10 +26,12 @@ namespace {
 // A row that an earlier subcommand has word for word is only named. `first_owners` has the subcommand of each row so far.
 std::string option_table(std::span<const OptionSpec> options, std::string_view verb,
                          std::map<std::string, std::string_view>& first_owners) {
-  std::string rows, meaning;
+  std::string rows;
+  std::string_view explained;  // the last option with a text, which also covers those without one
   std::map<std::string_view, std::vector<std::string>> shared;
   for (const OptionSpec& option : options) {
-    if (!option.help.empty()) meaning = option.help;
+    if (!option.help.empty()) explained = option.name;
+    const std::string meaning = option.help.empty() ? fmt::format("see `--{}`", explained) : std::string(option.help);
     const std::string name =
         fmt::format("`--{}{}{}`", option.name, option.placeholder.empty() ? "" : " ", option.placeholder);
     std::string values = option.choices.empty() ? "" : "; values: " + as_code(split(option.choices, '|'));
