@@ -64,8 +64,16 @@ void torn_write(Scenario& t) {
 void failed_write(Scenario& t) {
   const auto [leader, follower, third] = t.cluster();
   const Node victim = t.has("leader") ? leader : follower;
-  t.fail_disk(victim, [&t, writer = leader] { t.write_steadily(writer, 0.4); });
-  t.await_catch_up(victim, t.carry_on({leader, follower, third}));
+  Node current = leader;
+  for (int round = 0; round < t.number("rounds", 1); ++round) {
+    t.fail_disk(victim, [&t, current, receiver = follower] {
+      t.hold({receiver}, {current});  // A refusal then arrives with further requests in flight.
+      t.write_steadily(current, 0.4);
+      t.resume_link(receiver, current);
+    });
+    current = t.carry_on({leader, follower, third});
+    t.await_catch_up(victim, current);
+  }
   t.age(victim);
 }
 
@@ -109,7 +117,7 @@ Topic durability_tests() {
        .story = "A node's disk refuses writes for a moment, with several requests in flight.",
        .source = "Ongaro's thesis, section 3.8",
        .advice = "Look at what a node does with the error of a write, and at how replication resumes.",
-       .variants = {"restart", "plain", "leader+restart"},
+       .variants = {"rounds-3", "restart", "leader+restart"},
        .script = failed_write},
   };
   return {"Durability", tests};

@@ -24,14 +24,22 @@ void failed_transfer(Scenario& t) {
 
 void repeated_transfer(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
-  t.hold({a, b}, {leader});
-  t.offer(leader, 3);  // No follower seems up to date, so each transfer has to wait.
+  // No follower seems up to date, so each transfer has to wait.
+  const bool outlasts_deadline = t.has("late-appends");  // Heartbeats may pass, and keep the leader in office.
+  if (outlasts_deadline) {
+    for (const Node& follower : {a, b})
+      t.keep_message(1, {leader, follower, [&t, writer = leader] { t.offer(writer); }});
+  } else {
+    t.hold({a, b}, {leader});
+    t.offer(leader, 3);
+  }
   for (int request = 0; request < 3; ++request) {
     t.transfer(leader);
-    t.wait(0.25);
+    t.wait(outlasts_deadline ? 1 : 0.25);
   }
   const Node successor = t.carry_on({a, b});
   t.talk_all();
+  if (outlasts_deadline) t.deliver();
   t.await_answers(leader);
   t.await_catch_up(leader, successor);
   t.elect(leader, {t.other({leader, successor})});
@@ -77,7 +85,7 @@ Topic progress_tests() {
        .story = "A leader is deposed while several transfers wait for a follower. Later it is elected again.",
        .source = "Ongaro's thesis, section 3.10",
        .advice = "Look at whether a leader that steps down forgets its transfer.",
-       .variants = {"plain"},
+       .variants = {"late-appends", "plain"},
        .script = repeated_transfer},
       {.name = "absent-heir",
        .title = "A transfer to an absent node ends",

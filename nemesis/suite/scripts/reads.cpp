@@ -37,7 +37,7 @@ void old_replies(Scenario& t) {
     t.hold({a, b}, {old});
     t.read(old);
   }
-  t.keep_next({a, b}, old);
+  t.keep_next({b}, old);  // One reply makes a majority. The other follower keeps the leader in office meanwhile.
   if (t.has("transfer")) {
     t.transfer(old);
     t.hide_later_terms(old, 1);
@@ -111,7 +111,7 @@ Topic read_tests() {
        .story = "Replies from before an election reach the old leader after a read has begun.",
        .source = "Ongaro's thesis, section 6.4",
        .advice = "Look at whether a reply counts only for reads that began before its request was sent.",
-       .variants = {"plain", "earlier-read", "transfer", "pause", "pause+queued"},
+       .variants = {"transfer", "plain", "earlier-read", "pause", "pause+queued"},
        .script = old_replies},
       {.name = "follower-read",
        .title = "A follower reads only what is current",
