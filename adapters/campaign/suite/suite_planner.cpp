@@ -196,7 +196,9 @@ void SuitePlanner::learn_failure(const SuiteBatch& batch, const SuiteRun& run) {
   const Sighting& seen = leading_sighting(run.sightings, cases_);
   const std::size_t position = std::min(failed_episode(run, seen.known.is_accepted), batch.cases.size() - 1);
   SuiteCase& failed = cases_[batch.cases[position]];
-  if (repeats_ > 0 && position < run.episodes.size() && has_lost_all_power(run.episodes[position])) {
+  // A known finding changes nothing, since the suite could then pass without its power losses.
+  if (repeats_ > 0 && !seen.known.is_accepted && position < run.episodes.size() &&
+      has_lost_all_power(run.episodes[position])) {
     if (failed.restart != "power") return;  // Another case has shown that meanwhile.
     replace_final_power_losses(failed);
   }

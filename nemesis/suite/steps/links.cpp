@@ -143,13 +143,8 @@ void Scenario::await_catch_up(const Node& follower, const Node& leader) {
     const auto is_level = [=, &stage, applied = stage.status(*leader).applied] {
       return stage.poll(*follower).applied >= applied && stage.commit(*follower) >= goal;
     };
-    // After a snapshot, a status may keep its old indexes until the next entry.
-    stage.await(is_level, stage.elections(4), [&stage](bool is_done) {
-      using Request = composed::ClientRequest;
-      if (!is_done)
-        stage.clients().send({Request::Kind::put, stage.setting().filler_keys.front(), {}, Request::Effort::if_free});
-    });
-    stage.require(is_level, stage.patience(8), *follower + " did not catch up");
+    // No write helps it along, since that would free a follower which is stuck before the audit sees it.
+    stage.require(is_level, stage.patience(12), *follower + " did not catch up");
     stage.then([=, &stage] { stage.tell(fmt::format("{} catches up to index {}.", *follower, goal)); });
   });
 }

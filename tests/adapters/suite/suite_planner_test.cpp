@@ -163,11 +163,13 @@ TEST(Suite, OneMistakeThatFailsTwoTestsIsToldOnce) {
   EXPECT_FALSE(fake.prints("--test lease"));
 }
 
-TEST(Suite, AFinalPowerLossFailsOnlyOneTest) {
-  FakeSuite fake{with_parameters};
+TEST(Suite, AFinalPowerLossFailsOnlyOneTestUnlessItsFindingIsKnown) {
+  FakeSuite fake{with_parameters}, known{.is_finding_known = true};
   const auto never_syncs = [](const ComposedEpisode& episode) {
     return episode.restart == ComposedEpisode::Restart::power ? Behaviour::fails_at_restart : Behaviour::passes;
   };
+  known.play(never_syncs);
+  EXPECT_GT(known.others(), 1U);
   EXPECT_EQ(fake.play(never_syncs), 1);
   EXPECT_EQ(fake.others(), 1U);
   EXPECT_TRUE(fake.prints("recurred in 3 of 3 runs"));
