@@ -156,7 +156,8 @@ class Findings(WithStore):
 
     def test_slow_the_same_hunt_of_the_correct_server_is_clean_and_says_what_happened(self):
         self.assertEqual(self.hunt('', 0)['episodes']['count'], 200)
-        for text in (self.said, self.read('hunt/index.html')):
+        self.assertRegex(self.said, r'never seen: \d+ of \d+ situations: a leader was replaced')
+        for text in (self.read('hunt/summary.md'), self.read('hunt/index.html')):
             self.assertRegex(text, r'a node failed in its own snapshot.*struck at \d+ of')
             self.assertRegex(text, 'a leader was replaced.*never: the cluster has one node')
 
