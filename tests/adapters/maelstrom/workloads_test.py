@@ -8,14 +8,15 @@ PARTITIONS = '--nemesis partition --nemesis-interval 1'
 
 
 class Workloads(AsAUser):
-    def tells_apart(self, workload: str, finding: str, flags: str = '') -> None:
+    def tells_apart(self, workload: str, finding: str, flags: str = '', is_first: bool = True) -> None:
         test = (f'faultline maelstrom test -w {workload} --bin {HERE}/node.py {workload} --node-count 3 --concurrency 2n '
                 f'--rate 60 --time-limit 3 --seed 1 {flags}')
         self.expect(test, 0, r'messages per operation: \d')
         self.passed = self.said
         result = json.loads(self.sh(f'{test} --json broken', 1))
         self.assertEqual((result['history_verdict'], result['certificate_verified']), ('invalid', True))
-        self.assertRegex(result['findings'][0]['class'], finding)
+        classes = [one['class'] for one in result['findings']]
+        self.assertRegex(classes[0] if is_first else ' '.join(classes), finding)
 
     def test_echo(self) -> None:
         self.tells_apart('echo', 'wrong-echo', '--time-limit 1')
@@ -49,7 +50,8 @@ class Workloads(AsAUser):
         self.tells_apart('txn-list-append', 'G|lost|incompatible', '--consistency-models read-committed,serializable')
 
     def test_txn_rw_register(self) -> None:
-        self.tells_apart('txn-rw-register', 'G|lost|missed-write|missed-own-write', '--max-txn-length 2 --key-count 3')
+        # The lost write may also cause another anomaly, which is then listed first.
+        self.tells_apart('txn-rw-register', 'missed-(own-)?write', '--max-txn-length 2 --key-count 3', is_first=False)
         self.assertEqual({len(event['value']) for event in self.history()[:50] if event['f'] == 'txn'}, {1, 2})
 
     def test_kafka(self) -> None:
