@@ -5,7 +5,7 @@ import subprocess
 from building import Builder
 from patches import Mutant
 
-# The tests of the rule that each bug breaks. Other tests may catch it too, so their count is a lower bound for the whole suite.
+# The tests of the rule that each bug breaks. The whole suite has further tests, but plays each variant less often.
 TESTS = {
     "M01": "stale-tail", "M02": "stale-tail", "M03": "late-append late-catch-up", "M04": "figure-8", "M05": "stale-tail",
     "M06": "lost-at-commit", "M07": "old-acknowledgement", "M08": "replaced-write", "M09": "replaced-write", "M10": "minority",
@@ -25,7 +25,8 @@ def first_failure(builder: Builder, mutant: Mutant, is_whole: bool) -> str:
                "--out", str(builder.cache / "results" / f"suite-{mutant.id}")]
     if not is_whole:
         command += [f"--test={test}" for test in TESTS[mutant.id].split()]
-        command += [f"--reads={value}" for name, value in mutant.options.items() if (name, value) == ("reads", "lease")]
+        if mutant.options.get("reads") == "lease":
+            command.append("--reads=lease")
     said = ""
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as suite:
         assert suite.stdout is not None
