@@ -19,10 +19,10 @@ LogFollower::LogFollower(const NodeDaemon& daemon, LogScanner scanner, const std
   thread_ = std::jthread([this](const std::stop_token& stop) { follow(stop); });
 }
 
-void LogFollower::catch_up(bool has_ended) {
+void LogFollower::catch_up(bool has_ended, const std::stop_token& stop) {
   constexpr int most_chunks = 256;  // a daemon may write faster than this reads
   const std::lock_guard lock(read_mutex_);
-  for (int chunks = 0; chunks < most_chunks; ++chunks) {
+  for (int chunks = 0; chunks < most_chunks && !stop.stop_requested(); ++chunks) {
     const LogChunk chunk = daemon_.read_log(offset_, has_ended);
     if (chunk.end == offset_) return;
     if (sizes_.empty() || steady_now() - sizes_.back().first > std::chrono::milliseconds(100))
@@ -47,7 +47,7 @@ void LogFollower::follow(const std::stop_token& stop) {
   const Duration least_pause = std::chrono::milliseconds(is_local_ ? 20 : 500);
   for (Duration pause = least_pause; sleep_unless_stopped(stop, pause);) {
     const Instant began = steady_now();
-    catch_up(/*has_ended=*/false);
+    catch_up(/*has_ended=*/false, stop);
     pause = is_local_ ? least_pause : std::max(least_pause, 20 * (steady_now() - began));
   }
 }

@@ -24,7 +24,7 @@ class LogFollower {
   LogFollower(const NodeDaemon& daemon, LogScanner scanner, const std::filesystem::path& local_file);
 
   // Reads what is left now; of a daemon that has ended also a last line without its end.
-  void catch_up(bool has_ended);
+  void catch_up(bool has_ended, const std::stop_token& stop = {});
   // How much of the log had been read by then, give or take a tenth of a second.
   std::uint64_t size_at(Instant time);
   // Calls the function with the scanner, under the lock.

@@ -3,6 +3,7 @@
 #include <boost/regex.hpp>
 
 #include <algorithm>
+#include <cstring>
 
 namespace faultline::live {
 namespace {
@@ -104,8 +105,11 @@ Result<void> LogPatterns::check(const std::string& pattern) {
 }
 
 bool LogPatterns::is_fatal(std::string_view line) const {
+  if (line.empty()) return false;
   const auto has_form = [line](const auto& form) {
-    return line.find(form.first) != std::string_view::npos && search(form.second, line);
+    // Unlike find(), the C library is optimised in the quick build too.
+    const bool has_word = ::memmem(line.data(), line.size(), form.first.data(), form.first.size()) != nullptr;
+    return has_word && search(form.second, line);
   };
   return (std::ranges::any_of(compiled_->defaults, has_form) || search_any(compiled_->fatal, line) ||
           awaits_restart(line)) &&

@@ -1,6 +1,7 @@
 #include "log_scanner.hpp"
 
 #include <algorithm>
+#include <cstring>
 
 #include <faultline/text.hpp>
 
@@ -16,7 +17,10 @@ constexpr std::size_t most_fatal_lines = 20;                           // of one
 
 // Without colours, and with spaces for tabs, which indent stack traces.
 std::string plain_line(std::string_view line) {
-  std::string plain;
+  std::string plain(line.substr(0, longest_line));
+  // Most lines are plain already, and the loop below cannot keep up with a busy log in the quick build.
+  if (std::strcspn(plain.c_str(), "\x1b\t\r") == plain.size()) return plain;
+  plain.clear();
   for (std::size_t at = 0; at < std::min(line.size(), longest_line); ++at) {
     if (line.substr(at).starts_with("\x1b[")) {
       at = std::min(line.find_first_not_of("0123456789;", at + 2), line.size());
