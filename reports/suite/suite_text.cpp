@@ -127,9 +127,11 @@ std::string render_suite_terminal(const SuiteReport& report, const TerminalStyle
   const bool has_run = report.count(SuiteState::passed) > 0 || !report.findings.empty();
   std::string text = has_run || report.harness_error.empty() ? test_lines(report, style) : "";
   for (const CampaignFinding& finding : report.findings) {
-    const char* label = report.best_test_of(finding.id) == nullptr ? "also seen" : "finding";
-    text += fmt::format("{} {}{}: {}\n", label, finding.id, finding.state == FindingState::known ? ", known" : "",
+    const bool has_test = report.best_test_of(finding.id) != nullptr;
+    text += fmt::format("{} {}{}: {}\n", has_test ? "finding" : "also seen", finding.id,
+                        finding.state == FindingState::known ? ", known" : "",
                         spoken(finding.cause.empty() ? finding.anomaly : finding.cause));
+    if (!has_test && !finding.repro.empty()) text += "  " + harmless(finding.repro) + "\n";
   }
   text += fmt::format("{}, in {:.0f} s\n", report.counts_text(), report.seconds);
   if (const std::string reason = why_no_pass(report); !reason.empty()) text += "This is no pass: " + reason + ".\n";

@@ -98,6 +98,13 @@ const System correct = with(Behaviour::passes, {});
 const SuiteOffer with_parameters{
     .parameters = {{"batch", {"64", "8", "2"}}, {"mode", {"a", "a", "b", "c"}}, {"timeout", {"1s", "1s", "200ms"}}}};
 
+TEST(Suite, AFindingThatFailedNoTestComesWithItsCommand) {
+  FakeSuite fake{with_parameters};
+  fake.play(correct);
+  fake.report.findings.emplace_back().repro = "faultline replay runs/7";
+  EXPECT_TRUE(fake.prints("faultline replay runs/7"));
+}
+
 TEST(Suite, ACorrectSystemPlaysEachCaseOnceAndMemberChangesLast) {
   FakeSuite fake{with_parameters};
   EXPECT_EQ(fake.play(correct), 0);
