@@ -69,6 +69,7 @@ class Confirmer {
     Trials trials(request_.out / fmt::format(".replay-{:x}", random_seed()));
     sweep_calls(trials);
     if (!result_.untested_call) repeat_best_shift(trials);
+    if (request_.measures_rate && result_.after.recurred > result_.before.recurred) measure_rate(trials);
     if (const auto& failure = trials.failure()) return *failure;
     return result_;
   }
@@ -116,6 +117,21 @@ class Confirmer {
         console_.progress(fmt::format("{} of {}", result_.missed + result_.recurred, counted(result_.wanted, "run")));
       });
     });
+  }
+
+  // These few runs save many after the fix: a single recurrence takes 104 runs to confirm.
+  void measure_rate(Trials& trials) {
+    const Recurrence& rate = result_.after;
+    std::size_t runs = rate.replays;
+    trials.finish([&] { return result_.is_broken(); },
+                  [&] {
+                    const bool needs_more =
+                        rate.recurred + trials.running() < refined_rate.recurrences && runs < refined_rate.most_runs;
+                    if (!needs_more || trials.running() >= request_.at_once) return;
+                    ++runs;
+                    console_.progress(fmt::format("it recurred; measuring how often, run {}", runs));
+                    trials.start(next_run(0), [this](const Trial& trial) { count(trial, history_of_trial(trial), 0); });
+                  });
   }
 
   // The same seed would be the same deterministic run each time.

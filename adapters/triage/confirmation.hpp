@@ -10,6 +10,7 @@ namespace faultline::triage {
 struct ConfirmRequest {
   Reproducer reproducer;
   std::optional<std::size_t> tries;  // instead of the number that its rate requires
+  bool measures_rate = false;        // After a recurrence, runs go on until the rate is known well enough.
   std::size_t at_once = 1;
   std::filesystem::path out;  // for the runs that are kept
   ReadOptionsFile read_options;

@@ -31,6 +31,11 @@ class Fixing(WithStore):
         self.assertEqual(self.rate(), (31, 31))
         self.expect('mv store moved; faultline replay finding --confirm', 64, 'name your current description with --system')
 
+    def test_confirming_before_the_fix_measures_the_rate(self):
+        self.bundle_crash(0, 0)
+        self.sh('faultline replay finding --confirm', 1)
+        self.assertEqual(self.rate()[0], 6)
+
     def test_a_finding_that_never_recurred_cannot_be_confirmed_or_bisected(self):
         self.bundle_crash(0, 0)
         self.fix('TRUSTS_ITS_LEASE')
@@ -96,6 +101,7 @@ class Fixing(WithStore):
         self.bundle_crash()
         self.edit('store/server.py', 'the lease has expired', 'the timer is late')
         self.expect('faultline replay finding --confirm --tries 1', 1, 'not tested: .* another finding: .*the timer is late')
+        self.assertIn('the timer is late', tomllib.loads(re.search(r'tolerates = \[.*"\]', self.said)[0])['tolerates'][0])
         self.write('store/bugs.py', 'does not parse')
         self.expect('faultline replay finding --confirm', 3, 'not tested')
         self.sh('faultline replay finding --bisect', 125)

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include <set>
+
 #include "adapters/deterministic/kernel.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "adapters/triage/confirmation.hpp"
@@ -38,17 +40,19 @@ Result<Confirmation> replay_finding(TestedFinding tested, const Settings& asked,
   Reproducer& reproducer = tested.reproducer;
   if (auto built = reproducer.run.is_deterministic ? deterministic::build_kernel_once(console) : Result<void>(); !built)
     return built.error();
+  // A file in the user's repository is never rewritten.
+  std::error_code ignored;
+  const bool stores_rate = !tested.has_changed && !asked.flag("bisect") && fs::is_directory(tested.source, ignored);
   auto result = triage::confirm({.reproducer = reproducer,
                                  .tries = asked.given("tries") ? std::optional(asked.number("tries")) : std::nullopt,
+                                 .measures_rate = stores_rate && !asked.given("tries"),
                                  .at_once = trials_at_once(to_settings(reproducer.run), asked),
                                  .out = asked.text("out"),
                                  .read_options = read_run_options},
                                 console);
-  if (!result || result.value().recurred == 0 || tested.has_changed || asked.flag("bisect")) return result;
+  if (!result || result.value().recurred == 0 || !stores_rate) return result;
   reproducer.rate = result.value().after;
-  // A file in the user's repository is never rewritten.
-  if (std::error_code ignored; fs::is_directory(tested.source, ignored))
-    store_rate(tested.source, reproducer, read_run_options);
+  store_rate(tested.source, reproducer, read_run_options);
   return result;
 }
 
@@ -61,6 +65,16 @@ OutcomeFlags flags_of(const Confirmation& result, const Settings& asked) {
           .is_undecided = !is_enough};
 }
 
+// The line that a finding's file needs so that these runs' other findings no longer fail it.
+std::string tolerates_line(const Reproducer& reproducer, const Confirmation& result) {
+  std::set<std::string> causes{result.other_cause};
+  for (const Finding& companion : reproducer.companions) causes.insert(companion.cause);
+  for (const auto& [cause, other] : result.others) causes.insert(cause);
+  causes.erase("");
+  return "    tolerates = " + harmless_line(to_json(Value::list(std::vector<Value>(causes.begin(), causes.end())))) +
+         "\n";
+}
+
 std::string confirmation_text(const TestedFinding& tested, const Confirmation& result, const OutcomeFlags& flags) {
   constexpr std::array<const char*, 4> glyphs{"✓", "✗", "?", "!"};
   std::string lines = fmt::format("{} {}: {}\n  {}\n", glyphs[exit_code(flags)], result.status(),
@@ -69,8 +83,8 @@ std::string confirmation_text(const TestedFinding& tested, const Confirmation& r
   if (!result.other_cause.empty())
     lines += fmt::format(
         "  The same faults broke the same property, this time with the cause: {}\n"
-        "  If that is a second bug, add its cause to `tolerates` in the finding's TOML file.\n",
-        harmless_line(result.other_cause));
+        "  If that is a second bug, put this under [finding] in the finding's TOML file:\n{}",
+        harmless_line(result.other_cause), tolerates_line(tested.reproducer, result));
   if (tested.source.extension() == ".toml") lines += fmt::format("  test:   {}\n", tested.source.string());
   if (!result.kept.empty()) lines += fmt::format("  report: {}/report.html\n", result.kept);
   for (const auto& [cause, other] : result.others)
@@ -79,7 +93,8 @@ std::string confirmation_text(const TestedFinding& tested, const Confirmation& r
   if (result.has_new_finding() && result.recurred == 0)
     lines +=
         "  The same faults now end in another finding: a new symptom of this bug, or a second bug behind it.\n"
-        "  Bundle that run and fix it too, or add its cause to `tolerates` in the finding's TOML file.\n";
+        "  Bundle that run and fix it too, or put this under [finding] in the finding's TOML file:\n" +
+        tolerates_line(tested.reproducer, result);
   return lines;
 }
 
