@@ -22,13 +22,12 @@ void failed_transfer(Scenario& t) {
   }
 }
 
-void repeated_transfer(Scenario& t) {
-  const auto [leader, a, b] = t.cluster();
+void depose_during_transfers(Scenario& t, const Node& leader) {
+  const Node a = t.other({leader}), b = t.other({leader, a});
   // No follower seems up to date, so each transfer has to wait.
   const bool outlasts_deadline = t.has("late-appends");  // Heartbeats may pass, and keep the leader in office.
   if (outlasts_deadline) {
-    for (const Node& follower : {a, b})
-      t.keep_message(1, {leader, follower, [&t, writer = leader] { t.offer(writer); }});
+    for (const Node& follower : {a, b}) t.keep_message(1, {leader, follower, [&] { t.offer(leader); }});
   } else {
     t.hold({a, b}, {leader});
     t.offer(leader, 3);
@@ -43,6 +42,18 @@ void repeated_transfer(Scenario& t) {
   t.await_answers(leader);
   t.await_catch_up(leader, successor);
   t.elect(leader, {t.other({leader, successor})});
+}
+
+// The end of a transfer races with the end of its term, so it may take several rounds.
+void repeated_transfer(Scenario& t) {
+  const Node leader = t.cluster().front();
+  depose_during_transfers(t, leader);
+  for (int round = 1; round < t.number("rounds", 1); ++round) {
+    t.talk_all();
+    t.write(leader);
+    for (const Node& node : t.all()) t.await_catch_up(node, leader);
+    depose_during_transfers(t, leader);
+  }
 }
 
 // The action does not say who is to lead next, so each follower is away in turn.
@@ -85,7 +96,7 @@ Topic progress_tests() {
        .story = "A leader is deposed while several transfers wait for a follower. Later it is elected again.",
        .source = "Ongaro's thesis, section 3.10",
        .advice = "Look at whether a leader that steps down forgets its transfer.",
-       .variants = {"late-appends", "plain"},
+       .variants = {"late-appends+rounds-3", "plain"},
        .script = repeated_transfer},
       {.name = "absent-heir",
        .title = "A transfer to an absent node ends",

@@ -31,8 +31,8 @@ void old_leader_read(Scenario& t) {
   t.wait(0.2);
 }
 
-void old_replies(Scenario& t) {
-  const auto [old, a, b] = t.cluster();
+void read_with_old_replies(Scenario& t, const Node& old) {
+  const Node a = t.other({old}), b = t.other({old, a});
   if (t.has("earlier-read")) {
     t.hold({a, b}, {old});
     t.read(old);
@@ -50,6 +50,16 @@ void old_replies(Scenario& t) {
   t.deliver();
   if (t.has("pause") && wakes_last) t.start(old);
   t.read(old);
+}
+
+// The read races with the old leader's timers, so it may take several rounds.
+void old_replies(Scenario& t) {
+  read_with_old_replies(t, t.cluster().front());
+  for (int round = 1; round < t.number("rounds", 1); ++round) {
+    const Node leader = t.carry_on(t.all());
+    for (const Node& node : t.all()) t.await_catch_up(node, leader);
+    read_with_old_replies(t, leader);
+  }
 }
 
 void follower_read(Scenario& t) {
@@ -111,7 +121,7 @@ Topic read_tests() {
        .story = "Replies from before an election reach the old leader after a read has begun.",
        .source = "Ongaro's thesis, section 6.4",
        .advice = "Look at whether a reply counts only for reads that began before its request was sent.",
-       .variants = {"transfer", "plain", "earlier-read", "pause", "pause+queued"},
+       .variants = {"transfer+rounds-6", "plain", "earlier-read", "pause", "pause+queued"},
        .script = old_replies},
       {.name = "follower-read",
        .title = "A follower reads only what is current",
