@@ -40,6 +40,15 @@ void Gate::submit(suite::GatedMessage message, Decided decided) {
   announce();
 }
 
+// Nodes that time out connect again, so a backlog of connections can sustain itself after the test has ended.
+void Gate::note_accepted(Duration waited, Instant now) {
+  constexpr std::chrono::milliseconds late{200}, longest_gap{1000}, longest_backlog{4000};
+  if (waited < late) return;
+  const std::lock_guard lock(mutex_);
+  if (now - std::exchange(last_late_, now) > longest_gap) first_late_ = now;
+  if (now - first_late_ >= longest_backlog) was_overloaded_ = true;
+}
+
 void Gate::engage() {
   const std::lock_guard lock(mutex_);
   counters_ = {};

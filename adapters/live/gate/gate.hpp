@@ -35,6 +35,11 @@ class Gate {
   // Sets the message's id. `decided` is called once, from any thread and perhaps before this returns.
   void submit(suite::GatedMessage message, Decided decided);
 
+  // A transport reports how long a new connection waited before it was even accepted.
+  void note_accepted(Duration waited, Instant now);
+  // Whether connections kept waiting for seconds. The nodes' timeouts were then Faultline's doing.
+  [[nodiscard]] bool was_overloaded() const { return was_overloaded_; }
+
   void engage();
   // All waiting messages pass, in the order of their arrival. Returns the counts since engage().
   Counters release();
@@ -62,13 +67,14 @@ class Gate {
 
   void record(const Waiting& waiting, bool passes);
 
-  std::atomic<bool> is_engaged_ = false, has_news_ = false;
+  std::atomic<bool> is_engaged_ = false, has_news_ = false, was_overloaded_ = false;
   std::mutex mutex_;  // guards the rest
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Waiting> waiting_;
   std::vector<suite::GatedMessage> arrivals_;
   std::set<suite::Link> free_links_;
   Counters counters_;
+  Instant first_late_ = {}, last_late_ = {};  // of the latest series of late connections
   std::shared_ptr<MessageLog> log_;
   std::function<void()> wake_;
 };

@@ -106,6 +106,19 @@ class GateTest : public testing::TestWithParam<NetworkKind> {
   std::deque<suite::GatedMessage> arrivals_;
 };
 
+TEST(GateBacklog, OnlyConnectionsThatAreLateForSecondsOnEndAreAnOverload) {
+  using std::chrono::milliseconds;
+  const auto is_overload = [](int waited_ms, int every_ms) {
+    Gate gate;
+    for (int n = 0; n < 100; ++n) gate.note_accepted(milliseconds(waited_ms), Instant(milliseconds(n * every_ms)));
+    return gate.was_overloaded();
+  };
+  EXPECT_TRUE(is_overload(500, 100));
+  EXPECT_FALSE(is_overload(20, 100));
+  EXPECT_FALSE(is_overload(500, 2000));
+  EXPECT_FALSE(is_overload(60'000, 1)) << "as after Faultline was suspended";
+}
+
 TEST_P(GateTest, AMessageWaitsForItsFateAndTheNextOneBehindIt) {
   const Ends ends = connection();
   const auto first = submit(ends.n1, "vote?");

@@ -10,8 +10,10 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
@@ -67,6 +69,20 @@ void abort_connection(tcp::socket& socket) {
 bool gave_up(tcp::socket& socket) {
   pollfd watched{.fd = socket.native_handle(), .events = POLLRDHUP, .revents = 0};
   return ::poll(&watched, 1, 0) > 0 && (watched.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
+}
+
+// The time since a socket last received data, or else since the kernel completed its handshake.
+Duration time_since_data(tcp::socket& socket) {
+  tcp_info info{};
+  socklen_t size = sizeof info;
+  ::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size);
+  return std::chrono::milliseconds(info.tcpi_last_data_recv);
+}
+
+// One thread stands in for the whole network, and competes with several for each node. Only root may prefer it.
+void prefer_this_thread() {
+  const auto thread = static_cast<id_t>(::gettid());
+  ::setpriority(PRIO_PROCESS, thread, ::getpriority(PRIO_PROCESS, thread) - 10);
 }
 
 struct Probe {
@@ -301,6 +317,7 @@ asio::awaitable<void> Proxy::Core::accept_loop(std::size_t node) {
       co_await pause.async_wait(token);
       continue;
     }
+    if (suite_gate != nullptr) suite_gate->note_accepted(time_since_data(socket), steady_now());
     auto connection = std::make_shared<Connection>(std::move(socket));
     connection->to = node % targets.size();
     if (node >= targets.size()) connection->from = targets.size();  // a client's
@@ -606,7 +623,10 @@ Result<std::vector<std::uint16_t>> Proxy::start() {
       if (!port) return port.error();
       ports.push_back(port.value());
     }
-    thread_ = std::thread([core = core_.get()] { core->context.run(); });
+    thread_ = std::thread([core = core_.get()] {
+      if (core->suite_gate != nullptr) prefer_this_thread();
+      core->context.run();
+    });
   } catch (const boost::system::system_error& e) {  // whose what() names a source file of the library
     return Error::environment("cannot start the fault proxy: " + e.code().message());
   } catch (const std::exception& e) {
