@@ -65,8 +65,10 @@ void StatusWatch::poll_log(const std::stop_token& stop, std::size_t node) {
 
 // A node that has forgotten its term learns it again with the first heartbeat, so a new daemon is asked more often.
 void StatusWatch::poll_probe(const std::stop_token& stop, std::size_t node, Duration attempt_limit) {
-  poll(stop, node,
-       [&] { return ask_once(node, attempt_limit) || probe_.in_log ? probe_.interval : probe_.interval / 5; });
+  // A test of the suite requests the samples that it needs, and the others are a large part of its CPU time.
+  const Duration least = on_request_.attempted ? std::chrono::milliseconds(125) : Duration();
+  const Duration interval = std::max(probe_.interval, least);
+  poll(stop, node, [&] { return ask_once(node, attempt_limit) || probe_.in_log ? interval : probe_.interval / 5; });
 }
 
 bool StatusWatch::ask_once(std::size_t index, Duration attempt_limit) {
