@@ -152,19 +152,19 @@ TEST(Mappings, ThatOnlyRenameReadPlainLinesAsTheyReadAnyOther) {
   int readable = 0;
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
     Rng rng(seed);
-    std::string plain, indented;  // The fast reader takes no indented line.
+    std::string unindented, indented;  // The fast reader takes no indented line.
     for (const std::string& line : renamed_lines(rng)) {
-      plain += line + "\n";
+      unindented += line + "\n";
       indented += " " + line + "\n";
     }
-    const auto fast = read_history(plain, options), slow = read_history(indented, options);
-    ASSERT_EQ(fast.ok(), slow.ok()) << plain;
+    const auto fast = read_history(unindented, options), slow = read_history(indented, options);
+    ASSERT_EQ(fast.ok(), slow.ok()) << unindented;
     if (!fast) continue;
     ++readable;
-    EXPECT_EQ(fast.value().remarks, slow.value().remarks) << plain;
+    EXPECT_EQ(fast.value().remarks, slow.value().remarks) << unindented;
     ASSERT_EQ(write_history(fast.value().history, Format::jsonl).value().text,
               write_history(slow.value().history, Format::jsonl).value().text)
-        << plain;
+        << unindented;
   }
   EXPECT_GT(readable, 100);
 }
