@@ -161,6 +161,8 @@ std::vector<std::string> never_came(const History& history, std::span<const std:
     const Value& action = fault.parameter("name");
     begun.insert(action.is_string() ? std::string(action.as_text()) : fault.kind_name);
     if (fault.kind == FaultKind::action) begun.emplace(actions_package);
+    // That is how an episode kills a node at a file call.
+    if (fault.kind == FaultKind::crash_point && fault.parameter("call") == Value("any")) begun.emplace("kill");
   }
   std::vector<std::string> missing;
   for (const std::string& name : requested) {

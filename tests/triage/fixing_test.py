@@ -64,6 +64,13 @@ class Fixing(WithStore):
         self.sh('faultline replay test.toml --tries 1')
 
     @needs_root
+    def test_slow_a_strike_at_a_file_call_counts_as_its_kill(self):
+        self.fix('TRUSTS_ITS_LEASE', 'MISREADS_ITS_LOG')
+        self.write('faults.json', '{"version": 2, "episodes": ["strike=kill,strike-at=write,call=1,load=silence"]}')
+        self.sh('faultline run --system store --schedule faults.json')
+        self.assertNotIn('never injected', self.read('runs/latest/summary.md'))
+
+    @needs_root
     def test_slow_a_bug_that_has_moved_to_another_file_call_is_not_gone(self):
         self.fix('TRUSTS_ITS_LEASE', 'MISREADS_ITS_LOG')
         self.edit('store/server.py', '        log.write(', "        with open('meta', 'w') as meta: meta.write('1')\n        log.write(")

@@ -70,6 +70,9 @@ bool belongs_to(const FaultAttempt& attempt, const std::string& group, const Fau
   if (attempt.group == group) return true;
   // A description may give its action the name of a built-in one.
   if (attempt.fault.kind == FaultKind::action) return group == actions_package && !faults.has(attempt.group);
+  // An episode's kill or power loss at a file call is a crash point.
+  if (attempt.fault.kind == FaultKind::crash_point && faults.schedule && !faults.schedule->episodes.empty())
+    return group == (attempt.fault.parameter("disk") == Value("keep") ? "kill" : "power");
   const auto package = find_package(group);
   return package && attempt.fault.kind != FaultKind::kill && package.value()->kind == attempt.fault.kind_name;
 }
