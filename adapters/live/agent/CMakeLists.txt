@@ -6,7 +6,7 @@ set(root ${PROJECT_SOURCE_DIR})
 get_target_property(clock_sources faultline_clock FAULTLINE_SOURCES)
 file(GLOB base_sources CONFIGURE_DEPENDS ${root}/history/base/*.cpp)
 file(GLOB_RECURSE disk_sources CONFIGURE_DEPENDS ${root}/adapters/live/disk/*.cpp)
-set(live_sources leftovers/leftovers leftovers/leftovers_heal
+set(live_sources leftovers/end_processes leftovers/leftovers leftovers/leftovers_heal
     local/cpu_pressure local/daemon local/file_rot leftovers/mounts leftovers/namespaces local/node_clock local/ports local/procfs local/programs secrets/secrets leftovers/signals local/spawn
     network/cutter network/frame_tap network/lane network/sounding
     network/packets/nft_socket network/packets/packet_filter network/packets/packet_queue network/packets/queue_socket)
@@ -17,7 +17,8 @@ add_executable(faultline-agent ${framer_sources} ${agent_sources} ${live_sources
 target_include_directories(faultline-agent PRIVATE . ${root} ${root}/adapters/live ${root}/adapters/live/clock ${root}/adapters/live/disk ${root}/history
                            ${root}/history/base ${root}/nemesis)
 target_link_libraries(faultline-agent PRIVATE faultline_flags fmt::fmt-header-only nlohmann_json::nlohmann_json Threads::Threads)
-target_link_options(faultline-agent PRIVATE -static -s -fno-sanitize=all -fuse-ld=bfd -Wl,--no-warnings)
+# The linker warns of getpwuid_r(). Its --no-warnings would also let undefined symbols pass.
+target_link_options(faultline-agent PRIVATE -static -s -fno-sanitize=all -fuse-ld=bfd)
 target_compile_options(faultline-agent PRIVATE $<$<NOT:$<CONFIG:Quick>>:-O1> -g0)
 if(FAULTLINE_SANITIZE AND NOT FAULTLINE_SANITIZE STREQUAL "core")
   # GCC 12 takes the assertions of this preset without sanitizers for overflows of memcpy.
