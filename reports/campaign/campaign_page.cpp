@@ -388,9 +388,9 @@ std::string render_campaign_html(const CampaignReport& report) {
   if (report.hunt) write_situations(html, *report.hunt);
   write_canaries(html, report);
   write_notes(html, "Broken runs", report.broken, "why", "took");
-  write_matrix(html, report);
   write_campaign_findings(html, report, FindingGroup::accepted);
   write_known_tables(html, report);
+  write_matrix(html, report);
   write_gone(html, report);
   write_notes(html, "Undecided runs", report.unknowns, "why", "took");
   write_coverage(html, report);

@@ -234,7 +234,8 @@ void write_evidence(HtmlWriter& html, const History& history, const Anomaly& ano
       .text(fmt::format("· {} of {}, then stuck", placed, core.size()))
       .close("span")
       .close(heading_tag);
-  html.element("p", {}, prefix_caveat(history, anomaly));
+  html.open("details").element("summary", {}, "The system may never have had these states");
+  html.element("p", {}, prefix_caveat(history, anomaly)).close("details");
   write_prefix(html, history, anomaly);
   write_candidates(html, history, anomaly);
   html.close("section").close("div").line_break();
