@@ -10,8 +10,6 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include <netinet/tcp.h>
-#include <poll.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -29,6 +27,7 @@
 #include "network/sounding.hpp"
 #include "socket_owner.hpp"
 #include "stream.hpp"
+#include "tcp_state.hpp"
 
 namespace faultline::live {
 
@@ -56,27 +55,6 @@ std::size_t affordable_connections() {
   const rlimit raised{.rlim_cur = std::min(wanted, limit.rlim_max), .rlim_max = limit.rlim_max};
   if (limit.rlim_cur < wanted && ::setrlimit(RLIMIT_NOFILE, &raised) == 0) limit = raised;
   return std::min(wanted, limit.rlim_cur) / 4;
-}
-
-// Resets instead of closing in an orderly way: the other end must not take it for an end of stream.
-void abort_connection(tcp::socket& socket) {
-  error_code ignored;
-  socket.set_option(asio::socket_base::linger(true, 0), ignored);
-  socket.close(ignored);
-}
-
-// Whether the peer has closed its end, or half of it, even if bytes of it are still unread.
-bool gave_up(tcp::socket& socket) {
-  pollfd watched{.fd = socket.native_handle(), .events = POLLRDHUP, .revents = 0};
-  return ::poll(&watched, 1, 0) > 0 && (watched.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
-}
-
-// The time since a socket last received data, or else since the kernel completed its handshake.
-Duration time_since_data(tcp::socket& socket) {
-  tcp_info info{};
-  socklen_t size = sizeof info;
-  ::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size);
-  return std::chrono::milliseconds(info.tcpi_last_data_recv);
 }
 
 // One thread stands in for the whole network, and competes with several for each node. Only root may prefer it.
