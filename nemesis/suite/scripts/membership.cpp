@@ -40,6 +40,7 @@ void overwritten_change(Scenario& t) {
   t.age(old);
   const Node leader = t.carry_on({a, b});
   if (t.has("snapshot")) t.outgrow(leader, {});
+  t.await_answers(old);  // It might otherwise forward the change, which would then be committed after all.
   t.talk_all();
   t.await_catch_up(old, leader);
 }

@@ -143,6 +143,7 @@ void Scenario::write_steadily(const Node& node, double elections) {
 
 void Scenario::await_answers(const Node& node) {
   add([=](Stage& stage) {
+    for (const Stage::Id change : stage.state().member_changes) stage.await_fault(change);
     stage.require([=, &stage] { return stage.clients().in_flight(*node, Request::Kind::append) == 0; },
                   stage.setting().recovery_limit, "clients still waited for " + *node + "; shorten their timeout");
   });
