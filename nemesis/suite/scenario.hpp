@@ -116,7 +116,7 @@ class Scenario {
   void forward(const Node& follower);
   // Small batches in quick succession, so that several requests are in flight. Nothing waits for the answers.
   void write_steadily(const Node& node, double elections);
-  // Waits until the node has answered its writes, or their clients have given up.
+  // Waits until the node has answered its writes and all member changes have ended, or their clients have given up.
   void await_answers(const Node& node);
   // Reads the last write, and does not wait for the answer.
   void read(const Node& node);
