@@ -6,15 +6,21 @@ from as_a_user import ROOT, needs_root
 from rows_test import Rows
 
 RATIS = 'ratis-3.2.2'
+ABANDONED_FOLLOWER = '(?s)never caught up.*Previous TermIndex not found'
 
 
 @needs_root
 class SlowSystems(Rows):
-    def shows(self, command, symptom):
-        for _ in range(4):
+    def shows(self, command, symptom, hidden_by=None):
+        """It has four tries. Up to four more replace the runs that another bug, `hidden_by`, has ended first."""
+        misses = 0
+        for _ in range(8):
             self.sh(command, None)
             if re.search(symptom, self.said):
                 return
+            misses += not (hidden_by and re.search(hidden_by, self.said))
+            if misses == 4:
+                break
         self.fail(self.said[-4000:])
 
     def directory_of(self, subject):
@@ -33,15 +39,15 @@ class SlowSystems(Rows):
         episodes = [f'disruption=partition,disruption-on=leader,{parts},seed={seed}' for seed in range(1, 9)]
         self.write('episodes.json', json.dumps({'version': 2, 'episodes': episodes}))
         return (f'faultline run {self.built(RATIS)} --schedule episodes.json --workload kv-append --concurrency 5 --time-limit 100s '
-                f'--recovers-within 15s --set segment=16KB --set snapshot-every=32 {options}')
+                f'--recovers-within 15s --set segment=16KB --set snapshot-every=32 {options} '
+                '|| grep -rh -m1 TermIndex.not.found runs/latest/nodes')
 
     def test_ratis_repeats_a_request_that_a_deposed_leader_refuses(self):
         self.shows(self.deposes_leaders('length=long,backlog=few,load=silence,writes=32', '--set rpc=NETTY'),
-                   'never caught up.*Failed appendEntries')
+                   'never caught up.*Failed appendEntries', hidden_by=ABANDONED_FOLLOWER)
 
     def test_ratis_abandons_a_follower_just_behind_a_snapshot(self):
-        run = self.deposes_leaders('length=failover', '')
-        self.shows(f'{run} || grep -rh -m1 TermIndex.not.found runs/latest/nodes', '(?s)never caught up.*Previous TermIndex not found')
+        self.shows(self.deposes_leaders('length=failover', ''), ABANDONED_FOLLOWER)
 
     def nats_row(self, issue):
         self.environment['PATH'] = f'{self.directory_of("nats-2.15.3")}:{self.environment["PATH"]}'
