@@ -85,11 +85,20 @@ TEST(Packages, EachCanBePerformedBitesAndHealsInAllItsKinds) {
   for (const Kind& kind : kinds()) {
     // The toy writes too little to fill a disk; Faults.AFullDiskRefusesWritesUntilHealed shows it.
     if (kind.name == "enospc" || kind.name == "upgrade" || kind.name == "action" || kind.name == "load") continue;
+    if (kind.name == "gate") continue;  // refused: see the next test
     std::int64_t shown = 0;
     for (const Evidence& evidence : kind.evidence)
       shown += total[std::string(kind.name) + " " + std::string(evidence.counter)];
     EXPECT_GT(shown, 0) << kind.name;
   }
+}
+
+TEST(Packages, TheGateOfTheRaftSuiteIsRefusedWithTheRemedy) {
+  Toy toy;
+  const SimWorld world(draw_options(1, 3, 1, 6), toy);
+  const auto refused = world.supports({.kind = "gate"});
+  ASSERT_FALSE(refused);
+  EXPECT_NE(refused.error().to_string().find("use `faultline suite`"), std::string::npos);
 }
 
 TEST(Packages, ASwarmOfAllGivesTheSameHashTwiceAlsoFromWhatWasPrinted) {
