@@ -318,6 +318,24 @@ TEST(Goals, AGroupThatWaitedForItsTriggerSaysSo) {
   expect_gap(run.conclude(), 2, "pause", "it was never injected: its trigger did not occur");
 }
 
+TEST(Goals, AnEpisodesCrashPointIsAKillOrAPowerLossButNotBoth) {
+  const auto groups_met = [](const char* disk, Mechanism mechanism) {
+    RecordedRun run({"kill", "power"});
+    run.config.faults.schedule = Schedule{.episodes = {ComposedEpisode()}};
+    run.inject({.kind = "crash_point", .nodes = {"n1"}, .parameters = Value::map({{"call", "any"}, {"disk", disk}})},
+               mechanism);
+    run.operate("read", true, 200);
+    std::vector<std::string> met;
+    for (const TestGoal& goal : run.conclude().goals) {
+      if (run.config.faults.has(goal.name) && goal.is_met()) met.push_back(goal.name);
+    }
+    return join(met, ", ");
+  };
+  EXPECT_EQ(groups_met("keep", Mechanism::works), "kill");
+  EXPECT_EQ(groups_met("lose_unsynced", Mechanism::works), "power");
+  EXPECT_EQ(groups_met("lose_unsynced", Mechanism::does_nothing), "");
+}
+
 TEST(Goals, OnlyAScheduleOfTheUsersRequiresEachOfItsFaults) {
   const Fault kill{.kind = "kill", .nodes = {"n1"}};
   RecordedRun run({"kill"});
