@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "nemesis/episodes/situations.hpp"
 #include "workloads/proposed.hpp"
@@ -126,13 +127,27 @@ void add_keys_read_back(Property& property, const RunConfig& config, const Histo
   }
 }
 
-// A description with a digest asks for the comparison, unless faults may have left too few sound nodes for it.
-bool must_compare_digests(const SystemConfig& system, const History& history) {
+std::size_t nodes_with_applied_index(const History& history) {
+  std::set<std::string> nodes;
+  for (const SystemEvent& sample : system_events(history, SystemEvent::Kind::status)) {
+    if (sample.status.applied) nodes.insert(sample.nodes.begin(), sample.nodes.end());
+  }
+  return nodes.size();
+}
+
+// A description with a digest asks for the comparison, unless faults may have left too few sound nodes for it. A node
+// whose applied index is null throughout has no replica, or is of a release that does not show it.
+void require_comparison(Property& property, const SystemConfig& system, const History& history) {
   const auto may_damage = [](const FaultRecord& fault) {
     return fault.is_one_of({FaultKind::bit_flip, FaultKind::truncate, FaultKind::wipe, FaultKind::fsync_error});
   };
   const auto status = system.description ? system.description->node.status : std::nullopt;
-  return status && !status->digest.empty() && std::ranges::none_of(fault_records(history), may_damage);
+  if (!status || status->digest.empty()) return;
+  if (!status->applied.empty() && nodes_with_applied_index(history) < system.nodes) {
+    property.lack = "not every node reports `applied`";
+  } else {
+    property.is_required = std::ranges::none_of(fault_records(history), may_damage);
+  }
 }
 
 std::uint64_t count_of(const auto& range, const auto& holds) {
@@ -158,7 +173,7 @@ void add_observations(Property& property, const RunConfig& config, const History
     property.count = config.system.nodes;
     property.evidence = "watched";
   } else if (id == "replicas") {
-    property.is_required = must_compare_digests(config.system, history);
+    require_comparison(property, config.system, history);
   } else if (id == "raft") {
     const auto has_term = [](const SystemEvent& sample) { return sample.status.term.has_value(); };
     property.count = count_of(system_events(history, SystemEvent::Kind::status), has_term);

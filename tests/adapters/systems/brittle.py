@@ -38,7 +38,8 @@ def panic(*_):
 def status():
     """n1 leads term 2 for good, and all have applied the same."""
     defects = {'two-leaders': {'role': 'LEADER'}, 'forgets-term': {'role': 'follower', 'term': 0} if RESTARTS else {}, 'lags': {'applied': 3},
-               'diverges': {'hash': 'b'}, 'uncommits': {'commit': 9 - served // 10}}
+               'diverges': {'hash': 'b'}, 'uncommits': {'commit': 9 - served // 10},
+               'no-digest': {'hash': None}, 'no-replica': dict.fromkeys(('commit', 'applied', 'hash'))}
     healthy = {'role': 'LEADER' if NAME == 'n1' else 'follower', 'term': '2', 'commit': 9, 'applied': 9, 'hash': 'a'}
     return healthy | (defects.get(PLANT, {}) if NAME == ('n1' if PLANT == 'forgets-term' else 'n2') else {})
 

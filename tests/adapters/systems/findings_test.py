@@ -98,6 +98,12 @@ class Findings(AsAUser):
         self.assertEqual(self.found('diverges', keys=STATUS), [('diverged', 'different digests')])
         self.assertEqual(self.found('lags', '--nemesis none --recovers-within 8s', STATUS), [('diverged', 'never caught up')])
 
+    def test_status_may_lack_a_digest_only_on_a_node_without_a_replica(self):
+        self.plant('no-replica', STATUS)
+        self.expect(RUN + '--nemesis none', 0, '– Replicas hold the same data +not tested: not every node reports `applied`')
+        self.plant('no-digest', STATUS)
+        self.expect(RUN + '--nemesis none', 2, r'\? Replicas hold the same data')
+
     def test_status_that_does_not_work_is_never_valid(self):
         self.plant('', STATUS.replace('/hash', '/typo'))
         self.expect(RUN + '--nemesis none --recovers-within 8s', 2, 'status probe of n1 does not work .no /typo')
