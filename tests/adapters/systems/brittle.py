@@ -41,6 +41,8 @@ def status():
                'diverges': {'hash': 'b'}, 'uncommits': {'commit': 9 - served // 10},
                'no-digest': {'hash': None}, 'no-replica': dict.fromkeys(('commit', 'applied', 'hash'))}
     healthy = {'role': 'LEADER' if NAME == 'n1' else 'follower', 'term': '2', 'commit': 9, 'applied': 9, 'hash': 'a'}
+    if PLANT == 'diverges-beside-no-replica':
+        return healthy | {'n1': {}, 'n2': defects['no-replica'], 'n3': defects['diverges']}[NAME]
     return healthy | (defects.get(PLANT, {}) if NAME == ('n1' if PLANT == 'forgets-term' else 'n2') else {})
 
 

@@ -96,6 +96,7 @@ class Findings(AsAUser):
 
     def test_status_finds_replicas_that_differ_or_lag(self):
         self.assertEqual(self.found('diverges', keys=STATUS), [('diverged', 'different digests')])
+        self.assertEqual(self.found('diverges-beside-no-replica', keys=STATUS), [('diverged', 'different digests')])
         self.assertEqual(self.found('lags', '--nemesis none --recovers-within 8s', STATUS), [('diverged', 'never caught up')])
 
     def test_status_may_lack_a_digest_only_on_a_node_without_a_replica(self):
