@@ -7,6 +7,7 @@
 #include <faultline/text.hpp>
 
 #include "examine_reconnection.hpp"
+#include "examine_status.hpp"
 #include "history/base/phrases.hpp"
 #include "started/start_failure.hpp"
 
@@ -16,9 +17,12 @@ namespace {
 using enum Finding::State;
 
 // A status may lag behind the first write, and a workload without a simple write has not waited for one.
+Duration status_limit(const Clients& clients) {
+  return clients.first_write() ? std::chrono::seconds(5) : clients.system().node.ready_limit;
+}
+
 std::vector<NodeName> await_leaders(FaultPort& cluster, const Clients& clients) {
-  const Duration limit = clients.first_write() ? std::chrono::seconds(2) : clients.system().node.ready_limit;
-  const auto deadline = Steady::now() + limit;
+  const auto deadline = Steady::now() + status_limit(clients);
   std::vector<NodeName> leaders = cluster.primaries();
   while (leaders.empty() && Steady::now() < deadline && !clients.options().is_stopping()) {
     std::this_thread::sleep_for(rest_after_trouble);
@@ -27,16 +31,16 @@ std::vector<NodeName> await_leaders(FaultPort& cluster, const Clients& clients) 
   return leaders;
 }
 
-Finding leader_of(FaultPort& cluster, const Clients& clients, const std::optional<NodeName>& only_writer) {
+Finding leader_of(FaultPort& cluster, const Clients& clients, StatusExamination& status,
+                  const std::optional<NodeName>& only_writer) {
   const Description& system = clients.system();
-  const auto& status = system.node.status;
   if (system.node.is_leaderless) return {ok, "roles", "all nodes are alike", {}};
-  if (!system.node.leader && status && !status->probe) return {ok, "leader", "a run reads it from the logs", {}};
-  if (!system.node.leader && (!status || status->role.empty()))
+  if (!system.node.leader && !describes_role(system))
     return {degraded, "leader",
             only_writer ? "only " + *only_writer + " serves writes, so runs infer the leader from that"
                         : "faults cannot aim at a leader",
             R"(add [node] status = { http = "GET /status", role = "/role", term = "/term" }, or leaderless = true)"};
+  if (!system.node.leader && !system.node.status->probe) return status.check_leader(status_limit(clients));
   const auto leaders = await_leaders(cluster, clients);
   if (leaders.size() == 1) return {ok, "leader", leaders.front() + " leads", {}};
   return {degraded, "leader", fmt::format("{} nodes say that they lead", leaders.size()),
@@ -196,25 +200,32 @@ std::vector<Finding> examine_nodes(live::Target& target, bool can_cut) {
   const Clients& clients = described.clients();
   const std::vector<NodeName> nodes = target.nodes();
   const auto writes = write_through_all(clients, nodes);
-  std::vector<Finding> findings{leader_of(target.faults(), clients, only_server_of(writes))};
+  std::vector<Finding> findings;
   const auto add = [&findings](std::optional<Finding> finding) {
     if (finding) findings.push_back(std::move(*finding));
   };
-  std::ranges::move(restart_of(target.faults(), described, nodes.front()), std::back_inserter(findings));
-  const bool has_restarted = findings[1].state == ok;
+  StatusExamination status(target);
+  add(status.check_fields(status_limit(clients)));
+  add(leader_of(target.faults(), clients, status, only_server_of(writes)));
+  const std::vector<Finding> restart = restart_of(target.faults(), described, nodes.front());
+  std::ranges::copy(restart, std::back_inserter(findings));
+  const bool has_restarted = restart.front().state == ok;
   add(redirection_to_peer_port(clients, writes));
   if (clients.has_needed_write())
     add(Finding{degraded, "first read", "reads failed until a write was tried too",
                 "a new leader may have to commit an entry of its own term before it serves reads"});
   if (!has_restarted) return findings;
   if (const auto closed = closed_peer_ports(clients)) add(Finding{degraded, "peers", closed->message, closed->remedy});
-  if (nodes.size() == 1 || !can_cut) return findings;
-  add(cut_of(target.faults(), clients, nodes.back()));
-  if (findings.back().state != ok) return findings;
-  // The restart and the cut may have begun another election.
-  const auto has_succeeded = [](const auto& write) { return write.second.is_ok(); };
-  if (std::ranges::any_of(writes, has_succeeded)) (void)clients.wait_until_writable().ok();
-  add(failover_of(target.faults(), clients));
+  const bool tries_cut = nodes.size() > 1 && can_cut;
+  if (tries_cut) add(cut_of(target.faults(), clients, nodes.back()));
+  if (tries_cut && findings.back().state == ok) {
+    // The restart and the cut may have begun another election.
+    const auto has_succeeded = [](const auto& write) { return write.second.is_ok(); };
+    if (std::ranges::any_of(writes, has_succeeded)) (void)clients.wait_until_writable().ok();
+    add(failover_of(target.faults(), clients));
+  }
+  // This comes last, when elections have raised the term above one that a node reaches from 0 by itself.
+  add(status.check_term_after_restart());
   return findings;
 }
 

@@ -6,14 +6,17 @@
 #include <mutex>
 #include <thread>
 
+#include <faultline/live/daemon.hpp>
 #include <faultline/systems/needs.hpp>
 #include <faultline/systems/record.hpp>
 #include <faultline/systems/target.hpp>
 #include <faultline/text.hpp>
 
+#include "adapters/live/supervision/log_scanner.hpp"
 #include "check_command.hpp"
 #include "clients/status.hpp"
 #include "description/pattern.hpp"
+#include "examine_status.hpp"
 #include "history/base/phrases.hpp"
 #include "one_store.hpp"
 #include "prober.hpp"
@@ -52,7 +55,7 @@ std::string version_in(std::string text) {
   return clip(text, 80);
 }
 
-class StartedTarget final : public live::ClusterTarget, public HasClients {
+class StartedTarget final : public live::ClusterTarget, public HasClients, public HasStatus {
  public:
   StartedTarget(Description system, live::TargetOptions options, const WorkloadInfo& workload)
       : ClusterTarget(fitted(std::move(options), system)),
@@ -118,6 +121,28 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
   bool has_crashed(const NodeName& node) override {
     const auto is_it = [&](const live::FailedNode& one) { return one.name == node && one.has_fatal_line; };
     return std::ranges::any_of(cluster_->failed_nodes(), is_it);
+  }
+  bool can_read_status() const override {
+    return system_.node.status && (system_.node.status->probe || !options_.machines);
+  }
+  Result<std::vector<NodeStatus>> read_status(const NodeName& node) override {
+    constexpr int most_chunks = 256;  // a daemon may write faster than this reads
+    const live::StatusProbe probe = status_probe(*system_.node.status);
+    if (probe.ask) {
+      const auto answer = probe.ask(cluster_->place(node), probe_limit, /*wants_digest=*/false);
+      if (!answer) return answer.error();
+      return std::vector{answer.value()};
+    }
+    std::vector<NodeStatus> logged;
+    for (int chunks = 0; chunks < most_chunks; ++chunks) {
+      const auto chunk = live::lines_from(cluster_->place(node).log_file, log_offsets_[node], /*to_end=*/false);
+      log_offsets_[node] = chunk.end;
+      for (const std::string& line : live::plain_lines(chunk.text)) {
+        if (auto status = probe.in_log(line)) logged.push_back(std::move(*status));
+      }
+      if (!chunk.has_more) break;
+    }
+    return logged;
   }
   Texts describe() const override {
     Texts all = facts_of(system_);
@@ -363,6 +388,7 @@ class StartedTarget final : public live::ClusterTarget, public HasClients {
   Clients clients_;
   Prober prober_;
   std::string version_;
+  std::map<NodeName, std::uint64_t> log_offsets_;  // how far read_status() has read
   std::atomic<bool> has_started_ = false, has_formed_ = false;
   std::map<NodeName, Starts> starts_;  // under the cluster's lock
   std::mutex setting_up_;              // an interrupt tears down from another thread

@@ -11,6 +11,7 @@ import pathlib
 import signal
 import sqlite3
 import sys
+import threading
 import time
 
 NAME, ADDRESS, SHARED = sys.argv[1], sys.argv[2].rsplit(':', 1), pathlib.Path(sys.argv[3])
@@ -41,9 +42,19 @@ def status():
                'diverges': {'hash': 'b'}, 'uncommits': {'commit': 9 - served // 10},
                'no-digest': {'hash': None}, 'no-replica': dict.fromkeys(('commit', 'applied', 'hash'))}
     healthy = {'role': 'LEADER' if NAME == 'n1' else 'follower', 'term': '2', 'commit': 9, 'applied': 9, 'hash': 'a'}
+    if PLANT == 'forgets-term-later' and RESTARTS > 1:
+        return healthy | {'term': 0}
+    if PLANT == 'learns-term-from-peers' and NAME == 'n1' and not (SHARED / 'heartbeat').exists():
+        return healthy | {'term': 0}
     if PLANT == 'diverges-beside-no-replica':
         return healthy | {'n1': {}, 'n2': defects['no-replica'], 'n3': defects['diverges']}[NAME]
     return healthy | (defects.get(PLANT, {}) if NAME == ('n1' if PLANT == 'forgets-term' else 'n2') else {})
+
+
+def send_heartbeats():
+    while True:
+        (SHARED / 'heartbeat').touch()
+        time.sleep(0.002)
 
 
 def assertion(name, kind, condition):
@@ -112,6 +123,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 say('ERROR no panic: starting with assertions on')
 say('now {role} in term {term}'.format(**status()))
+if PLANT == 'learns-term-from-peers':
+    (SHARED / 'heartbeat').unlink(missing_ok=True)
+    if NAME != 'n1':
+        threading.Thread(target=send_heartbeats, daemon=True).start()
 if PLANT == 'panic-on-stop':
     signal.signal(signal.SIGTERM, panic)
 if PLANT == 'no-restart' and RESTARTS or PLANT == 'second-try' and RESTARTS == 1:
