@@ -59,6 +59,10 @@ std::vector<SystemEvent> RaftInvariants::add(const SystemEvent& sample) {
     broken.push_back(violation_between(
         last, sample, std::string("term went back") + when,
         fmt::format("The term of {} went back from {} to {}{}", name, *last.status.term, *now.term, when)));
+    // Some servers count their terms from 1.
+    const bool looks_new = *now.term <= 0 || (*now.term == 1 && now.commit.value_or(0) <= 0);
+    if (last.start != sample.start && looks_new)
+      broken.back().detail = "Either the term is not stored, or the status is shown before the stored state is loaded.";
     node.settled.reset();
   };
   if (const auto& last = node.with_term ? node.with_term : node.settled; last && *now.term < *last->status.term)

@@ -80,6 +80,11 @@ class Findings(AsAUser):
         for control in ('slow', 'leader-only'):
             self.assertEqual(self.found(control, self.schedule(KILL_N2) + ' --concurrency 6'), [])
 
+    def test_a_term_of_0_after_a_restart_may_be_a_status_that_is_shown_too_early(self):
+        self.found('forgets-term', self.schedule((1.5, 0.5, {'kind': 'kill', 'nodes': ['n1']})), STATUS)
+        self.assertIn('or the status is shown before the stored state is loaded', self.result['reason'])
+        self.assertEqual(self.result['findings'][0]['cause'], 'invariant: term went back after a restart')
+
     def test_two_leaders_break_an_invariant_and_stop_an_online_run(self):
         self.plant('two-leaders', STATUS)
         self.expect(RUN + '--nemesis none --online --time-limit 10m', 1, 'Raft invariant broken')
