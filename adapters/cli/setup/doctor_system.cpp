@@ -8,13 +8,16 @@
 
 #include <thread>
 
+#include "adapters/live/secrets/secret_search.hpp"
 #include "adapters/model/process.hpp"
+#include "adapters/platform/spelling.hpp"
 #include "adapters/runner/refusals.hpp"
 #include "adapters/runner/targets.hpp"
 #include "commands.hpp"
 #include "options/choices.hpp"
 #include "options/units.hpp"
 #include "run/configure.hpp"
+#include "suite_hint.hpp"
 #include "targets/described.hpp"
 #include "targets/inventory.hpp"
 #include "workloads/proposed.hpp"
@@ -164,7 +167,21 @@ Examination examine_started(const Settings& doctor, const runner::RunConfig& run
   return exam;
 }
 
-void print_findings(const std::vector<Finding>& findings, Console& console) {
+std::string next_step(const Settings& doctor, const runner::SystemConfig& system, const Examination& exam) {
+  if (!exam.has_broken_nodes || is_wrong(exam.findings) || system.remote || system.containers) return {};
+  const char* const option = doctor.given("system") ? "system" : "target";
+  std::string options = fmt::format("--{} {}", option, shell_word(doctor.text(option)));
+  for (const auto& [name, value] : doctor.parameters())
+    options += " --set " + shell_word(name + "=" + live::mask_logged_secrets(value, *live::declared_secrets()));
+  const std::string hint = suite_hint(*system.description, options);
+  if (hint.empty()) return {};
+  const bool has_bad_status = std::ranges::any_of(exam.findings, [](const Finding& finding) {
+    return finding.name == "status" && finding.state != Finding::State::ok;
+  });
+  return (has_bad_status ? "\nFix the status first. " : "\n") + hint;
+}
+
+void print_findings(const std::vector<Finding>& findings, const std::string& footer, Console& console) {
   std::string text;
   auto list = nlohmann::ordered_json::array();
   for (const auto& [state, name, what, remedy] : findings) {
@@ -173,7 +190,8 @@ void print_findings(const std::vector<Finding>& findings, Console& console) {
             (remedy.empty() ? "" : fmt::format("{:24}{}\n", "", remedy));
     list.push_back({{"state", word}, {"name", name}, {"enables", what}, {"remedy", remedy.empty() ? "-" : remedy}});
   }
-  console.result(console.json() ? nlohmann::ordered_json{{"schema", 1}, {"abilities", list}}.dump(2) + "\n" : text);
+  console.result(console.json() ? nlohmann::ordered_json{{"schema", 1}, {"abilities", list}}.dump(2) + "\n"
+                                : text + footer);
 }
 
 }  // namespace
@@ -198,7 +216,7 @@ int doctor_system(const Settings& settings, Console& console) {
   has_failed&& interrupts() == 0 ? console.note("logs: " + logs.string())
                                  : void(std::filesystem::remove_all(logs, ignored));
   if (interrupts() > 0) return 130;
-  print_findings(exam.findings, console);
+  print_findings(exam.findings, next_step(settings, run.value().system, exam), console);
   return has_failed ? 3 : 0;
 }
 

@@ -12,6 +12,7 @@
 #include "commands.hpp"
 #include "options/shipped.hpp"
 #include "options/units.hpp"
+#include "suite_hint.hpp"
 
 namespace faultline::cli {
 namespace {
@@ -168,11 +169,14 @@ int init_command(const Settings& settings, Console& console) {
   const std::string build =
       example == nullptr ? "" : fmt::format("\n  (cd {} && {})", shell_word(place.string()), example->build);
   for (const std::string& guess : guesses) console.note(guess);
+  const std::string file = shell_word((folder / "system.toml").string());
+  const auto system = systems::read_description(folder / "system.toml");
+  const std::string hint = system && !settings.given("model") ? suite_hint(system.value(), "--system " + file) : "";
   console.result(console.json()
                      ? nlohmann::ordered_json{{"schema", 1}, {"files", paths}, {"guesses", guesses}}.dump(2) + "\n"
-                     : fmt::format("Wrote {0}.{3}\n  {1} doctor --system {2}\n  {1} run --system {2}{4}\n",
-                                   join(paths, ", "), called_as(), shell_word((folder / "system.toml").string()),
-                                   is_copy ? build : " The places to change are marked FILL IN.", model_option));
+                     : fmt::format("Wrote {0}.{3}\n  {1} doctor --system {2}\n  {1} run --system {2}{4}\n{5}",
+                                   join(paths, ", "), called_as(), file,
+                                   is_copy ? build : " The places to change are marked FILL IN.", model_option, hint));
   return 0;
 }
 

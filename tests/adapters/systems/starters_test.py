@@ -3,6 +3,7 @@ import json
 import tomllib
 
 from as_a_user import AsAUser
+from findings_test import DESCRIPTION, STATUS
 
 DOCTOR = 'faultline doctor --system "my kv/system.toml" '
 PROTO = '''syntax = "proto3";
@@ -38,6 +39,15 @@ class Starters(AsAUser):
         self.valid('--system "my kv" --workload cas-register --concurrency 3 --nemesis kill', 2)
         self.edit(f'my kv/{file}', old, new)
         self.expect(DOCTOR + '--check-client', 3, named)
+
+    def test_doctor_and_init_lead_on_to_the_suite(self):
+        command = r"test it rule by rule: \S*faultline suite --system "
+        self.expect('faultline init raft --from etcd-raft', 0, command + 'raft/system.toml$')
+        lacking = r'add `role` and `term` to \[node\] status, then ' + command + "'my kv/system.toml'$"
+        self.expect('faultline init "my kv"', 0, lacking)
+        self.expect(DOCTOR + '--nodes 1', 0, lacking)
+        self.write('s.toml', 'parameters.size = 1\n' + DESCRIPTION.replace('KEYS', STATUS))
+        self.expect('faultline doctor --system s.toml --nodes 1 --set size=2', 0, f'Raft, {command}s.toml --set size=2$')
 
     def test_python_that_caches(self):
         self.works('python', 'client.py', 'for line in', 'ask, seen = perform, {}\n'

@@ -1,0 +1,20 @@
+#include "suite_hint.hpp"
+
+#include <fmt/format.h>
+
+#include "adapters/platform/spelling.hpp"
+#include "adapters/systems/examine_status.hpp"
+
+namespace faultline::cli {
+
+std::string suite_hint(const systems::Description& system, const std::string& options) {
+  const bool has_start_command = !system.node.versions.empty();
+  if (system.node.is_leaderless || !has_start_command) return {};
+  const bool has_role = systems::describes_role(system), has_term = systems::describes_term(system);
+  std::string missing = has_role ? "`term`" : "`role`";
+  if (!has_role && !has_term) missing += " and `term`";
+  const std::string addition = has_role && has_term ? "" : "add " + missing + " to [node] status, then ";
+  return fmt::format("If it uses Raft, {}test it rule by rule:\n  {} suite {}\n", addition, called_as(), options);
+}
+
+}  // namespace faultline::cli
