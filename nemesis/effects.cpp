@@ -94,6 +94,8 @@ void describe_effect(KindEffect& mine) {
   if (const auto errors = mine.counters.find("action_errors"); errors != mine.counters.end())
     append(counted_evidence(errors->second, "actions returned an error"));
   if (mine.text.empty()) mine.text = mine.count == 0 && mine.failed > 0 ? "never applied: " + mine.error : "no effect";
+  if (const auto missed = mine.counters.find("without_leader"); missed != mine.counters.end())
+    append(counted_evidence(missed->second, "faults meant for the leader found none"));
 }
 
 // The completions that tell of a new leader.
@@ -111,6 +113,7 @@ void add_to_effect(KindEffect& effect, const FaultRecord& fault) {
   for (const auto& [name, count] : fault.counters()) effect.counters[name] += count;
   ++(fault.was_injected() ? effect.count : effect.failed);
   if (fault.kind == FaultKind::action && !fault.refusal().empty()) ++effect.counters["action_errors"];
+  if (lacked_leader(fault)) ++effect.counters["without_leader"];
   if (effect.error.empty()) effect.error = fault.start.error;
 }
 
@@ -126,6 +129,12 @@ bool took_effect(const FaultRecord& fault) {
   const Kind* kind = find_kind(fault.kind_name);
   const auto is_shown = [&](const Evidence& evidence) { return fault.count(evidence.counter) > 0; };
   return fault.was_injected() && kind != nullptr && std::ranges::any_of(kind->evidence, is_shown);
+}
+
+bool lacked_leader(const FaultRecord& fault) {
+  const Value& one_way_shape = fault.parameter("of");
+  const bool aims = fault.aims_at_leader() || one_way_shape == Value("primaries") || one_way_shape == Value("leader");
+  return aims && fault.was_injected() && !fault.parameter("fallback").is_null();
 }
 
 std::vector<KindEffect> fault_effects(const History& history) {

@@ -28,6 +28,9 @@ struct KindEffect {
 // Whether it was injected, and a counter of its kind shows an effect.
 bool took_effect(const FaultRecord& fault);
 
+// Whether it was injected for the leader while none was known, so that a random node took its place.
+bool lacked_leader(const FaultRecord& fault);
+
 // By kind, in order of first appearance.
 std::vector<KindEffect> fault_effects(const History& history);
 

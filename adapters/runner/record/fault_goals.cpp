@@ -208,6 +208,27 @@ std::optional<TestGoal> goal_of_scheduled_actions(const FaultConfig& faults, con
   return std::nullopt;
 }
 
+// Notes the faults that found no leader. The goal is also listed if it is met, because campaigns add up their runs.
+std::optional<TestGoal> goal_of_each_aim(const FaultAttempts& made) {
+  TestGoal goal{.area = TestGoal::Area::fault, .name = "each fault meant for the leader"};
+  std::set<std::string> kinds;
+  for (const FaultAttempt& attempt : made.all) {
+    const bool has_missed = lacked_leader(attempt.fault);
+    if (!attempt.error.empty() || !(has_missed || attempt.fault.found_leader())) continue;
+    ++goal.attempts;
+    if (has_missed) {
+      kinds.insert(attempt.fault.kind_name);
+    } else {
+      ++goal.count;
+    }
+  }
+  if (goal.attempts == 0) return std::nullopt;
+  if (!kinds.empty())
+    goal.reason = fmt::format("{} of {} found no leader and hit a random node: {}", goal.attempts - goal.count,
+                              goal.attempts, join({kinds.begin(), kinds.end()}, ", "));
+  return goal;
+}
+
 // A fault for the leader hits another node while none claims to lead. That must not be all that a run has tested.
 std::optional<TestGoal> goal_of_leader(const RunConfig& config, const FaultAttempts& made) {
   const auto& described = config.system.description;
@@ -218,8 +239,8 @@ std::optional<TestGoal> goal_of_leader(const RunConfig& config, const FaultAttem
   const auto aimed = static_cast<std::uint64_t>(std::ranges::count_if(made.all, aims));
   const bool is_asked_for = config.faults.required == RequiredFaults::each ||
                             (names_leader && config.faults.required != RequiredFaults::none);
-  if (!is_asked_for || config.system.nodes < 2 || aimed == 0 || std::ranges::any_of(made.all, hits))
-    return std::nullopt;
+  if (config.system.nodes < 2) return std::nullopt;
+  if (!is_asked_for || aimed == 0 || std::ranges::any_of(made.all, hits)) return goal_of_each_aim(made);
   return TestGoal{TestGoal::Area::fault,
                   "a fault on the leader",
                   aimed,

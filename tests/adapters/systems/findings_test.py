@@ -99,6 +99,14 @@ class Findings(AsAUser):
         self.assertEqual(self.found('two-leaders', keys=STATUS_IN_LOG), [('invariant', 'two leaders in a term')])
         self.assertEqual(self.found('uncommits', keys=STATUS), [('invariant', 'commit index went back')])
 
+    def test_a_fault_that_finds_no_leader_is_noted(self):
+        kill, pause = ({'kind': kind, 'parameters': {'target': 'primaries'}} for kind in ('kill', 'pause'))
+        self.plant('', STATUS)
+        cut = {'kind': 'partition', 'parameters': {'shape': 'primaries'}}
+        self.expect(RUN + self.schedule((0.5, 1.5, kill), (1, 0.5, cut)), 0, '1 of 2 found no leader and hit a random node: partition')
+        self.assertIn('1 fault meant for the leader found none', self.read('runs/latest/summary.md'))
+        self.assertNotIn('no leader', self.sh(RUN + self.schedule((0.5, 0.5, pause))))
+
     def test_status_finds_replicas_that_differ_or_lag(self):
         self.assertEqual(self.found('diverges', keys=STATUS), [('diverged', 'different digests')])
         self.assertEqual(self.found('diverges-beside-no-replica', keys=STATUS), [('diverged', 'different digests')])
