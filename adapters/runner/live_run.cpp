@@ -220,10 +220,21 @@ class LiveRun {
     return notes;
   }
 
+  // The service watch reports its failures only after the nodes were examined, so their logs are read once more.
+  SystemEvent with_examined_detail(SystemEvent event, Instant now) {
+    if (!event.is_finding()) return event;
+    target_.examine_stuck_nodes({event});
+    for (const SystemEvent& examined : target_.take_events(now)) {
+      if (examined.kind == event.kind && examined.cause == event.cause) event.detail = examined.detail;
+    }
+    return event;
+  }
+
   // A daemon may have ended since the loop last asked.
   Result<void> note_last_events(RunResult& result, const World& world, Journal& journal) {
     Result<void> checked;
-    if (!result.failure && !lost_ && interrupts() == 0) {
+    const bool is_examined = !result.failure && !lost_ && interrupts() == 0;
+    if (is_examined) {
       checked = check_final_state(result.history);
       target_.observe_now();
       target_.examine_stuck_nodes(system_events(result.history));
@@ -249,7 +260,8 @@ class LiveRun {
       console_.note("the leader was " + facts.at("leader"));
     if (auto noted = append_notes(std::move(notes), now, result.history, journal); !noted) return noted;
     std::vector<Event> waits;
-    for (const SystemEvent& event : service_->finish(result.history)) waits.push_back(to_note(live::mask_event(event)));
+    for (const SystemEvent& event : service_->finish(result.history))
+      waits.push_back(to_note(live::mask_event(is_examined ? with_examined_detail(event, now) : event)));
     if (auto noted = append_notes(std::move(waits), now, result.history, journal); !noted) return noted;
     return checked;
   }

@@ -246,7 +246,7 @@ class NodeFindingList {
     finding.outlier = event.outlier;
     finding.stack = first_lines(event.stack, most_stack_lines);
     if (!event.detail.empty())
-      finding.sentence += (finding.sentence.ends_with('.') ? " " : ". ") + reports::outside(event.detail, 400);
+      finding.sentence += (finding.sentence.ends_with('.') ? " " : ". ") + reports::outside(event.detail, 1200);
     return finding;
   }
 
@@ -277,6 +277,8 @@ class NodeFindingList {
       if (std::ranges::count(first.nodes, node) == 0 && first.nodes.size() < most_node_findings)
         first.nodes.push_back(node);
     }
+    // The examination at the end of a run repeats an event, and may add to its sentence.
+    if (again.sentence.starts_with(first.sentence)) first.sentence = again.sentence;
     if (first.stack.empty()) first.stack = again.stack;
     if (again.detector != first.detector) add_consequence(first, again);
   }

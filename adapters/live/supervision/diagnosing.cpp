@@ -1,11 +1,12 @@
 // How a Supervisor finds the cause and the stacks of a crash, and of nodes that are stuck.
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <csignal>
 
 #include <faultline/text.hpp>
 
+#include "diagnosis/dead_thread.hpp"
 #include "diagnosis/repeated_line.hpp"
 #include "diagnosis/thread_dump.hpp"
 #include "local/procfs.hpp"
@@ -22,9 +23,8 @@ bool is_native_crash(const std::string& end) {
   });
 }
 
-// The whole lines between two offsets of a log, or their last megabyte. More than three logs share three megabytes.
-std::string log_between(const NodeDaemon& daemon, std::uint64_t begin, std::uint64_t end, std::size_t logs = 1) {
-  const std::uint64_t most_bytes = (std::uint64_t{3} << 20U) / std::max<std::size_t>(logs, 3);
+// The whole lines between two offsets of a log, or the last `most_bytes` of them.
+std::string read_log_range(const NodeDaemon& daemon, std::uint64_t begin, std::uint64_t end, std::uint64_t most_bytes) {
   begin = std::max(begin, end - std::min(end, most_bytes));
   std::string text;
   for (std::uint64_t offset = begin; offset < end;) {
@@ -34,6 +34,21 @@ std::string log_between(const NodeDaemon& daemon, std::uint64_t begin, std::uint
     offset = chunk.end;
   }
   return text.substr(0, end - begin);
+}
+
+// The same for one megabyte. More than three logs share three megabytes.
+std::string log_between(const NodeDaemon& daemon, std::uint64_t begin, std::uint64_t end, std::size_t logs = 1) {
+  return read_log_range(daemon, begin, end, (std::uint64_t{3} << 20U) / std::max<std::size_t>(logs, 3));
+}
+
+std::string dead_thread_between(const NodeDaemon& daemon, std::uint64_t begin, std::uint64_t end) {
+  constexpr std::uint64_t most_bytes = std::uint64_t{16} << 20U;
+  return find_dead_thread(read_log_range(daemon, begin, end, most_bytes), *declared_secrets());
+}
+
+void append_sentence(std::string& text, const std::string& sentence) {
+  if (!text.empty() && !sentence.empty()) text += text.ends_with('.') ? " " : ". ";
+  text += sentence;
 }
 
 // Some servers turn themselves off after a failed call, and only their description can say that this is deliberate.
@@ -159,6 +174,25 @@ SystemEvent Supervisor::with_stall_cause(SystemEvent stall) {
   return stall;
 }
 
+// All members count, since a follower may be stuck because its leader has lost a thread.
+std::string Supervisor::describe_dead_threads(bool includes_earlier_processes) {
+  std::map<std::string, std::vector<NodeName>> nodes_by_death;
+  for (const std::size_t node : cluster_.members()) {
+    const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
+    const std::uint64_t start = nodes_[node].log_start;
+    std::string exception = dead_thread_between(daemon, start, nodes_[node].log->size_at(Instant::max()));
+    const bool looks_back = exception.empty() && includes_earlier_processes;
+    if (looks_back) exception = dead_thread_between(daemon, 0, start);
+    if (exception.empty()) continue;
+    const std::string death = (looks_back ? "died before a restart: " : "died: ") + exception;
+    nodes_by_death[death].push_back(cluster_.places[node].name);
+  }
+  std::string text;
+  for (const auto& [death, names] : nodes_by_death)
+    append_sentence(text, fmt::format("A thread or task of {} {}.", fmt::join(names, ", "), death));
+  return text;
+}
+
 Result<std::vector<std::string>> Supervisor::ask_for_stacks(std::size_t node) {
   const NodeDaemon& daemon = *cluster_.nodes[node].daemon;
   const std::uint64_t log_end = nodes_[node].log->size_at(Instant::max());
@@ -195,6 +229,7 @@ std::vector<std::string> Supervisor::stacks_of(std::size_t node, EqualStacks& eq
 }
 
 void Supervisor::examine_stuck_nodes(std::vector<SystemEvent> failures) {
+  const bool wants_stacks = !std::exchange(has_examined_, true);
   // The history may have the same lag already, but without the cause that was read while it lasted.
   if (lag_) std::erase_if(failures, is_lag);
   if (lag_) failures.push_back(*std::exchange(lag_, std::nullopt));
@@ -210,7 +245,11 @@ void Supervisor::examine_stuck_nodes(std::vector<SystemEvent> failures) {
   cluster_.note_exits();
   for (ClusterNode& node : cluster_.nodes) node.noted_exit = node.pid();
   for (SystemEvent& event : failures) {
-    if (event.cause.empty()) event = with_stall_cause(std::move(event));
+    // An event with a cause was found earlier in the run, and a fault may have restarted its nodes since.
+    const bool is_earlier = !event.cause.empty();
+    if (!is_earlier) event = with_stall_cause(std::move(event));
+    if (event.kind != SystemEvent::Kind::restart_failed)
+      append_sentence(event.detail, describe_dead_threads(is_earlier));
   }
   std::map<std::size_t, std::vector<std::string>> stacks;
   EqualStacks equal;
@@ -221,7 +260,8 @@ void Supervisor::examine_stuck_nodes(std::vector<SystemEvent> failures) {
         order, [&](std::size_t node) { return std::ranges::count(event.nodes, cluster_.places[node].name) > 0; });
     if (event.kind == SystemEvent::Kind::restart_failed) order.erase(others.begin(), others.end());
     for (const std::size_t node : order) {
-      if (!stacks.contains(node) && runs(node) && !cluster_.stopping) stacks[node] = stacks_of(node, equal);
+      if (wants_stacks && !stacks.contains(node) && runs(node) && !cluster_.stopping)
+        stacks[node] = stacks_of(node, equal);
       event.stack.insert(event.stack.end(), stacks[node].begin(), stacks[node].end());
     }
     event.time = steady_now();

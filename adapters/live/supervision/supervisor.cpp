@@ -132,6 +132,7 @@ void Supervisor::observe(std::size_t node) {
 void Supervisor::before_start(std::size_t node) {
   dismiss(node);
   nodes_[node].log->with_scanner([](LogScanner& scanner) { scanner.restart(); });
+  nodes_[node].log_start = nodes_[node].log->size_at(Instant::max());
   for (std::size_t other = 0; other < nodes_.size(); ++other) tell_status_watch(other);
   status_->restart(node, cluster_.nodes[node].is_new);
   note_new_process(node);

@@ -76,7 +76,7 @@ class Supervisor {
 
   // See Target::check_final_state().
   Result<void> check_final_state(const std::function<bool()>& is_stopping);
-  // See Target::examine_stuck_nodes().
+  // See Target::examine_stuck_nodes(). Only the first call collects stacks.
   void examine_stuck_nodes(std::vector<SystemEvent> failures);
   // The files of assertions on other machines are read only then.
   void fetch_assertions();
@@ -107,6 +107,7 @@ class Supervisor {
     std::filesystem::path assertions = {};  // of this start; empty: it has none
     std::uint64_t assertions_read = 0;
     std::unique_ptr<CoreDumps> cores = {};  // null unless it runs on this machine
+    std::uint64_t log_start = 0;            // the offset at which the log of its current process begins
     Instant seen_running = {};
     SystemEvent last_exit = {};
     unsigned exits_since_healing = 0;
@@ -157,6 +158,7 @@ class Supervisor {
   [[nodiscard]] SystemEvent with_diagnosis(SystemEvent event, CrashEvidence evidence) const;
   SystemEvent diagnose_exit(std::size_t node, SystemEvent exit);
   SystemEvent with_stall_cause(SystemEvent stall);
+  std::string describe_dead_threads(bool includes_earlier_processes);
   Result<std::vector<std::string>> ask_for_stacks(std::size_t node);
   std::vector<std::string> stacks_of(std::size_t node, EqualStacks& equal);
 
@@ -174,7 +176,7 @@ class Supervisor {
   Instant healthy_until_ = {};  // when the cluster was last seen before its first fault
   Instant healed_at_ = {};
   std::vector<SystemEvent> of_members_;  // found while healing, and recorded by check_final_state()
-  bool has_had_fault_ = false;
+  bool has_had_fault_ = false, has_examined_ = false;
   bool is_healed_ = false;          // the members were brought back, and no fault has begun since
   bool has_diverged_ = false;       // await_replicas() has recorded a finding
   std::optional<SystemEvent> lag_;  // found by it or by compare_replicas(), and not examined yet

@@ -8,6 +8,7 @@ import unittest
 
 from as_a_user import ROOT, AsAUser
 from findings_test import DESCRIPTION, KILL_N2, RUN, STATUS
+from first_run_test import LINES, NODE, cut
 
 SEGFAULT = 'killed by signal 11 (Segmentation fault)'
 HAS_CORES = (not set(pathlib.Path('/proc/sys/kernel/core_pattern').read_text()) & set('|@/')
@@ -163,3 +164,31 @@ class Causes(AsAUser):
         self.assertRegex(self.page, r'n\d logged \d+ times: WARN proposal')
         self.assertEqual(self.findings('lags', '--nemesis none --recovers-within 5s', STATUS),
                          [('diverged', 'stalled: a follower never caught up')])
+
+
+class DeadThreads(AsAUser):
+    NAMED = "A thread or task of n1, n2, n3 died: KeyError: 'next' in replicate (loses_thread.py)."
+
+    def finding(self, what, description, options):
+        self.write('s.toml', description.replace('"python3"', f'"python3", "{ROOT}/tests/adapters/systems/crashing/loses_thread.py", "{what}"'))
+        result = json.loads(self.sh(f'faultline run --system s.toml --rate 60/s --json {options}', 1))
+        return result['findings'][0]['cause'], result['reason']
+
+    def test_slow_a_stall_names_a_dead_thread_of_a_running_process_and_keeps_its_cause(self):
+        self.environment['PLANT'] = 'read-only'
+        cause, sentence = self.finding('once', DESCRIPTION.replace('KEYS', ''), '--time-limit 2s --recovers-within 4s ' + self.schedule(KILL_N2))
+        self.assertIn(self.NAMED.replace('n2, ', ''), sentence)
+        self.assertNotIn('KeyError', cause)
+
+    def test_a_lag_names_a_dead_task(self):
+        self.environment['PLANT'] = 'lags'
+        cause, sentence = self.finding('task', DESCRIPTION.replace('KEYS', STATUS), '--time-limit 2s --recovers-within 4s --nemesis none')
+        self.assertIn(self.NAMED, sentence)
+        self.assertEqual(cause, 'stalled: a follower never caught up')
+
+    def test_slow_a_missed_failover_names_a_dead_thread(self):
+        node = NODE.replace('WITHIN', '30s').replace('elected.py', f'{ROOT}/tests/adapters/systems/elected.py')
+        cause, sentence = self.finding('thread', node + 'fails-over-within = "3s"\n' + LINES,
+                                       '--set flaw=needs-all --time-limit 9s ' + self.schedule((1, 8, cut('n3'))))
+        self.assertIn(self.NAMED, sentence)
+        self.assertEqual(cause, 'no failover: a connected majority served no write')
