@@ -84,6 +84,12 @@ void JobPool::fail_with(Error error) {
   cancel_running();
 }
 
+void JobPool::finish() {
+  if (has_stopped()) return;
+  end_.stopped = "It has finished.";
+  cancel_running();
+}
+
 void JobPool::cancel_running() const {
   for (const Job& job : jobs_) job.child.stop();
 }

@@ -40,6 +40,8 @@ class JobPool {
   bool require_space(const std::filesystem::path& directory, std::uint64_t bytes);
   // Stops all jobs, and takes no more. The first error is kept.
   void fail_with(Error error);
+  // The same without an error, once the results of the running jobs are no longer needed.
+  void finish();
   // Asks the running jobs to end; the pool still takes new ones.
   void cancel_running() const;
 

@@ -60,13 +60,15 @@ bool start_attempt(JobPool& pool, const Matrix& matrix, const RunJob& job, const
     Record record = record_of(matrix, job.spec, ended, so_far);
     const bool is_broken = record.outcome == Outcome::broken;
     if (is_broken) pool.require_space(job.campaign, job.disk_bytes);
-    if (pool.end().failure || (pool.has_stopped() && record.outcome != Outcome::invalid)) {
+    const bool is_wanted =
+        record.outcome == Outcome::invalid || (job.reports_interrupted_run && pool.end().interrupted);
+    if (pool.end().failure || (pool.has_stopped() && !is_wanted)) {
       (void)live::remove_tree(attempt.parent_path()).ok();  // it shows nothing, and is only in the way
       return;
     }
     // Options that were refused would be refused again.
     const bool may_succeed = ended.end.exit_code != 64 && (job.retries_late_run || !ended.child.was_late());
-    if (is_broken && may_succeed && record.measured.attempts <= matrix.budget.retries) {
+    if (is_broken && may_succeed && !pool.has_stopped() && record.measured.attempts <= matrix.budget.retries) {
       record.measured.earlier = clip(record.sentence, 400);
       start_attempt(pool, matrix, job, record.measured);
       return;

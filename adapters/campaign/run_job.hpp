@@ -17,11 +17,12 @@ struct EndedRun {
 
 struct RunJob {
   RunSpec spec;
-  std::filesystem::path campaign;  // the directory that holds runs/
-  std::size_t at_once = 1;         // how many runs share the machine's memory
-  std::uint64_t disk_bytes = 0;    // that must be free
-  bool retries_late_run = true;    // one that exceeded budget.run
-  Duration extra_time{};           // beside budget.run
+  std::filesystem::path campaign;        // the directory that holds runs/
+  std::size_t at_once = 1;               // how many runs share the machine's memory
+  std::uint64_t disk_bytes = 0;          // that must be free
+  bool retries_late_run = true;          // one that exceeded budget.run
+  Duration extra_time{};                 // beside budget.run
+  bool reports_interrupted_run = false;  // to `then`, as a broken one
   // It is not called for a run that the pool has stopped, unless that run had already found something.
   std::function<void(EndedRun)> then;
 };

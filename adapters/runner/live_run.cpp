@@ -94,7 +94,7 @@ class LiveRun {
     operator_ = deployment_.active_operator();
     live::Gate* const gate = target_.gate();
     if (gate != nullptr) gate->on_news([&live] { live.interrupt(); });
-    RunResult result = run(plan(recovery.value()), live, options(live, journal.value()));
+    RunResult result = run_in(live, recovery.value(), options(live, journal.value()));
     if (gate != nullptr) gate->on_news({});
     deployment_.finish();
     if (auto noted = note_last_events(result, live, journal.value()); !noted && !result.failure)
@@ -280,10 +280,14 @@ class LiveRun {
             target_.gate(), std::bind_front(&live::Target::request_status, &target_)};
   }
 
-  Plan plan(const RecoveryPlan& recovery) {
-    Plan plan{.main = config_.faults.has_episodes()
-                          ? play_episodes(config_, plan_.workload.clients, played_cluster(), *service_)
-                          : main_generator(config_, plan_)};
+  RunResult run_in(World& world, const RecoveryPlan& recovery, const RunOptions& run_options) {
+    if (!config_.faults.has_episodes()) return run(plan(main_generator(config_, plan_), recovery), world, run_options);
+    const PlayedEpisodes played = play_episodes(config_, plan_.workload.clients, played_cluster(), *service_, world);
+    return run(plan(played.generator, recovery), *played.world, run_options);
+  }
+
+  Plan plan(Generator main, const RecoveryPlan& recovery) {
+    Plan plan{.main = std::move(main)};
     if (!config_.faults.packages.empty()) plan.heal = plan_.faults.heal;
     plan.final = final_reads_for(plan_.workload, config_.check.consistency);
     if (has_one_final_read()) {

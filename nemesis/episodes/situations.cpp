@@ -11,12 +11,18 @@ namespace {
 using namespace stored_fields;
 
 constexpr std::array<std::string_view, 3> reach_words{"reached", "missed", "inapplicable"};
+constexpr std::array<std::string_view, 3> phase_words{"preparation", "decisive", "restart"};
 
 TestResult test_result_in(const Value& fields) {
   TestResult result{.detail = as_string(fields.get("detail"))};
   const auto* const word = std::ranges::find(reach_words, as_string(fields.get("reach")));
   if (word != reach_words.end()) result.reach = static_cast<TestResult::Reach>(word - reach_words.begin());
   return result;
+}
+
+TestPhase test_phase_in(const Value& fields) {
+  const auto* const word = std::ranges::find(phase_words, as_string(fields.get("name")));
+  return word == phase_words.end() ? TestPhase::preparation : static_cast<TestPhase>(word - phase_words.begin());
 }
 
 Event note_of(const char* f, Value fields) {
@@ -52,12 +58,24 @@ Event election_note(Duration took) {
 
 Event test_step_note(const std::string& text) { return note_of("test-step", Value::map({{"text", text}})); }
 
+Event test_phase_note(TestPhase phase) {
+  return note_of("test-phase", Value::map({{"name", phase_words.at(static_cast<std::size_t>(phase))}}));
+}
+
 Event test_result_note(const TestResult& result) {
   const std::string reach(reach_words.at(static_cast<std::size_t>(result.reach)));
   return note_of("test-result", Value::map({{"reach", reach}, {"detail", result.detail}}));
 }
 
 Event episode_end_note() { return note_of("episode-end", {}); }
+
+TestPhase EpisodeRecord::phase_at(Instant time) const {
+  TestPhase current = test_phases.empty() ? TestPhase::decisive : TestPhase::preparation;
+  for (const auto& [since, phase] : test_phases) {
+    if (since <= time) current = phase;
+  }
+  return current;
+}
 
 std::string EpisodeRecord::why_unreached() const {
   const TestResult result = test_result.value_or(TestResult{.detail = "the run ended first"});
@@ -83,6 +101,7 @@ std::vector<EpisodeRecord> episode_records(const History& history) {
     if (f == "election")
       record.elections.emplace_back(std::chrono::milliseconds(as_count(fields.get("ms")) % INT32_MAX));
     if (f == "test-step") record.test_steps.push_back({history.time(note), as_string(fields.get("text"))});
+    if (f == "test-phase") record.test_phases.emplace_back(history.time(note), test_phase_in(fields));
     if (f == "test-result") record.test_result = test_result_in(fields);
     if (f == "episode-end") record.ended = history.time(note);
   }

@@ -5,6 +5,7 @@
 //   strike       {"name":"return-by-log","calls":3,"hit":true}           how far a strike got in the file calls
 //   election     {"ms":280}                                              an undisturbed election took this long
 //   test-step    {"text":"n2 wins term 3 with n3."}                      a test of the Raft suite has taken a step
+//   test-phase   {"name":"decisive"}                                     it has entered a TestPhase
 //   test-result  {"reach":"missed","detail":"n1 did not win"}            its script has ended
 //   episode-end                                                          its audits have passed
 #pragma once
@@ -99,12 +100,19 @@ struct TestResult {
   Reach reach = Reach::missed;
   std::string detail = {};  // the step that was missed, or why the variant does not apply to this system
 };
+// The parts of a test, in their order. Only harm in the second can be that of its rule.
+enum class TestPhase : std::uint8_t {
+  preparation,
+  decisive,  // from the decisive step to the end of the test's own audit
+  restart,   // the final one of all nodes, with its audit
+};
 struct TestStep {
   Instant time;
   std::string text;
 };
 
 Event test_step_note(const std::string& text);
+Event test_phase_note(TestPhase phase);
 Event test_result_note(const TestResult& result);
 Event episode_note(const ComposedEpisode& episode, Duration election_time);
 Event situation_note(Situation situation, const std::string& victim);
@@ -120,8 +128,10 @@ struct EpisodeRecord {
   std::optional<StrikeRecord> strike = {};
   std::vector<Duration> elections = {};
   std::vector<TestStep> test_steps = {};
-  std::optional<TestResult> test_result = {};  // none if the run ended first
+  std::optional<TestResult> test_result = {};                   // none if the run ended first
+  std::vector<std::pair<Instant, TestPhase>> test_phases = {};  // Version 0.4.0 recorded none.
 
+  [[nodiscard]] TestPhase phase_at(Instant time) const;
   // "the test figure-8 was not reached: n1 did not win"; empty if it was, or if the episode is no test.
   [[nodiscard]] std::string why_unreached() const;
 };

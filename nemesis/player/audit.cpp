@@ -30,20 +30,44 @@ void Player::audit() {
     load_ = Parts::Load::silence;
   });
   then(&Player::compare_replicas);
-  if (!episode_.test.empty()) then(&Player::overtake_followers);
-  script_.then([this] {
-    std::vector<std::uint64_t> keys = at_.keys;
-    Rng rng = faults_.chance("old keys").fork(begun_);
-    for (int n = 0; n < 2 && !old_keys_.empty(); ++n) keys.push_back(rng.pick(old_keys_));
-    std::set<std::uint64_t> seen;
-    std::erase_if(keys, [&](std::uint64_t key) { return !seen.insert(key).second; });
-    require_service(Request::Kind::read, keys);
-  });
-  script_.then([this] { require_service(Request::Kind::put, {clients_.fresh_key()}); });
+  const auto audit_writes = [this] { require_service(Request::Kind::put, {clients_.fresh_key()}); };
+  if (episode_.test.empty()) {
+    then(&Player::audit_keys);
+    script_.then(audit_writes);
+  } else {
+    then(&Player::overtake_followers);
+    script_.then(audit_writes);
+    script_.then([this] { await_marker(3); });
+    then(&Player::audit_keys);
+  }
   // A node may keep a member change that was never committed until the leader has written again.
   const bool has_test_changed_members = !episode_.test.empty() && !stage_.state().member_changes.empty();
   if (episode_.changes_members() || has_test_changed_members) then(&Player::compare_replicas);
   script_.then([this] { watch_.see_passed_audit(); });
+}
+
+void Player::audit_keys() {
+  std::vector<std::uint64_t> keys = at_.keys;
+  Rng rng = faults_.chance("old keys").fork(begun_);
+  for (int n = 0; n < 2 && !old_keys_.empty(); ++n) keys.push_back(rng.pick(old_keys_));
+  std::set<std::uint64_t> seen;
+  std::erase_if(keys, [&](std::uint64_t key) { return !seen.insert(key).second; });
+  require_service(Request::Kind::read, keys);
+}
+
+// Many stores answer reads from memory, and that must fail only the tests of reads. So a test's audit writes a new key,
+// and waits until each node shows it. Such a node has applied all earlier writes, and any wrong answer is real damage.
+void Player::await_marker(int attempts) {
+  const std::uint64_t marker = clients_.fresh_key();
+  const std::uint64_t earlier_writes = clients_.ended_writes();
+  clients_.send({.kind = Request::Kind::put, .key = marker});
+  require_answers("the write of its audit");
+  script_.then([this, marker] { send_to_serving_nodes({.key = marker, .counts = Request::Counts::value}); });
+  await_clients(options_.recovery_limit, [=, this](bool is_everywhere) {
+    if (!is_everywhere) return at_.keys.push_back(marker);
+    // Another write, such as one that a node has retried, may lie behind the marker in the log.
+    if (attempts > 1 && clients_.ended_writes() > earlier_writes + 1) await_marker(attempts - 1);
+  });
 }
 
 void Player::compare_replicas() {
@@ -82,27 +106,30 @@ void Player::overtake_followers() {
 }
 
 // Every node must serve if every node has been seen to. Otherwise each is still read once, since it may answer wrongly.
-void Player::require_service(Request::Kind kind, const std::vector<std::uint64_t>& keys) {
-  const bool is_read = kind == Request::Kind::read;
+void Player::send_to_serving_nodes(const Request& request) {
+  const bool is_read = request.kind == Request::Kind::read;
   const bool must_all_serve = watch_.does_every_node_serve(is_read ? service::Need::reads : service::Need::writes);
   Nodes nodes = options_.nodes;
   std::erase_if(nodes, [this](const NodeName& node) { return at_.doubtful.contains(node); });
+  const auto try_node = [&](const NodeName& node, Request::Effort effort) {
+    clients_.send({.key = request.key, .node = node, .effort = effort, .counts = request.counts});
+  };
   // Clients do not follow a redirect to the spare node.
-  const bool can_all_serve = must_all_serve && std::ranges::count(options_.spares, leader_) == 0;
-  for (const std::uint64_t key : keys) {
-    if (can_all_serve) {
-      send_to_nodes(nodes, {kind, key});
-    } else {
-      clients_.send({kind, key});
-      for (const NodeName& node : is_read ? nodes : Nodes()) {
-        if (node != leader_)
-          clients_.send(
-              {kind, key, node, clients_.ignores_reads(node) ? Request::Effort::if_free : Request::Effort::once});
-      }
+  if (must_all_serve && std::ranges::count(options_.spares, leader_) == 0) {
+    send_to_nodes(nodes, request);
+  } else {
+    clients_.send(request);
+    for (const NodeName& node : is_read ? nodes : Nodes()) {
+      if (node != leader_)
+        try_node(node, clients_.ignores_reads(node) ? Request::Effort::if_free : Request::Effort::once);
     }
-    if (is_read && has_voter_) clients_.send({kind, key, options_.spares.front(), Request::Effort::once});
   }
-  require_answers(is_read ? "the reads of its audit" : "the write of its audit");
+  if (is_read && has_voter_) try_node(options_.spares.front(), Request::Effort::once);
+}
+
+void Player::require_service(Request::Kind kind, const std::vector<std::uint64_t>& keys) {
+  for (const std::uint64_t key : keys) send_to_serving_nodes({kind, key});
+  require_answers(kind == Request::Kind::read ? "the reads of its audit" : "the write of its audit");
 }
 
 // If the system refuses, its members are in doubt, and only the healing at the end of the run settles them.
@@ -110,6 +137,7 @@ void Player::undo(Id& member_change) {
   if (member_change == 0) return;
   const Id id = std::exchange(member_change, 0);
   load_ = Parts::Load::trickle;
+  if (!episode_.test.empty()) is_polling_ = true;
   watch_.begin_step({"episodes", "a member change to be undone", options_.recovery_limit});
   heal(id);
   script_.then([this, id] {
@@ -125,6 +153,7 @@ void Player::undo(Id& member_change) {
 
 void Player::restart() {
   if (episode_.restart == Parts::Restart::absent) return;
+  if (!episode_.test.empty()) notes_.push_back(test_phase_note(TestPhase::restart));
   if (std::ranges::count(members(), at_.victim) == 0) at_.victim = leader_;
   const Nodes nodes = episode_.restart_on == Parts::Restarted::all ? members() : Nodes{at_.victim};
   load_ = episode_.load;

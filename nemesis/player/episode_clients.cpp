@@ -4,11 +4,13 @@
 
 #include <algorithm>
 #include <faultline/addressed.hpp>
+#include <faultline/recovery.hpp>
 #include <faultline/schedule.hpp>
 #include <faultline/text.hpp>
 
 #include "workloads/data/padding.hpp"
 #include "workloads/proposed.hpp"
+#include "workloads/service/requests.hpp"
 
 namespace faultline::composed {
 namespace {
@@ -18,6 +20,28 @@ constexpr std::size_t requests_at_once = 16;
 constexpr std::size_t most_awaited_in_flight = 12;
 
 bool is_awaited(const ClientRequest& request) { return request.effort >= ClientRequest::Effort::once; }
+
+// The usual error of a request that was answered on its merits.
+constexpr const char* no_value_yet = "precondition-failed";
+
+bool error_has(const Event& completion, std::initializer_list<std::string_view> phrases) {
+  const std::string_view error = completion.error().is_string() ? completion.error().as_text() : "";
+  return std::ranges::any_of(phrases, [&](std::string_view phrase) { return error.find(phrase) != error.npos; });
+}
+
+void add_to_receipt(Receipt& receipt, const Event& completion) {
+  --receipt.waiting;
+  if (completion.type == EventType::ok) {
+    ++receipt.acknowledged;
+  } else if (error_has(completion, {"onnection refused", "not sent:"}) ||
+             completion.extra.get(silent_client_field) == Value(client_is_starting)) {
+    ++receipt.undelivered;
+  } else if (error_has(completion, {"imeout", "timed out", "eadline", "no answer", "HTTP 504"})) {
+    ++receipt.timed_out;
+  } else if (completion.type == EventType::fail) {
+    ++receipt.refused;
+  }
+}
 
 }  // namespace
 
@@ -52,6 +76,13 @@ void EpisodeClients::give_up() {
   }
   awaited_ = 0;
   last_error_.clear();
+}
+
+void EpisodeClients::hang_up() {
+  using enum ClientRequest::Counts;
+  for (auto& [client, flight] : flights_) {
+    if (flight.request.counts == acknowledgement) flight.request.counts = no_answer;
+  }
 }
 
 std::size_t EpisodeClients::in_flight(const NodeName& node, ClientRequest::Kind kind) const {
@@ -111,7 +142,7 @@ std::vector<Event> EpisodeClients::take(Instant now, const NodeName& leader, con
       continue;
     }
     if (flight.request.kind == ClientRequest::Kind::read) ignoring_reads_.insert(flight.node);
-    conclude(flight.request, /*has_succeeded=*/false, now);
+    conclude(flight.request, /*is_over=*/flight.request.effort == ClientRequest::Effort::once, now);
     flight.request.effort = ClientRequest::Effort::if_free;
   }
   std::vector<Event> invocations;
@@ -128,6 +159,11 @@ std::vector<Event> EpisodeClients::take(Instant now, const NodeName& leader, con
     if (client) {
       Event& invocation = invocations.emplace_back(invocation_of(*next).with(addressee_field, node));
       if (next->value_size > 0) invocation = invocation.with(value_size_field, next->value_size);
+      if (next->stays) invocation = invocation.with(stays_field, true);
+      if (next->receipt) {
+        ++next->receipt->sent;
+        ++next->receipt->waiting;
+      }
       invocation.process =
           first_addressed_process + static_cast<Process>(*client) + retirements_[*client] * most_addressed_clients;
       flights_.emplace(*client, Flight{*next, node, now});
@@ -138,14 +174,33 @@ std::vector<Event> EpisodeClients::take(Instant now, const NodeName& leader, con
   return invocations;
 }
 
-void EpisodeClients::conclude(ClientRequest request, bool has_succeeded, Instant now) {
+void EpisodeClients::conclude(ClientRequest request, bool is_over, Instant now) {
   constexpr Duration first_rest = std::chrono::milliseconds(25);
-  if (has_succeeded || request.effort == ClientRequest::Effort::once) {
+  if (is_over) {
     --awaited_;
     return;
   }
   request.due = now + first_rest * static_cast<Duration::rep>(++request.attempts);
   waiting_.push_front(std::move(request));
+}
+
+Event EpisodeClients::as_recorded(Event completion) {
+  using enum ClientRequest::Counts;
+  const auto flight = flights_.find(addressed_client_of(completion.process));
+  if (completion.process < first_addressed_process || flight == flights_.end()) return completion;
+  const ClientRequest& request = flight->second.request;
+  if (request.receipt) add_to_receipt(*request.receipt, completion);
+  const bool is_ok = completion.type == EventType::ok;
+  if (request.counts == value && is_ok && service::is_absent(completion.value)) {
+    completion.type = EventType::fail;
+    completion.value = {};
+    return completion.with("error", no_value_yet);
+  }
+  if (request.counts == no_answer || (request.counts == acknowledgement && !is_ok)) {
+    completion.type = EventType::info;
+    if (is_ok) return completion.with("error", "the test did not wait for the answer");
+  }
+  return completion;
 }
 
 void EpisodeClients::complete(const Event& completion) {
@@ -163,10 +218,13 @@ void EpisodeClients::complete(const Event& completion) {
   } else if (request.effort == ClientRequest::Effort::backlog) {
     --unanswered_backlog_;
   }
+  if (request.kind != ClientRequest::Kind::read && completion.type != EventType::fail) ++ended_writes_;
   if (is_ok && request.kind == ClientRequest::Kind::read) ignoring_reads_.erase(flight.mapped().node);
   if (!is_ok && request.effort == ClientRequest::Effort::until_ok && completion.error().is_string())
     last_error_ = clip(completion.error().as_text(), 200);
-  if (is_awaited(request)) conclude(request, is_ok, completion.time);
+  const bool is_repeated =
+      request.effort == ClientRequest::Effort::until_ok || completion.error() == Value(no_value_yet);
+  if (is_awaited(request)) conclude(request, is_ok || !is_repeated, completion.time);
 }
 
 }  // namespace faultline::composed

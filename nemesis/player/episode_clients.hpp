@@ -7,9 +7,21 @@
 #include <faultline/grudge.hpp>
 #include <faultline/workload.hpp>
 #include <list>
+#include <memory>
 #include <set>
 
 namespace faultline::composed {
+
+// What has become of some requests. Those that were sent and have none of the other counts are indeterminate.
+struct Receipt {
+  int sent = 0, waiting = 0, acknowledged = 0;
+  int refused = 0;      // by the system
+  int undelivered = 0;  // The node could not be reached.
+  int timed_out = 0;
+
+  [[nodiscard]] int arrived() const { return sent - undelivered; }
+  [[nodiscard]] int taken() const { return arrived() - refused; }
+};
 
 struct ClientRequest {
   enum class Kind : std::uint8_t { read, put, append, remove };
@@ -26,6 +38,15 @@ struct ClientRequest {
   std::size_t attempts = 0;
   Instant due = {};
   std::int64_t value_size = 0;  // zero: that of the run
+  std::shared_ptr<Receipt> receipt = {};
+  bool stays = false;  // see stays_field
+  // The answers that the history records as they are. A test of the suite leaves out those that belong to another rule.
+  enum class Counts : std::uint8_t {
+    any_answer,
+    acknowledgement,  // A refused write is recorded as indeterminate.
+    no_answer,        // The write is recorded as indeterminate.
+    value,            // A read that finds no value is recorded as failed, and is repeated.
+  } counts = Counts::any_answer;
 };
 
 class EpisodeClients {
@@ -38,10 +59,14 @@ class EpisodeClients {
   void send(ClientRequest request);
   // Nothing that was requested so far is awaited or sent any more.
   void give_up();
+  // The writes in flight whose refusal would not count stay indeterminate, whatever their answer is.
+  void hang_up();
 
   // The invocations that are due. A request that has had no answer for `patience` counts as failed.
   // REQUIRES: `reachable` is not empty.
   std::vector<Event> take(Instant now, const NodeName& leader, const Nodes& reachable, Duration patience);
+  // The completion as the history is to record it; see ClientRequest::Counts. It never claims more than the answer did.
+  [[nodiscard]] Event as_recorded(Event completion);
   // Takes the completions of the workload too.
   void complete(const Event& completion);
 
@@ -49,6 +74,7 @@ class EpisodeClients {
   [[nodiscard]] bool has_sent_all() const { return waiting_.empty(); }
   [[nodiscard]] bool needs_workload() const { return !has_operations_ && awaited_ > 0; }
   [[nodiscard]] bool has_operations() const { return has_operations_; }
+  [[nodiscard]] bool has_appends() const { return has_strings_ || has_sets_; }
   [[nodiscard]] std::size_t in_flight(const NodeName& node, ClientRequest::Kind kind) const;
   // The one of the awaited requests with the lowest key, which stays the same until it succeeds.
   [[nodiscard]] std::optional<ClientRequest> lowest_awaited() const;
@@ -59,6 +85,8 @@ class EpisodeClients {
   // Whether the node has left an awaited read without any answer, and has served none since.
   [[nodiscard]] bool ignores_reads(const NodeName& node) const { return ignoring_reads_.contains(node); }
   [[nodiscard]] std::uint64_t acknowledged_writes() const { return acknowledged_writes_; }
+  // The writes of its own that have ended and may have taken effect.
+  [[nodiscard]] std::uint64_t ended_writes() const { return ended_writes_; }
   // How many requests of the backlogs so far were sent, and neither acknowledged nor refused.
   [[nodiscard]] std::int64_t unanswered_backlog() const { return unanswered_backlog_; }
 
@@ -72,7 +100,7 @@ class EpisodeClients {
   [[nodiscard]] std::optional<std::size_t> free_client(const NodeName& node, const ClientRequest& request) const;
   [[nodiscard]] std::vector<ClientRequest> awaited() const;
   Event invocation_of(const ClientRequest& request);
-  void conclude(ClientRequest request, bool has_succeeded, Instant now);
+  void conclude(ClientRequest request, bool is_over, Instant now);
 
   const bool has_operations_, has_sets_, has_strings_, deletes_;
   const Nodes nodes_;
@@ -83,7 +111,7 @@ class EpisodeClients {
   std::set<NodeName> ignoring_reads_;
   std::string last_error_;
   std::size_t awaited_ = 0;
-  std::uint64_t keys_ = 0, acknowledged_writes_ = 0;
+  std::uint64_t keys_ = 0, acknowledged_writes_ = 0, ended_writes_ = 0;
   std::int64_t last_value_ = 0, unanswered_backlog_ = 0;
 };
 

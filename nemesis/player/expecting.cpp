@@ -93,7 +93,11 @@ void Player::repeat_late_request() {
   const Nodes nodes = request.node.empty() ? watch_.duty().nodes : Nodes{request.node};
   // A check would have to try every order of appends that stay indeterminate.
   const auto kind = request.kind == Request::Kind::read ? Request::Kind::read : Request::Kind::put;
-  send_to_nodes(nodes, {.kind = kind, .key = request.key, .effort = Request::Effort::if_free});
+  send_to_nodes(nodes, {.kind = kind,
+                        .key = request.key,
+                        .effort = Request::Effort::if_free,
+                        .stays = request.stays,
+                        .counts = request.counts});
 }
 
 bool Player::is_waiting_for_damaged_nodes() const {

@@ -38,8 +38,10 @@ void NemesisCalls::complete(const Event& completion) {
   Call& call = calls_.at(id - 1);
   const bool is_fault = !call.fault.is_null();
   call.report = is_fault ? completion.value.get("done") : completion.value;
-  call.error = completion.error();
-  call.was_refused = call.was_refused || !call.error.is_null() || !call.report.get("refused").is_null();
+  for (const Value& reason : {completion.error(), call.report.get("refused")}) {
+    if (!call.refusal.empty() || reason.is_null()) continue;
+    call.refusal = reason.is_string() && !reason.as_text().empty() ? std::string(reason.as_text()) : reason.to_string();
+  }
   call.stage = is_fault && call.stage == Stage::starting ? Stage::in_force : Stage::over;
   call.started = completion.time;
   if (is_fault) last_change_ = completion.time;
@@ -57,7 +59,7 @@ bool NemesisCalls::is_idle() const {
 }
 
 bool NemesisCalls::has_succeeded(Id id) const {
-  return id != 0 && calls_[id - 1].stage >= Stage::in_force && !calls_[id - 1].was_refused;
+  return id != 0 && calls_[id - 1].stage >= Stage::in_force && refusal(id).empty();
 }
 
 }  // namespace faultline::composed

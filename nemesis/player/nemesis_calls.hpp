@@ -31,8 +31,8 @@ class NemesisCalls {
   [[nodiscard]] bool has_succeeded(Id id) const;
   // What the world reported of its last step, or the answer to ask().
   [[nodiscard]] Value report(Id id) const { return id == 0 ? Value() : calls_[id - 1].report; }
-  // Why the world could not take its last step; null if it could.
-  [[nodiscard]] const Value& error(Id id) const { return calls_.at(id - 1).error; }
+  // Why the world or the system first refused it; empty if neither has.
+  [[nodiscard]] const std::string& refusal(Id id) const { return calls_.at(id - 1).refusal; }
   // When the last start or stop completed. An older status sample may be out of date.
   [[nodiscard]] Instant last_change() const { return last_change_; }
 
@@ -44,8 +44,8 @@ class NemesisCalls {
     std::optional<Duration> lasts;
     Stage stage = Stage::wanted;
     Instant started = {};
-    bool was_refused = false;
-    Value report = {}, error = {};
+    std::string refusal = {};
+    Value report = {};
   };
 
   Id add(Call call);

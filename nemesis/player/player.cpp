@@ -68,6 +68,8 @@ std::vector<Event> Player::advance(Instant now) {
 }
 
 std::optional<Duration> Player::workload_interval() const {
+  // The workload's reads may be stale, which only the tests of reads are about.
+  if (!episode_.test.empty() && clients_.has_operations()) return std::nullopt;
   if (load_ == Parts::Load::steady || clients_.needs_workload() || (is_late() && !clients_.has_operations()))
     return Duration();
   return load_ == Parts::Load::silence ? std::nullopt : std::optional(election_time_ / 4);
@@ -230,7 +232,7 @@ void Player::poll_clients() {
   for (const NodeName& node : options_.nodes) {
     const bool can_answer =
         !is_down(node) && (!away_.contains(node) || episode_.disruption != Parts::Disruption::pause);
-    if (can_answer && clients_.in_flight(node, Request::Kind::read) < most_reads_in_flight)
+    if (can_answer && episode_.test.empty() && clients_.in_flight(node, Request::Kind::read) < most_reads_in_flight)
       clients_.send({Request::Kind::read, at_.keys[polled], node, Request::Effort::if_free});
   }
   for (const NodeName& node : is_race ? members() : Nodes{leader_}) {

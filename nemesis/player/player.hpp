@@ -34,11 +34,12 @@ struct PlayerOptions {
   Duration recovery_limit = std::chrono::seconds(30);
   Duration failover_limit = std::chrono::seconds(15);  // for an election whose duration is not known
   std::vector<NamedAction> actions = {};
-  std::vector<std::string> files = {};          // see EpisodeFaults
-  std::size_t preload_value_size = 0;           // zero: the system takes no large values
-  Duration longest_election = Duration::max();  // the user's limit, which caps the measured time
-  Duration first_election_limit{};              // if it is longer than failover_limit
-  bool takes_snapshots_often = false;           // the nodes were set up to drop an entry within 64 writes
+  std::vector<std::string> files = {};                      // see EpisodeFaults
+  std::size_t preload_value_size = 0;                       // zero: the system takes no large values
+  Duration longest_election = Duration::max();              // the user's limit, which caps the measured time
+  Duration first_election_limit{};                          // if it is longer than failover_limit
+  bool takes_snapshots_often = false;                       // the nodes were set up to drop an entry within 64 writes
+  bool compares_digests = false, compares_members = false;  // when the replicas are compared
 };
 
 class Player {
@@ -50,12 +51,15 @@ class Player {
 
   // A node that is left out is not observed, and the clients' answers and the time decide instead.
   void observe(const std::vector<NodeView>& views);
+  // REQUIRES: each completion passes through this once, before it is recorded.
+  [[nodiscard]] Event as_recorded(Event completion) { return clients_.as_recorded(std::move(completion)); }
   // Of the nemesis, of its own operations, and of the workload's.
   void complete(const Event& completion);
   // The invocations and notes that are due. Call it after each completion, and every few milliseconds.
   std::vector<Event> advance(Instant now);
   // For the tests of the Raft suite: a message has arrived at the gate, and what advance() has decided.
   void see_message(const suite::GatedMessage& message) { stage_.filter().add(message); }
+  void see_undeliverable(std::uint64_t message) { stage_.filter().note_undeliverable(message); }
   suite::GateOrders take_gate_orders() { return stage_.take_orders(); }
 
   // The least time between two operations of the workload; nothing during a silence.
@@ -176,7 +180,7 @@ class Player {
   void skip_test(std::string reason);
   void level_cluster();
   void measure_election();
-  void measure_transport();
+  void calibrate(void (*measure)(suite::Stage&));
   [[nodiscard]] suite::Setting test_setting() const;
   void use_stage(const std::function<void()>& add_steps);
   void play_script();
@@ -187,6 +191,9 @@ class Player {
   [[nodiscard]] Nodes silent_members() const;
   void compare_replicas();
   void overtake_followers();
+  void audit_keys();
+  void await_marker(int attempts);
+  void send_to_serving_nodes(const Request& request);
   void require_service(Request::Kind kind, const std::vector<std::uint64_t>& keys);
   void undo(Id& member_change);
   void restart();
@@ -221,7 +228,7 @@ class Player {
   Parts::Load load_ = Parts::Load::steady;
   bool is_polling_ = false, is_step_late_ = false;
   Instant next_poll_ = {}, next_repetition_ = {};
-  suite::Stage stage_{{nemesis_, clients_, views_, notes_}};
+  suite::Stage stage_{{nemesis_, clients_, views_, notes_, watch_}};
 };
 
 }  // namespace faultline::composed

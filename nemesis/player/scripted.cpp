@@ -8,6 +8,7 @@
 namespace faultline::composed {
 
 void Player::play_test() {
+  notes_.push_back(test_phase_note(TestPhase::preparation));
   load_ = episode_.load = Parts::Load::silence;
   episode_.restart_on = Parts::Restarted::all;
   // Each key costs the audit a read through every node, so a test begins with only two.
@@ -20,8 +21,14 @@ void Player::play_test() {
     const NodeStatus* leader = status_of(leader_);
     if (!clients_.has_operations()) return skip_test("the workload has no reads and writes of keys");
     if (!sees_roles_ || (leader != nullptr && !leader->term)) return skip_test("the status has no role and term");
-    if (!knows_election_time_) then(&Player::measure_election);
-    if (stage_.heartbeats().request == 0) then(&Player::measure_transport);
+    const suite::Needs needs = suite::needs_of(*suite::find_test(episode_.test).value(), episode_.variant).value();
+    const suite::Calibration& known = stage_.calibration();
+    if (known.request_size == 0) calibrate(suite::measure_heartbeats);
+    if (needs.basics.contains(suite::Basic::reconnection)) {
+      if (!knows_election_time_) then(&Player::measure_election);
+      if (!known.knows_reconnection) calibrate(suite::measure_reconnection);
+    }
+    if (needs.working_transfer && !known.transfer_delay) calibrate(suite::measure_transfer);
     then(&Player::play_script);
   });
 }
@@ -33,6 +40,8 @@ void Player::skip_test(std::string reason) {
 void Player::level_cluster() {
   expect_leader(options_.recovery_limit, [this](bool) {
     for (const Key key : {deleted, overwritten}) clients_.send({Request::Kind::put, at_.keys[key]});
+    // A bug that strikes at a certain index must not meet the same step in each repeat.
+    send_writes(episode_.seed % 4, {Request::Kind::put});
   });
   require_answers("its first writes");
   script_.then([this] {
@@ -61,8 +70,8 @@ void Player::measure_election() {
   });
 }
 
-void Player::measure_transport() {
-  use_stage([this] { stage_.then([this] { suite::measure_transport(stage_); }); });
+void Player::calibrate(void (*measure)(suite::Stage&)) {
+  script_.then([this, measure] { use_stage([&] { stage_.then([this, measure] { measure(stage_); }); }); });
   then(&Player::level_cluster);
 }
 
@@ -82,6 +91,8 @@ suite::Setting Player::test_setting() const {
           .is_spare_free = !options_.spares.empty() && !has_non_voter_,
           .sees_positions = sees_positions_,
           .do_followers_write = watch_.does_every_node_serve(service::Need::writes),
+          .sees_digests = options_.compares_digests,
+          .sees_members = options_.compares_members,
           .takes_snapshots_often = options_.takes_snapshots_often};
 }
 
@@ -100,7 +111,8 @@ void Player::use_stage(const std::function<void()>& add_steps) {
 }
 
 void Player::play_script() {
-  if (stage_.heartbeats().request == 0) return notes_.push_back(test_result_note(stage_.state().result));
+  constexpr int elections_for_a_failover = 20;
+  watch_.assume_failover_limit(std::max<Duration>(elections(elections_for_a_failover), std::chrono::seconds(10)));
   suite::Scenario scenario(episode_.variant);
   suite::find_test(episode_.test).value()->script(scenario);
   use_stage([&] { scenario.play(stage_); });
@@ -123,6 +135,12 @@ void Player::undo_changes_of_test() {
   std::vector<Id> changes = stage_.state().member_changes;
   if (std::ranges::count(options_.spares, leader_) == 0) std::ranges::reverse(changes);
   for (const Id change : changes) script_.then([this, id = change]() mutable { undo(id); });
+  if (changes.empty()) return;
+  // The final reads of the run may follow.
+  script_.then([this] {
+    is_polling_ = false;
+    await_marker(3);
+  });
 }
 
 }  // namespace faultline::composed

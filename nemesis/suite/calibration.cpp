@@ -27,21 +27,18 @@ std::size_t median_of(std::vector<std::size_t> sizes) {
   return sizes.empty() ? 0 : sizes[sizes.size() / 2];
 }
 
-void measure_reconnection(Stage& stage, const NodeName& leader, const NodeName& follower) {
-  stage.filter().set_link({leader, follower}, Fate::wait);
-  // Many a transport retries once at once, and backs off only then.
-  for (int loss = 0; loss < 2; ++loss) {
-    stage.await([=, &stage] { return stage.filter().has_waiting({leader, follower}); }, stage.elections(0.6),
-                [&stage](bool) { stage.filter().lose_waiting(); });
-  }
+constexpr const char* bypass_remedy = "; do the nodes use their peer addresses?";
+
+void note_bypass(Stage& stage, const NodeName& leader, const NodeName& follower) {
+  const std::int64_t before = stage.commit(leader);
+  stage.send_writes(leader, 1, composed::ClientRequest::Effort::until_ok);
+  stage.await([&stage] { return stage.clients().is_done(); }, stage.elections(0.2));
+  stage.let_react(follower, stage.elections(0.1));
   stage.then([=, &stage] {
-    const auto traffic = listen_to(stage, leader, follower);
-    const auto has_reconnected = [traffic] { return !traffic->requests.empty(); };
-    stage.await(has_reconnected, stage.elections(1), [&stage](bool is_in_time) {
-      if (!is_in_time) stage.filter().spare_connections();
-    });
-    stage.await([=, &stage] { return has_reconnected() || !stage.status(leader).leads(); },
-                stage.setting().recovery_limit);
+    // A commit index that is inferred from messages lags, and so may rise without a new one.
+    if (stage.calibration().bypass.empty() && stage.commit(follower) > before && stage.status(follower).applied &&
+        stage.leads_term(leader, stage.term(follower)))
+      stage.calibration().bypass = "a write reached " + follower + " past the gate" + bypass_remedy;
   });
 }
 
@@ -59,15 +56,57 @@ void measure_election(Stage& stage, const std::function<void(Duration)>& report)
               });
 }
 
-void measure_transport(Stage& stage) {
+void measure_heartbeats(Stage& stage) {
+  const auto traffic = listen_to(stage, stage.setting().nodes.front(), stage.setting().nodes.back());
+  const auto has_enough = [traffic] { return traffic->requests.size() >= 5 && !traffic->replies.empty(); };
+  stage.await(has_enough, stage.patience(6), [=, &stage](bool) {
+    Calibration& known = stage.calibration();
+    known.request_size = median_of(traffic->requests);
+    known.reply_size = median_of(traffic->replies);
+    known.bypass.clear();
+    if (traffic->requests.empty())
+      known.bypass = std::string("no message of the leader passed the gate") + bypass_remedy;
+  });
+}
+
+void measure_reconnection(Stage& stage) {
   const NodeName leader = stage.setting().nodes.front(), follower = stage.setting().nodes.back();
-  const auto traffic = listen_to(stage, leader, follower);
-  stage.await([traffic] { return traffic->requests.size() >= 5; }, stage.patience(3),
-              [=, &stage](bool) {
-                if (traffic->requests.empty())
-                  return stage.miss("no message of the leader passed the gate; do the nodes use their peer addresses?");
-                stage.heartbeats() = {median_of(traffic->requests), median_of(traffic->replies)};
-                measure_reconnection(stage, leader, follower);
+  stage.calibration().knows_reconnection = true;
+  for (const NodeName& node : stage.setting().nodes) stage.filter().set_link({node, follower}, Fate::wait);
+  stage.look(leader);
+  stage.then([=, &stage] { note_bypass(stage, leader, follower); });
+  // Many a transport retries once at once, and backs off only then.
+  for (int loss = 0; loss < 2; ++loss) {
+    stage.await([=, &stage] { return stage.filter().has_waiting({leader, follower}); }, stage.elections(0.6),
+                [&stage](bool) { stage.filter().lose_waiting(); });
+  }
+  stage.then([=, &stage] {
+    const auto traffic = listen_to(stage, leader, follower);
+    const auto has_reconnected = [traffic] { return !traffic->requests.empty(); };
+    stage.await(has_reconnected, stage.elections(1), [=, &stage](bool is_in_time) {
+      if (!is_in_time && stage.status(leader).leads()) stage.filter().spare_connections();
+    });
+    stage.await([=, &stage] { return has_reconnected() || !stage.status(leader).leads(); },
+                stage.setting().recovery_limit);
+  });
+}
+
+void measure_transfer(Stage& stage) {
+  const Nodes& nodes = stage.setting().nodes;
+  const Stage::Id request = stage.start_action("transfer", nodes.front());
+  const auto has_new_term = [=, &stage, term = stage.term(nodes.front())] {
+    return std::ranges::any_of(nodes, [&](const NodeName& node) { return stage.poll(node).term > term; });
+  };
+  const auto was_refused = [=, &stage] {
+    return stage.nemesis().is_settled(request) && !stage.nemesis().has_succeeded(request);
+  };
+  stage.await([=, &stage] { return has_new_term() || stage.nemesis().is_settled(request); }, Duration::max());
+  stage.await([=] { return has_new_term() || was_refused(); }, stage.patience(1),
+              [=, &stage, began = stage.now()](bool) {
+                Calibration& known = stage.calibration();
+                if (has_new_term()) known.transfer_delay = stage.now() - began;
+                known.transfer_failure = "the action transfer changed no leader, even without a fault";
+                if (was_refused()) known.transfer_failure += ": " + stage.nemesis().refusal(request);
               });
 }
 

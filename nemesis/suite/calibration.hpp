@@ -8,8 +8,14 @@ namespace faultline::suite {
 // Holds the leader's messages, and reports the time until a new term begins. A split vote does not add to that.
 void measure_election(Stage& stage, const std::function<void(Duration)>& report);
 
-// Notes the sizes of heartbeats, and has connections spared if a lost one does not come back within an election.
-// The test is missed if no message passes the gate.
-void measure_transport(Stage& stage);
+// Notes the sizes of heartbeats and of their replies. It disturbs nothing.
+void measure_heartbeats(Stage& stage);
+
+// Breaks a follower's connections, and has connections spared if they do not come back within an election. It also
+// notes if a write reaches the follower while its messages are held.
+void measure_reconnection(Stage& stage);
+
+// Asks for a transfer without any fault. A test can rely on the action only if that begins a new term.
+void measure_transfer(Stage& stage);
 
 }  // namespace faultline::suite

@@ -4,11 +4,30 @@
 #pragma once
 
 #include <faultline/composed_episode.hpp>
+#include <optional>
 #include <set>
 
 namespace faultline::suite {
 
 class Scenario;
+
+// The kinds of findings, as far as they tell rules apart.
+enum class Harm : std::uint8_t {
+  two_leaders,
+  lost_term,
+  wrong_data,  // an anomaly of the history, or replicas that differ
+  crash,
+  lag,    // some node does not catch up, or does not serve
+  stall,  // a majority serves no write
+};
+using Harms = std::set<Harm>;
+
+// What other tests cannot do without. Each has a test of its own, whose failure blocks them.
+enum class Basic : std::uint8_t { reconnection, failover, reads, restart, power_loss, five_nodes, snapshots };
+
+// Every variant takes these two words. The first leaves the decisive step out. The second has file calls supervised, so
+// that snapshots can be seen.
+inline constexpr std::string_view control_word = "control", watched_files_word = "watched-files";
 
 struct Test {
   std::string_view name;    // "figure-8"
@@ -19,6 +38,14 @@ struct Test {
   // The most telling first. Each is a list of words that the script asks for, such as "snapshot+restart", or "plain".
   std::vector<std::string> variants;
   void (*script)(Scenario&) = nullptr;
+  Harms harms = {Harm::wrong_data, Harm::crash, Harm::lag};  // that can follow if its rule is broken
+  std::optional<Basic> proves = {};
+  // Nearly every story relies on the rule of its variant `plain`. If that fails, the same harm in another test says nothing.
+  bool is_fundamental = false;
+  std::vector<std::string_view> relies_on = {};  // the same for any variant of these tests, and for this test alone
+  bool is_general = false;  // It is about no single rule, so a test that is explains its harm better.
+  // These variants cover only a corner of the rule. They alone do not make the test pass, nor disprove a Basic.
+  std::vector<std::string_view> minor_variants = {};
 };
 
 struct Topic {
@@ -26,7 +53,11 @@ struct Topic {
   std::vector<Test> tests;
 };
 
+// The first has the basics.
 const std::vector<Topic>& topics();
+bool is_basic(std::string_view test);
+// Each test comes after those that it relies on. Failures are best fixed in this order.
+const std::vector<const Test*>& tests_in_order();
 // Bad input: there is no such test.
 Result<const Test*> find_test(std::string_view name);
 
@@ -39,6 +70,12 @@ struct Needs {
   bool compaction = false;            // an action that makes one node take a snapshot
   bool spare = false;                 // a further node
   bool learner = false;               // a member is added without a vote
+  bool working_transfer = false;      // It is tried once before the test.
+  bool reads = false;                 // they are promised to be linearizable
+  bool follower_reads = false;        // clients may send reads to a follower
+  bool patient_clients = false;       // they wait through several elections
+  std::set<Basic> basics = {};
+  std::vector<std::string_view> facts = {};  // The variant is reached only if these are seen.
 };
 
 // Derived from the steps of the script. Bad input: the script does not know a word of the variant.

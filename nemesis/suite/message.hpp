@@ -24,6 +24,7 @@ using Link = std::pair<NodeName, NodeName>;  // from, to
 // What a script wants of the gate.
 struct GateOrders {
   std::vector<std::uint64_t> pass, lose;     // the ids of waiting messages
+  std::vector<std::uint64_t> reset_senders;  // their senders see a broken connection, and the messages still wait
   std::vector<NodeName> ask;                 // these nodes' status is wanted at once
   std::optional<std::set<Link>> free_links;  // if they have changed: the links whose messages pass without waiting
 };

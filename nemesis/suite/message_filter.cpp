@@ -43,6 +43,11 @@ void MessageFilter::set_rule(Rule rule) {
   reconsider();
 }
 
+void MessageFilter::set_observer(Observer observer) {
+  observer_ = std::move(observer);
+  have_links_changed_ = true;
+}
+
 void MessageFilter::freeze() {
   have_links_changed_ = true;
   for (auto& [link, fate] : links_) {
@@ -74,11 +79,21 @@ void MessageFilter::deliver() {
   }
 }
 
+void MessageFilter::lose_kept() {
+  for (const Message& message : kept()) orders_.lose.push_back(message.id);
+  entries_.remove_if([](const Entry& entry) { return entry.fate == Fate::keep; });
+}
+
+void MessageFilter::reset_senders_of_kept() {
+  for (const Message& message : kept()) orders_.reset_senders.push_back(message.id);
+}
+
 void MessageFilter::finish() {
   for (const Entry& entry : std::exchange(entries_, {}))
     (entry.fate == Fate::lose ? orders_.lose : orders_.pass).push_back(entry.message.id);
   end_delivery();
   rule_ = {};
+  observer_ = {};
 }
 
 void MessageFilter::add(const GatedMessage& message) {
@@ -86,6 +101,12 @@ void MessageFilter::add(const GatedMessage& message) {
   const bool follows_request = !request.empty() && message.arrived - request.mapped() < election_time_ / 3;
   const bool answers = message.is_reply || (follows_request && !sees_replies());
   entries_.push_back({.message = {message, answers}, .since = message.arrived});
+}
+
+void MessageFilter::note_undeliverable(std::uint64_t id) {
+  for (Entry& entry : entries_) {
+    if (entry.message.id == id) entry.message.is_undeliverable = true;
+  }
 }
 
 std::optional<Fate> MessageFilter::decide(Entry& entry, const IsSampled& is_sampled) {
@@ -119,6 +140,7 @@ void MessageFilter::advance(Instant now, const IsSampled& is_sampled) {
       entry->fate = decide(*entry, is_sampled);
       if (entry->fate == Fate::lose && spares_connections_ && entry->message.connection != 0) entry->fate = Fate::wait;
       if (entry->fate) entry->since = now;
+      if (entry->fate && observer_) observer_(entry->message, *entry->fate);
     }
     const bool is_lost = entry->fate == Fate::lose && now - entry->since >= time_to_lose;
     if (is_lost) orders_.lose.push_back(entry->message.id);
@@ -131,7 +153,7 @@ GateOrders MessageFilter::take_orders() {
   if (std::exchange(have_links_changed_, false)) {
     std::set<Link>& free = orders_.free_links.emplace();
     for (const auto& [link, fate] : links_) {
-      if (fate == Fate::pass && !rule_.fate) free.insert(link);
+      if (fate == Fate::pass && !rule_.fate && !observer_) free.insert(link);
     }
   }
   return std::exchange(orders_, {});

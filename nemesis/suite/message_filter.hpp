@@ -20,8 +20,9 @@ enum class Fate : std::uint8_t {
 };
 
 struct Message : GatedMessage {
-  bool answers = false;    // it is a reply; where those cannot be told, it closely follows a request
-  bool is_unseen = false;  // the rule looks at the sender, whose status did not come in time
+  bool answers = false;           // it is a reply; where those cannot be told, it closely follows a request
+  bool is_unseen = false;         // the rule looks at the sender, whose status did not come in time
+  bool is_undeliverable = false;  // its receiver has closed the connection meanwhile
 };
 
 struct Rule {
@@ -42,6 +43,9 @@ class MessageFilter {
   void cut_all();
   void set_link(const Link& link, Fate fate);
   void set_rule(Rule rule);
+  // The observer sees each message when it gets a fate, also on the links that pass. An empty one ends that.
+  using Observer = std::function<void(const Message&, Fate)>;
+  void set_observer(Observer observer);
   // The links that pass now wait, and there is no rule.
   void freeze();
 
@@ -51,13 +55,18 @@ class MessageFilter {
   // The kept messages pass, and until end_delivery() so does the rest of what their connections carry that way.
   void deliver();
   void end_delivery() { delivering_.clear(); }
+  void lose_kept();
+  // The senders of the kept messages see their connections break, so that they send again on new ones.
+  void reset_senders_of_kept();
   // Settles every message, before the gate opens: those that were to be lost are, and the others pass.
   void finish();
 
   void add(const GatedMessage& message);
+  void note_undeliverable(std::uint64_t id);
   void advance(Instant now, const IsSampled& is_sampled);
   GateOrders take_orders();
 
+  [[nodiscard]] Fate fate_of(const Link& link) const;
   [[nodiscard]] bool has_waiting(const Link& link) const;
   [[nodiscard]] std::vector<Message> kept() const;
   // Whether so many messages are replies that any other can be taken for a request.
@@ -70,7 +79,6 @@ class MessageFilter {
     Instant since = {};  // it has had this fate, or none
   };
 
-  [[nodiscard]] Fate fate_of(const Link& link) const;
   std::optional<Fate> decide(Entry& entry, const IsSampled& is_sampled);
   void reconsider();
   void pass(const Message& message);
@@ -80,6 +88,7 @@ class MessageFilter {
   bool spares_connections_ = false, have_links_changed_ = false;
   std::map<Link, Fate> links_;  // a link that is missing loses
   Rule rule_;
+  Observer observer_;
   std::list<Entry> entries_;                                 // in the order of arrival; the gate bounds their number
   std::set<std::pair<std::uint64_t, NodeName>> delivering_;  // connections, each with its sender
   std::map<Link, Instant> unanswered_;                       // the last message that passed

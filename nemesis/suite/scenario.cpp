@@ -19,6 +19,8 @@ Nodes names_of(const Group& group) {
 Scenario::Scenario(std::string_view variant)
     : words_(faultline::split(variant, '+')), unused_(words_.begin(), words_.end()) {
   unused_.erase("plain");
+  is_control_ = has(control_word);
+  if (has(watched_files_word)) needs_.groups.insert("disk");
 }
 
 bool Scenario::has(std::string_view word) {
@@ -40,9 +42,16 @@ int Scenario::number(std::string_view word, int otherwise) {
   return otherwise;
 }
 
+bool Scenario::decisive(Fact fact) {
+  if (std::ranges::count(needs_.facts, text_of(fact)) == 0) needs_.facts.push_back(text_of(fact));
+  add([fact](Stage& stage) { stage.begin_decisive_step(fact); });
+  return !is_control_;
+}
+
 void Scenario::cast(const Group& nodes) {
   nodes_ = nodes;
   needs_.nodes = nodes.size();
+  if (nodes.size() == 5) needs_.basics.insert(Basic::five_nodes);
   add([nodes](Stage& stage) {
     const Nodes& names = stage.setting().nodes;
     if (names.size() != nodes.size()) return stage.rule_out(fmt::format("it needs {} nodes", nodes.size()));
@@ -69,9 +78,14 @@ void Scenario::wait(double elections) {
 }
 
 void Scenario::play(Stage& stage) const {
-  if (needs_.commit_index && !stage.sees_positions())
-    return stage.then([&stage] { stage.rule_out("the status has no commit index"); });
+  stage.then([&stage, needs = needs_, is_control = is_control_] {
+    const Calibration& known = stage.calibration();
+    if (known.request_size == 0) return stage.miss(known.bypass);
+    if (needs.commit_index && !stage.sees_positions()) return stage.rule_out("the status has no commit index");
+    if (needs.working_transfer && !known.transfer_delay && !is_control) stage.miss(known.transfer_failure);
+  });
   for (const Step& step : steps_) stage.then([step, &stage] { step(stage); });
+  stage.then([&stage, is_control = is_control_] { stage.conclude_by_facts(is_control); });
 }
 
 }  // namespace faultline::suite

@@ -11,6 +11,7 @@
 #include <memory>
 
 #include "catalogue.hpp"
+#include "facts.hpp"
 
 namespace faultline::suite {
 
@@ -36,6 +37,13 @@ class Scenario {
   bool has(std::string_view word);
   // 12 of "backlog-12".
   int number(std::string_view word, int otherwise = 0);
+
+  // --- the decisive step ---
+  // The steps that follow put the rule to the test. The variant is reached only if one of them sees the fact, and
+  // earlier harm is not this rule's. Returns false in a control, for which the script leaves those steps out.
+  bool decisive(Fact fact);
+  // The script needs no measurement that would disturb the cluster before it.
+  void skip_calibration() { needs_.basics.erase(Basic::reconnection); }
 
   // --- the nodes ---
   // The leader and the nodes that follow it by name, all level. Every script begins with this.
@@ -63,6 +71,10 @@ class Scenario {
   void pass_replies(const Node& from, const Node& to);
   // The messages that are held now never arrive.
   void lose_held();
+  // Waits for a held message between the two, and loses it with its connection.
+  void break_connections(const Node& a, const Node& b);
+  // The leader's heartbeats pass, which keeps it in office, and its entries are held.
+  void withhold_entries(const Node& leader);
   // After these two, the group's messages are held.
   void talk_for(int messages, const Group& group);
   void talk_until_commit(const Node& leader, const Node& follower);
@@ -83,49 +95,96 @@ class Scenario {
   void hold_after(int messages, const Exchange& exchange);
   // Keeps the messages that the senders have waiting or send next, and holds the later ones.
   void keep_next(const Group& senders, const Node& receiver);
-  // The two commit a write while a message between them is kept. On a single connection the variant does not apply.
+  // The two commit writes while a message between them is kept. If its sender waits for it, that side is reset.
   void overtake(const Node& leader, const Node& follower);
+  // The two commit a write, and the follower does not learn of the commit. It overtakes a kept message too.
+  void commit_unannounced(const Node& leader, const Node& follower);
+  // This is a decisive step: the kept messages arrive. In a control they are lost.
   void deliver();
+  void lose_kept();
+  // The kept messages arrive, if they still can.
+  void release_kept();
 
-  // --- steps/elections.cpp ---
+  // --- steps/elections.cpp and steps/votes.cpp ---
   // Only the group talks. Returns its new leader, whose first messages are held.
   Node elect(const Group& group);
   // The same, if the candidate wins.
   void elect(const Node& candidate, const Group& voters);
+  // The links stay as they are. Returns the group's new leader.
+  Node await_leader(const Group& group);
   // For a while only the candidate's requests and their answers arrive. It may win or lose.
   void campaign(const Node& candidate, const Node& voter);
-  // Both are candidates in one term, and their requests to the voter are held.
+  // Both are candidates in one term, and their requests to the voter are held. The two may swap their parts, so that
+  // `second` has asked last. It then still waits for its answer if `first` does.
   void await_rivals(const Node& first, const Node& second, const Node& voter);
   // The candidate's held request and its answer pass. Other held messages stay held.
   void win_vote(const Node& candidate, const Node& voter, int messages_as_leader);
+  // The candidate asks for the term that another node has just won with this voter. Nothing can teach it that term first.
+  void request_second_vote(const Node& candidate, const Node& voter, bool has_pre_vote = false);
+  // The node is cut off, and times out until it is about to begin the term that was last won.
+  void approach_won_term(const Node& node);
+  // The voter's answer to the candidate's next pre-vote is kept. Other held messages stay held.
+  void keep_pre_vote(const Node& candidate, const Node& voter);
   // One of the two asks the other, whose answer is kept. Returns the candidate.
   Node keep_vote(const Node& a, const Node& b, bool is_pre_vote);
+  // As deliver(), while the candidate is in its next election.
+  void deliver_vote(const Node& candidate);
   // On the links that are open, one of the candidates raises its term. Returns it; its requests are held.
   Node await_candidate(const Group& candidates);
   // The links stay as they are, but no message of a later term reaches the leader. Ends early if another node wins.
   void hide_later_terms(const Node& leader, double elections);
+  // The old leader hears of its successor before any of its own messages can arrive.
+  void depose(const Node& old);
+  // The leader reaches a node of a later term, of whose messages only the replies arrive.
+  void answer_with_later_term(const Node& node, const Node& leader);
+  // The links stay as they are, while these nodes try to elect a leader. If they do, it is sent a write.
+  void let_campaign(const Group& minority);
 
   // --- steps/requests.cpp: clients ---
   // Waits until they are acknowledged.
   void write(const Node& node, int count = 1);
-  // The leader takes them, and nothing waits for the answers.
+  // The leader takes them, and nothing waits for the answers. Only an acknowledgement counts, and only until hang_up().
   void offer(const Node& leader, int count = 1);
-  // The same for a node that may no longer lead.
+  // The same, but every answer counts, however late.
+  void offer_and_wait(const Node& leader, int count = 1);
+  // Sees whether the clients of the last offer have outlasted their leader's term.
+  void check_clients_wait(const Node& deposed);
+  // What a deposed leader tells its waiting clients is another rule's matter. carry_on() implies this.
+  void hang_up();
+  // As offer(), for a node that may no longer lead.
   void try_write(const Node& node, int count = 1);
   // The same for a follower. If it refuses, the variant does not apply.
   void forward(const Node& follower);
+  // Makes a second copy of the last write visible.
+  void overwrite(const Node& leader);
   // Small batches in quick succession, so that several requests are in flight. Nothing waits for the answers.
   void write_steadily(const Node& node, double elections);
   // Waits until the node has answered its writes and all member changes have ended, or their clients have given up.
   void await_answers(const Node& node);
+  // Waits for the answers to its writes, but no longer than this.
+  void let_answer(const Node& node, double elections);
   // Reads the last write, and does not wait for the answer.
   void read(const Node& node);
+  void read_at_follower(const Node& follower);
   // The group alone commits a write, and so overwrites whatever was wrongly taken for committed. Returns its leader.
   Node carry_on(const Group& group);
-  // Writes until the leader, and the followers that are named, have dropped the entries that an absent node lacks.
-  void outgrow(const Node& leader, const Group& followers);
+  // The others replace the leader if it has acknowledged the last offer. Otherwise its log prevails.
+  void replace_if_acknowledged(const Node& leader, const Group& others);
+  // Without a digest, a node's state may show only while it leads. So it is elected and read, and then replaced.
+  void expose(const Node& node);
   // Opens the gate for good, and cuts the node off by an ordinary partition. The others owe a write in time.
   void require_progress_without(const Node& node);
+
+  // --- steps/load.cpp: the clients of the basics ---
+  // Every node that claims to lead is sent several writes at a time. With `reads`, all nodes are read too.
+  void load(double elections, bool reads = false);
+  // Concurrent writes and reads of one key. Each reader is also asked as soon as the writes are acknowledged.
+  void race_reads(const Node& leader, const Group& readers);
+
+  // --- steps/snapshots.cpp ---
+  void compact(const Node& node);
+  // Writes until the leader and the third node have dropped the entries that the absent one lacks.
+  void outgrow(const Node& leader, const Node& absent);
 
   // --- steps/nodes.cpp: processes and disks ---
   void kill(const Node& node);
@@ -136,19 +195,28 @@ class Scenario {
   // Ends any of these four.
   void start(const Node& node);
   void restart(const Node& node);
-  void compact(const Node& node);
+  void restart_all(bool cuts_power);
   // What a node knows must outlast the words `compact`, `restart` and `power` of the variant.
   void age(const Node& node);
-  // While the steps last, the node's writes to its disk fail.
-  void fail_disk(const Node& node, const std::function<void()>& steps);
+  // This is a decisive step: while the steps last, the node's writes fail, to all files or to one of `[hunt] files`.
+  void fail_disk(const Node& node, const std::function<void()>& steps, bool fails_all_files = true);
   // Each of their file calls takes so long, until the test ends.
   void slow_disks(const Group& group, double elections);
 
   // --- steps/administration.cpp ---
-  // These three send one request, and do not wait for its answer. The system may refuse it.
+  // Sends the request, and does not wait.
   void transfer(const Node& leader);
+  // Waits until that request has arrived.
+  void await_transfer(const Node& leader);
+  // Asks for a transfer, and keeps the leader's first message that is unlike its heartbeats. Returns its receiver.
+  Node keep_transfer_order(const Node& leader);
+  // Waits, and sees whether the leader is still in the term in which it was asked to hand over.
+  void outlast_transfer(const Node& leader, double elections);
+  // These two wait until the request has arrived. The system must take the first change of a test, and may refuse others.
   void request_removal(const Node& node, const Node& leader);
   void request_addition(const Node& leader);
+  // The harm of this story shows only in the members that the status lists.
+  void compare_members();
   // The spare node joins, and catches up.
   Node add_voter();
   Node add_learner();
@@ -171,7 +239,8 @@ class Scenario {
 
   std::vector<std::string> words_;
   std::set<std::string> unused_;
-  Needs needs_{.groups = {"partition"}};
+  Needs needs_{.groups = {"partition"}, .basics = {Basic::reconnection}};
+  bool is_control_ = false;
   Group nodes_;
   std::vector<Step> steps_;
 };

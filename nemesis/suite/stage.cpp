@@ -55,6 +55,7 @@ void Stage::release_gate() {
 
 void Stage::end() {
   clients().give_up();
+  clients().hang_up();
   release_gate();
   for (const Id id : state_.faults) nemesis().stop(id);
 }
@@ -88,6 +89,67 @@ void Stage::miss(std::string step) { conclude({Reach::missed, std::move(step)});
 
 void Stage::rule_out(std::string reason) { conclude({Reach::inapplicable, std::move(reason)}); }
 
+void Stage::doubt(std::string reason) {
+  if (state_.doubt.empty()) state_.doubt = std::move(reason);
+}
+
+void Stage::begin_decisive_step(Fact fact) {
+  if (state_.facts.empty()) parts_.notes.push_back(composed::test_phase_note(composed::TestPhase::decisive));
+  state_.facts.try_emplace(fact, false);
+}
+
+void Stage::see(Fact fact) {
+  if (state_.facts.contains(fact)) state_.facts[fact] = true;
+}
+
+void Stage::conclude_by_facts(bool is_control) {
+  if (is_control) return conclude({Reach::reached});
+  FL_ASSERT(!state_.facts.empty());
+  for (const auto& check : state_.last_checks) check();
+  for (const auto& [fact, was_seen] : state_.facts) {
+    if (was_seen) continue;
+    if (state_.obstacles.contains(fact)) doubt(state_.obstacles.at(fact));
+    doubt(fmt::format("it was not seen that {}", text_of(fact)));
+  }
+  doubt(calibration_.bypass);
+  conclude({state_.doubt.empty() ? Reach::reached : Reach::missed, state_.doubt});
+}
+
+// Under the gate nothing is owed, because its rules may be what keeps the group from working.
+void Stage::miss_or_stall(const Nodes& group, const std::string& step) {
+  const bool is_majority = 2 * group.size() > setting_.nodes.size() && state_.member_changes.empty();
+  const bool has_absentee =
+      std::ranges::any_of(group, [this](const NodeName& node) { return state_.absences.contains(node); });
+  // The audit judges a whole cluster.
+  if (!is_majority || has_absentee || group.size() >= setting_.nodes.size()) return miss(step);
+  tell(step + ".");
+  demand_progress(group, [this, step](bool) { miss(step); });
+}
+
+// The run's ServiceWatch knows what is owed under a partition, and makes the finding.
+void Stage::demand_progress(const Nodes& majority, const composed::Script::Outcome& next) {
+  clients().give_up();
+  clients().hang_up();
+  for (const NodeName& node : setting_.nodes) {
+    if (std::ranges::count(majority, node) == 0) state_.partitioned.insert(node);
+  }
+  const Nodes others(state_.partitioned.begin(), state_.partitioned.end());
+  inject({.kind = "partition", .nodes = {}, .grudge = isolate(setting_.nodes, others), .parameters = {}});
+  then([this] {
+    filter_.lose_waiting();
+    release_gate();
+    await_fault(state_.gate);
+  });
+  then([=, this] {
+    tell(fmt::format("{} can talk freely, without {}.", listed(majority), listed(others)));
+    const std::uint64_t key = state_.keys.emplace_back(clients().fresh_key());
+    clients().send({.kind = composed::ClientRequest::Kind::put, .key = key, .stays = true});
+    const service::Duty& duty = parts_.watch.duty();
+    const Duration owed_within = std::max(duty.grace_until - now_, Duration()) + duty.limit + service::time_for_proof;
+    await([this] { return clients().is_done(); }, duty.is_promised ? owed_within : patience(8), next);
+  });
+}
+
 void Stage::tell(const std::string& sentence) { parts_.notes.push_back(composed::test_step_note(sentence)); }
 
 void Stage::connect(const Nodes& group) {
@@ -107,6 +169,15 @@ void Stage::connect_all() {
   connect_only(all);
 }
 
+Nodes Stage::connected_to(const NodeName& node) const {
+  Nodes group = setting_.nodes;
+  std::erase_if(group, [&](const NodeName& other) {
+    const bool is_open = filter_.fate_of({node, other}) == Fate::pass && filter_.fate_of({other, node}) == Fate::pass;
+    return other != node && (!is_open || state_.absences.contains(other));
+  });
+  return group;
+}
+
 // The world bounds each of its steps.
 void Stage::await_fault(Id id) {
   await([this, id] { return nemesis().is_settled(id); }, Duration::max());
@@ -117,8 +188,7 @@ Stage::Id Stage::inject(const Fault& fault) {
   await_fault(id);
   then([this, id, kind = fault.kind] {
     if (nemesis().has_succeeded(id)) return;
-    const Value& error = nemesis().error(id);
-    std::string reason = error.is_string() ? std::string(error.as_text()) : "it was refused";
+    std::string reason = nemesis().refusal(id);
     if (const std::size_t remedy = reason.find("\n "); remedy != std::string::npos) reason.replace(remedy, 2, ";");
     miss(fmt::format("the fault '{}' could not be injected: {}", kind, reason));
   });
@@ -129,17 +199,42 @@ Stage::Id Stage::start_action(const std::string& name, const NodeName& node) {
   return nemesis().start(composed::fault_on({node}, "action", {{"name", name}}), Duration());
 }
 
-// Each write that stays indeterminate doubles the states that a check must keep for its key.
-void Stage::send_writes(const NodeName& node, int count, composed::ClientRequest::Effort effort) {
-  constexpr int most_per_key = 3, most_audited = 6;
+// Each write that stays indeterminate doubles the states that a check must keep for its key. Without appends, one write
+// of a key hides the loss of another, so the writes that are audited get a key each.
+std::shared_ptr<composed::Receipt> Stage::send_writes(const NodeName& node, int count,
+                                                      composed::ClientRequest::Effort effort,
+                                                      composed::ClientRequest::Counts counts) {
+  constexpr int most_per_key = 3, most_audited = 12;
+  using Request = composed::ClientRequest;
+  // Retries of refused writes would leave too many that are indeterminate.
+  if (effort == Request::Effort::until_ok) counts = Request::Counts::any_answer;
+  auto receipt = std::make_shared<composed::Receipt>();
   std::uint64_t key = 0;
   for (int n = 0; n < count; ++n) {
-    if (n % most_per_key == 0) {
+    if (n % most_per_key == 0 || (n < most_audited && !clients().has_appends())) {
       key = clients().fresh_key();
       if (n < most_audited || n + most_per_key >= count) state_.keys.push_back(key);
     }
-    clients().send({composed::ClientRequest::Kind::append, key, node, effort});
+    clients().send({.kind = Request::Kind::append,
+                    .key = key,
+                    .node = node,
+                    .effort = effort,
+                    .receipt = receipt,
+                    .stays = true,
+                    .counts = counts});
   }
+  return receipt;
+}
+
+bool Stage::has_payload(const Message& message, bool is_of_leader) const {
+  constexpr std::size_t least_payload = 14;  // The numbers in a heartbeat grow by a few digits.
+  return message.size >= (is_of_leader ? calibration_.request_size : calibration_.reply_size) + least_payload;
+}
+
+NodeName Stage::leader_of(const Nodes& group) const {
+  const auto rank = [&](const NodeName& node) { return std::pair(term(node), status(node).leads()); };
+  const NodeName newest = std::ranges::max(group, {}, rank);
+  return status(newest).leads() ? newest : NodeName();
 }
 
 const NodeStatus& Stage::status(const NodeName& node) const {

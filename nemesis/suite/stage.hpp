@@ -1,17 +1,20 @@
 // Stage: what the steps of a test act on. The Player owns one, and lends it its nemesis, its clients and its views.
 //
 // A step does what can be done at once, and adds its waits here. A wait that ends in vain misses the test, and the
-// remaining steps are dropped. The stage finds nothing itself: the player's audits follow. Pure; one thread.
+// remaining steps are dropped. A test is reached only if it ends with its decisive facts seen. The stage finds nothing
+// itself: the player's audits follow. Pure; one thread.
 #pragma once
 
 #include <faultline/nemesis.hpp>
 #include <faultline/node_view.hpp>
 
+#include "facts.hpp"
 #include "message_filter.hpp"
 #include "nemesis/episodes/situations.hpp"
 #include "nemesis/player/episode_clients.hpp"
 #include "nemesis/player/nemesis_calls.hpp"
 #include "nemesis/player/script.hpp"
+#include "workloads/service/service_watch.hpp"
 
 namespace faultline::suite {
 
@@ -21,6 +24,7 @@ struct PlayerParts {
   composed::EpisodeClients& clients;
   const std::map<NodeName, NodeView>& views;
   std::vector<Event>& notes;
+  const service::ServiceWatch& watch;
 };
 
 // One play of a test.
@@ -33,6 +37,7 @@ struct Setting {
   std::vector<std::uint64_t> filler_keys = {};
   std::uint64_t deleted_key = 0, overwritten_key = 0;  // both have a value
   bool is_spare_free = false, sees_positions = false, do_followers_write = false;
+  bool sees_digests = false, sees_members = false;
   bool takes_snapshots_often = false;  // see PlayerOptions
 };
 
@@ -40,20 +45,33 @@ struct Setting {
 struct TestState {
   using Id = composed::NemesisCalls::Id;
   Id gate = 0;
-  std::vector<Id> faults;                         // they end with the test
-  std::vector<Id> member_changes;                 // they are undone after the audit
-  std::map<NodeName, Id> absences;                // the kill or pause of a node
-  std::set<NodeName> doubtful;                    // their removal was requested
-  std::set<NodeName> partitioned;                 // clients avoid them
-  bool has_voter = false, has_learner = false;    // the spare node
-  std::vector<std::uint64_t> keys;                // that were written; the last is the one that steps read
-  std::map<NodeName, std::int64_t> commit_marks;  // a leader's commit index when it won, or last took a write
-  composed::TestResult result = {composed::TestResult::Reach::reached};
+  std::vector<Id> faults;                              // they end with the test
+  std::vector<Id> member_changes;                      // they are undone after the audit
+  std::map<NodeName, Id> absences;                     // the kill or pause of a node
+  std::set<NodeName> doubtful;                         // their removal was requested
+  std::set<NodeName> partitioned;                      // clients avoid them
+  bool has_voter = false, has_learner = false;         // the spare node
+  std::vector<std::uint64_t> keys;                     // that were written; the last is the one that steps read
+  std::map<NodeName, std::int64_t> commit_marks;       // a leader's commit index when it won, or last took a write
+  std::shared_ptr<composed::Receipt> waiting_clients;  // of the last writes that a leader was offered
+  Id transfer = 0;                                     // the last request for one
+  std::int64_t transfer_term = 0;
+  std::optional<Duration> change_delay;  // from the request for a member change to its entry
+  bool has_failing_disk = false, has_reset_sender = false;
+  std::vector<std::function<void()>> last_checks;  // They run after the last step, and may raise a doubt.
+  std::map<Fact, bool> facts;             // of the decisive steps that have begun, and whether each was seen since
+  std::map<Fact, std::string> obstacles;  // why a fact was not seen, if a step knows
+  std::string doubt;
+  composed::TestResult result;
 };
 
-// The usual sizes of the messages of an idle cluster.
-struct Heartbeats {
-  std::size_t request = 0, reply = 0;
+// What calibration.hpp has measured on this cluster.
+struct Calibration {
+  std::size_t request_size = 0, reply_size = 0;  // of the usual messages of an idle cluster
+  bool knows_reconnection = false;
+  std::string bypass;                      // Not empty: how it shows that the nodes talk past the gate.
+  std::optional<Duration> transfer_delay;  // from the request to the new term
+  std::string transfer_failure;
 };
 
 class Stage {
@@ -75,7 +93,7 @@ class Stage {
   // --- for the steps ---
   MessageFilter& filter() { return filter_; }
   TestState& state() { return state_; }
-  Heartbeats& heartbeats() { return heartbeats_; }
+  Calibration& calibration() { return calibration_; }
   [[nodiscard]] composed::NemesisCalls& nemesis() const { return parts_.nemesis; }
   [[nodiscard]] composed::EpisodeClients& clients() const { return parts_.clients; }
   [[nodiscard]] const Setting& setting() const { return setting_; }
@@ -91,6 +109,16 @@ class Stage {
   void require(Condition holds, Duration limit, std::string otherwise);
   void miss(std::string step);
   void rule_out(std::string reason);
+  // The test cannot be reached any more. It continues, since it may still show harm.
+  void doubt(std::string reason);
+  void begin_decisive_step(Fact fact);
+  void see(Fact fact);
+  // The only way in which a test is reached. A control only has to get this far.
+  void conclude_by_facts(bool is_control);
+  // The group has not done what a step awaited. That misses the test, and is a finding if it is a majority that stays stuck.
+  void miss_or_stall(const Nodes& group, const std::string& step);
+  // Opens the gate for good, and cuts the other nodes off by an ordinary partition. The majority then owes a write in time.
+  void demand_progress(const Nodes& majority, const composed::Script::Outcome& next);
   // Adds a sentence to the steps that a report shows.
   void tell(const std::string& sentence);
 
@@ -98,6 +126,8 @@ class Stage {
   void connect(const Nodes& group);
   void connect_only(const Nodes& group);
   void connect_all();
+  // The node and the running ones that it can talk with.
+  [[nodiscard]] Nodes connected_to(const NodeName& node) const;
   void release_gate();
   // Waits for the fault's start, and misses the test if that fails.
   Id inject(const Fault& fault);
@@ -105,7 +135,17 @@ class Stage {
   // Does not wait.
   Id start_action(const std::string& name, const NodeName& node);
   // Appends to keys that no other step writes, so that no later write hides a loss.
-  void send_writes(const NodeName& node, int count, composed::ClientRequest::Effort effort);
+  // Unless `counts` says otherwise, only an acknowledgement of such a write is recorded.
+  std::shared_ptr<composed::Receipt> send_writes(
+      const NodeName& node, int count, composed::ClientRequest::Effort effort,
+      composed::ClientRequest::Counts counts = composed::ClientRequest::Counts::acknowledgement);
+  // Whether a message of a leader, or of a follower, is larger than those of an idle cluster.
+  [[nodiscard]] bool has_payload(const Message& message, bool is_of_leader = true) const;
+  [[nodiscard]] bool leads_term(const NodeName& node, std::int64_t wanted) const {
+    return status(node).leads() && term(node) == wanted;
+  }
+  // Empty unless a node of the group leads in a term that none of them has left.
+  [[nodiscard]] NodeName leader_of(const Nodes& group) const;
 
   // The last sample; an empty one of a node that is down.
   [[nodiscard]] const NodeStatus& status(const NodeName& node) const;
@@ -134,7 +174,7 @@ class Stage {
   PlayerParts parts_;
   Setting setting_;
   TestState state_;
-  Heartbeats heartbeats_;
+  Calibration calibration_;
   composed::Script script_;
   MessageFilter filter_;
   Instant now_ = {};

@@ -1,5 +1,6 @@
-// The suite's page: the list of tests, and beside it the failures, or the test that the reader has chosen.
+// The suite's page: the problems, the list of tests, and beside it the first problem or the test that the reader has chosen.
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "html/html_parts.hpp"
 #include "html/style_sheet.hpp"
@@ -19,12 +20,16 @@ constexpr const char* suite_rules = R"css(
 .suite nav a.bad{background:var(--bad-fill);font-weight:650}
 .suite b{color:var(--tone)}
 .suite small{color:var(--soft);font-weight:400;white-space:nowrap}
-.suite article{display:none;margin:16px 0 36px;scroll-margin-top:100vh}
+.suite article{display:none;margin:16px 0 36px;scroll-margin-top:16px}
 .suite article:target,.suite main:not(:has(:target)) article.shown{display:block}
 .suite article>h2{font-size:19px;line-height:1.35;color:var(--text)}
 .suite article>p,.suite .commands{margin:8px 0}
 .suite .story{margin:12px 0}
 .suite .story li:last-child{color:var(--bad)}
+.problems{margin:14px 0;padding-left:28px}
+.problems li{margin:8px 0;overflow-wrap:anywhere}
+.problems a{font-weight:650;color:var(--tone)}
+.problems p{margin:0}
 @media (max-width:900px){.suite{display:flex;flex-direction:column-reverse}}
 )css";
 
@@ -32,10 +37,24 @@ std::pair<std::string, std::string> suite_headline_and_tone(const SuiteReport& r
   const std::string applying = counted(report.tests.size() - report.count(SuiteState::inapplicable), "test");
   switch (report.exit_code()) {
     case 0: return {fmt::format("✓ {} of {} passed", report.count(SuiteState::passed), applying), "good"};
-    case 1: return {fmt::format("✗ {} of {} failed", report.count(SuiteState::failed), applying), "bad"};
+    case 1: return {"✗ " + report.problems_text(), "bad"};
     case 2: return {"? Too little was tested", "unknown"};
     default: return {"! The suite did not finish", "broken"};
   }
+}
+
+void write_problem_list(HtmlWriter& html, const SuiteReport& report) {
+  if (report.problems.empty()) return;
+  html.open("ol", {{"class", "problems"}, {"aria-label", "Problems"}});
+  for (const SuiteProblem& problem : report.problems) {
+    html.open("li", {{"class", problem.is_known ? "unknown" : "bad"}});
+    html.element("a", {{"href", "#" + problem.id}}, fmt::format("✗ {}", report.title_of(problem)));
+    if (problem.is_known) html.text(" · known");
+    if (const auto blocked = report.tests_blocked_by(problem); !blocked.empty())
+      html.text(" · blocks " + counted(blocked.size(), "test"));
+    html.value_element("p", {}, spoken(problem.sentence)).close("li");
+  }
+  html.close("ol");
 }
 
 void write_test_list(HtmlWriter& html, const SuiteReport& report) {
@@ -46,13 +65,14 @@ void write_test_list(HtmlWriter& html, const SuiteReport& report) {
     const SuiteStateWords& words = words_of(test.state());
     html.open("a", {{"href", fmt::format("#{}", test.name)}, {"class", std::string(words.tone)}});
     html.element("b", {{"title", std::string(words.text)}}, words.glyph).open("span").text(test.title).text(" ");
-    if (test.state() != SuiteState::failed) html.element("small", {}, test.failure ? "known" : test.note());
+    if (test.state() != SuiteState::failed)
+      html.element("small", {}, test.state() == SuiteState::known ? "known" : test.note());
     html.close("span").close("a").line_break();
   }
   html.close("nav");
 }
 
-void write_test_steps(HtmlWriter& html, const SuiteFailure& failure) {
+void write_test_steps(HtmlWriter& html, const SuiteProblem& failure) {
   const std::vector<FindingAccount::Step>& steps = failure.account.steps;
   if (steps.size() < 2) return;
   html.open("figure", {{"class", "wide"}});
@@ -64,38 +84,54 @@ void write_test_steps(HtmlWriter& html, const SuiteFailure& failure) {
   html.close("ol");
 }
 
-void write_test_failure(HtmlWriter& html, const SuiteFailure& failure) {
+void write_test_failure(HtmlWriter& html, const SuiteProblem& failure) {
   write_test_steps(html, failure);
   html.open("ul", {{"class", "commands"}}).open("li");
   html.value_element("code", {{"class", "cmd"}}, harmless(failure.command)).close("li").close("ul");
-  html.open("p").text(failure.rate_text()).text(" ");
+  html.open("p").text(failure.evidence()).text(" ");
   html.element("a", {{"href", failure.directory + "/report.html"}}, "The run's page");
   html.text(" has the evidence, and the logs of the nodes.").close("p");
 }
 
 void write_variant_rows(HtmlWriter& html, const SuiteTest& test, bool only_gaps) {
   for (const SuiteVariant& variant : test.variants) {
-    if (only_gaps && variant.detail.empty()) continue;
+    if (only_gaps && (variant.detail.empty() || !variant.blocked_by.empty())) continue;
     const SuiteStateWords& words = words_of(variant.state);
     html.open("tr", {{"class", std::string(words.tone)}});
     html.element("td", {{"class", "mono"}}, fmt::format("{}:{}", test.name, variant.name));
     html.open("td", {{"class", "word"}}).element("b", {}, words.glyph).text(" ").text(words.text).close("td");
-    html.value_element("td", {}, spoken(variant.detail)).close("tr");
+    const bool lists_facts = variant.state == SuiteState::passed && variant.detail.empty();
+    html.value_element("td", {},
+                       lists_facts ? fmt::format("Seen: {}.", fmt::join(variant.facts, "; ")) : spoken(variant.detail))
+        .close("tr");
   }
 }
 
-void write_test(HtmlWriter& html, const SuiteReport& report, const SuiteTest& test) {
-  const bool shows_finding = test.failure && report.best_test_of(test.failure->finding) == &test;
-  html.open("article", {{"id", std::string(test.name)}, {"class", shows_finding ? "shown" : ""}});
-  if (test.failure) {
-    html.value_element("h2", {}, spoken(test.failure->sentence));
-    const std::string rule =
-        fmt::format("The test is about this rule: {} ({}). {} {}", test.title, test.source, test.story, test.advice);
-    html.element("p", {}, test.failure->advice.empty() ? rule : test.failure->advice);
-    write_test_failure(html, *test.failure);
-  } else {
-    html.element("h2", {}, test.title).element("p", {}, fmt::format("{} {}.", test.story, test.source));
+void write_problem(HtmlWriter& html, const SuiteReport& report, const SuiteProblem& problem) {
+  const SuiteTest* test = report.test_of(problem);
+  html.open("article", {{"id", problem.id}, {"class", &problem == &report.problems.front() ? "shown" : ""}});
+  html.value_element("h2", {}, spoken(problem.sentence));
+  if (test != nullptr)
+    html.element(
+        "p", {},
+        fmt::format("It breaks this rule: {} ({}). {} {}", test->title, test->source, test->story, test->advice));
+  write_test_failure(html, problem);
+  if (test != nullptr) {
+    write_variant_rows(html.open("table"), *test, false);
+    html.close("table");
   }
+  html.close("article").line_break();
+}
+
+void write_test(HtmlWriter& html, const SuiteTest& test) {
+  html.open("article", {{"id", std::string(test.name)}});
+  html.element("h2", {}, test.title).element("p", {}, fmt::format("{} {}.", test.story, test.source));
+  if (const std::string& blocker = test.leading_variant().blocked_by; !blocker.empty())
+    html.open("p")
+        .text("This test can tell nothing until ")
+        .element("a", {{"href", "#" + blocker}}, blocker)
+        .text(" is fixed.")
+        .close("p");
   write_variant_rows(html.open("table"), test, false);
   html.close("table").close("article").line_break();
 }
@@ -105,7 +141,7 @@ void write_suite_summary(HtmlWriter& html, const SuiteReport& report) {
   if (const std::string reason = why_no_pass(report); !reason.empty())
     html.value_element("p", {{"class", "caveat"}}, "This is no pass: " + reason + ".");
   html.element("p", {},
-               "A test passes if its situation was seen, and no harm followed. Choose one to see what it does.");
+               "A test passes if its decisive fact was seen, and no harm followed. Choose one to see what it does.");
   for (const CampaignFinding& finding : report.findings) {
     html.open("p").element("a", {{"href", finding.page}}, "Finding " + finding.id);
     html.text(finding.state == FindingState::known ? ", known: " : ": ").value(spoken(finding.cause)).close("p");
@@ -125,11 +161,17 @@ std::string render_suite_html(const SuiteReport& report) {
                     campaign_script()});
   html.open("body").open("div", {{"class", "page"}});
   html.open("header", {{"class", "verdict " + colour}}).element("h1", {}, title);
-  html.value_element("p", {}, fmt::format("{} · {:.0f} s", outside(report.system), report.seconds)).close("header");
+  html.value_element("p", {},
+                     fmt::format("{} · {} · {:.0f} s", outside(report.system), report.counts_text(), report.seconds))
+      .close("header");
+  write_problem_list(html, report);
   html.open("div", {{"class", "suite"}});
   write_test_list(html, report);
   html.open("main");
-  for (const SuiteTest& test : report.tests) write_test(html, report, test);
+  for (const SuiteProblem& problem : report.problems) write_problem(html, report, problem);
+  for (const SuiteTest& test : report.tests) {
+    if (report.problem_of(test) == nullptr) write_test(html, test);
+  }
   write_suite_summary(html, report);
   html.close("main").close("div").close("div").script(campaign_script()).close("body").close("html").line_break();
   return html.take();

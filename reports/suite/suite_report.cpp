@@ -23,46 +23,85 @@ const SuiteStateWords& words_of(SuiteState state) {
   static constexpr auto by_state =
       std::to_array<SuiteStateWords>({{"failed", "failed", "✗", "bad"},
                                       {"known", "known to fail", "✗", "unknown"},
+                                      {"blocked", "blocked", "–", "untested"},
                                       {"undecided", "undecided", "?", "unknown"},
                                       {"passed", "passed", "✓", "good"},
+                                      {"blocked", "blocked", "–", "untested"},
                                       {"not-reached", "not reached", "?", "unknown"},
                                       {"not-run", "not run", "–", "untested"},
                                       {"inapplicable", "does not apply", "–", "untested"}});
   return by_state.at(static_cast<std::size_t>(state));
 }
 
-std::string SuiteFailure::rate_text() const {
-  if (repeats == 0) return {};
-  if (recurrences > 0) return fmt::format("Alone, it recurred in {} of {}.", recurrences, counted(repeats, "run"));
-  return fmt::format("Alone, it did not recur in {}: it is rare, or needs the tests before it.",
-                     counted(repeats, "run"));
+std::string SuiteProblem::evidence() const {
+  std::vector<std::string> sentences;
+  if (!why_unexplained.empty()) sentences.push_back(why_unexplained);
+  if (recurrences > 0)
+    sentences.push_back(fmt::format("Alone, it recurred in {} of {}.", recurrences, counted(repeats, "run")));
+  if (clean_controls > 0) sentences.emplace_back("Without the decisive step, it did not come.");
+  return join(sentences, " ");
 }
 
 const SuiteVariant& SuiteTest::leading_variant() const {
-  return *std::ranges::min_element(variants, {}, &SuiteVariant::state);
+  return *std::ranges::min_element(variants, {}, [](const SuiteVariant& variant) {
+    return std::pair(variant.is_minor && variant.state >= SuiteState::passed, variant.state);
+  });
+}
+
+SuiteState SuiteTest::state() const {
+  return leading_variant().state == SuiteState::harmed ? SuiteState::blocked : leading_variant().state;
 }
 
 std::string SuiteTest::note() const {
-  if (failure) return failure->name + (state() == SuiteState::known ? ", known" : "");
+  if (state() <= SuiteState::known)
+    return fmt::format("{}:{}{}", name, leading_variant().name, state() == SuiteState::known ? ", known" : "");
+  if (state() == SuiteState::blocked) return "blocked " + leading_variant().detail;
   if (state() != SuiteState::passed) return std::string(words_of(state()).text);
   const std::size_t passed = variants_in_state(*this, SuiteState::passed);
   const std::string all = counted(variants.size(), "variant");
-  return passed == variants.size() ? all : fmt::format("{} of {}", passed, all);
+  if (passed < variants.size()) return fmt::format("{} of {}", passed, all);
+  return is_complete() ? all : all + ", not with all settings";
+}
+
+bool SuiteTest::is_complete() const {
+  return std::ranges::all_of(variants, [](const SuiteVariant& variant) {
+    return variant.state == SuiteState::inapplicable || (variant.state == SuiteState::passed && variant.detail.empty());
+  });
 }
 
 std::size_t SuiteReport::count(SuiteState state) const {
   return static_cast<std::size_t>(std::ranges::count(tests, state, &SuiteTest::state));
 }
 
-const SuiteTest* SuiteReport::best_test_of(const std::string& finding) const {
-  const SuiteTest* best = nullptr;
-  std::size_t most_recurrences = 0;
+const SuiteTest* SuiteReport::test_of(const SuiteProblem& problem) const {
+  const auto found = std::ranges::find(tests, problem.id, &SuiteTest::name);
+  return found == tests.end() ? nullptr : &*found;
+}
+
+const SuiteProblem* SuiteReport::problem_of(const SuiteTest& test) const {
+  const auto found = std::ranges::find(problems, test.name, &SuiteProblem::id);
+  return found == problems.end() ? nullptr : &*found;
+}
+
+std::string_view SuiteReport::title_of(const SuiteProblem& problem) const {
+  return test_of(problem) != nullptr ? test_of(problem)->title : "Harm that no test explains";
+}
+
+std::vector<std::string> SuiteReport::tests_blocked_by(const SuiteProblem& problem) const {
+  std::vector<std::string> names;
   for (const SuiteTest& test : tests) {
-    if (!test.failure || test.failure->finding != finding) continue;
-    if (best == nullptr || test.failure->recurrences > most_recurrences) best = &test;
-    most_recurrences = std::max(most_recurrences, test.failure->recurrences);
+    if (test.leading_variant().blocked_by == problem.id) names.emplace_back(test.name);
   }
-  return best;
+  return names;
+}
+
+std::string SuiteReport::problems_text() const {
+  const auto known = static_cast<std::size_t>(std::ranges::count(problems, true, &SuiteProblem::is_known));
+  if (known == problems.size()) return counted(known, "known problem");
+  const std::size_t fresh = problems.size() - known;
+  const std::string amount =
+      known == 0 ? counted(fresh, "problem") : fmt::format("{} and {} known", counted(fresh, "new problem"), known);
+  return fresh == 1 ? amount : amount + "; fix them in this order";
 }
 
 std::string SuiteReport::why_undecided() const {
@@ -72,7 +111,9 @@ std::string SuiteReport::why_undecided() const {
   if (applying == 0) return "no test applies";
   if (count(undecided) > 0) return fmt::format("the runs of {} have no verdict", counted(count(undecided), "test"));
   if (are_tests_named && reached < tests.size()) return "a test that --test names was not reached, or does not apply";
-  if (4 * reached < 3 * applying)
+  if (2 * count(blocked) > applying)
+    return fmt::format("{} of the {} tests that apply are blocked", count(blocked), applying);
+  if (4 * reached < 3 * (applying - count(blocked)))
     return fmt::format("only {} of the {} tests that apply were reached, and a pass needs three in four", reached,
                        applying);
   std::size_t passes = 0, misses = 0, known_failures = 0;
@@ -93,7 +134,8 @@ int SuiteReport::exit_code() const {
   const auto is_new = [](const CampaignFinding& finding) { return finding.state != FindingState::known; };
   return faultline::exit_code(
       OutcomeFlags{.is_interrupted = is_interrupted,
-                   .has_finding = count(SuiteState::failed) > 0 || std::ranges::any_of(findings, is_new),
+                   .has_finding = std::ranges::count(problems, false, &SuiteProblem::is_known) > 0 ||
+                                  std::ranges::any_of(findings, is_new),
                    .has_harness_error = !harness_error.empty(),
                    .is_undecided = !why_undecided().empty()});
 }
@@ -101,19 +143,23 @@ int SuiteReport::exit_code() const {
 std::string SuiteReport::counts_text() const {
   using enum SuiteState;
   std::vector<std::string> parts;
-  for (const SuiteState state : {passed, failed, known, undecided, not_reached, not_run, inapplicable}) {
+  for (const SuiteState state : {passed, failed, known, blocked, undecided, not_reached, not_run, inapplicable}) {
     const bool is_plural_verb = state == inapplicable && count(state) > 1;
     if (state == passed || count(state) > 0)
       parts.push_back(fmt::format("{} {}", count(state), is_plural_verb ? "do not apply" : words_of(state).text));
   }
+  const auto in_part =
+      std::ranges::count_if(tests, [](const SuiteTest& test) { return test.state() == passed && !test.is_complete(); });
+  if (in_part > 0) parts.front() += fmt::format(" ({} in part)", in_part);
   return join(parts, ", ");
 }
 
 Property suite_property(const SuiteReport& report) {
   Property property{.id = "suite", .claim = "The tests of the Raft suite pass"};
-  for (const SuiteTest& test : report.tests) {
-    if (test.failure) property.findings.push_back(outside(fmt::format("{} ({})", test.note(), test.failure->finding)));
-  }
+  // A hunt plays no controls, so it says only when a finding came.
+  for (const SuiteProblem& problem : report.problems)
+    property.findings.push_back(
+        outside(fmt::format("{} during {}{}", problem.finding, problem.played, problem.is_known ? ", known" : "")));
   if (!report.tests.empty() && report.count(SuiteState::inapplicable) == report.tests.size()) {
     property.lack = report.tests.front().leading_variant().detail;
   } else if (report.why_undecided().empty()) {

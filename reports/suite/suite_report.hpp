@@ -6,8 +6,19 @@
 
 namespace faultline::reports {
 
-// A variant has the first state that any of its settings has, and a test the first that any of its variants has.
-enum class SuiteState : std::uint8_t { failed, known, undecided, passed, not_reached, not_run, inapplicable };
+// A variant has the first state that any of its settings has, and a test the first that any of its variants has. The pass
+// of a minor variant counts last.
+enum class SuiteState : std::uint8_t {
+  failed,
+  known,
+  harmed,  // by another problem, which may hide one of its own rule. It is reported as blocked.
+  undecided,
+  passed,
+  blocked,
+  not_reached,
+  not_run,
+  inapplicable
+};
 
 struct SuiteStateWords {
   std::string_view id, text, glyph, tone;  // "not-reached", "not reached", "?", and its class on a page
@@ -17,40 +28,47 @@ const SuiteStateWords& words_of(SuiteState state);
 struct SuiteVariant {
   std::string name;
   SuiteState state = SuiteState::not_run;
-  std::string detail = {};  // the step that was missed, or what the system lacks
+  std::string detail = {};                   // the step that was missed, or what the system lacks
+  std::string blocked_by = {};               // the id of a problem
+  std::vector<std::string_view> facts = {};  // that were seen if it has passed
+  bool is_minor = false;                     // see suite::Test
 };
 
-struct SuiteFailure {
-  std::string name;       // "figure-8:backlog-12"
-  std::string finding;    // its id
-  std::string command;    // that shows it again
-  std::string directory;  // of its run, relative to the suite's
-  std::size_t repeats = 0, recurrences = 0;
+struct SuiteProblem {
+  std::string id;       // the name of the test that has failed, or "finding-ID" if none explains it
+  std::string played;   // "figure-8:backlog-12"
+  std::string finding;  // its id
+  bool is_known = false;
+  std::string directory;     // of its run, relative to the suite's
+  std::string command = {};  // that shows it again
+  std::string why_unexplained = {};
+  std::size_t repeats = 0, recurrences = 0, clean_controls = 0;
   std::string sentence = {};
-  std::string advice = {};           // If not empty, it replaces the rule and advice of the test.
   const History* history = nullptr;  // null if the run was not read
   FindingAccount account = {};
   std::size_t first_drawn_step = 0;
 
-  // "Alone, it recurred in 3 of 3 runs."; empty if it was not repeated.
-  [[nodiscard]] std::string rate_text() const;
+  // "Alone, it recurred in 1 of 2 runs. Without the decisive step, it did not come."; it may be empty.
+  [[nodiscard]] std::string evidence() const;
 };
 
 struct SuiteTest {
   std::string_view topic, name, title, story, source, advice;  // see suite::Test
   std::vector<SuiteVariant> variants = {};                     // never empty
-  std::optional<SuiteFailure> failure = {};
 
   // The first of the variants that give the test its state.
   [[nodiscard]] const SuiteVariant& leading_variant() const;
-  [[nodiscard]] SuiteState state() const { return leading_variant().state; }
+  [[nodiscard]] SuiteState state() const;  // never `harmed`
   // What stands beside its title: "3 of 4 variants", "not reached", or the variant that failed.
   [[nodiscard]] std::string note() const;
+  // Whether each variant that applies has passed, with all of its settings.
+  [[nodiscard]] bool is_complete() const;
 };
 
 struct SuiteReport {
-  std::string system;
-  std::vector<SuiteTest> tests;
+  std::string system = {};
+  std::vector<SuiteTest> tests = {};
+  std::vector<SuiteProblem> problems = {};     // in the order in which to fix them, new before known
   std::vector<CampaignFinding> findings = {};  // of all runs
   bool are_tests_named = false;                // Each of them then has to pass.
   bool is_interrupted = false;
@@ -60,8 +78,13 @@ struct SuiteReport {
   double seconds = 0;
 
   [[nodiscard]] std::size_t count(SuiteState state) const;
-  // The failed test that shows a finding most reliably; null if no test has failed with it.
-  [[nodiscard]] const SuiteTest* best_test_of(const std::string& finding) const;
+  // Null if no test explains the problem, or if the test has not failed.
+  [[nodiscard]] const SuiteTest* test_of(const SuiteProblem& problem) const;
+  [[nodiscard]] const SuiteProblem* problem_of(const SuiteTest& test) const;
+  [[nodiscard]] std::string_view title_of(const SuiteProblem& problem) const;
+  [[nodiscard]] std::vector<std::string> tests_blocked_by(const SuiteProblem& problem) const;
+  // "3 problems; fix them in this order"
+  [[nodiscard]] std::string problems_text() const;
   // Why the result is no pass even without a finding; empty if it would be one.
   [[nodiscard]] std::string why_undecided() const;
   [[nodiscard]] int exit_code() const;
@@ -73,6 +96,8 @@ struct SuiteReport {
 std::string why_no_pass(const SuiteReport& report);
 
 std::string render_suite_terminal(const SuiteReport& report, const TerminalStyle& style);
+// One test's lines while the suite runs, with the explanation of a failure.
+std::string render_suite_test(const SuiteReport& report, const SuiteTest& test, const TerminalStyle& style);
 std::string render_suite_json(const SuiteReport& report);
 std::string render_suite_junit(const SuiteReport& report);
 std::string render_suite_html(const SuiteReport& report);

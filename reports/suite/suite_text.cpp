@@ -13,13 +13,22 @@
 namespace faultline::reports {
 namespace {
 
-std::vector<std::string> failure_lines(const SuiteReport& report, const SuiteTest& test, const SuiteFailure& failure) {
-  std::vector<std::string> lines{spoken(failure.sentence), fmt::format("{}. {}", test.source, test.advice)};
-  if (!failure.advice.empty()) lines.back() = failure.advice;
-  if (failure.repeats > 0) lines.push_back(failure.rate_text());
-  lines.push_back(harmless(failure.command));
-  lines.push_back(harmless(fmt::format("run: {}/{}", report.directory, failure.directory)));
+std::vector<std::string> problem_lines(const SuiteReport& report, const SuiteProblem& problem) {
+  std::vector<std::string> lines{spoken(problem.sentence)};
+  if (const SuiteTest* test = report.test_of(problem))
+    lines.push_back(fmt::format("{}. {}", test->source, test->advice));
+  if (!problem.evidence().empty()) lines.push_back(problem.evidence());
+  if (const auto blocked = report.tests_blocked_by(problem); !blocked.empty())
+    lines.push_back(fmt::format("It blocks {}.", counted(blocked.size(), "test")));
+  lines.push_back(harmless(problem.command));
+  lines.push_back(harmless(fmt::format("run: {}/{}", report.directory, problem.directory)));
   return lines;
+}
+
+std::string indented(const std::vector<std::string>& lines) {
+  std::string text;
+  for (const std::string& line : lines) text += "      " + line + "\n";
+  return text;
 }
 
 // Variants with the same reason share a line.
@@ -30,17 +39,13 @@ std::vector<std::string> unplayed_lines(const SuiteTest& test) {
   }
   std::vector<std::string> lines;
   lines.reserve(by_reason.size());
-  for (const auto& [reason, names] : by_reason)
-    lines.push_back(
-        fmt::format("{}:{} {}: {}", test.name, join(names, ", "), words_of(reason.first).text, spoken(reason.second)));
+  for (const auto& [reason, names] : by_reason) {
+    const std::string_view state = words_of(reason.first).text;
+    std::string_view joint = state == "blocked" ? " " : ": ";
+    if (reason.first == SuiteState::passed) joint = ", but was ";
+    lines.push_back(fmt::format("{}:{} {}{}{}", test.name, join(names, ", "), state, joint, spoken(reason.second)));
+  }
   return lines;
-}
-
-std::vector<std::string> lines_below(const SuiteReport& report, const SuiteTest& test) {
-  if (!test.failure) return unplayed_lines(test);
-  const SuiteTest* best = report.best_test_of(test.failure->finding);
-  if (best == &test) return failure_lines(report, test, *test.failure);
-  return {fmt::format("The same finding as {}.", best->name)};
 }
 
 std::string painted_glyph(SuiteState state, const TerminalStyle& style) {
@@ -63,10 +68,30 @@ std::string inapplicable_lines(const SuiteReport& report, std::string_view topic
   return text;
 }
 
-std::string test_lines(const SuiteReport& report, const TerminalStyle& style) {
-  if (report.count(SuiteState::inapplicable) == report.tests.size()) return inapplicable_lines(report, "");
+std::string title_line(SuiteState state, std::string_view title, const std::string& note, const SuiteReport& report,
+                       const TerminalStyle& style) {
   std::size_t width = 0;
   for (const SuiteTest& test : report.tests) width = std::max(width, test.title.size());
+  return fmt::format("{} {:{}}  {}\n", painted_glyph(state, style), title, width, note);
+}
+
+std::string problem_list(const SuiteReport& report, const TerminalStyle& style) {
+  if (report.problems.empty()) return {};
+  std::string text = report.problems_text() + "\n";
+  std::size_t number = 0;
+  for (const SuiteProblem& problem : report.problems) {
+    const std::string& name = report.test_of(problem) != nullptr ? problem.played : problem.id;
+    const SuiteState state = problem.is_known ? SuiteState::known : SuiteState::failed;
+    text += fmt::format(
+        "{} {}", ++number,
+        title_line(state, report.title_of(problem), problem.is_known ? name + ", known" : name, report, style));
+    text += indented(problem_lines(report, problem));
+  }
+  return text + "\n";
+}
+
+std::string test_lines(const SuiteReport& report, const TerminalStyle& style) {
+  if (report.count(SuiteState::inapplicable) == report.tests.size()) return inapplicable_lines(report, "");
   std::string text;
   std::string_view topic;
   for (const SuiteTest& test : report.tests) {
@@ -76,10 +101,26 @@ std::string test_lines(const SuiteReport& report, const TerminalStyle& style) {
       text += fmt::format("{}\n", topic);
     }
     if (test.state() == SuiteState::inapplicable) continue;
-    text += fmt::format("  {} {:{}}  {}\n", painted_glyph(test.state(), style), test.title, width, test.note());
-    for (const std::string& line : lines_below(report, test)) text += "      " + line + "\n";
+    text += "  " + title_line(test.state(), test.title, test.note(), report, style);
+    if (report.problem_of(test) == nullptr && test.state() != SuiteState::blocked)
+      text += indented(unplayed_lines(test));
   }
   return text + inapplicable_lines(report, topic);
+}
+
+Value problem_value(const SuiteReport& report, const SuiteProblem& problem) {
+  const std::vector<std::string> blocked = report.tests_blocked_by(problem);
+  return Value::map({{"id", problem.id},
+                     {"explained", report.test_of(problem) != nullptr},
+                     {"known", problem.is_known},
+                     {"test", problem.played},
+                     {"finding", problem.finding},
+                     {"sentence", problem.sentence},
+                     {"repro", problem.command},
+                     {"run", report.directory + "/" + problem.directory},
+                     {"repeats", static_cast<std::int64_t>(problem.repeats)},
+                     {"recurred", static_cast<std::int64_t>(problem.recurrences)},
+                     {"blocks", Value::list({blocked.begin(), blocked.end()})}});
 }
 
 Value test_value(const SuiteReport& report, const SuiteTest& test) {
@@ -93,22 +134,20 @@ Value test_value(const SuiteReport& report, const SuiteTest& test) {
                                    {"title", test.title},
                                    {"state", words_of(test.state()).id},
                                    {"variants", Value::list(std::move(variants))}};
-  if (const auto& failure = test.failure) {
-    fields.emplace_back("failure", Value::map({{"test", failure->name},
-                                               {"finding", failure->finding},
-                                               {"sentence", failure->sentence},
-                                               {"repro", failure->command},
-                                               {"run", report.directory + "/" + failure->directory},
-                                               {"repeats", static_cast<std::int64_t>(failure->repeats)},
-                                               {"recurred", static_cast<std::int64_t>(failure->recurrences)}}));
-  }
+  if (const SuiteProblem* problem = report.problem_of(test))
+    fields.emplace_back("failure", problem_value(report, *problem));
+  if (test.state() == SuiteState::blocked) fields.emplace_back("blocked_by", test.leading_variant().blocked_by);
+  if (test.state() == SuiteState::passed) fields.emplace_back("complete", test.is_complete());
   return Value::map(std::move(fields));
 }
 
+std::string junit_failure(const SuiteReport& report, const SuiteProblem& problem) {
+  return fmt::format(R"(<failure message="{}">{}</failure>)", xml(spoken(problem.sentence)),
+                     xml(join(problem_lines(report, problem), "\n")));
+}
+
 std::string junit_result(const SuiteReport& report, const SuiteTest& test) {
-  if (test.failure && test.state() == SuiteState::failed)
-    return fmt::format(R"(<failure message="{}">{}</failure>)", xml(spoken(test.failure->sentence)),
-                       xml(join(failure_lines(report, test, *test.failure), "\n")));
+  if (test.state() == SuiteState::failed) return junit_failure(report, *report.problem_of(test));
   std::vector<std::string> lines = unplayed_lines(test);
   if (lines.empty() || test.state() <= SuiteState::passed) lines.insert(lines.begin(), test.note());
   if (test.state() == SuiteState::passed) return "<system-out>" + xml(join(lines, "\n")) + "</system-out>";
@@ -125,13 +164,14 @@ std::string why_no_pass(const SuiteReport& report) {
 
 std::string render_suite_terminal(const SuiteReport& report, const TerminalStyle& style) {
   const bool has_run = report.count(SuiteState::passed) > 0 || !report.findings.empty();
-  std::string text = has_run || report.harness_error.empty() ? test_lines(report, style) : "";
+  std::string text = problem_list(report, style);
+  if (has_run || report.harness_error.empty()) text += test_lines(report, style);
   for (const CampaignFinding& finding : report.findings) {
-    const bool has_test = report.best_test_of(finding.id) != nullptr;
-    text += fmt::format("{} {}{}: {}\n", has_test ? "finding" : "also seen", finding.id,
+    const bool is_listed = std::ranges::count(report.problems, finding.id, &SuiteProblem::finding) > 0;
+    text += fmt::format("{} {}{}: {}\n", is_listed ? "finding" : "also seen", finding.id,
                         finding.state == FindingState::known ? ", known" : "",
                         spoken(finding.cause.empty() ? finding.anomaly : finding.cause));
-    if (!has_test && !finding.repro.empty()) text += "  " + harmless(finding.repro) + "\n";
+    if (!is_listed && !finding.repro.empty()) text += "  " + harmless(finding.repro) + "\n";
   }
   text += fmt::format("{}, in {:.0f} s\n", report.counts_text(), report.seconds);
   if (const std::string reason = why_no_pass(report); !reason.empty()) text += "This is no pass: " + reason + ".\n";
@@ -139,10 +179,18 @@ std::string render_suite_terminal(const SuiteReport& report, const TerminalStyle
   return style.utf8 ? text : to_ascii(text);
 }
 
+std::string render_suite_test(const SuiteReport& report, const SuiteTest& test, const TerminalStyle& style) {
+  std::string text = "  " + title_line(test.state(), test.title, test.note(), report, style);
+  if (const SuiteProblem* problem = report.problem_of(test)) text += indented(problem_lines(report, *problem));
+  return style.utf8 ? text : to_ascii(text);
+}
+
 std::string render_suite_json(const SuiteReport& report) {
   static const std::map<int, const char*> verdicts{
       {0, "passed"}, {1, "failed"}, {2, "unknown"}, {3, "broken"}, {130, "interrupted"}};
-  std::vector<Value> tests, found;
+  std::vector<Value> tests, found, problems;
+  problems.reserve(report.problems.size());
+  for (const SuiteProblem& problem : report.problems) problems.push_back(problem_value(report, problem));
   tests.reserve(report.tests.size());
   found.reserve(report.findings.size());
   for (const SuiteTest& test : report.tests) tests.push_back(test_value(report, test));
@@ -162,6 +210,7 @@ std::string render_suite_json(const SuiteReport& report) {
                              {"directory", report.directory},
                              {"seed", static_cast<std::int64_t>(report.seed)},
                              {"seconds", report.seconds},
+                             {"problems", Value::list(std::move(problems))},
                              {"tests", Value::list(std::move(tests))},
                              {"findings", Value::list(std::move(found))}})) +
          "\n";
@@ -175,6 +224,12 @@ std::string render_suite_junit(const SuiteReport& report) {
                          result);
   };
   for (const SuiteTest& test : report.tests) add_case(test.topic, test.name, junit_result(report, test));
+  std::size_t unexplained = 0;
+  for (const SuiteProblem& problem : report.problems) {
+    if (problem.is_known || report.test_of(problem) != nullptr) continue;
+    add_case("Suite", problem.id, junit_failure(report, problem));
+    ++unexplained;
+  }
   // Skipped tests alone would look like a pass.
   const std::string reason = why_no_pass(report);
   const std::size_t errors = reason.empty() ? 0 : 1, failures = report.count(SuiteState::failed);
@@ -186,7 +241,8 @@ std::string render_suite_junit(const SuiteReport& report) {
 {}  </testsuite>
 </testsuites>
 )",
-                     system, report.tests.size() + errors, failures, errors, skipped, report.seconds, cases);
+                     system, report.tests.size() + unexplained + errors, failures + unexplained, errors, skipped,
+                     report.seconds, cases);
 }
 
 }  // namespace faultline::reports

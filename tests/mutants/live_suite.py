@@ -1,5 +1,6 @@
 """Plays the Raft suite on a raftd that has a planted bug."""
 
+import re
 import subprocess
 
 from building import Builder
@@ -32,10 +33,10 @@ def first_failure(builder: Builder, mutant: Mutant, is_whole: bool) -> str:
         assert suite.stdout is not None
         for line in suite.stdout:
             said += line
-            if line.startswith("failed: "):
+            if failure := re.search(r" --test (\S+)", line):  # in the command that repeats a failure
                 suite.terminate()
                 suite.communicate()
-                return line.removeprefix("failed: ").strip()
+                return failure[1]
     if suite.returncode not in (0, 1, 2):
         raise RuntimeError(f"{mutant.name}: the suite exited with {suite.returncode}:\n{said}")
-    return "a test that passed when it was repeated" if suite.returncode == 1 else ""
+    return "harm that no test explains" if suite.returncode == 1 else ""

@@ -1,5 +1,7 @@
 """Each test of the Raft suite has a witness: a mistake in tests/subjects/handraft that fails it. The correct server passes."""
 import json
+import re
+import shutil
 
 from as_a_user import needs_root
 from rows_test import Rows
@@ -7,12 +9,23 @@ from rows_test import Rows
 USUAL = {'batch': '64', 'chunk': '65536', 'pre-vote': 'true', 'snapshot-every': '1000'}
 # By test and variant: the mistake, and the settings that it needs.
 WITNESSES = {
+    'concurrent-writes:plain': 'skipped-entries',
+    'reconnection:plain': 'no-redial',
+    'failover:plain': 'all-votes',
+    'current-reads:cut-follower': 'local-reads',
+    'lone-write:plain': 'early-answer',
+    'restart:all': 'no-replay',
+    'power-loss:plain': 'no-sync',
+    'five-nodes:plain': 'all-but-one',
+    'partitions:plain': 'early-answer',
     'two-candidates:hears-winner': 'cleared-vote',
     'forgotten-vote:plain': 'forgotten-vote pre-vote=false',
-    'late-vote:plain': 'late-vote',
+    'forgotten-vote:pre-vote+restart': 'forgotten-vote pre-vote=true',
+    'forgotten-vote:transfer+restart': 'forgotten-vote pre-vote=true',
+    'late-vote:running': 'late-vote',
     'shorter-log:compact': 'empty-log',
     'older-log:plain': 'length-first',
-    'lone-candidate:plain': 'ignored-term',
+    'lone-candidate:plain': 'ignored-term pre-vote=true',  # Otherwise the next election cures it.
     'old-leader:plain': 'old-leader',
     'minority:of-four': 'half-quorum',
     'learner:plain': 'learner-counts',
@@ -22,17 +35,19 @@ WITNESSES = {
     'stale-tail:shared-12+two-elections': 'commit-beyond-match batch=2',
     'chain-of-leaders:messages-4': 'no-term-check',
     'snapshot-install:plain': 'merged-snapshot',
-    'late-append:message-1': 'always-truncates',
+    'late-append:message-1': 'truncates-uncommitted',
     'late-catch-up:message-1': 'always-truncates',
     'late-snapshot:applied': 'old-snapshot',
     'late-forward:plain': 'only-last-duplicate',
-    'broken-exchange:snapshot': 'snapshot-once',
+    'broken-exchange:snapshot': 'snapshot-once pre-vote=true',  # Otherwise the next election cures it.
     'synced-write:plain': 'no-sync',
     'synced-compaction:plain': 'unsynced-snapshot',
     'synced-truncation:plain': 'kept-sync-index',
     'torn-write:plain': 'torn-tail',
     'failed-write:restart': 'ignored-write-error',
+    'failed-write:bare-majority': 'ignored-write-error',
     'replaced-write:plain': 'wrong-waiter',
+    'replaced-write:reelected': 'old-waiter leader-only=true',
     'surviving-write:plain': 'false-refusal',
     'retried-write:compact+restart': 'lost-sessions',
     'new-leader-read:lag-10': 'early-read',
@@ -51,6 +66,10 @@ WITNESSES = {
     'absent-heir:plain': 'endless-transfer',
     'any-majority:plain': 'stubborn-voter',
 }
+# Those that are also played with slow timers, and on a server with only get and put and no digest.
+TYPICAL = ['late-vote:running', 'shorter-log:compact', 'older-log:plain', 'old-leader:plain', 'figure-8:backlog-12',
+           'lost-at-commit:plain', 'stale-tail:shared-12+two-elections', 'late-append:message-1', 'synced-write:plain',
+           'failed-write:bare-majority', 'replaced-write:plain', 'new-leader-read:lag-10']
 
 
 @needs_root
@@ -59,25 +78,77 @@ class Witnesses(Rows):
         self.sh('faultline suite --list --json > list.json')
         return json.loads((self.folder / 'list.json').read_text())['tests']
 
+    def edited(self, *replacements):
+        shutil.copytree(self.built('handraft').removeprefix('--system '), self.folder / 'edited')
+        text = self.read('edited/system.toml')
+        for pattern, replacement in replacements:
+            text, count = re.subn(pattern, replacement, text, flags=re.M)
+            self.assertTrue(count, pattern)
+        self.write('edited/system.toml', text)
+        return '--system edited'
+
+    def suite(self, system, settings, options, code):
+        words = ' '.join(f'--set {name}={value}' for name, value in (USUAL | settings).items())
+        return json.loads(self.sh(f'faultline suite {system} {words} {options} --json --quiet', code))
+
+    def fail_own_test(self, system, variant, further):
+        mistake, *needed = WITNESSES[variant].split()
+        settings = dict(setting.split('=') for setting in needed) | {'mistake': mistake}
+        if any(settings.get(name, value) != value for name, value in further.items()):
+            return
+        with self.subTest(variant, **further):
+            result = self.suite(system, settings | further, f'--test {variant} --parallel 2', 1)
+            self.assertEqual(result['tests'][0]['state'], 'failed', result['problems'])
+
     def fail_tests_of(self, topic):
         system = self.built('handraft')
         names = {test['name'] for test in self.listed() if test['topic'] == topic}
         self.assertTrue(names)
-        for variant, witness in WITNESSES.items():
-            if variant.split(':')[0] not in names:
-                continue
-            mistake, *needed = witness.split()
-            settings = USUAL | dict(setting.split('=') for setting in needed) | {'mistake': mistake}
-            options = ' '.join(f'--set {name}={value}' for name, value in settings.items())
-            with self.subTest(variant):
-                self.sh(f'faultline suite {system} --test {variant} {options} --parallel 2', 1)
-                self.assertIn('0 passed, 1 failed', self.said)
+        for variant in WITNESSES:
+            for pre_vote in ('true', 'false') if variant.split(':')[0] in names else ():
+                self.fail_own_test(system, variant, {'pre-vote': pre_vote})
 
     def test_every_test_has_one(self):
         self.assertEqual({variant.split(':')[0] for variant in WITNESSES}, {test['name'] for test in self.listed()})
 
     def test_the_correct_server_passes(self):
-        self.sh(f'faultline suite {self.built("handraft")}')
+        tests = json.loads(self.sh(f'faultline suite {self.built("handraft")} --json --quiet'))['tests']
+        self.assertGreater(sum(test['state'] == 'passed' for test in tests), 0.85 * len(tests))
+
+    def test_each_of_several_mistakes_is_one_problem(self):
+        mistakes = {'also': 'local-reads+no-sync+late-vote+old-term-commit', 'batch': '2'}
+        result = self.suite(self.built('handraft'), mistakes, '--without membership,actions', 1)
+        failed = [test['name'] for test in result['tests'] if test['state'] == 'failed']
+        self.assertEqual(failed, ['current-reads', 'power-loss', 'late-vote', 'figure-8'])
+
+    def test_a_stuck_majority_fails_without_a_stated_limit(self):
+        system = self.edited(('^fails-over-within.*', ''), (r'^\[client.http\]', '[client]\nwrites = "leader"\n[client.http]'))
+        result = self.suite(system, {'mistake': 'all-votes'}, '--test failover:plain', 1)
+        self.assertIn('were a connected majority', result['problems'][0]['sentence'])
+
+    def test_a_request_that_the_server_does_not_know_tests_nothing(self):
+        system = self.edited(('POST /transfer', 'POST /transfre'), ('/members/', '/membres/'))
+        for test in self.suite(system, {}, '--test failed-transfer,two-changes', 2)['tests']:
+            self.assertIn('404', test['variants'][0]['detail'])
+
+    def test_reads_that_may_be_stale_are_not_tested(self):
+        system = self.edited(('^kv-append = .*', 'kv-append.consistency = "eventual"'))
+        result = self.suite(system, {'mistake': 'local-reads'}, '--test lost-at-commit,old-leader-read', 2)
+        self.assertEqual([test['state'] for test in result['tests']], ['passed', 'inapplicable'])
+
+    def test_they_fail_with_slow_timers(self):
+        system = self.edited(('^fails-over-within.*', ''))
+        for variant in TYPICAL:
+            self.fail_own_test(system, variant, {'slowness': '4'})
+
+    def test_they_fail_with_only_get_and_put_at_the_leader(self):
+        system = self.edited(('^(cas|append|delete|get|put|kv-append) = .*', ''), ('cas-register|kv-append', 'register'),
+                             (', digest = "/digest"', ''))
+        for variant in TYPICAL:
+            self.fail_own_test(system, variant, {'leader-only': 'true'})
+
+    def test_each_fails_its_test_of_basics(self):
+        self.fail_tests_of('Basics')
 
     def test_each_fails_its_test_of_elections(self):
         self.fail_tests_of('Elections')

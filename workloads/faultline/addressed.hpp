@@ -9,6 +9,9 @@ namespace faultline {
 // The extra of such an invocation that has the node's name.
 inline constexpr const char* addressee_field = "to";
 
+// A write with this extra goes to its node even if the description sends writes to the leader, which may be cut off.
+inline constexpr const char* stays_field = "stays";
+
 // An invocation of any process with this extra is performed by a client that is opened anew.
 inline constexpr const char* new_client_field = "new_client";
 

@@ -183,6 +183,12 @@ void FaultState::see_passed_audit() {
   may_lack_failover_ = false;
 }
 
+void FaultState::assume_failover_limit(Duration limit) {
+  if (limits_.failover && !is_failover_limit_assumed_) return;
+  limits_.failover = limit;
+  is_failover_limit_assumed_ = true;
+}
+
 NodeNames FaultState::untouched_majority() const {
   using enum FaultKind;
   std::set<std::string> stopped = down_;
@@ -220,6 +226,7 @@ Duty FaultState::duty() const {
   if (may_lack_failover_) return {.excuse = "a clock fault or an action may still have an effect"};
   Duty duty{Duty::Kind::failover, untouched_majority(), failover_limit(), {}, limits_.failover.has_value()};
   if (duty.nodes.empty()) return {.excuse = "the faults in force leave no majority untouched"};
+  duty.is_limit_assumed = is_failover_limit_assumed_;
   if (!duty.is_promised) duty.excuse = "fails-over-within is not set";
   for (const auto& [node, grace] : graces_) {
     if (std::ranges::count(duty.nodes, node) > 0)

@@ -29,6 +29,12 @@ inline bool is_unconditional(const Event& invocation) {
                                  "send", "echo", "generate"});
 }
 
+// Whether a read has found nothing.
+inline bool is_absent(const Value& value) {
+  const Value& plain = value.is_tagged() ? value.tagged_value() : value;
+  return plain.is_null() || plain == Value("") || (plain.is_list() && plain.as_list().empty());
+}
+
 // A refusal on the merits of the request is an answer too.
 inline bool is_answered(const Event& completion) {
   if (completion.type != EventType::fail) return completion.type == EventType::ok;

@@ -31,10 +31,11 @@ Duration whole_wait(const Expectation& expectation, Instant now) {
 SystemEvent as_missing_failover(SystemEvent event, const Expectation& expectation) {
   event.what = "failover";
   event.cause = "no failover: a connected majority served no write";
-  event.line = fmt::format(
-      "{} were a connected majority that no fault touched, but served no {} for {} (fails-over-within is {}).",
-      join(event.nodes, ", "), request_name(expectation.subject), to_text(event.waited),
-      to_text(expectation.duty->limit));
+  event.line =
+      fmt::format("{} were a connected majority that no fault touched, but served no {} for {} ({} is {}).",
+                  join(event.nodes, ", "), request_name(expectation.subject), to_text(event.waited),
+                  expectation.duty->is_limit_assumed ? "without fails-over-within, the limit" : "fails-over-within",
+                  to_text(expectation.duty->limit));
   for (const std::string& node : event.nodes)
     event.log.push_back(fmt::format("{} answered: {}", node, expectation.failures.at(node).last_answer));
   return event;

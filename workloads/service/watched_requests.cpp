@@ -19,11 +19,6 @@ std::string answer_text(const Event& completion) {
   return text.erase(text.find_last_not_of(" \r\n") + 1);
 }
 
-bool is_absent(const Value& value) {
-  const Value& plain = value.is_tagged() ? value.tagged_value() : value;
-  return plain.is_null() || plain == Value("") || (plain.is_list() && plain.as_list().empty());
-}
-
 }  // namespace
 
 bool ServiceWatch::is_owed(const Request& request, const Event& invocation) const {

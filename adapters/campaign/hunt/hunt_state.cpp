@@ -62,8 +62,7 @@ void HuntState::amend(CampaignReport& report, const std::string& directory) cons
     if (std::ranges::count(report.cells, workload, &CampaignCell::workload) == 0)
       hunt.workloads_never_run.push_back(workload);
   }
-  if (!suite.empty())
-    report.properties.push_back(reports::suite_property({.system = report.name, .tests = test_results(suite, "")}));
+  if (!suite.empty()) report.properties.push_back(reports::suite_property(suite_results(suite, "")));
   report.seconds = seconds;
   for (CampaignFinding& shown : report.findings) {
     const auto found = findings.find(shown.id);

@@ -43,9 +43,10 @@ Options fixed_run(const Matrix& matrix, const std::string& workload, const Optio
   return options;
 }
 
-// A hunt that counts episodes makes no other runs.
+// A hunt that counts episodes makes no other runs. The basics are left to a hunt's plain runs.
 SuiteCases& resumed_suite(HuntState& state, const HuntOffer& offer) {
   state.suite = resume_cases(offer.most_episodes ? SuiteCases() : offer.suite, state.suite);
+  std::erase_if(state.suite, [](const SuiteCase& one) { return suite::is_basic(one.test); });
   return state.suite;
 }
 
@@ -56,7 +57,7 @@ HuntPlanner::HuntPlanner(const Matrix& matrix, HuntState& state, const FindingTa
       state_(state),
       tally_(tally),
       offer_(std::move(offer)),
-      suite_(resumed_suite(state, offer_), /*repeats=*/0) {
+      suite_(resumed_suite(state, offer_), SuitePlanner::Use::hunt) {
   const std::string& main = offer_.workloads.front();
   const Options& given = matrix.targets[matrix.hunt->target].options;
   const auto names = [&](const char* option, const std::string& group) {

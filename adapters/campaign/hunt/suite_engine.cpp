@@ -1,6 +1,7 @@
 #include "suite_engine.hpp"
 
 #include <faultline/formats.hpp>
+#include <faultline/outcome.hpp>
 #include <faultline/rng.hpp>
 
 #include <fmt/format.h>
@@ -22,6 +23,15 @@ std::string inferred_status_in(const std::filesystem::path& run) {
   return names.is_string() ? "inferred status: " + harmless_line(names.as_text()) : "";
 }
 
+// An interrupted run still checks its history. Returns false if it did not get that far.
+bool take_verdict_of_interrupted(Record& record, const std::filesystem::path& run) {
+  const auto text = read_file(run / "verdict.json");
+  RunOutcome outcome = text ? faultline::read_outcome(text.value()) : RunOutcome();
+  record.findings = std::move(outcome.findings);
+  record.outcome = record.findings.empty() ? Outcome::valid : Outcome::invalid;
+  return !record.findings.empty() || outcome.history_verdict == VerdictKind::valid;
+}
+
 }  // namespace
 
 SuiteEngine::SuiteEngine(Matrix& matrix, SuiteCases& cases, FindingTally& tally, Setup setup, Progress& console)
@@ -30,13 +40,14 @@ SuiteEngine::SuiteEngine(Matrix& matrix, SuiteCases& cases, FindingTally& tally,
       tally_(tally),
       setup_(std::move(setup)),
       console_(console),
-      planner_(cases, /*repeats=*/3),
+      planner_(cases, SuitePlanner::Use::suite),
       capacity_(setup_.parallel) {}
 
 PoolEnd SuiteEngine::run() {
   console_.phase("suite");
   for (start_next(); pool_.wait(); start_next()) show_progress();
   std::error_code is_in_use;
+  for (const std::string& schedule : schedules_) std::filesystem::remove(schedule, is_in_use);
   for (const char* name : {"work", "runs"}) std::filesystem::remove(setup_.out / name, is_in_use);
   return pool_.end();
 }
@@ -54,7 +65,7 @@ void SuiteEngine::start_next() {
   spec.options["time-limit"] = fmt::format("{}s", batch.time_limit / std::chrono::seconds(1));
   const auto schedule = write_schedule(setup_.out, spec.id, batch.schedule);
   if (!schedule) return pool_.fail_with(schedule.error());
-  spec.options["schedule"] = schedule.value();
+  spec.options["schedule"] = schedules_.emplace_back(schedule.value());
   start_run(pool_, matrix_,
             {.spec = spec,
              .campaign = setup_.out,
@@ -62,6 +73,7 @@ void SuiteEngine::start_next() {
              .disk_bytes = disk_for_a_job,
              .retries_late_run = false,
              .extra_time = batch.time_limit,
+             .reports_interrupted_run = true,
              .then = [this, spec, batch](EndedRun ended) { finish_run(spec, batch, std::move(ended)); }});
 }
 
@@ -69,15 +81,21 @@ void SuiteEngine::finish_run(const RunSpec& spec, const SuiteBatch& batch, Ended
   constexpr std::size_t most_broken = 5, most_kept = 10;
   const std::filesystem::path directory = ended.directory.empty() ? ended.attempt : ended.directory;
   Record& record = ended.record;
+  const bool was_interrupted = pool_.end().interrupted && record.outcome == Outcome::broken;
+  if (was_interrupted && !take_verdict_of_interrupted(record, directory)) return remove_run(spec);
   capacity_.note_end(record.measured.seconds, record.measured.cpu_seconds);
+  // An attempt that broke has most often met an overloaded machine.
+  if (record.measured.attempts > 1 || record.outcome == Outcome::broken) capacity_.limit_to(2);
   record.planned = {spec.seed, suite_stage, spec.options};
   record.measured.directory = directory.lexically_relative(setup_.out).string();
   add_planned_run(matrix_, record);
-  planner_.learn(batch, {record, tally_.identify(record), test_episodes_in(directory), record.measured.directory});
+  planner_.learn(batch, {record, tally_.identify(record), test_episodes_in(directory), record.measured.directory,
+                         was_interrupted});
   tally_.add(record);
-  console_.log(fmt::format("{}: {} after {:.1f} s, {:.1f} s of CPU, for {} tests. {}", spec.id,
+  console_.log(fmt::format("{}: {} after {:.1f} s, {:.1f} s of CPU, for {} tests from {}{}. {}", spec.id,
                            to_string(record.outcome), record.measured.seconds, record.measured.cpu_seconds,
-                           batch.cases.size(), harmless_line(record.sentence)));
+                           batch.cases.size(), cases_[batch.cases.front()].name(),
+                           batch.is_control ? " as a control" : "", harmless_line(record.sentence)));
 
   if (const std::string names = inferred_status_in(directory); !names.empty() && announced_notes_.insert(names).second)
     console_.note(names);
@@ -86,25 +104,39 @@ void SuiteEngine::finish_run(const RunSpec& spec, const SuiteBatch& batch, Ended
   for (const std::size_t index : batch.cases) {
     const SuiteCase& one = cases_[index];
     has_miss = has_miss || one.is_undecided || (one.misses > 1 && one.passes == 0);
-    if (one.has_failed_alone && !one.is_known && announced_.insert(one.test).second)
-      console_.note("failed: " + one.name());
   }
-  std::error_code ignored;
-  std::filesystem::remove(spec.options.at("schedule"), ignored);
   const bool is_kept = !record.findings.empty() || (has_miss && undecided_kept_++ < most_kept);
-  if (auto removed = is_kept ? Result<void>() : live::remove_tree(setup_.out / "runs" / spec.id); !removed)
-    console_.error(removed.error().to_string());
+  if (!is_kept) remove_run(spec);
+  announce_results();
 
   broken_in_a_row_ = record.outcome == Outcome::broken ? broken_in_a_row_ + 1 : 0;
   const bool has_never_run = broken_in_a_row_ == matrix_.runs.size();
   if (broken_in_a_row_ >= (has_never_run ? 2 : most_broken))
     pool_.fail_with(Error::environment("the system cannot be run: " + record.sentence,
                                        "`faultline doctor` and `faultline run` show more"));
+  if (planner_.cases_left() == 0) pool_.finish();
+}
+
+void SuiteEngine::remove_run(const RunSpec& spec) {
+  if (auto removed = live::remove_tree(setup_.out / "runs" / spec.id); !removed)
+    console_.error(removed.error().to_string());
+}
+
+// The last ones are left to the result.
+void SuiteEngine::announce_results() {
+  if (planner_.cases_left() == 0 || pool_.has_stopped()) return;
+  std::vector<std::string_view> tests;
+  for (const suite::Test* test : suite::tests_in_order()) {
+    if (!settled_.contains(test->name) && planner_.is_settled(test->name)) tests.push_back(test->name);
+  }
+  settled_.insert(tests.begin(), tests.end());
+  if (!tests.empty()) setup_.on_settled(tests);
 }
 
 void SuiteEngine::show_progress() {
-  console_.progress(fmt::format("variants left: {}  failed tests: {}  clusters: {} running, {} done",
-                                planner_.cases_left(), announced_.size(), pool_.running(), matrix_.runs.size()));
+  console_.progress(fmt::format("{} s  variants left: {}  clusters: {} running, {} done",
+                                watch_.elapsed() / std::chrono::seconds(1), planner_.cases_left(), pool_.running(),
+                                matrix_.runs.size()));
 }
 
 }  // namespace faultline::campaign

@@ -15,6 +15,8 @@ class SuiteEngine {
     std::filesystem::path out;
     std::uint64_t seed = 0;
     std::size_t parallel = 0;  // 0: as many clusters as the cores allow
+    // It is called with the tests whose results have become final.
+    std::function<void(const std::vector<std::string_view>&)> on_settled;
   };
 
   // All references outlive it. The matrix is that of a hunt, and gets the runs.
@@ -25,6 +27,8 @@ class SuiteEngine {
  private:
   void start_next();
   void finish_run(const RunSpec& spec, const SuiteBatch& batch, EndedRun ended);
+  void remove_run(const RunSpec& spec);
+  void announce_results();
   void show_progress();
 
   Matrix& matrix_;
@@ -35,9 +39,11 @@ class SuiteEngine {
   SuitePlanner planner_;
   const std::string began_ = utc_compact();  // It keeps the runs apart from earlier ones in the same directory.
   std::size_t runs_begun_ = 0, broken_in_a_row_ = 0, undecided_kept_ = 0;
-  std::set<std::string> announced_;  // the names of tests
+  std::set<std::string_view> settled_;  // the names of tests
   std::set<std::string> announced_notes_;
+  std::vector<std::string> schedules_;  // their files
   JobCapacity capacity_;
+  Stopwatch watch_;
   JobPool pool_;
 };
 

@@ -63,27 +63,28 @@ std::string lack_for(const ChosenVariant& variant, const SuiteOffer& offer) {
   if (needs.commit_index && !offer.commit_index_lack.empty()) return offer.commit_index_lack;
   if (needs.snapshot && !offer.snapshot_lack.empty()) return offer.snapshot_lack;
   if (needs.compaction && !offer.compaction_lack.empty()) return offer.compaction_lack;
+  if (needs.reads && !offer.reads_lack.empty()) return offer.reads_lack;
+  if (needs.follower_reads && !offer.follower_reads_lack.empty()) return offer.follower_reads_lack;
   return needs.learner ? offer.learner_lack : "";
 }
 
 bool is_played_with(const ChosenVariant& variant, const SettingsChoice& choice, const SuiteOffer& offer) {
-  if (choice.is_for_reads) return variant.is_about_reads;
+  if (choice.is_for_reads) return variant.needs.reads && !suite::is_basic(variant.test);
+  if (suite::is_basic(variant.test)) return variant.is_named;
   // With the usual threshold, a snapshot may take more writes than a test can make.
   if (choice.has_usual_numbers && variant.needs.snapshot && offer.compaction.empty()) return false;
   return variant.is_named || variant.position < choice.variants;
 }
 
-// Half of the cases end with a restart, which shows what a test has left on the disks.
-std::string restart_at_turn(std::size_t turn, const SuiteOffer& offer) {
+// A final restart shows what a test has left on the disks. Half of the cases have one, except for those that leave nothing
+// unusual there, or examine the disks themselves.
+std::string restart_at_turn(std::size_t turn, const ChosenVariant& variant, const SuiteOffer& offer) {
+  const suite::Needs& needs = variant.needs;
+  if (suite::is_basic(variant.test) || needs.reads || needs.working_transfer ||
+      needs.basics.contains(suite::Basic::power_loss))
+    return "";
   if (turn % 2 == 1 || offer.group_lacks.contains("kill")) return "";
   return turn % 4 == 2 && !offer.group_lacks.contains("power") ? "power" : "kill";
-}
-
-bool is_test_of_reads(const suite::Test& test) {
-  return std::ranges::any_of(suite::topics(), [&](const suite::Topic& topic) {
-    const bool is_of_reads = topic.title.starts_with("Read") || topic.title.starts_with("Lease");
-    return is_of_reads && std::ranges::count(topic.tests, test.name, &suite::Test::name) > 0;
-  });
 }
 
 std::vector<ChosenVariant> variants_of(const suite::Test& test, bool is_named) {
@@ -93,7 +94,6 @@ std::vector<ChosenVariant> variants_of(const suite::Test& test, bool is_named) {
                         .variant = variant,
                         .needs = suite::needs_of(test, variant).value(),
                         .position = variants.size(),
-                        .is_about_reads = is_test_of_reads(test),
                         .is_named = is_named});
   }
   return variants;
@@ -146,12 +146,14 @@ SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const Sui
       const std::size_t rank = variant.position + turn;
       by_rank.emplace(rank, SuiteCase{.test = variant.test,
                                       .variant = variant.variant,
-                                      .restart = variant.restart.value_or(restart_at_turn(rank, offer)),
+                                      .restart = variant.restart.value_or(restart_at_turn(rank, variant, offer)),
                                       .compaction = needs.snapshot || needs.compaction ? offer.compaction : "",
                                       .settings = choices[turn].settings,
-                                      .nodes = needs.nodes,
-                                      .changes_members = needs.groups.contains("membership"),
-                                      .keeps_spare = needs.learner,
+                                      .needs = needs,
+                                      .watches_files = needs.snapshot && offer.hides_snapshots &&
+                                                       !offer.group_lacks.contains("disk"),
+                                      .client_timeout = needs.patient_clients ? offer.client_timeout : Duration(),
+                                      .is_named = variant.is_named,
                                       .wanted_passes = variant.restart ? runs_of_named_variant : 1,
                                       .runs_alone = variant.is_named,
                                       .lack = lack});
@@ -160,6 +162,13 @@ SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const Sui
   SuiteCases cases;
   for (auto& [rank, one] : by_rank) cases.push_back(std::move(one));
   return cases;
+}
+
+void order_by_test(SuiteCases& cases) {
+  const auto& order = suite::tests_in_order();
+  std::ranges::stable_sort(cases, {}, [&](const SuiteCase& one) {
+    return std::pair(!suite::is_basic(one.test), std::ranges::find(order, one.test, &suite::Test::name));
+  });
 }
 
 }  // namespace faultline::campaign

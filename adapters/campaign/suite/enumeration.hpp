@@ -15,7 +15,10 @@ struct SuiteOffer {
   std::map<std::string, std::string> group_lacks = {};  // by fault group
   std::map<std::size_t, std::string> size_lacks = {};   // by the number of nodes
   std::string commit_index_lack = {}, snapshot_lack = {}, compaction_lack = {}, learner_lack = {};
-  std::string compaction = {};  // the action that takes a snapshot
+  std::string reads_lack = {}, follower_reads_lack = {};
+  bool hides_snapshots = false;  // Only its files show them.
+  Duration client_timeout = {};  // zero if the user has set it
+  std::string compaction = {};   // the action that takes a snapshot
   // The parameters that the user has left open, each with its default and then its sampled values.
   std::map<std::string, std::vector<std::string>> parameters = {};
   std::vector<std::string> read_paths = {};  // the linearizable ones of a built-in target, if it has several
@@ -24,8 +27,7 @@ struct SuiteOffer {
 struct ChosenVariant {
   std::string test, variant;
   suite::Needs needs = {};
-  std::size_t position = 0;  // among the variants of its test
-  bool is_about_reads = false;
+  std::size_t position = 0;                 // among the variants of its test
   bool is_named = false;                    // The user has named it or its test.
   std::optional<std::string> restart = {};  // set if the user has named the variant
 };
@@ -34,5 +36,7 @@ struct ChosenVariant {
 Result<std::vector<ChosenVariant>> choose_variants(const std::vector<std::string>& names);
 
 SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const SuiteOffer& offer);
+// Puts the cases of each test together, the basics first, so that one test after the other gets its result.
+void order_by_test(SuiteCases& cases);
 
 }  // namespace faultline::campaign

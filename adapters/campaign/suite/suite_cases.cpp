@@ -23,17 +23,31 @@ void take_results(SuiteCase& to, const SuiteCase& from) {
   to.misses = from.misses;
   to.missed_step = from.missed_step;
   to.is_undecided = from.is_undecided;
-  to.finding = from.finding;
-  to.is_known = from.is_known;
+  to.incidents = from.incidents;
+  to.blame = from.blame;
+}
+
+Incident stored_incident(const SuiteCase& one) {
+  return one.blame == Blame::cleared ? Incident() : one.main_incident();
 }
 
 }  // namespace
 
 std::string SuiteCase::name() const { return test + ":" + variant + (restart.empty() ? "" : ":" + restart); }
 
+bool SuiteCase::is_minor() const {
+  return std::ranges::count(suite::find_test(test).value()->minor_variants, variant) > 0;
+}
+
+const Incident& SuiteCase::main_incident() const {
+  return *std::ranges::min_element(
+      incidents, {}, [](const Incident& one) { return std::tuple(one.circumstance, !one.was_alone, one.is_known); });
+}
+
 void merge_cases(SuiteCases& cases, const SuiteCases& others) {
   const auto weight = [](const SuiteCase& one) {
-    return std::tuple(one.has_failed(), !one.is_known, one.passes, one.misses, !one.lack.empty());
+    return std::tuple(one.blame == Blame::own, one.blame != Blame::cleared, !stored_incident(one).is_known, one.passes,
+                      one.misses, !one.lack.empty());
   };
   for (const SuiteCase& other : others) {
     const auto own = find_case(cases, other);
@@ -66,8 +80,10 @@ Value cases_to_value(const SuiteCases& cases) {
                                {"misses", count_value(one.misses)},
                                {"missed_step", one.missed_step},
                                {"undecided", one.is_undecided},
-                               {"finding", one.finding},
-                               {"known", one.is_known}}));
+                               {"finding", stored_incident(one).finding},
+                               {"foreign", one.blame == Blame::foreign},
+
+                               {"known", stored_incident(one).is_known}}));
   }
   return Value::list(std::move(list));
 }
@@ -85,9 +101,12 @@ SuiteCases cases_from_value(const Value& value) {
                      .passes = as_count(stored.get("passes")),
                      .misses = as_count(stored.get("misses")),
                      .missed_step = as_string(stored.get("missed_step")),
-                     .is_undecided = stored.get("undecided") == Value(true),
-                     .finding = as_string(stored.get("finding")),
-                     .is_known = stored.get("known") == Value(true)});
+                     .is_undecided = stored.get("undecided") == Value(true)});
+    const std::string finding = as_string(stored.get("finding"));
+    if (finding.empty()) continue;
+    cases.back().incidents = {
+        {.finding = finding, .all_findings = {finding}, .is_known = stored.get("known") == Value(true)}};
+    cases.back().blame = stored.get("foreign") == Value(true) ? Blame::foreign : Blame::own;
   }
   return cases;
 }

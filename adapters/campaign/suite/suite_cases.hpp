@@ -6,17 +6,47 @@
 #include <faultline/value.hpp>
 
 #include "adapters/campaign/ledger/matrix.hpp"
+#include "nemesis/suite/catalogue.hpp"
 
 namespace faultline::campaign {
+
+// One run's first finding, which came while a case was being played.
+struct Incident {
+  enum class Circumstance : std::uint8_t {
+    fitting,     // after the decisive step, and of a kind that the test's rule prevents
+    unrelated,   // before that step, or of another kind
+    control,     // in a play without that step
+    restart,     // after the test's own audit, when all nodes had been killed
+    power_loss,  // the same after a power loss
+  };
+  std::string finding;                      // its id
+  std::set<std::string> all_findings = {};  // of that run
+  bool is_known = false;
+  std::optional<suite::Harm> harm = {};  // It is not stored.
+  Circumstance circumstance = Circumstance::fitting;
+  bool was_alone = false;  // No other case had been played on that cluster.
+  std::string directory = {}, sentence = {};
+};
+
+// Whether a case's incidents are the doing of its rule.
+enum class Blame : std::uint8_t {
+  cleared,    // It has none, or only an unrelated one, after which it has passed alone.
+  suspected,  // Further runs will tell.
+  own,
+  unproved,  // The harm fits the rule, but has not recurred alone, or no control could be played.
+  foreign,   // The harm keeps coming, but not from the decisive step.
+};
 
 struct SuiteCase {
   std::string test, variant;
   std::string restart = {};     // of all nodes after the test: "kill", "power" or empty
   std::string compaction = {};  // see ComposedEpisode
   Options settings = {};        // the options of `run` that the suite has chosen
-  std::size_t nodes = 3;
-  bool changes_members = false;
-  bool keeps_spare = false;  // Its learner stays in the cluster.
+  suite::Needs needs = {};
+  bool watches_files = false;  // see suite::watched_files_word
+  // Not zero: the clients' usual timeout, which is raised for this case if elections are slow.
+  Duration client_timeout = {};
+  bool is_named = false;  // by --test, so one failure alone is enough
   std::size_t wanted_passes = 1;
   bool runs_alone = false;  // It has a cluster to itself, and is played several times there.
   std::string lack = {};    // why it does not apply; empty if it does
@@ -26,14 +56,18 @@ struct SuiteCase {
   std::string missed_step = {};
   bool is_undecided = false;  // Its last run broke, or had no verdict.
 
-  std::string finding = {};  // the id of the finding that it failed with
-  bool is_known = false;
-  std::string directory = {};  // of the run that shows the finding best
-  // The runs of it alone that followed its failure, and those of them that failed too.
+  std::vector<Incident> incidents = {};
+  Blame blame = Blame::cleared;
+  // The runs of it alone that followed its first incident, and those of them that had one of the same findings.
   std::size_t repeats = 0, recurrences = 0;
-  bool has_failed_alone = false;
+  bool has_recurred_at_once = false;  // in the first play of the first of them
+  // The runs without its decisive step, and those of them that were played to the end without harm.
+  std::size_t controls = 0, clean_controls = 0;
 
-  [[nodiscard]] bool has_failed() const { return !finding.empty(); }
+  [[nodiscard]] bool changes_members() const { return needs.groups.contains("membership"); }
+  [[nodiscard]] bool is_minor() const;  // see suite::Test
+  // The incident that shows best what has happened to it. REQUIRES: it has one.
+  [[nodiscard]] const Incident& main_incident() const;
   // "figure-8:backlog-12:kill", as --test takes it.
   [[nodiscard]] std::string name() const;
 };

@@ -5,15 +5,17 @@
 #include <algorithm>
 #include <set>
 
+#include "blame.hpp"
+
 namespace faultline::campaign {
 namespace {
 
-constexpr std::size_t most_misses = 2;
-
 std::set<std::size_t> distinct_cases(const SuiteBatch& batch) { return {batch.cases.begin(), batch.cases.end()}; }
 
-ComposedEpisode episode_for(const SuiteCase& one, std::uint64_t seed) {
+ComposedEpisode episode_for(const SuiteCase& one, bool is_control, std::uint64_t seed) {
   ComposedEpisode episode{.compaction = one.compaction, .seed = seed, .test = one.test, .variant = one.variant};
+  if (one.watches_files) episode.variant.append("+").append(suite::watched_files_word);
+  if (is_control) episode.variant.append("+").append(suite::control_word);
   if (one.restart == "kill") episode.restart = ComposedEpisode::Restart::kill;
   if (one.restart == "power") episode.restart = ComposedEpisode::Restart::power;
   return episode;
@@ -44,7 +46,7 @@ void add_results(SuiteCase& one, const std::vector<composed::TestResult>& result
     one.missed_step = "its run has no verdict: " + record.sentence;
   } else if (was_reached) {
     ++one.passes;
-  } else if (results.front().reach == Reach::inapplicable && one.passes == 0 && !one.has_failed()) {
+  } else if (results.front().reach == Reach::inapplicable && one.passes == 0 && one.blame == Blame::cleared) {
     one.lack = results.front().detail.empty() ? "the system does not allow it" : results.front().detail;
   } else {
     ++one.misses;
@@ -52,81 +54,143 @@ void add_results(SuiteCase& one, const std::vector<composed::TestResult>& result
   }
 }
 
-// One mistake often has several findings in a run, so one that another case has failed with is preferred.
-const Sighting& leading_sighting(const std::vector<Sighting>& sightings, const SuiteCases& cases) {
-  return *std::ranges::min_element(sightings, {}, [&](const Sighting& seen) {
-    return std::pair(seen.known.is_accepted, std::ranges::count(cases, seen.id, &SuiteCase::finding) == 0);
+// Finding that out takes hundreds of writes.
+void share_lack_of_snapshots(const SuiteCase& played, SuiteCases& cases) {
+  if (played.lack.empty() || suite::find_test(played.test).value()->proves != suite::Basic::snapshots) return;
+  for (SuiteCase& one : cases) {
+    if (one.needs.snapshot && one.settings == played.settings && one.lack.empty() && one.incidents.empty())
+      one.lack = played.lack;
+  }
+}
+
+// The later findings of a run may follow from the first.
+const Sighting& first_sighting(const std::vector<Sighting>& sightings) {
+  return *std::ranges::min_element(
+      sightings, {}, [](const Sighting& seen) { return std::pair(seen.known.is_accepted, evident_at(seen.finding)); });
+}
+
+// The last episode that had taken a step by then. Some findings show only in the check after the run.
+std::size_t episode_at(const std::vector<composed::EpisodeRecord>& episodes, Instant time) {
+  std::size_t last = 0;
+  for (std::size_t position = 0; position < episodes.size(); ++position) {
+    const std::vector<composed::TestStep>& steps = episodes[position].test_steps;
+    if (!steps.empty() && steps.front().time <= time) last = position;
+  }
+  return last;
+}
+
+Incident::Circumstance circumstance_of(const Finding& finding, const composed::EpisodeRecord& played) {
+  using enum Incident::Circumstance;
+  const composed::TestPhase phase = played.phase_at(evident_at(finding));
+  if (phase == composed::TestPhase::restart)
+    return played.episode.restart == ComposedEpisode::Restart::power ? power_loss : restart;
+  const bool applies = !played.test_result || played.test_result->reach != composed::TestResult::Reach::inapplicable;
+  const suite::Test& test = *suite::find_test(played.episode.test).value();
+  // The measurement of elections before the test is a failover too.
+  const bool is_in_time = phase == composed::TestPhase::decisive || test.proves == suite::Basic::failover;
+  return applies && is_in_time && test.harms.contains(harm_of(finding)) ? fitting : unrelated;
+}
+
+bool recurs(const Incident& incident, const SuiteCase& one) {
+  return std::ranges::any_of(one.incidents, [&](const Incident& earlier) {
+    const bool is_same =
+        earlier.all_findings.contains(incident.finding) || incident.all_findings.contains(earlier.finding);
+    return is_same && earlier.circumstance == incident.circumstance;
   });
 }
 
-// Some findings show only in the check after the run, when later episodes have been played.
-std::size_t failed_episode(const SuiteRun& run, bool is_known) {
-  Instant evident = Instant::max();
-  for (const Sighting& seen : run.sightings) {
-    if (seen.known.is_accepted == is_known) evident = std::min(evident, evident_at(seen.finding));
-  }
-  const auto begun = std::ranges::count_if(run.episodes, [&](const auto& episode) { return episode.began <= evident; });
-  return begun == 0 ? 0 : static_cast<std::size_t>(begun) - 1;
-}
-
-bool has_lost_all_power(const composed::EpisodeRecord& played) {
-  return played.episode.restart == ComposedEpisode::Restart::power &&
-         std::ranges::count(played.situations, "cluster-restart") > 0;
+// With its final restart.
+std::set<suite::Basic> basics_of(const SuiteCase& one) {
+  std::set<suite::Basic> basics = one.needs.basics;
+  if (!one.restart.empty()) basics.insert(suite::Basic::restart);
+  if (one.restart == "power") basics.insert(suite::Basic::power_loss);
+  if (const auto own = suite::find_test(one.test).value()->proves) basics.erase(*own);
+  return basics;
 }
 
 }  // namespace
 
-SuitePlanner::SuitePlanner(SuiteCases& cases, std::size_t repeats)
-    : cases_(cases), repeats_(repeats), running_(cases.size()) {}
+SuitePlanner::SuitePlanner(SuiteCases& cases, Use use) : cases_(cases), use_(use), running_(cases.size()) { review(); }
 
-// A finding needs only one test whose rate is measured.
-std::size_t SuitePlanner::repeats_owed(const SuiteCase& failed) const {
-  if (failed.is_known) return 0;
-  const bool is_shown_by_another = std::ranges::any_of(cases_, [&](const SuiteCase& other) {
-    const bool is_related = other.finding == failed.finding || other.test == failed.test;
-    return is_related && other.recurrences > failed.recurrences && other.recurrences == other.repeats;
-  });
-  const std::size_t wanted = is_shown_by_another ? std::min<std::size_t>(repeats_, 1) : repeats_;
-  return wanted - std::min(wanted, failed.repeats);
+SuitePlanner::Runs SuitePlanner::runs_owed(const SuiteCase& one, const Problems& problems) const {
+  constexpr std::size_t most_unexplained = 2;
+  const FoundProblem* blocker = problems.blocker_of(one);
+  if (!one.lack.empty() || problems.has_failed_premise(one)) return {};
+  std::size_t passes = 0, unexplained = 0;
+  bool has_failed = false, has_suspect = false;
+  for (const SuiteCase& other : cases_) {
+    if (other.test != one.test) continue;
+    if (!other.is_minor()) passes += other.passes;
+    // A known finding must not hide a new one.
+    if (other.blame == Blame::cleared || other.main_incident().is_known) continue;
+    const bool is_blocked = problems.has_failed_premise(other);
+    has_failed = has_failed || (other.blame == Blame::own && !is_blocked);
+    has_suspect = has_suspect || (other.blame == Blame::suspected && !is_blocked && &other < &one);
+    unexplained += other.blame == Blame::foreign || is_blocked ? 1 : 0;
+  }
+  const bool is_premise = !one.is_named && is_fundamental_case(one);
+  if ((has_failed || has_suspect) && !is_premise) return {};
+  if (one.blame == Blame::suspected) return {needs_repeat(one) ? 1U : 0U, needs_control(one) ? 1U : 0U};
+  // Many a situation is a race, so a test that nothing has reached yet gets more tries.
+  const std::size_t most_misses = passes == 0 && !one.runs_alone && !one.is_undecided ? 3 : 2;
+  const bool is_given_up = one.misses + 1 >= most_misses + one.wanted_passes || unexplained >= most_unexplained;
+  if (one.blame != Blame::cleared || blocker != nullptr || is_given_up) return {};
+  return {one.wanted_passes - std::min(one.wanted_passes, one.passes)};
 }
 
-std::vector<std::size_t> SuitePlanner::runs_owed() const {
-  // A failure that does not recur alone may be another test's, and a known one must not hide a new one.
-  std::set<std::string_view> failed_tests;
+void SuitePlanner::review() {
+  const Problems problems(cases_);
+  owed_.clear();
+  unsettled_.clear();
   for (const SuiteCase& one : cases_) {
-    if (!one.has_failed() || one.is_known) continue;
-    if (repeats_ == 0 || one.recurrences > 0 || repeats_owed(one) > 0) failed_tests.insert(one.test);
+    owed_.push_back(runs_owed(one, problems));
+    if (!is_open(owed_.size() - 1) || use_ == Use::hunt) continue;
+    // Nearly all cases need these two, and could not begin if they always waited.
+    const auto basic = suite::find_test(one.test).value()->proves;
+    const bool is_presumed = basic == suite::Basic::reconnection || basic == suite::Basic::failover;
+    if (basic && !one.is_minor() && (!is_presumed || one.blame == Blame::suspected)) unsettled_.insert(*basic);
   }
-  const auto owed_by = [&](const SuiteCase& one) -> std::size_t {
-    if (one.has_failed()) return repeats_owed(one);
-    const bool is_given_up = one.misses + 1 >= most_misses + one.wanted_passes;
-    if (!one.lack.empty() || is_given_up || failed_tests.contains(one.test)) return 0;
-    return one.wanted_passes - std::min(one.wanted_passes, one.passes);
-  };
-  std::vector<std::size_t> owed;
-  std::ranges::transform(cases_, std::back_inserter(owed), owed_by);
-  return owed;
+  if (problems.failure_of(suite::Basic::power_loss) != nullptr) drop_final_restarts("power");
+  if (problems.failure_of(suite::Basic::restart) != nullptr) drop_final_restarts("kill");
 }
 
 std::vector<std::size_t> SuitePlanner::waiting_cases() const {
-  const std::vector<std::size_t> owed = runs_owed();
   std::vector<std::size_t> waiting;
   for (std::size_t index = 0; index < cases_.size(); ++index) {
-    if (owed[index] > running_[index]) waiting.push_back(index);
+    if (owed_[index].plays <= running_[index].plays && owed_[index].controls <= running_[index].controls) continue;
+    const auto is_unsettled = [this](suite::Basic basic) { return unsettled_.contains(basic); };
+    if (unsettled_.empty() || std::ranges::none_of(basics_of(cases_[index]), is_unsettled)) waiting.push_back(index);
   }
-  std::ranges::stable_sort(
-      waiting, {}, [this](std::size_t index) { return std::pair(!cases_[index].has_failed(), cases_[index].misses); });
+  std::ranges::stable_sort(waiting, {}, [this](std::size_t index) {
+    const SuiteCase& one = cases_[index];
+    return std::pair(one.blame != Blame::suspected, use_ == Use::hunt ? one.misses : 0);
+  });
   return waiting;
 }
 
 bool SuitePlanner::has_next() const { return !waiting_cases().empty(); }
 
 std::size_t SuitePlanner::cases_left() const {
-  return cases_.size() - static_cast<std::size_t>(std::ranges::count(runs_owed(), 0U));
+  std::size_t left = 0;
+  for (std::size_t index = 0; index < cases_.size(); ++index) left += is_open(index) ? 1 : 0;
+  return left;
+}
+
+bool SuitePlanner::is_settled(std::string_view test) const {
+  bool has_met_harm = false;
+  for (std::size_t index = 0; index < cases_.size(); ++index) {
+    if (cases_[index].test != test) continue;
+    if (is_open(index)) return false;
+    has_met_harm = has_met_harm || cases_[index].blame != Blame::cleared;
+  }
+  for (std::size_t index = 0; has_met_harm && index < cases_.size(); ++index) {
+    if (is_open(index) && relies_on(*suite::find_test(test).value(), cases_[index])) return false;
+  }
+  return true;
 }
 
 std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const {
-  constexpr std::size_t least_cases = 2, most_cases = 12, most_member_changes = 3;
+  constexpr std::size_t least_cases = 2, most_cases = 12, most_basics = 3, most_member_changes = 3;
   const std::vector<std::size_t> waiting = waiting_cases();
   const SuiteCase& first = cases_[waiting.front()];
   std::vector<std::size_t> chosen, member_changes;
@@ -136,16 +200,23 @@ std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const 
   }
   // A run without a verdict does not say which of its cases is the reason.
   if (first.is_undecided) return {waiting.front()};
-  const std::size_t wanted = std::clamp(waiting.size() / clusters, least_cases, most_cases);
+  // A run's results are known only at its end.
+  constexpr Duration longest_run = std::chrono::seconds(35);
+  const auto in_time = std::clamp(static_cast<std::size_t>(longest_run / time_of_a_case_), most_basics, most_cases);
+  // The others wait for the basics, and the user for a first result.
+  const bool is_basic = suite::is_basic(first.test);
+  const std::size_t wanted = std::clamp(waiting.size() / clusters, least_cases, is_basic ? most_basics : in_time);
   bool is_spare_free = true;
   for (const std::size_t index : waiting) {
     const SuiteCase& one = cases_[index];
     if (chosen.size() + member_changes.size() == wanted) break;
-    if (one.runs_alone || one.is_undecided || one.nodes != first.nodes || one.settings != first.settings) continue;
-    if (!one.changes_members) {
+    if (one.runs_alone || one.is_undecided || one.needs.nodes != first.needs.nodes || one.settings != first.settings)
+      continue;
+    if (suite::is_basic(one.test) != is_basic) continue;
+    if (!one.changes_members()) {
       chosen.push_back(index);
     } else if (member_changes.size() < most_member_changes && is_spare_free) {
-      is_spare_free = !one.keeps_spare;
+      is_spare_free = !one.needs.learner;  // A learner stays in the cluster.
       member_changes.push_back(index);
     }
   }
@@ -155,12 +226,16 @@ std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const 
 }
 
 SuiteBatch SuitePlanner::next(std::size_t clusters, std::uint64_t seed) {
-  constexpr int elections_for_a_test = 60;
+  constexpr int elections_for_a_test = 60, elections_for_a_client = 7;
   SuiteBatch batch{.cases = choose_cases(clusters), .schedule = {.seed = seed, .decisions = {}}};
+  const std::size_t front = batch.cases.front();
+  batch.is_control = owed_[front].plays <= running_[front].plays;
+  batch.is_repeat = !batch.is_control && cases_[front].blame == Blame::suspected;
   Rng rng = Rng(seed).fork("suite");
   for (const std::size_t index : batch.cases)
-    batch.schedule.episodes.push_back(episode_for(cases_[index], 1 + rng.below(9999)));
-  for (const std::size_t index : distinct_cases(batch)) ++running_[index];
+    batch.schedule.episodes.push_back(episode_for(cases_[index], batch.is_control, 1 + rng.below(9999)));
+  for (const std::size_t index : distinct_cases(batch))
+    ++(batch.is_control ? running_[index].controls : running_[index].plays);
 
   const SuiteCase& first = cases_[batch.cases.front()];
   if (const std::vector<Duration>& measured = elections_[first.settings]; !measured.empty())
@@ -169,7 +244,12 @@ SuiteBatch SuitePlanner::next(std::size_t clusters, std::uint64_t seed) {
       std::max<Duration>(elections_for_a_test * batch.schedule.election_time, std::chrono::seconds(30));
   batch.time_limit = for_a_test * static_cast<Duration::rep>(batch.cases.size() + 2);
   batch.options = first.settings;
-  batch.options.insert({{"nodes", std::to_string(first.nodes)}, {"require-faults", "none"}});
+  batch.options.insert({{"nodes", std::to_string(first.needs.nodes)}, {"require-faults", "none"}});
+  const Duration patience = elections_for_a_client * batch.schedule.election_time;
+  for (const std::size_t index : batch.cases) {
+    if (const Duration usual = cases_[index].client_timeout; usual > Duration() && usual < patience)
+      batch.options["operation-timeout"] = std::to_string(patience / std::chrono::milliseconds(1)) + "ms";
+  }
   return batch;
 }
 
@@ -184,37 +264,46 @@ void SuitePlanner::learn_whether_testable(const SuiteRun& run) {
   common_lack_ = lack;
 }
 
-// A system that does not survive a power loss would fail every test that ends with one, whatever its rule is.
-void SuitePlanner::replace_final_power_losses(const SuiteCase& failed) {
+// A system that does not survive a restart would show that after every test. A power loss gives way to a kill.
+void SuitePlanner::drop_final_restarts(const std::string& kind) {
   for (SuiteCase& one : cases_) {
     const bool is_restart_named = one.wanted_passes > 1;
-    if (&one != &failed && one.restart == "power" && !one.has_failed() && !is_restart_named) one.restart = "kill";
+    if (is_restart_named || one.restart.empty()) continue;
+    one.restart = kind == "power" ? "kill" : "";
   }
 }
 
-void SuitePlanner::learn_failure(const SuiteBatch& batch, const SuiteRun& run) {
-  const Sighting& seen = leading_sighting(run.sightings, cases_);
-  const std::size_t position = std::min(failed_episode(run, seen.known.is_accepted), batch.cases.size() - 1);
-  SuiteCase& failed = cases_[batch.cases[position]];
-  // A known finding changes nothing, since the suite could then pass without its power losses.
-  if (repeats_ > 0 && !seen.known.is_accepted && position < run.episodes.size() &&
-      has_lost_all_power(run.episodes[position])) {
-    if (failed.restart != "power") return;  // Another case has shown that meanwhile.
-    replace_final_power_losses(failed);
+void SuitePlanner::learn_incident(const SuiteBatch& batch, const SuiteRun& run) {
+  using enum Incident::Circumstance;
+  const Sighting& seen = first_sighting(run.sightings);
+  const std::size_t position = std::min(episode_at(run.episodes, evident_at(seen.finding)), batch.cases.size() - 1);
+  SuiteCase& one = cases_[batch.cases[position]];
+  Incident incident{
+      .finding = seen.id,
+      .is_known = seen.known.is_accepted,
+      .harm = harm_of(seen.finding),
+      .circumstance = run.episodes.empty() ? unrelated : circumstance_of(seen.finding, run.episodes[position]),
+      .was_alone = batch.cases[position] == batch.cases.front(),
+      .directory = run.directory,
+      .sentence = seen.finding.sentence};
+  for (const Sighting& other : run.sightings) incident.all_findings.insert(other.id);
+  if (batch.is_control) incident.circumstance = control;
+  if (batch.is_repeat && incident.circumstance == fitting && recurs(incident, one)) {
+    ++one.recurrences;
+    if (one.repeats == 1 && position == 0) one.has_recurred_at_once = true;
   }
-  const bool was_alone = batch.cases[position] == batch.cases.front();
-  const bool had_new_finding = failed.has_failed() && !failed.is_known;
-  if (had_new_finding && seen.known.is_accepted) return;
-  if (had_new_finding) ++failed.recurrences;
-  if (!had_new_finding || !failed.has_failed_alone) {
-    failed.finding = seen.id;
-    failed.is_known = seen.known.is_accepted;
-    failed.directory = run.directory;
+  one.incidents.push_back(incident);
+  one.restart.clear();
+  one.wanted_passes = 1;
+  const bool has_passed_audit = incident.circumstance >= restart;
+  if (use_ == Use::hunt) {
+    if (!has_passed_audit) one.blame = incident.circumstance == fitting ? Blame::own : Blame::foreign;
+    return;
   }
-  failed.has_failed_alone = failed.has_failed_alone || was_alone;
-  failed.runs_alone = true;
-  if (repeats_ == 0) return;
-  // Harm may show only in the next test, or in the checks after the last. Its cause must not fail another test again.
+  // After a known finding they stay, since they may still show a new one.
+  if (has_passed_audit && !incident.is_known) drop_final_restarts(incident.circumstance == restart ? "kill" : "power");
+  one.runs_alone = one.runs_alone || !has_passed_audit;
+  // Harm may show only in the next test, or in the checks after the last. Its cause must not reach another test again.
   const bool is_after_all_audits = !run.episodes.empty() && run.episodes.back().ended != no_time &&
                                    run.episodes.back().ended < evident_at(seen.finding);
   for (std::size_t earlier = 0; earlier < position; ++earlier) {
@@ -222,24 +311,44 @@ void SuitePlanner::learn_failure(const SuiteBatch& batch, const SuiteRun& run) {
   }
 }
 
-void SuitePlanner::learn(const SuiteBatch& batch, const SuiteRun& run) {
-  for (const std::size_t index : distinct_cases(batch)) {
-    --running_[index];
-    if (cases_[index].has_failed()) ++cases_[index].repeats;
-  }
-  std::vector<Duration>& elections = elections_[cases_[batch.cases.front()].settings];
-  for (const composed::EpisodeRecord& episode : run.episodes)
-    elections.insert(elections.end(), episode.elections.begin(), episode.elections.end());
-  std::ranges::sort(elections);
-  learn_whether_testable(run);
-  if (!run.sightings.empty()) return learn_failure(batch, run);
-
+void SuitePlanner::learn_results(const SuiteBatch& batch, const SuiteRun& run) {
   std::map<std::size_t, std::vector<composed::TestResult>> results;  // by case
   for (std::size_t position = 0; position < batch.cases.size(); ++position) {
-    if (position < run.episodes.size()) results[batch.cases[position]].push_back(result_of(run.episodes[position]));
+    const bool has_begun = position < run.episodes.size();
+    if (run.was_interrupted && (!has_begun || run.episodes[position].ended == no_time)) break;
+    if (has_begun) results[batch.cases[position]].push_back(result_of(run.episodes[position]));
     if (run.episodes.empty()) results[batch.cases[position]].push_back({.detail = "the run began no test"});
   }
-  for (const auto& [index, own] : results) add_results(cases_[index], own, run.record);
+  for (const auto& [index, own] : results) {
+    SuiteCase control;
+    add_results(batch.is_control ? control : cases_[index], own, run.record);
+    cases_[index].clean_controls += control.passes;
+    share_lack_of_snapshots(cases_[index], cases_);
+  }
+}
+
+void SuitePlanner::learn(const SuiteBatch& batch, const SuiteRun& run) {
+  for (const std::size_t index : distinct_cases(batch)) {
+    --(batch.is_control ? running_[index].controls : running_[index].plays);
+    if (batch.is_control) ++cases_[index].controls;
+    if (batch.is_repeat) ++cases_[index].repeats;
+  }
+  std::vector<Duration>& elections = elections_[cases_[batch.cases.front()].settings];
+  for (const composed::EpisodeRecord& episode : run.episodes) {
+    elections.insert(elections.end(), episode.elections.begin(), episode.elections.end());
+    if (episode.ended != no_time) time_of_a_case_ += (episode.ended - episode.began - time_of_a_case_) / 16;
+  }
+  std::ranges::sort(elections);
+  learn_whether_testable(run);
+  if (run.sightings.empty()) {
+    learn_results(batch, run);
+  } else {
+    learn_incident(batch, run);
+  }
+  for (const std::size_t index : distinct_cases(batch)) {
+    if (use_ == Use::suite) cases_[index].blame = blame_of(cases_[index]);
+  }
+  review();
 }
 
 }  // namespace faultline::campaign

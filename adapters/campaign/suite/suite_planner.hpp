@@ -1,14 +1,15 @@
 // SuitePlanner decides which cases each next cluster plays, and what a run has shown of them. Pure.
 //
-// A case passes only if it was reached and audited in a run that was checked and has no finding. A finding is laid to the
-// case that was being played, which is then repeated alone. The other cases of that run go to a new cluster.
+// A case passes only if it was reached and audited in a run that was checked and has no finding. A finding is an incident
+// of the case that was being played, and blame.hpp asks for the runs that decide whose it is. The other cases of that
+// run go to a new cluster. A case waits for the basics that it needs, and is not played if one of them fails.
 #pragma once
 
 #include <faultline/schedule.hpp>
 
 #include "adapters/campaign/ledger/tally.hpp"
 #include "nemesis/episodes/situations.hpp"
-#include "suite_cases.hpp"
+#include "problems.hpp"
 
 namespace faultline::campaign {
 
@@ -20,6 +21,8 @@ inline constexpr const char* suite_stage = "suite";
 // The work of one cluster.
 struct SuiteBatch {
   std::vector<std::size_t> cases;  // the index of each episode's case
+  bool is_control = false;
+  bool is_repeat = false;  // of a suspected case
   Schedule schedule = {};
   Options options = {};   // for `run`, beside the user's and the schedule
   Duration time_limit{};  // The run ends earlier, with its last episode.
@@ -30,12 +33,15 @@ struct SuiteRun {
   std::vector<Sighting> sightings = {};
   std::vector<composed::EpisodeRecord> episodes = {};
   std::string directory = {};
+  bool was_interrupted = false;  // Only its complete episodes count.
 };
 
 class SuitePlanner {
  public:
-  // A failed case is run `repeats` times alone. REQUIRES: `cases` outlives the planner.
-  SuitePlanner(SuiteCases& cases, std::size_t repeats);
+  // A hunt examines its findings itself, so there a case is not played again after an incident.
+  // REQUIRES: `cases` outlives the planner.
+  enum class Use : std::uint8_t { suite, hunt };
+  SuitePlanner(SuiteCases& cases, Use use);
 
   // While batches are running, their results may call for further ones.
   [[nodiscard]] bool has_next() const;
@@ -45,22 +51,31 @@ class SuitePlanner {
 
   // The number of cases that need another run, or are in one.
   [[nodiscard]] std::size_t cases_left() const;
+  // Whether no further run is expected to change the test's mark.
+  [[nodiscard]] bool is_settled(std::string_view test) const;
 
  private:
-  [[nodiscard]] std::size_t repeats_owed(const SuiteCase& failed) const;
-  // By case, with the runs that have begun.
-  [[nodiscard]] std::vector<std::size_t> runs_owed() const;
-  // The repeats of failures come first, and further tries last.
+  struct Runs {
+    std::size_t plays = 0, controls = 0;
+  };
+
+  [[nodiscard]] Runs runs_owed(const SuiteCase& one, const Problems& problems) const;
+  [[nodiscard]] bool is_open(std::size_t index) const { return owed_[index].plays + owed_[index].controls > 0; }
+  void review();
+  // Suspected cases come first.
   [[nodiscard]] std::vector<std::size_t> waiting_cases() const;
   [[nodiscard]] std::vector<std::size_t> choose_cases(std::size_t clusters) const;
   void learn_whether_testable(const SuiteRun& run);
-  void replace_final_power_losses(const SuiteCase& failed);
-  void learn_failure(const SuiteBatch& batch, const SuiteRun& run);
+  void drop_final_restarts(const std::string& kind);
+  void learn_incident(const SuiteBatch& batch, const SuiteRun& run);
+  void learn_results(const SuiteBatch& batch, const SuiteRun& run);
 
   SuiteCases& cases_;
-  const std::size_t repeats_;
-  std::vector<std::size_t> running_;                    // by case
+  const Use use_;
+  std::vector<Runs> owed_, running_;                    // by case; the first includes the second
+  std::set<suite::Basic> unsettled_;                    // Cases that need one of these have to wait.
   std::map<Options, std::vector<Duration>> elections_;  // by settings, sorted
+  Duration time_of_a_case_ = std::chrono::seconds(3);   // a moving average
   bool is_testable_ = false;                            // A test has taken a step.
   std::string common_lack_;                             // why no test could begin, until one does
 };

@@ -1,54 +1,100 @@
 #include "suite_results.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
-#include <tuple>
 
 #include "adapters/campaign/ledger/run_options.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "nemesis/suite/catalogue.hpp"
+#include "history/base/phrases.hpp"
+#include "problems.hpp"
 
 namespace faultline::campaign {
 namespace {
 
 using reports::SuiteState;
 
-// A case that passes alone has only shown what an earlier one had left, if that finding has a case that fails alone.
-bool is_bystander(const SuiteCase& one, const SuiteCases& cases) {
-  const auto is_culprit = [&](const SuiteCase& other) {
-    return other.finding == one.finding && other.has_failed_alone;
-  };
-  return !one.has_failed_alone && one.passes > 0 && std::ranges::any_of(cases, is_culprit);
+std::string problem_id(const FoundProblem& problem) {
+  return problem.test != nullptr ? std::string(problem.test->name) : "finding-" + problem.incident->finding;
 }
 
-SuiteState state_of(const SuiteCase& one, const SuiteCases& cases) {
-  if (one.has_failed() && !is_bystander(one, cases)) return one.is_known ? SuiteState::known : SuiteState::failed;
-  if (one.is_undecided) return SuiteState::undecided;
-  if (one.passes > 0) return SuiteState::passed;
-  if (!one.lack.empty()) return SuiteState::inapplicable;
-  return one.misses > 0 ? SuiteState::not_reached : SuiteState::not_run;
+std::string settings_text(const SuiteCase& one) {
+  std::string text;
+  for (const auto& [key, value] : one.settings) text += " " + setting_words(key, value);
+  return text;
 }
 
-void add_variant(reports::SuiteTest& test, const SuiteCase& one, SuiteState state) {
-  reports::SuiteVariant variant{.name = one.variant, .state = state};
-  if (state == SuiteState::inapplicable) variant.detail = one.lack;
-  if (state == SuiteState::not_reached || state == SuiteState::undecided) variant.detail = one.missed_step;
-  const auto earlier = std::ranges::find(test.variants, one.variant, &reports::SuiteVariant::name);
-  if (earlier == test.variants.end()) {
-    test.variants.push_back(std::move(variant));
-  } else if (state < earlier->state) {
-    *earlier = std::move(variant);
+reports::SuiteVariant result_of_case(const SuiteCase& one, const Problems& problems) {
+  if (const FoundProblem* blocker = problems.blocker_of(one); blocker != nullptr && problem_id(*blocker) != one.test) {
+    const bool has_met_harm = one.blame != Blame::cleared || blocker->test == nullptr;
+    return {one.variant, has_met_harm ? SuiteState::harmed : SuiteState::blocked, "by " + problem_id(*blocker),
+            problem_id(*blocker)};
   }
+  if (one.blame == Blame::own)
+    return {one.variant, one.main_incident().is_known ? SuiteState::known : SuiteState::failed};
+  if (one.blame == Blame::suspected || one.blame == Blame::foreign) return {one.variant, SuiteState::not_run};
+  if (one.is_undecided) return {one.variant, SuiteState::undecided, one.missed_step};
+  if (one.passes > 0) return {one.variant, SuiteState::passed};
+  if (!one.lack.empty()) return {one.variant, SuiteState::inapplicable, one.lack};
+  return {one.variant, one.misses > 0 ? SuiteState::not_reached : SuiteState::not_run, one.missed_step};
 }
 
-reports::SuiteFailure failure_of(const SuiteCase& one, const std::string& command) {
-  reports::SuiteFailure failure{.name = one.name(),
-                                .finding = one.finding,
-                                .command = command + " --test " + shell_word(one.name()),
-                                .directory = one.directory,
-                                .repeats = one.repeats,
-                                .recurrences = one.recurrences};
-  for (const auto& [key, value] : one.settings) failure.command += " " + setting_words(key, value);
-  return failure;
+// A pass with one choice of settings must not hide that another choice was not reached.
+reports::SuiteVariant result_of_variant(const std::vector<const SuiteCase*>& cases, const Problems& problems) {
+  std::vector<reports::SuiteVariant> results;
+  std::string gap;
+  for (const SuiteCase* one : cases) {
+    const reports::SuiteVariant& result = results.emplace_back(result_of_case(*one, problems));
+    if (result.state == SuiteState::not_reached)
+      gap = fmt::format("not reached with{}: {}", settings_text(*one), result.detail);
+    if (result.state == SuiteState::not_run && gap.empty()) gap = "not run with" + settings_text(*one);
+  }
+  reports::SuiteVariant best = std::ranges::min(results, {}, &reports::SuiteVariant::state);
+  if (best.state == SuiteState::passed) best.detail = gap;
+  best.facts = cases.front()->needs.facts;
+  best.is_minor = cases.front()->is_minor();
+  return best;
+}
+
+// Why the harm is not laid to the rule of the test that was playing.
+std::string why_unexplained(const FoundProblem& problem) {
+  using enum Incident::Circumstance;
+  const SuiteCase& one = *problem.shown_by;
+  switch (problem.incident->circumstance) {
+    case control: return fmt::format("It also comes if {} is played without its decisive step.", one.name());
+    case restart:
+      return fmt::format("It came when all nodes had been killed, after {} had passed its audit.", one.name());
+    case power_loss:
+      return fmt::format("It came when all nodes had lost power, after {} had passed its audit.", one.name());
+    case unrelated:
+      return fmt::format("It came during {}, but before the decisive step, or is not what that rule prevents.",
+                         one.name());
+    case fitting: break;
+  }
+  if (one.blame == Blame::suspected) return fmt::format("It came during {}, and was not examined further.", one.name());
+  if (one.controls > 0 && one.clean_controls == 0)
+    return fmt::format("It came during {}, which could not be played without its decisive step for comparison.",
+                       one.name());
+  return fmt::format("It came during {}, but did not recur reliably when that was played alone.", one.name());
+}
+
+reports::SuiteProblem reported_problem(const FoundProblem& problem, const std::string& command) {
+  const SuiteCase& one = *problem.shown_by;
+  reports::SuiteProblem reported{.id = problem_id(problem),
+                                 .played = one.name(),
+                                 .finding = problem.incident->finding,
+                                 .is_known = problem.incident->is_known,
+                                 .directory = problem.incident->directory,
+                                 .sentence = problem.incident->sentence};
+  if (problem.test == nullptr) {
+    reported.why_unexplained = why_unexplained(problem);
+    return reported;
+  }
+  reported.command = command + " --test " + shell_word(one.name()) + settings_text(one);
+  reported.repeats = one.repeats;
+  reported.recurrences = one.recurrences;
+  reported.clean_controls = one.clean_controls;
+  return reported;
 }
 
 }  // namespace
@@ -61,26 +107,25 @@ std::string setting_words(const std::string& key, const std::string& value) {
   return "--set " + shell_word(key.substr(is_plain_parameter ? prefix.size() : 0) + "=" + value);
 }
 
-std::vector<reports::SuiteTest> test_results(const SuiteCases& cases, const std::string& command) {
-  const auto weight = [](const SuiteCase* one) {
-    return std::tuple(!one->is_known, one->recurrences, one->has_failed_alone);
-  };
-  std::vector<reports::SuiteTest> results;
+reports::SuiteReport suite_results(const SuiteCases& cases, const std::string& command) {
+  const Problems problems(cases);
+  reports::SuiteReport report;
   for (const suite::Topic& topic : suite::topics()) {
     for (const suite::Test& test : topic.tests) {
       reports::SuiteTest result{topic.title, test.name, test.title, test.story, test.source, test.advice};
-      std::vector<const SuiteCase*> failed;
-      for (const SuiteCase& one : cases) {
-        if (one.test != test.name) continue;
-        const SuiteState state = state_of(one, cases);
-        add_variant(result, one, state);
-        if (state == SuiteState::failed || state == SuiteState::known) failed.push_back(&one);
+      for (const std::string& variant : test.variants) {
+        std::vector<const SuiteCase*> own;
+        for (const SuiteCase& one : cases) {
+          if (one.test == test.name && one.variant == variant) own.push_back(&one);
+        }
+        if (!own.empty()) result.variants.push_back(result_of_variant(own, problems));
       }
-      if (!failed.empty()) result.failure = failure_of(*std::ranges::max(failed, {}, weight), command);
-      if (!result.variants.empty()) results.push_back(std::move(result));
+      if (!result.variants.empty()) report.tests.push_back(std::move(result));
     }
   }
-  return results;
+  for (const FoundProblem& problem : problems.all()) report.problems.push_back(reported_problem(problem, command));
+  std::ranges::stable_sort(report.problems, {}, &reports::SuiteProblem::is_known);
+  return report;
 }
 
 }  // namespace faultline::campaign

@@ -6,8 +6,9 @@
 
 namespace faultline::campaign {
 
-// The tests that have cases, in the order of the catalogue. `command` is the suite's, without --test.
-std::vector<reports::SuiteTest> test_results(const SuiteCases& cases, const std::string& command);
+// A report with the problems, and with the tests that have cases in the order of the catalogue. `command` is the suite's,
+// without --test.
+reports::SuiteReport suite_results(const SuiteCases& cases, const std::string& command);
 
 // An option or key of a run as `faultline suite` takes it: "--reads lease", "--set batch=2".
 std::string setting_words(const std::string& key, const std::string& value);

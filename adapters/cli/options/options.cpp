@@ -408,6 +408,8 @@ std::vector<OptionSpec> suite_options() {
   const std::vector<OptionSpec> own{
       {"list", flag, "", "", "list the tests and their variants, and run nothing", ""},
       {"test", list, "NAME,…", "", "play only these, several times: TEST, TEST:VARIANT or TEST:VARIANT:RESTART", ""},
+      {"failed", flag, "", "",
+       "play only what failed, was blocked or was not run in the last result, or in that in --out", ""},
       {"workload", choice, "WORKLOAD", "", "requests of the tests (default: the first that the system supports)",
        "kv-append|cas-register|register"},
       {"nemesis", list, "FAULTS", "", "fault groups that tests may use (default: all that the system supports)",

@@ -153,10 +153,13 @@ std::string exit_codes_page() {
 std::string suite_page() {
   std::string page = "[The Raft suite](../suite.md) explains how to run them.\n";
   for (const suite::Topic& topic : suite::topics()) {
-    page += fmt::format("\n## {}\n{}", topic.title, table_head({"test", "rule", "situation", "variants"}));
+    page += fmt::format("\n## {}\n{}", topic.title,
+                        table_head({"test", "rule", "situation", "decisive facts of its first variant", "variants"}));
     for (const suite::Test& test : topic.tests)
       page += table_row({fmt::format("`{}`", test.name), fmt::format("{} ({})", test.title, test.source),
-                         std::string(test.story), as_code(test.variants)});
+                         std::string(test.story),
+                         fmt::format("{}", fmt::join(suite::needs_of(test, test.variants.front()).value().facts, "; ")),
+                         as_code(test.variants)});
   }
   return page;
 }

@@ -3,23 +3,19 @@
 
 #include <fmt/format.h>
 
-#include <list>
-
 #include "adapters/campaign/hunt/suite_engine.hpp"
 #include "adapters/campaign/suite/suite_results.hpp"
 #include "adapters/platform/spelling.hpp"
-#include "adapters/runner/account/messages.hpp"
-#include "adapters/runner/account/test_steps.hpp"
 #include "adapters/runner/record/conclude.hpp"
-#include "adapters/triage/finding_file.hpp"
 #include "campaign/hunt_command.hpp"
 #include "campaign/preparation.hpp"
 #include "check/judge.hpp"
 #include "commands.hpp"
+#include "earlier_result.hpp"
 #include "history/base/phrases.hpp"
 #include "nemesis/episodes/fields.hpp"
+#include "problem_accounts.hpp"
 #include "reports/text/escapes.hpp"
-#include "reproduce/conversion.hpp"
 #include "run/configure.hpp"
 #include "suite_offer.hpp"
 
@@ -33,7 +29,7 @@ void list_tests(const campaign::SuiteCases& cases, Console& console) {
   std::string text;
   std::vector<Value> objects;
   std::string_view topic;
-  for (const reports::SuiteTest& test : campaign::test_results(cases, "")) {
+  for (const reports::SuiteTest& test : campaign::suite_results(cases, "").tests) {
     if (std::exchange(topic, test.topic) != test.topic) text += fmt::format("{}\n", topic);
     text += fmt::format("  {}: {}\n", test.name, test.title);
     std::map<std::string, std::vector<std::string>> by_lack;
@@ -84,71 +80,23 @@ Result<fs::path> make_suite_directory(const Settings& settings, const std::strin
                             "choose a writable one with --out");
 }
 
-// Stores the repeats with the run, so that `replay --confirm` knows how many runs show a fix.
-Result<void> save_rate(const fs::path& run, const reports::SuiteFailure& failure, const std::string& cause) {
-  auto read = triage::read_reproducer(run, cause, read_run_options);
-  if (!read) return read.error();
-  triage::Reproducer& reproducer = read.value();
-  if (failure.recurrences == 0 || reproducer.episode.episodes.empty()) return {};
-  reproducer.keep_first_finding();
-  reproducer.episode.episodes.resize(1);  // A failure that has recurred keeps a run that began with its test.
-  reproducer.rounds = campaign::rounds_alone;
-  reproducer.rate = {.replays = failure.repeats, .recurred = failure.recurrences};
-  return write_finding_file(run / triage::finding_file, reproducer);
-}
-
-// Checks a failure's run again, so that its page is about this finding and has its rate.
-Result<runner::FinishedRun> reopen_run(const fs::path& path, const reports::SuiteFailure& failure,
-                                       const std::string& cause) {
-  const auto directory = RunDirectory::open(path);
-  const auto settings = directory ? Settings::from_file(*find_verb("run"), path / "run.toml") : directory.error();
-  if (!settings) return settings.error();
-  runner::Presentation presentation{.focus = cause};
-  if (failure.repeats > 0)
-    presentation.trials = {{"alone", fmt::format("recurred in {} of {} runs", failure.recurrences, failure.repeats)}};
-  Console quiet(Settings::parse(*find_verb("suite"), {"--quiet"}).value());
-  return runner::conclude_recorded(recorded_config(settings.value()), directory.value(), quiet, {}, presentation);
-}
-
-void add_steps(reports::SuiteFailure& failure, const runner::FinishedRun& run, const fs::path& directory) {
-  constexpr std::size_t most_drawn = 24;
-  const std::vector<FindingAccount::Step>& steps = run.report.account.steps;
-  if (steps.empty()) return;
-  failure.sentence = run.outcome.findings.front().sentence;
-  failure.history = run.history.get();
-  failure.account.steps = steps;
-  failure.first_drawn_step = steps.size() - std::min(steps.size(), most_drawn);
-  failure.account.messages = runner::messages_around(directory, failure.account, failure.first_drawn_step);
-  const auto test = runner::last_test_before(*run.history, steps.back().time);
-  if (test && test->has_only_failed_restart) failure.advice = join(test->about.lines, " ");
-}
-
-// Gives each failure its sentence and its steps. Returns the runs, to which the report then points.
-std::list<runner::FinishedRun> explain_failures(reports::SuiteReport& report, Console& console) {
-  std::list<runner::FinishedRun> runs;
-  for (reports::SuiteTest& test : report.tests) {
-    if (!test.failure) continue;
-    reports::SuiteFailure& failure = *test.failure;
-    const CampaignFinding& finding = *std::ranges::find(report.findings, failure.finding, &CampaignFinding::id);
-    const fs::path directory = fs::path(report.directory) / failure.directory;
-    failure.sentence = finding.sentence;
-    if (failure.repeats > 0 && failure.recurrences == 0)
-      failure.command = command_on("replay", directory) + finding.system_option + " --confirm";
-    if (interrupts() > 0) continue;
-    auto run = reopen_run(directory, failure, finding.cause);
-    if (!run) {
-      console.error(run.error().to_string());
-      continue;
+void announce_tests(reports::SuiteReport report, const std::vector<std::string_view>& names, ProblemAccounts& accounts,
+                    Console& console) {
+  for (const reports::SuiteTest& test : report.tests) {
+    // What blocks a test may be known only in the end.
+    const bool has_mark =
+        test.state() != reports::SuiteState::inapplicable && test.state() != reports::SuiteState::blocked;
+    if (!has_mark || std::ranges::count(names, test.name) == 0) continue;
+    const auto problem = std::ranges::find(report.problems, test.name, &reports::SuiteProblem::id);
+    if (problem != report.problems.end()) accounts.complete(*problem, report);
+    for (const std::string& line : split(render_suite_test(report, test, {.utf8 = console.style().utf8}), '\n')) {
+      if (!line.empty()) console.note(line);
     }
-    if (const auto saved = save_rate(directory, failure, finding.cause); !saved)
-      console.error(saved.error().to_string());
-    add_steps(failure, runs.emplace_back(std::move(run).value()), directory);
   }
-  return runs;
 }
 
-int report_suite(reports::SuiteReport report, Console& console) {
-  const std::list<runner::FinishedRun> runs = explain_failures(report, console);
+int report_suite(reports::SuiteReport report, ProblemAccounts& accounts, Console& console) {
+  for (reports::SuiteProblem& problem : report.problems) accounts.complete(problem, report);
   for (const auto& [name, render] :
        {std::pair("index.html", &reports::render_suite_html), std::pair("junit.xml", &reports::render_suite_junit),
         std::pair("suite.json", &reports::render_suite_json)}) {
@@ -158,6 +106,44 @@ int report_suite(reports::SuiteReport report, Console& console) {
   console.summary(reports::block(render_suite_terminal(report, {})));
   console.result(console.json() ? render_suite_json(report) : render_suite_terminal(report, console.style()));
   return report.exit_code();
+}
+
+int play_suite(const Settings& settings, campaign::Matrix& matrix, campaign::SuiteCases cases,
+               const campaign::Options& options, Console& console) {
+  const campaign::Subject& target = matrix.targets[matrix.hunt->target];
+  const auto out = make_suite_directory(settings, target.name);
+  if (!out) return fail(out.error(), console);
+  campaign::order_by_test(cases);
+
+  const Stopwatch watch;
+  const std::uint64_t seed = matrix.hunt->seed.value_or(random_seed());
+  campaign::FindingTally tally(matrix, utc_text().substr(0, 10), out.value().string());
+  const auto results = [&] {
+    reports::SuiteReport report = suite_results(cases, command_of_suite(settings, target.options));
+    report.system = target.name;
+    report.findings = tally.findings();
+    report.are_tests_named = settings.given("test");
+    report.directory = out.value().string();
+    report.seed = seed;
+    report.seconds = std::chrono::duration<double>(watch.elapsed()).count();
+    return report;
+  };
+  ProblemAccounts accounts(console);
+  const campaign::SuiteEngine::Setup setup{.options = options,
+                                           .out = out.value(),
+                                           .seed = seed,
+                                           .parallel = settings.given("parallel") ? settings.number("parallel") : 0,
+                                           .on_settled = [&](const std::vector<std::string_view>& tests) {
+                                             announce_tests(results(), tests, accounts, console);
+                                           }};
+  const campaign::PoolEnd end = campaign::SuiteEngine(matrix, cases, tally, setup, console).run();
+  console.phase("report");
+  reports::SuiteReport report = results();
+  report.is_interrupted = end.interrupted;
+  if (end.failure) report.harness_error = runner::in_one_sentence(*end.failure);
+  const int code = report_suite(std::move(report), accounts, console);
+  if (settings.flag("open")) open_in_browser(setup.out / "index.html", console);
+  return code;
 }
 
 }  // namespace
@@ -174,35 +160,17 @@ int suite_command(const Settings& settings, Console& console) {
   if (!subject) return fail(subject.error(), console);
   campaign::Matrix& matrix = plan.value().matrix;
   campaign::SuiteCases cases = enumerate_cases(variants.value(), subject.value().offer);
+  if (settings.flag("failed")) {
+    auto left = cases_to_play_again(std::move(cases), settings, matrix.targets[matrix.hunt->target].name);
+    if (!left) return fail(left.error(), console);
+    cases = std::move(left).value();
+  }
   if (settings.flag("list")) {
     list_tests(cases, console);
     return 0;
   }
   warn_of_expired_failures(matrix, console);
-  const campaign::Subject& target = matrix.targets[matrix.hunt->target];
-  const auto out = make_suite_directory(settings, target.name);
-  if (!out) return fail(out.error(), console);
-
-  const Stopwatch watch;
-  const campaign::SuiteEngine::Setup setup{.options = subject.value().options,
-                                           .out = out.value(),
-                                           .seed = matrix.hunt->seed.value_or(random_seed()),
-                                           .parallel = settings.given("parallel") ? settings.number("parallel") : 0};
-  campaign::FindingTally tally(matrix, utc_text().substr(0, 10), setup.out.string());
-  const campaign::PoolEnd end = campaign::SuiteEngine(matrix, cases, tally, setup, console).run();
-  console.phase("report");
-  const int code = report_suite({.system = target.name,
-                                 .tests = test_results(cases, command_of_suite(settings, target.options)),
-                                 .findings = tally.findings(),
-                                 .are_tests_named = settings.given("test"),
-                                 .is_interrupted = end.interrupted,
-                                 .harness_error = end.failure ? runner::in_one_sentence(*end.failure) : "",
-                                 .directory = setup.out.string(),
-                                 .seed = setup.seed,
-                                 .seconds = std::chrono::duration<double>(watch.elapsed()).count()},
-                                console);
-  if (settings.flag("open")) open_in_browser(setup.out / "index.html", console);
-  return code;
+  return play_suite(settings, matrix, std::move(cases), subject.value().options, console);
 }
 
 }  // namespace faultline::cli

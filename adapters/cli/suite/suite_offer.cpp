@@ -122,6 +122,10 @@ campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner
   if (offer.compaction.empty()) offer.compaction_lack = "the system has no action named snapshot";
   if (system.maelstrom) offer.snapshot_lack = offer.compaction_lack = "the snapshots of these nodes cannot be seen";
   if (!runner::episode_options(config, {}).adds_without_vote) offer.learner_lack = "[membership] has no `promote`";
+  offer.hides_snapshots = !status_has(system, "snapshot", &systems::StatusDescription::snapshot);
+  if (system.description && system.description->client.reads_at_leader)
+    offer.follower_reads_lack = "the description sends all reads to the leader";
+  if (!given.contains("operation-timeout")) offer.client_timeout = config.operation_timeout;
   return offer;
 }
 
@@ -156,10 +160,15 @@ SuiteSubject suite_subject(const campaign::Options& given, Settings settings, ru
   std::erase_if(subject.options, [](const auto& option) { return option.first.starts_with("mvcc."); });
   subject.options["workload"] = workload;
   subject.options.emplace("check-time-limit", "30s");
-  // A description may give a workload a weaker level, which the online check does not take.
   const auto described = described_by(settings);
-  if (described && settle_target(settings, described.value()) && can_check_online(settings))
-    subject.options["online"] = "true";
+  if (!described || !settle_target(settings, described.value())) return subject;
+  // A description may allow stale reads. The audits do not depend on current ones, and a weaker level would miss a loss.
+  if (const std::string level = settings.text("consistency"); !level.empty() && level != "linearizable") {
+    subject.offer.reads_lack = fmt::format("the consistency is {}, which allows stale reads", level);
+    subject.options["consistency"] = "linearizable";
+    settings.set("consistency", "linearizable");
+  }
+  if (can_check_online(settings)) subject.options["online"] = "true";
   return subject;
 }
 

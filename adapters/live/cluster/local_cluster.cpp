@@ -86,7 +86,7 @@ std::optional<Error> LocalCluster::lost() const {
   if (auto machine = cluster_->machines->lost()) return machine;
   if (const Gate* gate = cluster_->network ? cluster_->network->gate() : nullptr;
       gate != nullptr && gate->was_overloaded())
-    return Error::environment("the fault proxy could not keep up with the connections between the nodes",
+    return Error::environment("the machine could not keep up with the messages between the nodes",
                               "try --parallel 1, or the optimised build (./faultline --optimised)");
   return cluster_->supervisor ? cluster_->supervisor->harness_error() : std::nullopt;
 }

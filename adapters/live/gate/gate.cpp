@@ -25,7 +25,7 @@ void Gate::record(const Waiting& waiting, bool passes) {
                 .body = std::to_string(waiting.message.size) + " bytes"});
 }
 
-void Gate::submit(suite::GatedMessage message, Decided decided) {
+void Gate::submit(suite::GatedMessage message, Decided decided, std::function<void()> reset_sender) {
   std::unique_lock lock(mutex_);
   const bool is_open = !is_engaged_ || free_links_.contains({message.from, message.to});
   if (is_open || waiting_.size() >= most_waiting) {
@@ -34,10 +34,19 @@ void Gate::submit(suite::GatedMessage message, Decided decided) {
     return decided(is_open);
   }
   message.id = ++last_id_;
-  waiting_.emplace(message.id, Waiting{message, std::chrono::steady_clock::now(), std::move(decided)});
+  waiting_.emplace(message.id,
+                   Waiting{message, std::chrono::steady_clock::now(), std::move(decided), std::move(reset_sender)});
   arrivals_.push_back(std::move(message));
   lock.unlock();
   announce();
+}
+
+void Gate::note_closed(std::uint64_t connection, const NodeName& node) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [id, one] : waiting_) {
+    if (one.message.connection == connection && one.message.to == node) undeliverable_.push_back(id);
+  }
+  has_news_ = true;
 }
 
 // Nodes that time out connect again, so a backlog of connections can sustain itself after the test has ended.
@@ -74,6 +83,11 @@ std::vector<suite::GatedMessage> Gate::take_arrivals(Instant now) {
   return std::exchange(arrivals_, {});
 }
 
+std::vector<std::uint64_t> Gate::take_undeliverable() {
+  const std::lock_guard lock(mutex_);
+  return std::exchange(undeliverable_, {});
+}
+
 void Gate::set_free_links(std::set<suite::Link> links) {
   const std::lock_guard lock(mutex_);
   free_links_ = std::move(links);
@@ -86,6 +100,15 @@ void Gate::decide(std::uint64_t id, bool passes) {
   record(waiting.mapped(), passes);
   lock.unlock();
   waiting.mapped().decided(passes);
+}
+
+void Gate::reset_sender(std::uint64_t id) {
+  std::unique_lock lock(mutex_);
+  const auto waiting = waiting_.find(id);
+  if (waiting == waiting_.end() || !waiting->second.reset_sender) return;
+  const auto reset = std::exchange(waiting->second.reset_sender, {});
+  lock.unlock();
+  reset();
 }
 
 void Gate::on_news(std::function<void()> wake) {

@@ -33,11 +33,15 @@ class Gate {
   // A transport need not submit anything while this is false.
   [[nodiscard]] bool is_engaged() const { return is_engaged_; }
   // Sets the message's id. `decided` is called once, from any thread and perhaps before this returns.
-  void submit(suite::GatedMessage message, Decided decided);
+  // `reset_sender` breaks the connection at the sender's end alone, if the transport can do that.
+  void submit(suite::GatedMessage message, Decided decided, std::function<void()> reset_sender = {});
+  // A transport reports that a node has closed a connection, so the message that waits for it there cannot arrive.
+  void note_closed(std::uint64_t connection, const NodeName& node);
 
   // A transport reports how long a new connection waited before it was even accepted.
   void note_accepted(Duration waited, Instant now);
-  // Whether connections kept waiting for seconds. The nodes' timeouts were then Faultline's doing.
+  void note_overload() { was_overloaded_ = true; }
+  // Whether that was called, or connections kept waiting for seconds. The nodes' timeouts were then Faultline's doing.
   [[nodiscard]] bool was_overloaded() const { return was_overloaded_; }
 
   void engage();
@@ -46,10 +50,13 @@ class Gate {
 
   // The messages that were submitted since the last call. Their time of arrival is `now`.
   std::vector<suite::GatedMessage> take_arrivals(Instant now);
+  // The ids of the waiting messages whose receivers have closed their connections since the last call.
+  std::vector<std::uint64_t> take_undeliverable();
   // The messages of these links pass at once, so that a busy run loop does not slow them down.
   void set_free_links(std::set<suite::Link> links);
   // An id that no longer waits is ignored.
   void decide(std::uint64_t id, bool passes);
+  void reset_sender(std::uint64_t id);
 
   // `wake` is called for each arrival and each announce(). It is not called after it has been replaced.
   void on_news(std::function<void()> wake);
@@ -63,6 +70,7 @@ class Gate {
     suite::GatedMessage message;
     std::chrono::steady_clock::time_point since;
     Decided decided;
+    std::function<void()> reset_sender = {};
   };
 
   void record(const Waiting& waiting, bool passes);
@@ -72,6 +80,7 @@ class Gate {
   std::uint64_t last_id_ = 0;
   std::map<std::uint64_t, Waiting> waiting_;
   std::vector<suite::GatedMessage> arrivals_;
+  std::vector<std::uint64_t> undeliverable_;
   std::set<suite::Link> free_links_;
   Counters counters_;
   Instant first_late_ = {}, last_late_ = {};  // of the latest series of late connections

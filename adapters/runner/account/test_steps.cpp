@@ -32,9 +32,14 @@ std::optional<PlayedTest> last_test_before(const History& history, Instant end) 
     const Instant time = fault.start.invoked_at;
     return fault.kind == FaultKind::kill && time > records.back().test_steps.back().time && time <= end;
   };
-  played.has_only_failed_restart = episode.restart != ComposedEpisode::Restart::absent &&
-                                   std::ranges::any_of(fault_records(history), is_final_restart);
-  if (played.has_only_failed_restart) {
+  const bool has_only_failed_restart = episode.restart != ComposedEpisode::Restart::absent &&
+                                       std::ranges::any_of(fault_records(history), is_final_restart);
+  if (episode.variant.ends_with(suite::control_word) ||
+      records.back().phase_at(end) == composed::TestPhase::preparation)
+    played.about.lines = {
+        fmt::format("The test {}:{} had not taken its decisive step, so the harm is not about its rule.", test.name,
+                    episode.variant)};
+  if (has_only_failed_restart) {
     const char* event = episode.restart == ComposedEpisode::Restart::power ? "lost power" : "were killed";
     played.about.lines = {fmt::format("The test {}:{} passed its own audit, and the harm showed after all nodes {}.",
                                       test.name, episode.variant, event),

@@ -10,8 +10,7 @@ namespace faultline::runner {
 
 struct PlayedTest {
   std::vector<FindingAccount::Step> steps;  // never empty
-  FindingAccount::Clue about;               // its rule, source and advice
-  bool has_only_failed_restart = false;     // Its own audit had passed, so `about` points at durability instead.
+  FindingAccount::Clue about;               // its rule, with advice if the harm followed its decisive step
 };
 
 // Returns the last test that had taken a step by `end`, unless another kind of episode has followed it.

@@ -4,17 +4,20 @@
 #include <faultline/addressed.hpp>
 
 #include "adapters/live/gate/gate.hpp"
+#include "congestion.hpp"
 #include "nemesis/player/player.hpp"
 #include "sampling.hpp"
 
 namespace faultline::runner {
 namespace {
 
-class EpisodeDriver final : public Generator::Node, public std::enable_shared_from_this<EpisodeDriver> {
+class EpisodeDriver final : public Generator::Node, public World, public std::enable_shared_from_this<EpisodeDriver> {
  public:
   EpisodeDriver(const RunConfig& config, composed::PlayerOptions options, Generator workload, PlayedCluster cluster,
-                service::ServiceWatch& watch)
-      : cluster_(std::move(cluster)),
+                service::ServiceWatch& watch, World& world)
+      : world_(world),
+        watch_(watch),
+        cluster_(std::move(cluster)),
         can_pace_(takes_load_faults(config.workload)),
         player_(config.faults.schedule.value_or(Schedule()), std::move(options), watch),
         workload_(std::move(workload)) {}
@@ -22,7 +25,7 @@ class EpisodeDriver final : public Generator::Node, public std::enable_shared_fr
   Step op(const Context& context) const override {
     constexpr Duration between_looks = std::chrono::milliseconds(8);
     if (take_messages(context.now) || context.now >= next_look_) {
-      player_.observe(cluster_.view(context.now));
+      observe(context.now);
       next_look_ = context.now + between_looks;
       has_news_ = true;
     }
@@ -46,11 +49,30 @@ class EpisodeDriver final : public Generator::Node, public std::enable_shared_fr
     return std::nullopt;
   }
 
+  [[nodiscard]] Instant now() const override { return world_.now(); }
+  void dispatch(const Event& invocation) override { world_.dispatch(invocation); }
+  std::optional<Event> next_completion(Instant until) override {
+    std::optional<Event> completion = world_.next_completion(until);
+    if (completion) completion = player_.as_recorded(std::move(*completion));
+    return completion;
+  }
+
  private:
+  void observe(Instant now) const {
+    const std::vector<NodeView> views = cluster_.view(now);
+    player_.observe(views);
+    if (cluster_.gate == nullptr) return;
+    for (const NodeView& view : views) congestion_.see(view, now);
+    // Under a partition, a node may be slow because it waits for a peer under its lock.
+    const bool stalls_without_fault = watch_.is_late() && watch_.duty().kind == service::Duty::Kind::recovery;
+    if (stalls_without_fault && congestion_.has_congested_node()) cluster_.gate->note_overload();
+  }
+
   // Returns whether a message or a status that was requested has come.
   bool take_messages(Instant now) const {
     if (cluster_.gate == nullptr || !cluster_.gate->take_news()) return false;
     for (const suite::GatedMessage& message : cluster_.gate->take_arrivals(now)) player_.see_message(message);
+    for (const std::uint64_t id : cluster_.gate->take_undeliverable()) player_.see_undeliverable(id);
     return true;
   }
 
@@ -58,6 +80,7 @@ class EpisodeDriver final : public Generator::Node, public std::enable_shared_fr
     if (cluster_.gate == nullptr) return;
     const suite::GateOrders orders = player_.take_gate_orders();
     if (orders.free_links) cluster_.gate->set_free_links(*orders.free_links);
+    for (const std::uint64_t id : orders.reset_senders) cluster_.gate->reset_sender(id);
     for (const std::uint64_t id : orders.lose) cluster_.gate->decide(id, false);
     for (const std::uint64_t id : orders.pass) cluster_.gate->decide(id, true);
     for (const NodeName& node : orders.ask) cluster_.request_status(node);
@@ -79,9 +102,12 @@ class EpisodeDriver final : public Generator::Node, public std::enable_shared_fr
     return step;
   }
 
+  World& world_;
+  const service::ServiceWatch& watch_;
   const PlayedCluster cluster_;
   const bool can_pace_;
   mutable composed::Player player_;
+  mutable Congestion congestion_;
   mutable Generator workload_;
   mutable std::deque<Event> due_;
   mutable Instant next_look_{}, last_of_workload_{};
@@ -94,8 +120,8 @@ Duration longest_failover(const SystemConfig& system) {
   return system.failover_limit.value_or(service::notable_outage) + std::chrono::seconds(8);
 }
 
-Generator play_episodes(const RunConfig& config, Generator workload, PlayedCluster cluster,
-                        service::ServiceWatch& watch) {
+PlayedEpisodes play_episodes(const RunConfig& config, Generator workload, PlayedCluster cluster,
+                             service::ServiceWatch& watch, World& world) {
   const auto& description = config.system.description;
   const Drawing drawing = drawing_of(config);
   composed::PlayerOptions options{
@@ -111,12 +137,17 @@ Generator play_episodes(const RunConfig& config, Generator workload, PlayedClust
       .longest_election = config.system.failover_limit.value_or(config.system.recovery_limit),
       .first_election_limit = std::min<Duration>(config.system.recovery_limit, config.time_limit / 2)};
   options.takes_snapshots_often = is_tuned_for_suite(config.system) && !config.system.log_entries;
+  const auto status = description ? description->node.status : std::nullopt;
+  const bool is_built_in = !description && !config.system.maelstrom;
+  options.compares_digests = is_built_in || (status && !status->digest.empty());
+  options.compares_members = is_built_in || (status && !status->members.empty());
   // Each further client would be a program that has to start.
   if (description && !description->client.run.empty()) options.clients_per_node = kept_clients_per_node;
   // The clients of mvcc follow the faults.
   if (!config.mvcc) workload = on_clients(std::move(workload));
-  return Generator(
-      std::make_shared<EpisodeDriver>(config, std::move(options), std::move(workload), std::move(cluster), watch));
+  const auto driver = std::make_shared<EpisodeDriver>(config, std::move(options), std::move(workload),
+                                                      std::move(cluster), watch, world);
+  return {Generator(driver), driver};
 }
 
 }  // namespace faultline::runner

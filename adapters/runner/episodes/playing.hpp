@@ -2,6 +2,7 @@
 #pragma once
 
 #include <faultline/node_view.hpp>
+#include <faultline/world.hpp>
 
 #include "adapters/runner/run_config.hpp"
 #include "workloads/service/service_watch.hpp"
@@ -15,11 +16,17 @@ struct PlayedCluster {
   std::function<void(const NodeName&)> request_status = {};
 };
 
+// The run loop must use both. The world is the live one, with its completions as the player wants them recorded.
+struct PlayedEpisodes {
+  Generator generator;
+  std::shared_ptr<World> world;
+};
+
 // The episodes of the run's schedule, with the workload's clients at the pace that each step allows. It is exhausted
 // after the last episode, or after an audit that has failed. REQUIRES: it is the run's whole main generator, because it
-// keeps its state in place and each of its answers must be used. The watch outlives it.
-Generator play_episodes(const RunConfig& config, Generator workload, PlayedCluster cluster,
-                        service::ServiceWatch& watch);
+// keeps its state in place and each of its answers must be used. The watch and the world outlive it.
+PlayedEpisodes play_episodes(const RunConfig& config, Generator workload, PlayedCluster cluster,
+                             service::ServiceWatch& watch, World& world);
 
 // Whether the nodes get short timeouts and frequent snapshots for the Raft suite. The user's own flags may set others.
 inline bool is_tuned_for_suite(const SystemConfig& system) {

@@ -57,7 +57,9 @@ class Clients::Worker {
     const bool is_read = is_read_only(question);
     // A burst is not recorded, and borrows the process of a worker.
     const bool is_burst = !only_node_.empty() && !is_addressed(invocation);
-    const bool stays = is_burst || may_stay(is_read);
+    const bool is_forced =
+        !only_node_.empty() && invocation.extra.get(stays_field) == Value(true) && !may_stay(is_read);
+    const bool stays = is_burst || is_forced || may_stay(is_read);
     NodeName node = stays ? only_node_ : next_node(is_read);
     const Deadline asked = Steady::now();
     Answer answer;
@@ -68,6 +70,8 @@ class Clients::Worker {
     } else if (stays) {
       if (all_.system_.client.numbers_requests && !is_burst) question.sequence = ++all_.sequences_[question.process];
       answer = co_await ask(node, question);
+      if (is_forced && answer.is_ok() && !may_stay(is_read))
+        answer = {.type = EventType::info, .error = "acknowledged by a node that does not lead", .is_own = true};
     } else {
       if (all_.system_.client.numbers_requests) question.sequence = ++all_.sequences_[question.process];
       Reply outcome = co_await route(node, question, is_read);

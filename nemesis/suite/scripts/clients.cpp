@@ -6,11 +6,23 @@ namespace {
 
 void replaced_write(Scenario& t) {
   const auto [old, a, b] = t.cluster();
+  const bool is_reelected = t.has("reelected");
   t.silence();
-  t.offer(old, 3);
+  if (t.decisive(Fact::client_waited)) {
+    t.offer_and_wait(old, is_reelected ? 6 : 3);
+  } else {
+    t.offer(old, is_reelected ? 6 : 3);
+  }
   const Node leader = t.carry_on({a, b});
+  if (is_reelected) {
+    t.carry_on({leader, old});
+    const Node again = t.carry_on({old, t.other({old, leader})});  // Only the old leader has the last write.
+    t.write(again, 4);                                             // Its own new entries now have those indexes.
+    return t.check_clients_wait(old);
+  }
   t.write(leader, 3);  // Other writes now have those indexes.
-  if (t.has("snapshot")) t.outgrow(leader, {});
+  if (t.has("snapshot")) t.outgrow(leader, old);
+  t.check_clients_wait(old);
   t.talk_all();
   t.await_catch_up(old, leader);
 }
@@ -18,9 +30,11 @@ void replaced_write(Scenario& t) {
 void surviving_write(Scenario& t) {
   const auto [old, a, b] = t.cluster();
   t.talk({old, a});
-  t.hold_after(1, {old, a, [&t, writer = old] { t.offer(writer); }});
+  const auto offer = t.decisive(Fact::client_waited) ? &Scenario::offer_and_wait : &Scenario::offer;
+  t.hold_after(1, {old, a, std::bind_front(offer, &t, old, 1)});
   const Node leader = t.carry_on({a, b});
-  if (t.has("snapshot")) t.outgrow(leader, {});
+  if (t.has("snapshot")) t.outgrow(leader, old);
+  t.check_clients_wait(old);
   t.lose_held();
   t.talk_all();
   t.await_catch_up(old, leader);
@@ -30,12 +44,16 @@ void retried_write(Scenario& t) {
   const auto [leader, follower, third] = t.cluster();
   t.hold_after(1, {follower, leader, [&t, writer = follower] { t.forward(writer); }});
   t.wait(0.15);
+  t.overwrite(leader);
   t.await_catch_up(third, leader);
+  const bool loses_answer = t.decisive(Fact::connection_broken);
+  if (!loses_answer) t.talk_all();
   t.age(third);  // It must still know the write when the second copy comes.
-  t.lose_held();
+  if (loses_answer) t.break_connections(leader, follower);
   if (t.has("new-leader")) t.carry_on({follower, third});
   t.talk_all();
   t.await_answers(follower);
+  t.expose(third);
 }
 
 }  // namespace
@@ -44,25 +62,29 @@ Topic client_tests() {
   const std::vector<Test> tests{
       {.name = "replaced-write",
        .title = "A replaced write is not acknowledged",
-       .story = "Clients wait at a leader that is deposed, and other writes are committed at their indexes.",
+       .story = "Clients wait at a leader that is deposed, and other writes are committed at their indexes. That "
+                "leader may win again.",
        .source = "Raft paper, section 8",
        .advice = "Look at how a waiting client is matched to an entry: the index alone is not enough.",
-       .variants = {"plain", "snapshot"},
-       .script = replaced_write},
+       .variants = {"plain", "reelected", "snapshot"},
+       .script = replaced_write,
+       .harms = {Harm::wrong_data}},
       {.name = "surviving-write",
        .title = "A write that survives is not refused",
        .story = "A client waits at a leader that is deposed. The successor commits its write.",
        .source = "Raft paper, section 8",
        .advice = "Look at what waiting clients are told when their leader steps down or installs a snapshot.",
        .variants = {"plain", "snapshot"},
-       .script = surviving_write},
+       .script = surviving_write,
+       .harms = {Harm::wrong_data}},
       {.name = "retried-write",
        .title = "A retried write is applied once",
        .story = "The answer to a forwarded write is lost. A snapshot or an election may come before the retry.",
        .source = "Ongaro's thesis, section 6.3",
        .advice = "Look at how duplicates are recognised, and at whether snapshots have that table.",
        .variants = {"compact+restart", "plain", "new-leader"},
-       .script = retried_write},
+       .script = retried_write,
+       .harms = {Harm::wrong_data}},
   };
   return {"Clients", tests};
 }

@@ -5,11 +5,15 @@ namespace faultline::suite {
 namespace {
 
 // Only the leader and one follower have the last writes. One of them loses power, and then has to speak for both.
+// A control only kills it.
 void rely_on(Scenario& t, const Node& victim, const Node& leader, const Node& follower) {
   const Node third = t.other({leader, follower});
   t.talk({leader, follower});
   t.write(leader);
-  if (t.has("idle")) {
+  if (t.has("at-once")) t.commit_unannounced(leader, follower);  // No later message can make it sync.
+  if (!t.decisive(Fact::restarted)) {
+    t.kill(victim);
+  } else if (t.has("idle") || t.has("at-once")) {
     t.cut_power(victim);  // This also works on a disk image, whose syncs cannot be held.
   } else {
     t.cut_power_during_writes(victim, leader);
@@ -29,7 +33,7 @@ void synced_compaction(Scenario& t) {
   const Node victim = t.has("leader") ? leader : follower;
   if (t.has("install")) {
     t.kill(follower);
-    t.outgrow(leader, {third});
+    t.outgrow(leader, follower);
     t.start(follower);
     t.await_catch_up(follower, leader);
   } else {
@@ -49,10 +53,11 @@ void synced_truncation(Scenario& t) {
 void torn_write(Scenario& t) {
   const auto [first, follower, third] = t.cluster();
   const Node victim = t.has("leader") ? first : follower;
+  const bool tears = t.decisive(Fact::restarted);
   Node leader = first;
   // About one power loss in four leaves a damaged tail. One that a recovery keeps is still there after the others.
   for (const char* disk : {"reordered", "torn", "reordered", "reordered", "reordered"}) {
-    t.cut_power_during_writes(victim, leader, disk);
+    t.cut_power_during_writes(victim, leader, tears ? disk : "lose_unsynced");
     t.start(victim);
     leader = t.carry_on({first, follower});  // This write lies behind whatever the recovery has left.
   }
@@ -61,16 +66,30 @@ void torn_write(Scenario& t) {
   t.carry_on({victim, third});
 }
 
+// The victim is one of a bare majority, and restarts before a later write can repair its files.
+void rely_on_failed_write(Scenario& t, const Node& victim, const Node& leader, const Node& follower) {
+  t.talk({leader, follower});
+  t.fail_disk(victim, [&] {
+    t.try_write(leader, 2);
+    t.let_answer(leader, 0.7);
+    t.silence();
+  });
+  t.restart(victim);
+  t.carry_on({victim, t.other({leader, follower})});
+}
+
 void failed_write(Scenario& t) {
   const auto [leader, follower, third] = t.cluster();
   const Node victim = t.has("leader") ? leader : follower;
+  if (t.has("bare-majority")) return rely_on_failed_write(t, victim, leader, follower);
   Node current = leader;
   for (int round = 0; round < t.number("rounds", 1); ++round) {
-    t.fail_disk(victim, [&t, current, receiver = follower] {
+    const auto write = [&t, current, receiver = follower] {
       t.hold({receiver}, {current});  // A refusal then arrives with further requests in flight.
       t.write_steadily(current, 0.4);
       t.resume_link(receiver, current);
-    });
+    };
+    t.fail_disk(victim, write, /*fails_all_files=*/false);
     current = t.carry_on({leader, follower, third});
     t.await_catch_up(victim, current);
   }
@@ -88,7 +107,7 @@ Topic durability_tests() {
        .source = "Ongaro's thesis, section 3.8",
        .advice = "Look at whether the log is synced before a follower replies, and before the leader counts "
                  "itself.",
-       .variants = {"plain", "leader", "idle"},
+       .variants = {"plain", "leader", "at-once", "at-once+leader", "idle"},
        .script = synced_write},
       {.name = "synced-compaction",
        .title = "Writes after a snapshot are durable",
@@ -96,7 +115,8 @@ Topic durability_tests() {
        .source = "Ongaro's thesis, section 5.1",
        .advice = "Look at whether new files and their directory are synced before the old ones are dropped.",
        .variants = {"plain", "install", "leader"},
-       .script = synced_compaction},
+       .script = synced_compaction,
+       .relies_on = {"synced-write"}},
       {.name = "synced-truncation",
        .title = "Writes after a truncation are durable",
        .story = "A node's uncommitted entries are replaced. It is one of a bare majority for a write, and loses "
@@ -104,21 +124,26 @@ Topic durability_tests() {
        .source = "Ongaro's thesis, section 3.8",
        .advice = "Look at whether a truncation is synced, and lowers the index that counts as synced.",
        .variants = {"plain"},
-       .script = synced_truncation},
+       .script = synced_truncation,
+       .relies_on = {"synced-write"}},
       {.name = "torn-write",
        .title = "Recovery leaves a sound log",
        .story = "Five power losses may each tear a write. The node takes another write after each, and then restarts.",
        .source = "Ongaro's thesis, section 3.8",
        .advice = "Look at whether recovery cuts a torn tail off the file before it appends.",
        .variants = {"plain", "leader"},
-       .script = torn_write},
+       .script = torn_write,
+       .relies_on = {"synced-write"}},
       {.name = "failed-write",
        .title = "A failed disk write does not count",
-       .story = "A node's disk refuses writes for a moment, with several requests in flight.",
+       .story = "A node's disk refuses writes for a moment. It is one of a bare majority and restarts, or has several "
+                "requests in flight.",
        .source = "Ongaro's thesis, section 3.8",
        .advice = "Look at what a node does with the error of a write, and at how replication resumes.",
-       .variants = {"rounds-3", "restart", "leader+restart"},
-       .script = failed_write},
+       .variants = {"bare-majority", "rounds-3", "bare-majority+leader", "restart", "leader+restart"},
+       .script = failed_write,
+       .harms = damage_or_stalls(),
+       .minor_variants = {"rounds-3", "restart", "leader+restart"}},
   };
   return {"Durability", tests};
 }

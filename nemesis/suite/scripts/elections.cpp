@@ -14,52 +14,68 @@ void two_candidates(Scenario& t) {
     t.start(b);
     t.await_rivals(leader, a, b);
     t.win_vote(leader, b, 1);
-    t.talk({a, b});
+    if (t.decisive(Fact::second_vote_requested)) t.request_second_vote(a, b);
   } else {
     t.await_rivals(a, b, leader);
     t.win_vote(a, leader, 0);
-    t.talk({b, leader});
+    if (t.decisive(Fact::second_vote_requested)) t.request_second_vote(b, leader);
   }
-  t.wait(0.6);
+  t.lose_held();
 }
 
-// A voter that still knows the term refuses a pre-vote for it, so the latecomer must have got one before.
-void forgotten_vote_after_pre_vote(Scenario& t) {
-  const auto [winner, a, b] = t.cluster();
-  t.kill(winner);
-  const Node latecomer = t.keep_vote(a, b, /*is_pre_vote=*/true);
-  const Node voter = t.other({winner, latecomer});
+// The kept message makes the latecomer a candidate in the term that was just won.
+void ask_after_restart(Scenario& t, const Node& latecomer, const Node& voter) {
   t.silence();
-  t.start(winner);
-  t.elect(winner, {voter});
-  t.silence();
-  t.hold({latecomer}, {voter});
+  if (!t.decisive(Fact::second_vote_requested)) return t.lose_kept();
   t.age(voter);
-  t.wait(1);  // A node that has just started may not vote yet.
-  t.deliver();
-  t.talk({latecomer, voter});
-  t.wait(0.5);
+  t.hold({latecomer}, {voter});
+  t.release_kept();
+  t.request_second_vote(latecomer, voter, /*has_pre_vote=*/true);
+}
+
+// A voter that still knows the term refuses a pre-vote for it, so the latecomer must have got one before. That answer
+// is good only until its next timeout, which leaves little time for the restart.
+void forgotten_vote_after_pre_vote(Scenario& t) {
+  const auto [voter, winner, latecomer] = t.cluster();
+  t.silence();
+  t.restart(voter);
+  t.talk({winner, voter});
+  t.await_candidate({winner});
+  t.keep_pre_vote(latecomer, voter);
+  t.win_vote(winner, voter, 0);
+  ask_after_restart(t, latecomer, voter);
+}
+
+// The order to take over lets a node skip the pre-vote, however late it comes.
+void forgotten_vote_after_transfer(Scenario& t) {
+  const Node leader = t.cluster().front();
+  const Node latecomer = t.keep_transfer_order(leader);
+  const Node winner = t.elect({leader, t.other({leader, latecomer})});
+  ask_after_restart(t, latecomer, t.other({winner, latecomer}));
 }
 
 void forgotten_vote(Scenario& t) {
   if (t.has("pre-vote")) return forgotten_vote_after_pre_vote(t);
+  if (t.has("transfer")) return forgotten_vote_after_transfer(t);
   const auto [leader, a, latecomer] = t.cluster();
   t.kill(latecomer);  // It keeps the old term, and so will ask for the one that is about to be won.
-  t.silence();
-  t.restart(leader);
   if (t.has("slow-disks")) t.slow_disks({leader, a}, 0.06);  // The vote may be sent during its sync.
   const Node winner = t.elect({leader, a});
   const Node voter = t.other({winner, latecomer});
   t.silence();
+  if (!t.decisive(Fact::second_vote_requested)) return;
   if (t.has("power")) {
     t.cut_power(voter);
   } else {
     t.kill(voter);
   }
   t.start(latecomer);
-  t.wait(0.4);  // Its timer expires before the voter's.
+  t.approach_won_term(latecomer);
+  t.pause(latecomer);  // However long the voter takes to start, this timer expires first.
   t.start(voter);
-  t.campaign(latecomer, voter);
+  t.hold({latecomer}, {voter});
+  t.start(latecomer);
+  t.request_second_vote(latecomer, voter);
 }
 
 void late_vote(Scenario& t) {
@@ -73,17 +89,19 @@ void late_vote(Scenario& t) {
     t.start(leader);
   }
   t.talk({candidate, stops_timers ? leader : voter});  // It may need a pre-vote.
+  if (!stops_timers) t.hold({voter}, {leader});        // The voter may already ask for the same term.
   t.await_candidate({candidate});
-  t.deliver();
-  t.silence();
+  t.deliver_vote(candidate);
   if (stops_timers) t.start(voter);
   t.carry_on({voter, leader});
 }
 
 void shorter_log(Scenario& t) {
   const auto [leader, voter, stale] = t.cluster();
-  t.talk({leader, voter});
+  const bool lags = t.decisive(Fact::vote_requested);
+  if (lags) t.talk({leader, voter});
   t.write(leader);
+  if (!lags) t.await_catch_up(stale, leader);
   if (t.has("compact")) t.await_catch_up(voter, leader);  // Its log will be empty.
   t.silence();
   t.age(voter);
@@ -94,8 +112,9 @@ void shorter_log(Scenario& t) {
 void older_log(Scenario& t) {
   const auto [stale, a, b] = t.cluster();
   t.silence();
-  t.offer(stale, 8);
+  t.offer(stale, t.decisive(Fact::vote_requested) ? 8 : 1);  // In a control, its log is also the shorter one.
   const Node leader = t.carry_on({a, b});
+  t.write(leader);
   const Node voter = t.other({stale, leader});
   if (t.has("compact")) t.await_catch_up(voter, leader);
   t.silence();
@@ -106,6 +125,7 @@ void older_log(Scenario& t) {
 
 void lone_candidate(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
+  if (!t.decisive(Fact::higher_term_heard)) return;
   if (t.has("transfer")) {
     t.transfer(leader);
   } else {
@@ -115,6 +135,7 @@ void lone_candidate(Scenario& t) {
   t.talk({leader, t.other({leader, candidate})});
   t.wait(0.3);
   t.lose_held();
+  t.answer_with_later_term(candidate, leader);
   t.try_write(leader);
 }
 
@@ -127,38 +148,56 @@ void old_leader(Scenario& t) {
   t.age(voter);
   if (t.has("pause")) t.start(old);
   t.try_write(old);
-  t.talk({old, voter});
-  t.let_replicate(old, voter);
+  if (t.decisive(Fact::leader_heard)) {
+    t.talk({old, voter});
+    t.let_replicate(old, voter);
+  }
   t.carry_on({successor, voter});
+  t.depose(old);
 }
 
-// Whichever side has a leader takes a write, and the other side is asked for it.
-void write_on_both_sides(Scenario& t, const Group& one_side, const Group& other_side) {
-  t.split(one_side, other_side);
-  t.try_write(one_side.front());
-  t.wait(2.5);
-  for (const Node& node : other_side) t.try_write(node);
-  t.wait(0.3);
-  for (const Node& node : one_side) t.read(node);
-  t.wait(0.3);
+// The leader, which is the first of the minority, takes a write. In a control it reaches none of its side.
+void write_in_minority(Scenario& t, const Group& few, const Group& others) {
+  const bool is_connected = t.decisive(Fact::write_taken) && few.size() > 1;
+  t.split(is_connected ? few : Group{few.front()}, others);
+  t.offer(few.front());
+  if (!is_connected) return;
+  t.decisive(Fact::messages_exchanged);
+  t.let_replicate(few.front(), few.back());
+}
+
+// The leader, which is the first of the others, commits a write while the minority campaigns.
+void campaign_in_minority(Scenario& t, const Group& others, const Group& few) {
+  const bool is_connected = t.decisive(Fact::minority_campaigned);
+  t.split(others, is_connected ? few : Group{few.front()});
+  t.write(others.front());
+  t.let_campaign(few);
+}
+
+void split_in_halves(Scenario& t, const Group& with_leader, const Group& others) {
+  write_in_minority(t, with_leader, others);
+  if (t.decisive(Fact::minority_campaigned)) t.let_campaign(others);
 }
 
 void minority(Scenario& t) {
   if (t.has("of-four")) {
     const auto [leader, a, b, c] = t.cluster<4>();
-    write_on_both_sides(t, {leader, a}, {b, c});
+    split_in_halves(t, {leader, a}, {b, c});
   } else if (t.has("new-voter")) {
     const auto [leader, a, b] = t.cluster();
-    write_on_both_sides(t, {leader, t.add_voter()}, {a, b});
+    split_in_halves(t, {leader, t.add_voter()}, {a, b});
   } else if (t.has("with-leader")) {
     const auto [leader, a, b, c, d] = t.cluster<5>();
-    write_on_both_sides(t, {leader, a}, {b, c, d});
+    write_in_minority(t, {leader, a}, {b, c, d});
+    t.carry_on({b, c, d});
+    t.depose(leader);
   } else if (t.has("without-leader")) {
     const auto [leader, a, b, c, d] = t.cluster<5>();
-    write_on_both_sides(t, {leader, a, b}, {c, d});
+    campaign_in_minority(t, {leader, a, b}, {c, d});
   } else {
     const auto [leader, a, b] = t.cluster();
-    write_on_both_sides(t, {leader}, {a, b});
+    if (t.decisive(Fact::write_taken)) write_in_minority(t, {leader}, {a, b});
+    t.carry_on({a, b});
   }
 }
 
@@ -166,11 +205,10 @@ void learner(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
   const Node non_voter = t.add_learner();
   t.wait(1);
-  if (t.has("candidate")) {
-    write_on_both_sides(t, {leader, a}, {b, non_voter});
-  } else {
-    write_on_both_sides(t, {leader, non_voter}, {a, b});
-  }
+  if (t.has("candidate")) return campaign_in_minority(t, {leader, a}, {b, non_voter});
+  write_in_minority(t, {leader, non_voter}, {a, b});
+  t.carry_on({a, b});
+  t.depose(leader);
 }
 
 }  // namespace
@@ -183,21 +221,28 @@ Topic election_tests() {
        .source = "Raft paper, section 5.2",
        .advice = "Look at where a node clears its vote: only a new term may do that.",
        .variants = {"hears-winner", "plain"},
-       .script = two_candidates},
+       .script = two_candidates,
+       .harms = double_votes(),
+       .minor_variants = {"plain"}},
       {.name = "forgotten-vote",
        .title = "A vote outlasts a restart",
        .story = "A voter restarts or loses power, and another candidate then asks it for the same term.",
        .source = "Raft paper, figure 2",
        .advice = "Look at whether the term and the vote are synced before the reply, and read at a start.",
-       .variants = {"plain", "power", "pre-vote+power", "slow-disks+power"},
-       .script = forgotten_vote},
+       .variants = {"plain", "power", "transfer+restart", "pre-vote+restart", "transfer+power", "pre-vote+power",
+                    "slow-disks+power"},
+       .script = forgotten_vote,
+       .harms = {Harm::two_leaders, Harm::lost_term},
+       .relies_on = {"two-candidates"}},
       {.name = "late-vote",
        .title = "A late vote does not count",
        .story = "A vote or a pre-vote arrives during the candidate's next election, which another node wins.",
        .source = "Raft paper, section 5.1",
        .advice = "Look at whether a candidate checks which election a reply belongs to.",
-       .variants = {"plain", "pre-vote", "running"},
-       .script = late_vote},
+       .variants = {"running", "plain", "pre-vote"},
+       .script = late_vote,
+       .harms = double_votes(),
+       .minor_variants = {"pre-vote"}},
       {.name = "shorter-log",
        .title = "A shorter log does not win",
        .story = "A node that lacks a committed write asks first. The voter may have just compacted its log, or "
@@ -205,7 +250,8 @@ Topic election_tests() {
        .source = "Raft paper, section 5.4.1",
        .advice = "Look at how a voter compares logs, and at its last index and term when the log is empty.",
        .variants = {"plain", "compact", "compact+restart", "restart"},
-       .script = shorter_log},
+       .script = shorter_log,
+       .is_fundamental = true},
       {.name = "older-log",
        .title = "A longer log of an older term does not win",
        .story = "A deposed leader with many uncommitted entries asks a voter that has a newer, committed one.",
@@ -219,7 +265,8 @@ Topic election_tests() {
        .source = "Raft paper, section 5.1",
        .advice = "Look at what a leader does with a reply of a higher term.",
        .variants = {"plain", "transfer"},
-       .script = lone_candidate},
+       .script = lone_candidate,
+       .harms = stalls()},
       {.name = "old-leader",
        .title = "A deposed leader is refused",
        .story = "The old leader sends a write to a node that has voted for its successor.",
@@ -231,16 +278,20 @@ Topic election_tests() {
        .title = "Only a majority decides",
        .story = "Two of five nodes, two of four, or one of three are cut off. Both sides are sent writes.",
        .source = "Raft paper, section 5.2",
-       .advice = "Look at how the size of a majority is computed, for votes, commits and reads.",
+       .advice = "Look at how the size of a majority is computed, for votes and for commits.",
        .variants = {"with-leader", "without-leader", "of-four", "new-voter", "plain"},
-       .script = minority},
+       .script = minority,
+       .harms = {Harm::two_leaders, Harm::wrong_data, Harm::crash, Harm::lag},
+       .relies_on = {"stale-tail"},
+       .minor_variants = {"plain"}},
       {.name = "learner",
        .title = "A learner does not count",
        .story = "A leader or a candidate reaches only a member without a vote.",
        .source = "Ongaro's thesis, section 4.2.1",
-       .advice = "Look at which members count for votes, commits and reads.",
+       .advice = "Look at which members count for votes and for commits.",
        .variants = {"plain", "candidate"},
-       .script = learner},
+       .script = learner,
+       .harms = {Harm::two_leaders, Harm::wrong_data, Harm::crash, Harm::lag}},
   };
   return {"Elections", tests};
 }

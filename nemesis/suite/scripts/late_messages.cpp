@@ -8,21 +8,25 @@ namespace {
 Scenario::Exchange catch_up(Scenario& t, const Node& leader, const Node& follower, bool by_snapshot) {
   t.kill(follower);
   t.write(leader, 5);
-  if (by_snapshot) t.outgrow(leader, {t.other({leader, follower})});
+  if (by_snapshot) t.outgrow(leader, follower);
   t.lose_held();
   return {leader, follower, [&t, follower] { t.start(follower); }};
 }
 
 // The delayed message arrives after the cluster has moved on. Then the follower's log must do without the leader's.
-void deliver_late(Scenario& t, const Node& leader, const Node& follower) {
+void deliver_late(Scenario& t, const Node& leader, const Node& follower, bool hides_commit = false) {
   const Node third = t.other({leader, follower});
   if (t.has("new-leader")) {
     const Node successor = t.carry_on({follower, third});
     t.await_catch_up(follower, successor);
     t.deliver();
-    return;
+    return t.expose(follower);
   }
-  t.overtake(leader, follower);
+  if (hides_commit && !t.has("applied")) {
+    t.commit_unannounced(leader, follower);  // Many a follower protects the entries that it knows to be committed.
+  } else {
+    t.overtake(leader, follower);
+  }
   if (t.has("applied")) t.await_catch_up(follower, leader);
   t.silence();
   t.try_write(leader);  // A late reply must not count for this one.
@@ -32,8 +36,10 @@ void deliver_late(Scenario& t, const Node& leader, const Node& follower) {
 
 void late_append(Scenario& t) {
   const auto [leader, follower, third] = t.cluster();
-  t.keep_message(t.number("message", 1), {leader, follower, [&t, writer = leader] { t.offer(writer); }});
-  deliver_late(t, leader, follower);
+  const int nth = t.number("message", 1);
+  t.talk({leader, follower});
+  t.keep_message(nth, {leader, follower, [&t, writer = leader] { t.offer(writer); }});
+  deliver_late(t, leader, follower, /*hides_commit=*/nth == 1);
 }
 
 void late_catch_up(Scenario& t) {
@@ -52,6 +58,7 @@ void late_forward(Scenario& t) {
   const auto [leader, follower, third] = t.cluster();
   t.keep_message(1, {follower, leader, [&t, writer = follower] { t.forward(writer); }});
   t.await_answers(follower);  // It has sent the write again, or given up.
+  t.overwrite(leader);
   t.try_write(follower);
   t.wait(0.3);
   if (t.has("compact")) t.compact(leader);
@@ -61,11 +68,18 @@ void late_forward(Scenario& t) {
 void broken_exchange(Scenario& t) {
   const auto [leader, follower, third] = t.cluster();
   t.hold_after(t.number("messages"), catch_up(t, leader, follower, t.has("snapshot")));
-  t.lose_held();
+  if (t.decisive(Fact::connection_broken)) {
+    t.break_connections(leader, follower);
+  } else {
+    t.talk_all();
+    t.await_catch_up(follower, leader);
+  }
   t.talk({leader, third});
-  if (t.has("newer")) t.outgrow(leader, {third});
+  if (t.has("newer")) t.outgrow(leader, follower);
   t.age(follower);
   if (t.has("new-leader")) t.carry_on({follower, third});
+  t.talk_all();
+  t.await_catch_up(follower, third);
 }
 
 }  // namespace
@@ -79,21 +93,27 @@ Topic late_message_tests() {
        .advice = "Look at whether a follower truncates its log without a conflict, and at what an old reply "
                  "changes.",
        .variants = {"message-1", "message-2", "applied", "new-leader"},
-       .script = late_append},
+       .script = late_append,
+       .harms = damage_or_stalls(),
+       .minor_variants = {"message-2", "applied", "new-leader"}},
       {.name = "late-catch-up",
        .title = "A late message of a catch-up does no harm",
        .story = "One message to or from a follower that is catching up arrives after the rest.",
        .source = "Raft paper, section 5.5",
        .advice = "Look at whether an old request or refusal moves an index backwards.",
        .variants = {"message-1", "message-2", "message-3+applied", "message-2+new-leader"},
-       .script = late_catch_up},
+       .script = late_catch_up,
+       .harms = damage_or_stalls(),
+       .minor_variants = {"message-2+new-leader"}},
       {.name = "late-snapshot",
        .title = "A late snapshot does no harm",
        .story = "A snapshot, a chunk of it or a reply arrives after the follower has gone beyond it.",
        .source = "Raft paper, figure 13",
        .advice = "Look at what a follower does with a snapshot that is older than its state, or its log.",
        .variants = {"applied", "message-1", "message-2", "message-3+applied", "new-leader"},
-       .script = late_snapshot},
+       .script = late_snapshot,
+       .harms = damage_or_stalls(),
+       .minor_variants = {"message-2", "new-leader"}},
       {.name = "late-forward",
        .title = "A late forwarded write is applied at most once",
        .story = "A write that a follower has forwarded reaches the leader after the follower has retried it or "
@@ -101,7 +121,8 @@ Topic late_message_tests() {
        .source = "Ongaro's thesis, section 6.3",
        .advice = "Look at how duplicates are recognised, and at what a client is told after a timeout.",
        .variants = {"plain", "compact"},
-       .script = late_forward},
+       .script = late_forward,
+       .harms = {Harm::wrong_data}},
       {.name = "broken-exchange",
        .title = "A catch-up can resume",
        .story = "A catch-up breaks off after a few messages. A restart, a newer snapshot or another leader may "
@@ -111,7 +132,8 @@ Topic late_message_tests() {
        .variants = {"snapshot", "snapshot+messages-3+newer", "snapshot+messages-3+restart",
                     "snapshot+messages-2+newer+new-leader", "snapshot+messages-1+power", "messages-1+restart",
                     "messages-3+new-leader"},
-       .script = broken_exchange},
+       .script = broken_exchange,
+       .harms = damage_or_stalls()},
   };
   return {"Late and lost messages", tests};
 }

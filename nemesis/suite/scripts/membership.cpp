@@ -6,9 +6,11 @@ namespace {
 
 void two_changes(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
-  t.silence();
+  t.withhold_entries(leader);
   t.request_removal(a, leader);
-  t.request_removal(b, leader);  // If it takes both, it is a majority by itself.
+  t.silence();
+  // If it takes both, it is a majority by itself.
+  if (t.decisive(Fact::change_arrived)) t.request_removal(b, leader);
   t.try_write(leader);
   t.carry_on({a, b});
 }
@@ -17,10 +19,11 @@ void early_change(Scenario& t) {
   const auto [first, second, a] = t.cluster();
   const Node b = t.add_voter();
   t.await_catch_up(b, first);
-  t.silence();
+  t.withhold_entries(first);
   t.request_removal(second, first);
   t.elect(second, {a, b});
-  t.request_removal(first, second);  // If it takes that, each of the two has a majority of its own.
+  // If it takes that, each of the two has a majority of its own.
+  if (t.decisive(Fact::change_arrived)) t.request_removal(first, second);
   t.talk({second, a});
   t.try_write(second);
   t.let_replicate(second, a);
@@ -31,15 +34,19 @@ void early_change(Scenario& t) {
 
 void overwritten_change(Scenario& t) {
   const auto [old, a, b] = t.cluster();
-  t.silence();
-  if (t.has("removal")) {
+  t.compare_members();
+  t.withhold_entries(old);
+  if (!t.decisive(Fact::change_arrived)) {
+    t.offer(old);
+  } else if (t.has("removal")) {
     t.request_removal(a, old);
   } else {
     t.request_addition(old);
   }
+  t.silence();
   t.age(old);
   const Node leader = t.carry_on({a, b});
-  if (t.has("snapshot")) t.outgrow(leader, {});
+  if (t.has("snapshot")) t.outgrow(leader, old);
   t.await_answers(old);  // It might otherwise forward the change, which would then be committed after all.
   t.talk_all();
   t.await_catch_up(old, leader);
@@ -52,7 +59,7 @@ void leader_leaves_four(Scenario& t) {
   t.await_catch_up(c, leader);
   t.talk({leader, b, c});
   t.hold({b, c}, {leader});
-  t.request_removal(leader, leader);
+  if (t.decisive(Fact::change_arrived)) t.request_removal(leader, leader);
   t.wait(0.3);
   t.silence();
   t.try_write(leader);
@@ -66,7 +73,8 @@ void removed_voter(Scenario& t) {
   if (t.has("of-four")) return leader_leaves_four(t);
   const auto [leader, a, b] = t.cluster();
   t.talk({leader, a});
-  t.request_removal(t.has("leader") ? leader : a, leader);  // From then on, the two are no majority.
+  // From then on, the two are no majority.
+  if (t.decisive(Fact::change_arrived)) t.request_removal(t.has("leader") ? leader : a, leader);
   t.try_write(leader);
   t.let_replicate(leader, a);
   t.campaign(b, a);
@@ -75,13 +83,16 @@ void removed_voter(Scenario& t) {
 
 void missed_change(Scenario& t) {
   const auto [leader, absent, third] = t.cluster();
+  t.compare_members();
   t.kill(absent);
-  if (t.has("learner")) {
+  if (!t.decisive(Fact::caught_up)) {
+    t.write(leader);
+  } else if (t.has("learner")) {
     t.add_learner();
   } else {
     t.add_voter();
   }
-  if (t.has("snapshot")) t.outgrow(leader, {third});
+  if (t.has("snapshot")) t.outgrow(leader, absent);
   t.start(absent);
   t.await_catch_up(absent, leader);
   t.age(absent);
@@ -106,14 +117,18 @@ Topic membership_tests() {
        .source = "Ongaro's thesis, section 4.1",
        .advice = "Look at whether a change is refused while another is uncommitted.",
        .variants = {"plain"},
-       .script = two_changes},
+       .script = two_changes,
+       .harms = any_harm(),
+       .relies_on = {"overwritten-change", "minority"}},
       {.name = "early-change",
        .title = "No change comes before a term's first commit",
        .story = "Two successive leaders of four voters are each asked to remove the other.",
        .source = "Ongaro, \"bug in single-server membership changes\", raft-dev, 2015",
        .advice = "Look at whether a new leader refuses changes until it has committed an entry of its term.",
        .variants = {"plain"},
-       .script = early_change},
+       .script = early_change,
+       .harms = any_harm(),
+       .relies_on = {"overwritten-change", "minority"}},
       {.name = "overwritten-change",
        .title = "An overwritten change is undone",
        .story = "A change reaches only the leader, which may take a snapshot or restart. Its successor overwrites"
@@ -121,7 +136,8 @@ Topic membership_tests() {
        .source = "Ongaro's thesis, section 4.1",
        .advice = "Look at which configuration holds after a truncation, and which goes into a snapshot.",
        .variants = {"plain", "compact+restart", "snapshot", "removal"},
-       .script = overwritten_change},
+       .script = overwritten_change,
+       .harms = damage_or_stalls()},
       {.name = "removed-voter",
        .title = "A removal leaves one majority",
        .story = "The leader reaches one follower, and is asked to remove that follower or itself.",
@@ -129,21 +145,25 @@ Topic membership_tests() {
        .advice = "Look at whether a node that is being removed counts toward a majority, and at when a leader "
                  "steps down.",
        .variants = {"of-four", "leader", "plain"},
-       .script = removed_voter},
+       .script = removed_voter,
+       .harms = any_harm(),
+       .relies_on = {"overwritten-change", "minority"}},
       {.name = "missed-change",
        .title = "A returning node learns the members",
        .story = "A member joins while a follower is down. That follower returns by the log or by a snapshot.",
        .source = "Ongaro's thesis, section 5.1",
        .advice = "Look at whether a snapshot carries the configuration, and at whether it is restored.",
        .variants = {"snapshot", "compact+restart", "learner+snapshot"},
-       .script = missed_change},
+       .script = missed_change,
+       .harms = damage_or_stalls()},
       {.name = "unwritten-change",
        .title = "A change that was not written has no effect",
        .story = "The disk of a leader refuses the entry by which it removes itself.",
        .source = "Ongaro's thesis, section 4.1",
        .advice = "Look at whether the configuration changes before its entry is in the log.",
        .variants = {"plain"},
-       .script = unwritten_change},
+       .script = unwritten_change,
+       .harms = damage_or_stalls()},
   };
   return {"Membership", tests};
 }

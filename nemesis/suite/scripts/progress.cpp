@@ -6,20 +6,23 @@ namespace {
 
 void failed_transfer(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
+  if (!t.decisive(Fact::transfer_failed)) return;
   t.cut(a, b);  // An election would end the transfer.
-  t.hold({leader}, {a, b});
-  t.transfer(leader);
-  t.wait(0.3);
-  if (t.has("late")) {
-    t.keep_next({leader}, a);
-    t.keep_next({leader}, b);
-    t.talk_all();
-    t.wait(2);  // The leader has given the transfer up.
-    t.try_write(leader);
-    t.deliver();
-  } else {
+  if (t.has("all-messages")) {
+    t.decisive(Fact::transfer_arrived);
+    t.hold({leader}, {a, b});
+    t.transfer(leader);
+    t.await_transfer(leader);
     t.lose_held();
+  } else {
+    t.keep_transfer_order(leader);
+    if (!t.has("late")) t.lose_kept();
   }
+  t.talk_all();
+  t.outlast_transfer(leader, 2);  // By then it has given the transfer up.
+  if (!t.has("late")) return;
+  t.try_write(leader);
+  t.deliver();
 }
 
 void depose_during_transfers(Scenario& t, const Node& leader) {
@@ -33,12 +36,15 @@ void depose_during_transfers(Scenario& t, const Node& leader) {
     t.offer(leader, 3);
   }
   for (int request = 0; request < 3; ++request) {
-    t.transfer(leader);
-    t.wait(outlasts_deadline ? 1 : 0.25);
+    if (t.decisive(Fact::transfer_arrived)) {
+      t.transfer(leader);
+      t.await_transfer(leader);
+    }
+    t.wait(outlasts_deadline ? 1 : 0.1);
   }
   const Node successor = t.carry_on({a, b});
   t.talk_all();
-  if (outlasts_deadline) t.deliver();
+  if (outlasts_deadline) t.release_kept();
   t.await_answers(leader);
   t.await_catch_up(leader, successor);
   t.elect(leader, {t.other({leader, successor})});
@@ -61,13 +67,18 @@ void absent_heir(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
   const Node absent = t.has("other") ? b : a;
   t.talk({leader, t.other({leader, absent})});
-  t.transfer(leader);
-  t.wait(0.5);
+  if (t.decisive(Fact::transfer_failed)) {
+    t.transfer(leader);
+    t.await_transfer(leader);
+    t.outlast_transfer(leader, 0.5);
+  }
   t.require_progress_without(absent);
 }
 
 void any_majority(Scenario& t) {
   const auto [leader, current, behind] = t.cluster();
+  const Node absent = t.has("with-leader") ? current : leader;
+  if (!t.decisive(Fact::majority_committed)) return t.require_progress_without(absent);
   t.talk({leader, current});
   t.write(leader, 3);
   t.wait(2);  // Without pre-votes, the node with the worst log now has the highest term.
@@ -77,7 +88,7 @@ void any_majority(Scenario& t) {
     t.wait(3);
   }
   t.age(current);
-  t.require_progress_without(t.has("with-leader") ? current : leader);
+  t.require_progress_without(absent);
 }
 
 }  // namespace
@@ -89,22 +100,26 @@ Topic progress_tests() {
        .story = "The order to take over is lost, or arrives after the leader has given up.",
        .source = "Ongaro's thesis, section 3.10",
        .advice = "Look at whether a transfer has a deadline, after which the leader takes writes again.",
-       .variants = {"plain", "late"},
-       .script = failed_transfer},
+       .variants = {"plain", "late", "all-messages"},
+       .script = failed_transfer,
+       .harms = stalls(),
+       .minor_variants = {"late"}},
       {.name = "repeated-transfer",
        .title = "A transfer ends with its leader's term",
        .story = "A leader is deposed while several transfers wait for a follower. Later it is elected again.",
        .source = "Ongaro's thesis, section 3.10",
        .advice = "Look at whether a leader that steps down forgets its transfer.",
        .variants = {"late-appends+rounds-3", "plain"},
-       .script = repeated_transfer},
+       .script = repeated_transfer,
+       .harms = stalls()},
       {.name = "absent-heir",
        .title = "A transfer to an absent node ends",
        .story = "The leader is asked to hand over while a follower is cut off.",
        .source = "Ongaro's thesis, section 3.10",
        .advice = "Look at whether a transfer has a deadline, and at what it leaves behind.",
        .variants = {"plain", "other"},
-       .script = absent_heir},
+       .script = absent_heir,
+       .harms = stalls()},
       {.name = "any-majority",
        .title = "Any majority makes progress",
        .story = "Two nodes with unequal logs and terms are left alone, also after a time in which the leader "
@@ -112,7 +127,9 @@ Topic progress_tests() {
        .source = "Raft paper, section 5.6",
        .advice = "Look at when a node resets its election timer, and at how it learns of a higher term.",
        .variants = {"plain", "with-leader", "restart", "deaf-leader+with-leader"},
-       .script = any_majority},
+       .script = any_majority,
+       .harms = {Harm::stall},
+       .relies_on = {"failover"}},
   };
   return {"Progress", tests};
 }

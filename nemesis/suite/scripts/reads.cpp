@@ -8,21 +8,30 @@ void new_leader_read(Scenario& t) {
   const auto [old, heir, lagging] = t.cluster();
   t.talk({old, heir});
   t.write(old, t.number("lag", 1));
-  t.hold({old}, {heir});
-  t.offer(old);
-  t.talk_until_commit(old, heir);  // The heir has this write, and does not know that it is committed.
+  t.commit_unannounced(old, heir);
   const Node leader = t.elect({heir, lagging});
   // A refusal of its entries may confirm the leader before it can commit.
   for (int round = 0; round < 3; ++round) {
-    t.read(leader);
+    if (t.decisive(Fact::read_at_leader)) t.read(leader);
+    if (round == 0 && t.number("lag") > 0) t.lose_held();  // Only a request from after the read can confirm it.
     t.talk_for(2, {heir, lagging});
   }
 }
 
+void read_in_minority(Scenario& t) {
+  const auto [old, follower, a, b, c] = t.cluster<5>();
+  t.split({old, follower}, {a, b, c});
+  t.write(t.await_leader({a, b, c}));
+  if (t.decisive(Fact::read_at_deposed_leader)) t.read(old);
+  t.wait(0.3);
+}
+
 void old_leader_read(Scenario& t) {
+  if (t.has("of-five")) return read_in_minority(t);
   const auto [old, a, b] = t.cluster();
   if (t.has("pause")) t.pause(old);
   t.carry_on({a, b});
+  if (!t.decisive(Fact::read_at_deposed_leader)) return;
   t.read(old);
   if (t.has("pause")) {
     t.start(old);
@@ -46,6 +55,7 @@ void read_with_old_replies(Scenario& t, const Node& old) {
   t.carry_on({a, b});
   const bool wakes_last = t.has("queued");  // It then finds the read and the replies before it looks at its timers.
   if (t.has("pause") && !wakes_last) t.start(old);
+  t.decisive(Fact::read_at_deposed_leader);
   t.read(old);
   t.deliver();
   if (t.has("pause") && wakes_last) t.start(old);
@@ -66,15 +76,16 @@ void follower_read(Scenario& t) {
   const auto [leader, follower, third] = t.cluster();
   if (t.has("earlier-read")) {
     t.hold({leader}, {follower});
-    t.read(follower);
+    t.read_at_follower(follower);
     t.keep_next({leader}, follower);  // This answer must not serve the second read.
     t.write(leader);
-    t.read(follower);
-    t.deliver();
+    if (!t.decisive(Fact::read_arrived)) return;
+    t.read_at_follower(follower);
+    t.release_kept();
   } else {
     t.hold({leader}, {follower});
     t.write(leader);
-    t.read(follower);
+    if (t.decisive(Fact::read_arrived)) t.read_at_follower(follower);
     t.pass_replies(leader, follower);  // It learns the leader's commit index, and still lacks the entry.
   }
   t.wait(0.2);
@@ -82,17 +93,19 @@ void follower_read(Scenario& t) {
 
 void lease(Scenario& t) {
   const auto [leader, challenger, voter] = t.cluster();
-  if (t.has("transfer")) {
+  const bool is_challenged = t.decisive(Fact::challenged);
+  if (is_challenged && t.has("transfer")) {
     t.transfer(leader);
-  } else {
+  } else if (is_challenged) {
     t.cut(leader, challenger);  // Nothing is written, so its log stays good enough.
   }
   t.hide_later_terms(leader, 2.5);
-  if (t.has("restart")) {
+  if (is_challenged && t.has("restart")) {
     t.silence();
     t.restart(voter);  // It forgets when it last heard the leader.
   }
   t.carry_on({challenger, voter});
+  t.decisive(Fact::read_at_deposed_leader);
   t.read(leader);
   t.wait(0.2);
 }
@@ -108,28 +121,33 @@ Topic read_tests() {
        .source = "Ongaro's thesis, section 6.4",
        .advice = "Look at whether reads wait for an entry of the leader's own term.",
        .variants = {"lag-10", "plain"},
-       .script = new_leader_read},
+       .script = new_leader_read,
+       .harms = {Harm::wrong_data}},
       {.name = "old-leader-read",
        .title = "A deposed leader serves no read",
        .story = "A leader that is cut off or paused is asked for a write of its successor.",
        .source = "Ongaro's thesis, section 6.4",
        .advice = "Look at how a leader confirms that it still leads before it answers.",
-       .variants = {"plain", "pause"},
-       .script = old_leader_read},
+       .variants = {"plain", "pause", "of-five"},
+       .script = old_leader_read,
+       .harms = {Harm::wrong_data}},
       {.name = "old-replies",
        .title = "Old replies confirm no read",
        .story = "Replies from before an election reach the old leader after a read has begun.",
        .source = "Ongaro's thesis, section 6.4",
        .advice = "Look at whether a reply counts only for reads that began before its request was sent.",
        .variants = {"transfer+rounds-6", "plain", "earlier-read", "pause", "pause+queued"},
-       .script = old_replies},
+       .script = old_replies,
+       .harms = {Harm::wrong_data},
+       .relies_on = {"old-leader-read"}},
       {.name = "follower-read",
        .title = "A follower reads only what is current",
        .story = "A follower is asked for a write that it has not received.",
        .source = "Ongaro's thesis, section 6.4",
        .advice = "Look at whether each read asks for its own read index, and waits until that is applied.",
        .variants = {"plain", "earlier-read"},
-       .script = follower_read},
+       .script = follower_read,
+       .harms = {Harm::wrong_data}},
       {.name = "lease",
        .title = "A lease is respected",
        .story = "A follower asks for votes while the leader's lease may still run: after one link is cut, a voter"
@@ -138,7 +156,9 @@ Topic read_tests() {
        .advice = "Look at whether a node votes soon after it has heard a leader or started, and whether a transfer"
                  " ends the lease.",
        .variants = {"plain", "transfer", "restart"},
-       .script = lease},
+       .script = lease,
+       .harms = {Harm::wrong_data},
+       .relies_on = {"old-leader-read"}},
   };
   return {"Reads", tests};
 }

@@ -10,21 +10,27 @@ void figure_8(Scenario& t) {
   t.offer(first, t.number("backlog", 1));  // Beyond one batch, these travel without the no-op of a later term.
   const Node rival = t.elect({a, b});
   const Node third = t.other({first, rival});
-  t.offer(rival);
+  t.try_write(rival);  // A leader that refuses this has an entry of its own to wait for.
   t.elect(first, {third});
-  if (const int messages = t.number("messages"); messages > 0) {
+  if (!t.decisive(Fact::messages_exchanged)) {
+    t.carry_on({first, third});  // An entry of its own term makes the commit safe.
+  } else if (const int messages = t.number("messages"); messages > 0) {
     t.talk_for(messages, {first, third});
   } else {
     t.talk_until_commit(first, third);
   }
+  t.let_answer(first, 0.1);
+  t.hang_up();
   t.carry_on({rival, third});  // If the rival can win now, it overwrites what was committed.
   t.await_answers(first);      // A retry of its writes would hide that.
+  t.expose(first);
 }
 
 void lost_at_commit(Scenario& t) {
   const auto [leader, a, b] = t.cluster();
   t.talk({leader, a});
   t.hold_after(1, {leader, a, [&t, writer = leader] { t.offer(writer); }});
+  if (!t.decisive(Fact::late_message)) t.resume_link(a, leader);
   t.offer(leader, 3);
   t.resume_link(a, leader);  // The reply covers the first write alone.
   t.wait(0.1);
@@ -37,9 +43,12 @@ void old_acknowledgement(Scenario& t) {
   if (t.has("late")) {
     t.offer(leader, 8);
     t.keep_next({witness}, leader);
-  } else {
+  } else if (t.decisive(Fact::messages_exchanged)) {
     t.offer(leader, 10);
     t.let_replicate(leader, witness);
+  } else {
+    t.silence();
+    t.offer(leader, 10);
   }
   const Node successor = t.carry_on({a, b, c});
   if (!t.has("late")) t.await_answers(leader);  // Retries would fill those indexes again.
@@ -47,6 +56,10 @@ void old_acknowledgement(Scenario& t) {
   t.await_catch_up(leader, successor);  // The entries that the witness acknowledged are gone.
   const Node helper = t.other({leader, witness, successor});
   const Node voter = t.other({leader, witness, successor, helper});
+  t.talk({successor, leader});
+  t.offer(successor);  // With this entry, only the old leader can win among the next three.
+  t.let_replicate(successor, leader);
+  t.hang_up();
   t.elect(leader, {helper, voter});
   t.talk({leader, helper});
   t.offer(leader);
@@ -57,14 +70,15 @@ void old_acknowledgement(Scenario& t) {
 
 void stale_tail(Scenario& t) {
   const auto [old, a, b] = t.cluster();
-  if (const int shared = t.number("shared"); shared > 0) {
+  const bool has_tail = t.decisive(Fact::caught_up);
+  if (const int shared = t.number("shared"); shared > 0 && has_tail) {
     t.talk({old, a});
     t.hold({a}, {old});  // These will be committed, but the old leader does not know it.
     t.offer(old, shared);
     t.wait(0.25);
   }
   t.silence();
-  t.offer(old, t.number("tail", 4));
+  if (has_tail) t.offer(old, t.number("tail", 4));
   Node leader = t.carry_on({a, b});
   t.write(leader, 3);
   if (t.has("two-elections")) {
@@ -72,7 +86,7 @@ void stale_tail(Scenario& t) {
     leader = t.carry_on({a, b});
   }
   const Node third = t.other({old, leader});
-  if (t.has("snapshot")) t.outgrow(leader, {third});
+  if (t.has("snapshot")) t.outgrow(leader, old);
   t.talk_all();
   t.await_catch_up(old, leader);
   t.age(old);
@@ -81,20 +95,27 @@ void stale_tail(Scenario& t) {
     t.await_catch_up(old, leader);
     t.elect(old, {third});
   }
+  t.expose(old);
 }
 
 void chain_of_leaders(Scenario& t) {
   auto [leader, a, b] = t.cluster();
   if (t.has("slow-disks")) t.slow_disks(t.all(), 0.03);
   t.silence();
+  const bool writes = t.decisive(Fact::messages_exchanged);
   for (int round = 0; round < 3; ++round) {
-    t.try_write(leader, 3);
+    if (writes) t.try_write(leader, 3);
+    t.hang_up();
     const Node lost = leader;
     leader = t.elect({a, b});
     a = t.other({lost, leader});
     b = lost;
-    t.try_write(leader);
-    t.talk_for(t.number("messages", 1), {leader, a});
+    if (writes) {
+      t.try_write(leader);
+      t.talk_for(t.number("messages", 1), {leader, a});
+    } else {
+      t.carry_on({leader, a});
+    }
   }
 }
 
@@ -103,14 +124,20 @@ void snapshot_install(Scenario& t) {
   const bool is_down = t.has("down");
   t.talk({first, third});
   if (is_down) t.kill(absent);
-  t.outgrow(first, {third});
+  if (t.decisive(Fact::snapshot_taken)) {
+    t.outgrow(first, absent);
+  } else {
+    t.write(first);
+  }
   if (!t.has("idle")) t.write(first, 2);  // These must be applied once, after the snapshot.
   if (t.has("leader-restart")) t.restart(first);
   t.lose_held();
   t.talk_all();
   if (is_down) t.start(absent);
+  t.decisive(Fact::caught_up);
   t.await_catch_up(absent, third);
   t.age(absent);
+  t.expose(absent);
 }
 
 }  // namespace
@@ -124,7 +151,8 @@ Topic replication_tests() {
        .source = "Raft paper, section 5.4.2",
        .advice = "Look at where the leader advances its commit index.",
        .variants = {"backlog-12", "backlog-80", "messages-4", "backlog-12+messages-6"},
-       .script = figure_8},
+       .script = figure_8,
+       .relies_on = {"older-log"}},
       {.name = "lost-at-commit",
        .title = "Only acknowledged entries count",
        .story = "The leader takes more writes while a request is in flight, gets its reply, and is lost.",
@@ -139,7 +167,8 @@ Topic replication_tests() {
        .source = "Raft paper, figure 2",
        .advice = "Look at whether a new leader resets its match indexes, and ignores replies of earlier terms.",
        .variants = {"plain", "late"},
-       .script = old_acknowledgement},
+       .script = old_acknowledgement,
+       .relies_on = {"minority", "lost-at-commit"}},
       {.name = "stale-tail",
        .title = "A follower applies only what matches",
        .story = "A deposed leader returns with uncommitted entries, which the log or a snapshot must replace.",
@@ -148,21 +177,29 @@ Topic replication_tests() {
                  "index.",
        .variants = {"restart", "shared-12+two-elections", "tail-60+snapshot", "shared-4+tail-1+leads", "shared-12",
                     "snapshot+restart+leads", "plain"},
-       .script = stale_tail},
+       .script = stale_tail,
+       .harms = damage_or_stalls(),
+       .is_fundamental = true,
+       .relies_on = {"older-log", "old-leader"}},
       {.name = "chain-of-leaders",
        .title = "Logs agree after a chain of short terms",
        .story = "Three leaders in a row take writes, and each is lost after a few messages.",
        .source = "Raft paper, figure 7",
        .advice = "Look at how a leader finds the last entry that a follower shares with it.",
        .variants = {"messages-4", "messages-1", "messages-2+slow-disks"},
-       .script = chain_of_leaders},
+       .script = chain_of_leaders,
+       .harms = damage_or_stalls(),
+       .relies_on = {"older-log", "figure-8", "lost-at-commit", "stale-tail"}},
       {.name = "snapshot-install",
        .title = "A snapshot brings the whole state",
        .story = "A follower misses writes and a deletion, and returns after the others have compacted their logs.",
        .source = "Raft paper, section 7",
        .advice = "Look at whether a snapshot has the state of its index, and replaces all that the follower had.",
        .variants = {"plain", "idle+restart", "down+idle+leader-restart"},
-       .script = snapshot_install},
+       .script = snapshot_install,
+       .harms = damage_or_stalls(),
+       .proves = Basic::snapshots,
+       .is_fundamental = true},
   };
   return {"Replication", tests};
 }

@@ -8,6 +8,14 @@
 
 namespace faultline::suite {
 
+inline Harms double_votes() { return {Harm::two_leaders, Harm::wrong_data}; }
+inline Harms stalls() { return {Harm::stall, Harm::lag, Harm::crash}; }
+inline Harms damage_or_stalls() { return {Harm::wrong_data, Harm::stall, Harm::lag, Harm::crash}; }
+inline Harms any_harm() {
+  return {Harm::two_leaders, Harm::lost_term, Harm::wrong_data, Harm::stall, Harm::lag, Harm::crash};
+}
+
+Topic basic_tests();
 Topic election_tests();
 Topic replication_tests();
 Topic late_message_tests();

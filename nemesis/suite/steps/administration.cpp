@@ -10,28 +10,115 @@
 namespace faultline::suite {
 namespace {
 
-// The request has been taken once it is answered or shows in the status. Otherwise the node must still lead when the
-// request can have arrived, and gets a part of an election for it.
+// A tool may take long to start, so the first change of a test must show as an entry or in the status.
+void await_first_change(Stage& stage, const NodeName& leader, Stage::Id request) {
+  const auto has_sent_entry = std::make_shared<bool>();
+  stage.filter().set_observer([=, &stage](const Message& message, Fate) {
+    if (message.from == leader && stage.has_payload(message)) *has_sent_entry = true;
+  });
+  const auto is_answered = [=, &stage] { return stage.nemesis().is_settled(request); };
+  const auto is_taken = [=, &stage, before = stage.status(leader).members] {
+    const Value report = stage.nemesis().report(request);
+    const bool is_confirmed =
+        is_answered() && !report.get("requested").is_null() && report.get("unconfirmed").is_null();
+    return *has_sent_entry || is_confirmed || stage.poll(leader).members != before;
+  };
+  stage.await([=] { return is_taken() || is_answered(); }, Duration::max(),
+              [=, &stage, began = stage.now()](bool) {
+                stage.filter().set_observer({});
+                // An idle leader writes nothing else, so there the failed write is the receipt.
+                if (stage.state().has_failing_disk) return;
+                if (!is_taken()) {
+                  const Value answer = stage.nemesis().report(request).get("unconfirmed");
+                  return stage.miss(fmt::format("{} did not take the change of members: {}", leader,
+                                                answer.is_string() ? answer.as_text() : "it was not asked"));
+                }
+                stage.state().change_delay = stage.now() - began;
+                stage.see(Fact::change_arrived);
+              });
+}
+
+// A later change may be put off without any sign. It has arrived once it has had more time than the first one took.
+void await_later_change(Stage& stage, const NodeName& leader, Stage::Id request, Duration delay) {
+  const auto has_shown = [=, &stage, before = stage.status(leader).members] {
+    return stage.nemesis().is_settled(request) || stage.poll(leader).members != before;
+  };
+  stage.await(has_shown, delay * 3 / 2 + stage.elections(0.1));
+  stage.look(leader);
+  stage.then([=, &stage] {
+    if (stage.status(leader).leads()) stage.see(Fact::change_arrived);
+  });
+}
+
 void request_change(Stage& stage, const NodeName& leader, const Fault& change) {
   if (!stage.status(leader).leads()) return stage.miss(leader + " no longer led when it was to change the members");
   const Stage::Id request = stage.state().member_changes.emplace_back(stage.nemesis().start(change));
-  const auto is_taken = [=, &stage, before = stage.status(leader).members] {
-    return stage.nemesis().is_settled(request) || stage.poll(leader).members != before;
-  };
-  constexpr Duration time_to_start_a_command = std::chrono::milliseconds(100);
-  stage.await(is_taken, time_to_start_a_command);
-  stage.require([=, &stage] { return is_taken() || stage.status(leader).leads(); }, {},
-                leader + " stepped down before it had taken the change of members");
-  stage.await(is_taken, stage.elections(0.3));
+  if (const auto delay = stage.state().change_delay) return await_later_change(stage, leader, request, *delay);
+  await_first_change(stage, leader, request);
 }
+
+Duration transfer_delay(Stage& stage) { return stage.calibration().transfer_delay.value_or(Duration()); }
 
 }  // namespace
 
 void Scenario::transfer(const Node& leader) {
   needs_.groups.insert("transfer");
+  needs_.working_transfer = true;
   add([=](Stage& stage) {
     stage.tell(*leader + " is asked to hand its leadership over.");
-    stage.start_action("transfer", *leader);
+    stage.state().transfer_term = stage.term(*leader);
+    stage.state().transfer = stage.start_action("transfer", *leader);
+  });
+}
+
+// The action is known to work on a leader. Many answer only when the transfer has ended.
+void Scenario::await_transfer(const Node& leader) {
+  add([=](Stage& stage) {
+    stage.await([&stage] { return stage.nemesis().is_settled(stage.state().transfer); }, transfer_delay(stage) * 3 / 2);
+    stage.let_react(*leader);
+    stage.then([=, &stage] {
+      if (stage.leads_term(*leader, stage.state().transfer_term)) stage.see(Fact::transfer_arrived);
+    });
+  });
+}
+
+// Holding the heartbeats too would depose a slow leader, and that ends its transfer.
+Node Scenario::keep_transfer_order(const Node& leader) {
+  Node heir;
+  const auto usual_sizes = std::make_shared<std::set<std::size_t>>();
+  add([=](Stage& stage) {
+    stage.filter().set_rule({[=](const Message& message) {
+      if (message.from == *leader) usual_sizes->insert(message.size);
+      return Fate::pass;
+    }});
+    stage.sleep(stage.elections(0.7));
+  });
+  transfer(leader);
+  add([=](Stage& stage) {
+    stage.filter().set_rule({[=](const Message& message) {
+      return message.from == *leader && !usual_sizes->contains(message.size) ? Fate::keep : Fate::pass;
+    }});
+    const auto is_kept = [&stage] { return !stage.filter().kept().empty(); };
+    const auto has_handed_over = [=, &stage] { return !stage.leads_term(*leader, stage.state().transfer_term); };
+    stage.await([=] { return is_kept() || has_handed_over(); }, 2 * transfer_delay(stage) + stage.patience(1));
+    stage.then([=, &stage] {
+      if (has_handed_over()) return stage.rule_out("the order to take over cannot be told from a heartbeat");
+      if (!is_kept()) return stage.miss(*leader + " sent no order to take over");
+      stage.filter().set_rule({});
+      *heir = stage.filter().kept().front().to;
+      stage.tell(fmt::format("Its order to {} is held.", *heir));
+    });
+  });
+  return heir;
+}
+
+void Scenario::outlast_transfer(const Node& leader, double elections) {
+  wait(elections);
+  add([=](Stage& stage) { stage.look(*leader); });
+  add([=](Stage& stage) {
+    if (stage.leads_term(*leader, stage.state().transfer_term)) return stage.see(Fact::transfer_failed);
+    const bool has_absentee = stage.connected_to(*leader).size() < stage.setting().nodes.size();
+    if (has_absentee) stage.rule_out("the leader hands over to the follower that it reaches");
   });
 }
 
@@ -54,6 +141,13 @@ void Scenario::request_addition(const Node& leader) {
     if (!stage.setting().is_spare_free) return stage.miss("no spare node is left");
     stage.tell(fmt::format("{} is asked to add {}.", *leader, stage.setting().spare));
     request_change(stage, *leader, composed::fault_on({*leader}, "membership", {{"change", "grow"}, {"once", true}}));
+  });
+}
+
+void Scenario::compare_members() {
+  add([](Stage& stage) {
+    if (!stage.setting().sees_members)
+      stage.doubt("the nodes' members cannot be compared; add `members` to the status");
   });
 }
 

@@ -12,6 +12,9 @@ struct Election {
   std::set<NodeName> unseen;  // the last message of these nodes passed without their status
 };
 
+// Whether a node that should only vote asks for votes itself.
+bool is_rival_request(Stage& stage, const Message& message);
+
 // Only the group talks, until one of its nodes leads a new term. The test is missed if none does. The result is complete
 // for the next step. At first only the favourite's requests arrive, if there is one.
 std::shared_ptr<Election> hold_election(Stage& stage, const Nodes& group, const NodeName& favourite = {});

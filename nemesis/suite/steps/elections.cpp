@@ -10,29 +10,24 @@
 namespace faultline::suite {
 namespace {
 
-// Whether a node that should only vote asks for votes itself. On a stream, a message that follows no request may also
-// open a connection.
-bool is_rival_request(Stage& stage, const Message& message) {
-  if (message.answers) return false;
-  const NodeStatus& sender = stage.status(message.from);
-  const bool is_active = sender.leads() || sender.role.find("andidate") != std::string::npos;
-  return message.connection == 0 || stage.filter().sees_replies() || is_active ||
-         stage.term(message.from) > stage.term(message.to);
-}
+// Follows the requests of one candidate. A voter compares logs only if it no longer trusts a leader, and has not voted.
+struct Requests {
+  Instant began = {}, last_round = {};
+  int rounds = 0;
+  std::pair<std::int64_t, std::int64_t> last_terms = {-1, -1};  // of the candidate and the voter
+  bool has_voter_timed_out = false, was_voter_free = false;
 
-// Follows the elections of two nodes. The first to send in a new term is its candidate. The other has voted if it sends
-// in that term only after it was asked.
-struct Ballot {
-  std::int64_t term = 0;
-  NodeName candidate = {};  // empty after a split vote
-  Instant asked = {};
-
-  bool is_vote(Stage& stage, const Message& message) {
-    if (stage.term(message.from) > term) *this = {stage.term(message.from), message.from, stage.now()};
-    if (message.to != candidate || stage.term(message.from) < term) return false;
-    const bool is_request = stage.filter().sees_replies() && !message.is_reply;
-    if (is_request || message.arrived <= asked) candidate.clear();
-    return !candidate.empty();
+  void see(Stage& stage, const Message& request) {
+    const std::pair terms(stage.term(request.from), stage.term(request.to));
+    const bool is_new_round = terms.first != last_terms.first || stage.now() - last_round > stage.elections(0.5);
+    if (!is_new_round || stage.status(request.from).leads()) return;
+    // Only a pre-vote is repeated in one term.
+    const bool is_for_new_term = terms.first > terms.second || (terms == last_terms && terms.first == terms.second);
+    const bool trusts_no_leader = has_voter_timed_out || stage.now() - began > stage.elections(1.5);
+    was_voter_free = was_voter_free || (is_for_new_term && trusts_no_leader);
+    ++rounds;
+    last_round = stage.now();
+    last_terms = terms;
   }
 };
 
@@ -48,6 +43,15 @@ void stop_winner(Stage& stage, const Node& winner, const Nodes& group, const Ele
 }
 
 }  // namespace
+
+// On a stream, a message that follows no request may also open a connection.
+bool is_rival_request(Stage& stage, const Message& message) {
+  if (message.answers) return false;
+  const NodeStatus& sender = stage.status(message.from);
+  const bool is_active = sender.leads() || sender.role.find("andidate") != std::string::npos;
+  return message.connection == 0 || stage.filter().sees_replies() || is_active ||
+         stage.term(message.from) > stage.term(message.to);
+}
 
 std::shared_ptr<Election> hold_election(Stage& stage, const Nodes& group, const NodeName& favourite) {
   auto election = std::make_shared<Election>();
@@ -75,11 +79,14 @@ std::shared_ptr<Election> hold_election(Stage& stage, const Nodes& group, const 
   };
   stage.connect_only(group);
   stage.filter().set_rule({fate, true});
-  stage.require(has_winner, stage.patience(16), listed(group) + " elected no leader");
+  stage.await(has_winner, stage.patience(16), [=, &stage](bool is_elected) {
+    if (!is_elected) stage.miss_or_stall(group, listed(group) + " elected no leader");
+  });
   return election;
 }
 
 Node Scenario::elect(const Group& group) {
+  needs_.basics.insert(Basic::failover);
   Node winner;
   add([=](Stage& stage) {
     const auto election = hold_election(stage, names_of(group));
@@ -92,6 +99,7 @@ Node Scenario::elect(const Group& group) {
 }
 
 void Scenario::elect(const Node& candidate, const Group& voters) {
+  needs_.basics.insert(Basic::failover);
   add([=](Stage& stage) {
     Nodes group = names_of(voters);
     group.push_back(*candidate);
@@ -103,105 +111,44 @@ void Scenario::elect(const Node& candidate, const Group& voters) {
   });
 }
 
-// The first request may only teach the candidate the term, and the second meet a voter that still trusts its leader.
-void Scenario::campaign(const Node& candidate, const Node& voter) {
-  constexpr std::size_t enough_rounds = 3;
+Node Scenario::await_leader(const Group& group) {
+  needs_.basics.insert(Basic::failover);
+  Node winner;
   add([=](Stage& stage) {
-    const auto rounds = std::make_shared<std::vector<Instant>>();
+    const Nodes names = names_of(group);
+    stage.await([=, &stage] { return !stage.leader_of(names).empty(); }, stage.patience(16),
+                [=, &stage](bool is_elected) {
+                  if (!is_elected) return stage.miss_or_stall(names, listed(names) + " elected no leader");
+                  *winner = stage.leader_of(names);
+                  stage.tell(fmt::format("{} wins term {}.", *winner, stage.term(*winner)));
+                });
+  });
+  return winner;
+}
+
+void Scenario::campaign(const Node& candidate, const Node& voter) {
+  add([=](Stage& stage) {
+    const auto requests = std::make_shared<Requests>(Requests{.began = stage.now()});
     const auto fate = [=, &stage](const Message& message) {
-      if (message.from == *voter) return is_rival_request(stage, message) ? Fate::lose : Fate::pass;
-      const bool is_new_round = rounds->empty() || stage.now() - rounds->back() > stage.elections(0.5);
-      if (is_new_round && !stage.status(*candidate).leads()) rounds->push_back(stage.now());
-      return Fate::pass;
+      // A request that was held may be of an earlier term than its sender is now.
+      if (message.from == *candidate && message.arrived >= requests->began) requests->see(stage, message);
+      if (message.from == *candidate || !is_rival_request(stage, message)) return Fate::pass;
+      requests->has_voter_timed_out = true;
+      return Fate::lose;
     };
     stage.connect_only({*candidate, *voter});
     stage.filter().set_rule({fate, true});
-    const auto has_won = [=, &stage] { return !rounds->empty() && stage.status(*candidate).leads(); };
-    stage.await([=] { return has_won() || rounds->size() >= enough_rounds; }, stage.patience(6));
-    stage.let_react(*candidate, stage.elections(0.15));
+    const auto has_won = [=, &stage] { return requests->rounds > 0 && stage.status(*candidate).leads(); };
+    stage.await([=] { return has_won() || requests->was_voter_free; }, stage.patience(10));
+    stage.let_react(*voter, stage.elections(0.1));
+    stage.let_react(*candidate, stage.elections(0.05));
     stage.then([=, &stage] {
-      if (rounds->empty()) return stage.miss(*candidate + " asked for no vote");
+      if (requests->rounds == 0) return stage.miss(*candidate + " asked for no vote");
+      if (has_won() || requests->was_voter_free) stage.see(Fact::vote_requested);
       const std::string outcome = has_won() ? fmt::format("wins term {}", stage.term(*candidate)) : "does not win";
       stage.tell(fmt::format("{} alone asks {} for its vote, and {}.", *candidate, *voter, outcome));
     });
   });
-}
-
-// A request without a higher term is a pre-vote, or too old. Those of both pass together, which keeps the two in step.
-void Scenario::await_rivals(const Node& first, const Node& second, const Node& voter) {
-  add([=](Stage& stage) {
-    stage.connect_only({*first, *voter});
-    stage.connect({*second, *voter});
-    const auto fate = [=, &stage](const Message& message) {
-      if (message.from == *voter) return is_rival_request(stage, message) ? Fate::lose : Fate::pass;
-      return message.is_reply ? Fate::pass : Fate::wait;
-    };
-    stage.filter().set_rule({fate, true});
-    const auto are_rivals = [=, &stage] {
-      MessageFilter& filter = stage.filter();
-      if (!filter.has_waiting({*first, *voter}) || !filter.has_waiting({*second, *voter})) return false;
-      for (const NodeName& node : {*first, *second}) {
-        if (stage.term(node) <= stage.term(*voter)) filter.pass_waiting({node, *voter});
-      }
-      return stage.term(*first) == stage.term(*second) && stage.term(*first) > stage.term(*voter);
-    };
-    const std::string both = listed({*first, *second});
-    stage.require(are_rivals, stage.patience(10), both + " were not candidates in one term");
-    stage.then([=, &stage] {
-      stage.filter().freeze();
-      stage.tell(fmt::format("{} are candidates in term {}, and their requests to {} are held.", both,
-                             stage.term(*first), *voter));
-    });
-  });
-}
-
-void Scenario::win_vote(const Node& candidate, const Node& voter, int messages_as_leader) {
-  add([=](Stage& stage) {
-    const std::int64_t term = stage.term(*candidate);
-    const auto sent = std::make_shared<int>(0);
-    const auto has_won = [=, &stage] { return stage.status(*candidate).leads() && stage.term(*candidate) == term; };
-    const auto fate = [=](const Message& message) {
-      if (message.from != *candidate || !has_won()) return Fate::pass;
-      return ++*sent <= messages_as_leader ? Fate::pass : Fate::wait;
-    };
-    stage.connect({*candidate, *voter});
-    stage.filter().set_rule({fate, true});
-    stage.require([=] { return has_won() && *sent >= messages_as_leader; }, stage.elections(1),
-                  fmt::format("{} did not win term {}", *candidate, term));
-    stage.then([=, &stage] {
-      stage.filter().freeze();
-      stage.tell(fmt::format("{} wins term {} with {}{}.", *candidate, term, *voter,
-                             messages_as_leader > 0 ? ", which hears from it once more" : ""));
-      if (messages_as_leader > 0) stage.let_react(*voter);
-    });
-  });
-}
-
-Node Scenario::keep_vote(const Node& a, const Node& b, bool is_pre_vote) {
-  Node candidate;
-  add([=](Stage& stage) {
-    const auto ballot = std::make_shared<Ballot>(Ballot{.term = stage.last_led_term()});
-    const auto fate = [=, &stage](const Message& message) {
-      if (!(*candidate).empty()) return Fate::wait;
-      if (stage.status(message.from).leads())
-        return Fate::lose;  // It has won unnoticed, so another election is needed.
-      if (!ballot->is_vote(stage, message) && !(is_pre_vote && message.answers)) return Fate::pass;
-      *candidate = message.to;
-      return Fate::keep;
-    };
-    stage.connect_only({*a, *b});
-    stage.filter().set_rule({fate, true});
-    stage.require([=] { return !(*candidate).empty(); }, stage.patience(8),
-                  fmt::format("neither {} nor {} voted for the other", *a, *b));
-    stage.then([=, &stage] {
-      if (is_pre_vote && stage.term(*candidate) > stage.last_led_term())
-        return stage.rule_out("no pre-vote came before the new term");
-      stage.filter().freeze();
-      stage.tell(fmt::format("{} asks for a vote in term {}, and the answer of {} is delayed.", *candidate,
-                             stage.term(*candidate), stage.filter().kept().back().from));
-    });
-  });
-  return candidate;
 }
 
 Node Scenario::await_candidate(const Group& candidates) {
@@ -232,11 +179,65 @@ void Scenario::hide_later_terms(const Node& leader, double elections) {
   add([=](Stage& stage) {
     const std::int64_t term = stage.term(*leader);
     const auto fate = [=, &stage](const Message& message) {
+      const bool is_between_followers = message.from != *leader && message.to != *leader;
+      if (is_between_followers && stage.leads_term(*leader, term)) stage.see(Fact::challenged);
       return message.to == *leader && stage.term(message.from) > term ? Fate::wait : Fate::pass;
     };
     stage.filter().set_rule({fate, true});
     stage.tell(fmt::format("No message of a term after {} reaches {}.", term, *leader));
     stage.await([=, &stage] { return stage.last_led_term() > term; }, stage.elections(elections));
+  });
+}
+
+void Scenario::depose(const Node& old) {
+  add([=](Stage& stage) {
+    for (const NodeName& node : stage.setting().nodes) stage.filter().set_link({node, *old}, Fate::pass);
+    stage.await([=, &stage] { return !stage.poll(*old).leads(); }, stage.elections(2),
+                [&stage](bool) { stage.filter().lose_waiting(); });
+  });
+}
+
+void Scenario::answer_with_later_term(const Node& node, const Node& leader) {
+  add([=](Stage& stage) { stage.look(*leader); });
+  add([=](Stage& stage) {
+    if (!stage.status(*leader).leads()) return stage.miss(*leader + " stepped down before it heard of the later term");
+    stage.connect({*node, *leader});
+    stage.filter().set_rule({[=, &stage](const Message& message) {
+      const bool shares_stream = message.connection != 0 && !stage.filter().sees_replies();
+      return message.to != *leader || message.answers || shares_stream ? Fate::pass : Fate::lose;
+    }});
+    stage.tell(fmt::format("{} reaches {} again, and gets its replies.", *leader, *node));
+    // A leader that steps down for lack of a quorum keeps its term.
+    stage.await([=, &stage] { return !stage.poll(*leader).leads(); }, stage.patience(2),
+                [=, &stage, term = stage.term(*leader)](bool) {
+                  if (stage.term(*leader) > term) stage.see(Fact::higher_term_heard);
+                });
+  });
+}
+
+void Scenario::let_campaign(const Group& minority) {
+  add([=](Stage& stage) {
+    const Nodes names = names_of(minority);
+    // At first a node may still trust the old leader.
+    const Instant free_from = stage.now() + stage.elections(2);
+    const auto has_tried = std::make_shared<bool>();
+    stage.filter().set_observer([=](const Message& message, Fate) {
+      if (message.arrived >= free_from && std::ranges::count(names, message.from) > 0) *has_tried = true;
+    });
+    stage.await([=, &stage] { return *has_tried || !stage.leader_of(names).empty(); }, stage.patience(6),
+                [&stage](bool is_seen) {
+                  stage.filter().set_observer({});
+                  if (is_seen) stage.see(Fact::minority_campaigned);
+                });
+    for (const NodeName& node : names) stage.let_react(node, stage.elections(0.05));
+    stage.then([=, &stage] {
+      const NodeName winner = stage.leader_of(names);
+      if (winner.empty()) return stage.tell(listed(names) + " elect no leader.");
+      stage.tell(fmt::format("{} wins term {} without a majority, and is sent a write.", winner, stage.term(winner)));
+      stage.doubt(winner + " won without a majority, but no harm showed");
+      stage.send_writes(winner, 1, composed::ClientRequest::Effort::if_free);
+      stage.let_react(winner, stage.elections(0.3));
+    });
   });
 }
 

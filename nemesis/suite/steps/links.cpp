@@ -7,6 +7,24 @@
 #include "nemesis/suite/stage.hpp"
 
 namespace faultline::suite {
+namespace {
+
+// Without positions in the status, a follower has caught up once a leader sends it only heartbeats.
+void await_quiet_link(Stage& stage, const NodeName& follower) {
+  constexpr int enough = 3;
+  const auto heartbeats = std::make_shared<int>(0);
+  stage.filter().set_observer([=, &stage](const Message& message, Fate fate) {
+    if (message.to != follower || fate != Fate::pass || !stage.leads_term(message.from, stage.term(follower))) return;
+    *heartbeats = stage.has_payload(message) ? 0 : *heartbeats + 1;
+  });
+  stage.await([heartbeats] { return *heartbeats >= enough; }, stage.patience(6),
+              [&stage](bool is_quiet) {
+                stage.filter().set_observer({});
+                if (is_quiet) stage.see(Fact::caught_up);
+              });
+}
+
+}  // namespace
 
 void Scenario::silence() {
   add([](Stage& stage) {
@@ -57,8 +75,12 @@ void Scenario::hold(const Group& senders, const Group& receivers) {
 
 void Scenario::resume_link(const Node& from, const Node& to) {
   add([=](Stage& stage) {
-    stage.filter().set_link({*from, *to}, Fate::pass);
-    stage.tell(fmt::format("The messages from {} reach {}.", *from, *to));
+    stage.await([=, &stage] { return stage.filter().has_waiting({*from, *to}); }, stage.elections(0.3),
+                [=, &stage](bool has_message) {
+                  if (has_message) stage.see(Fact::late_message);
+                  stage.filter().set_link({*from, *to}, Fate::pass);
+                  stage.tell(fmt::format("The messages from {} reach {}.", *from, *to));
+                });
     stage.let_react(*to);
   });
 }
@@ -79,6 +101,29 @@ void Scenario::lose_held() {
   });
 }
 
+void Scenario::break_connections(const Node& a, const Node& b) {
+  add([=](Stage& stage) {
+    const auto has_message = [=, &stage] {
+      return stage.filter().has_waiting({*a, *b}) || stage.filter().has_waiting({*b, *a});
+    };
+    stage.require(has_message, stage.patience(2), fmt::format("{} sent each other nothing", listed({*a, *b})));
+    stage.then([=, &stage] {
+      stage.filter().lose_waiting();
+      stage.see(Fact::connection_broken);
+      stage.tell(fmt::format("A message between {} is lost, with its connection.", listed({*a, *b})));
+    });
+  });
+}
+
+void Scenario::withhold_entries(const Node& leader) {
+  add([=](Stage& stage) {
+    stage.filter().set_rule({[=, &stage](const Message& message) {
+      return message.from == *leader && stage.has_payload(message) ? Fate::wait : Fate::pass;
+    }});
+    stage.tell(fmt::format("No new entry of {} reaches another node.", *leader));
+  });
+}
+
 void Scenario::talk_for(int messages, const Group& group) {
   add([=](Stage& stage) {
     const auto left = std::make_shared<int>(messages);
@@ -88,6 +133,7 @@ void Scenario::talk_for(int messages, const Group& group) {
     stage.require([left] { return *left <= 0; }, stage.patience(3), both + " sent too few messages");
     stage.then([=, &stage] {
       stage.filter().freeze();
+      stage.see(Fact::messages_exchanged);
       stage.tell(fmt::format("{} exchange {}.", both, several(messages, "message")));
       stage.let_react(*group.front());
     });
@@ -108,6 +154,7 @@ void Scenario::talk_until_commit(const Node& leader, const Node& follower) {
     stage.require(has_committed, stage.patience(4), fmt::format("{} committed nothing with {}", *leader, *follower));
     stage.then([=, &stage] {
       stage.filter().freeze();
+      stage.see(Fact::messages_exchanged);
       stage.tell(fmt::format("{} talks to {} until its commit index rises from {} to {}, and no longer.", *leader,
                              *follower, before, stage.commit(*leader)));
     });
@@ -118,9 +165,11 @@ void Scenario::let_replicate(const Node& leader, const Node& follower) {
   constexpr int round_trips = 3;
   add([=](Stage& stage) {
     const auto turns = std::make_shared<int>(0);
-    stage.filter().set_rule({[=](const Message& message) {
+    stage.filter().set_rule({[=, &stage](const Message& message) {
       const auto due = *turns % 2 == 0 ? std::pair(*leader, *follower) : std::pair(*follower, *leader);
       if (std::pair(message.from, message.to) == due) ++*turns;
+      if (*turns == 1 && stage.status(*leader).leads()) stage.see(Fact::leader_heard);
+      if (*turns == 2) stage.see(Fact::messages_exchanged);
       return Fate::pass;
     }});
     stage.await([=, &stage] { return *turns >= 2 * round_trips || !stage.status(*leader).leads(); }, stage.patience(1));
@@ -133,11 +182,10 @@ void Scenario::let_replicate(const Node& leader, const Node& follower) {
   });
 }
 
-// Without positions in the status, an election time must do.
 void Scenario::await_catch_up(const Node& follower, const Node& leader) {
   add([leader](Stage& stage) { stage.look(*leader); });
   add([=](Stage& stage) {
-    if (!stage.sees_positions()) return stage.sleep(stage.elections(1));
+    if (!stage.sees_positions()) return await_quiet_link(stage, *follower);
     const std::int64_t goal = stage.commit(*leader);
     // An applied index may skip the entries that carry no command.
     const auto is_level = [=, &stage, applied = stage.status(*leader).applied] {
@@ -145,7 +193,10 @@ void Scenario::await_catch_up(const Node& follower, const Node& leader) {
     };
     // No write helps it along, since that would free a follower which is stuck before the audit sees it.
     stage.require(is_level, stage.patience(12), *follower + " did not catch up");
-    stage.then([=, &stage] { stage.tell(fmt::format("{} catches up to index {}.", *follower, goal)); });
+    stage.then([=, &stage] {
+      stage.see(Fact::caught_up);
+      stage.tell(fmt::format("{} catches up to index {}.", *follower, goal));
+    });
   });
 }
 

@@ -20,6 +20,7 @@ void Scenario::stop_node(const Node& node, const char* kind, const char* verb, c
 
 void Scenario::kill(const Node& node) {
   needs_.groups.insert("kill");
+  needs_.basics.insert(Basic::restart);
   stop_node(node, "kill", "is killed");
 }
 
@@ -30,12 +31,14 @@ void Scenario::pause(const Node& node) {
 
 void Scenario::cut_power(const Node& node) {
   needs_.groups.insert("power");
+  needs_.basics.insert({Basic::restart, Basic::power_loss});
   stop_node(node, "kill", "loses power", Value::map({{"disk", "lose_unsynced"}}));
 }
 
 void Scenario::cut_power_during_writes(const Node& node, const Node& leader, const std::string& disk) {
   const bool tears = disk != "lose_unsynced";
   needs_.groups.insert("slow-sync");
+  needs_.basics.insert({Basic::restart, Basic::power_loss});
   add([=](Stage& stage) {
     const Fault loss =
         composed::fault_on({*node}, "kill", {{"disk", disk}, {"hold", exact(rounded(stage.elections(0.5)))}});
@@ -56,7 +59,10 @@ void Scenario::start(const Node& node) {
     stage.nemesis().stop(absence);
     stage.await_fault(absence);
     stage.await_start(*node);
-    stage.then([=, &stage] { stage.tell(*node + " runs again."); });
+    stage.then([=, &stage] {
+      stage.see(Fact::restarted);
+      stage.tell(*node + " runs again.");
+    });
   });
 }
 
@@ -65,17 +71,18 @@ void Scenario::restart(const Node& node) {
   start(node);
 }
 
-void Scenario::compact(const Node& node) {
-  needs_.compaction = true;
+void Scenario::restart_all(bool cuts_power) {
+  needs_.groups.insert(cuts_power ? "power" : "kill");
+  needs_.basics.insert(Basic::restart);
   add([=](Stage& stage) {
-    const std::string& action = stage.setting().episode.compaction;
-    if (action.empty()) return stage.rule_out("there is no action `snapshot`");
-    const Stage::Id request = stage.start_action(action, *node);
-    stage.await_fault(request);
-    stage.then([=, &stage] {
-      if (!stage.nemesis().has_succeeded(request)) return stage.miss(*node + " refused to take a snapshot");
-      stage.tell(*node + " takes a snapshot.");
-    });
+    Fault fault = composed::fault_on(stage.setting().nodes, "kill");
+    if (cuts_power) fault.parameters = Value::map({{"disk", "lose_unsynced"}});
+    stage.tell(cuts_power ? "All nodes lose power, and start again." : "All nodes are killed, and start again.");
+    const Stage::Id absence = stage.inject(fault);
+    stage.then([=, &stage] { stage.nemesis().stop(absence); });
+    stage.await_fault(absence);
+    for (const NodeName& node : stage.setting().nodes) stage.await_start(node);
+    stage.then([&stage] { stage.see(Fact::restarted); });
   });
 }
 
@@ -88,13 +95,17 @@ void Scenario::age(const Node& node) {
   }
 }
 
-void Scenario::fail_disk(const Node& node, const std::function<void()>& steps) {
+void Scenario::fail_disk(const Node& node, const std::function<void()>& steps, bool fails_all_files) {
+  if (!decisive(Fact::disk_failed)) return steps();
   needs_.groups.insert("disk");
+  needs_.basics.insert(Basic::restart);  // A node may exit at the error.
   const auto failure = std::make_shared<Stage::Id>();
   add([=](Stage& stage) {
     const Setting& setting = stage.setting();
     std::vector<Value::Entry> parameters{{"call", "write"}};
-    if (!setting.files.empty()) parameters.emplace_back("file", Rng(setting.episode.seed).pick(setting.files));
+    stage.state().has_failing_disk = true;
+    if (!setting.files.empty() && !fails_all_files)
+      parameters.emplace_back("file", Rng(setting.episode.seed).pick(setting.files));
     *failure = stage.inject(composed::fault_on({*node}, "io_error", std::move(parameters)));
     stage.then([=, &stage] { stage.tell(fmt::format("The disk of {} refuses writes.", *node)); });
   });
@@ -105,6 +116,7 @@ void Scenario::fail_disk(const Node& node, const std::function<void()>& steps) {
     stage.then([=, &stage] {
       const Value errors = stage.nemesis().report(*failure).get("io_errors");
       if (errors.is_null() || errors == Value(0)) return stage.miss(*node + " wrote nothing while its disk failed");
+      stage.see(Fact::disk_failed);
       stage.tell(fmt::format("The disk of {} works again.", *node));
     });
     // A node that may have been removed is not started again.

@@ -13,22 +13,32 @@ namespace {
 
 using Request = composed::ClientRequest;
 
-void send_unawaited(Stage& stage, const NodeName& node, int count) {
-  stage.send_writes(node, count, Request::Effort::backlog);
+std::shared_ptr<composed::Receipt> send_unawaited(Stage& stage, const NodeName& node, int count,
+                                                  Request::Counts counts) {
+  stage.tell(fmt::format("{} is sent {}.", node, several(count, "write")));
+  auto receipt = stage.send_writes(node, count, Request::Effort::backlog, counts);
   stage.await([&stage] { return stage.clients().has_sent_all(); }, stage.elections(1));
   stage.let_react(node, count * std::chrono::milliseconds(1));
+  return receipt;
 }
 
-// Empty unless a node of the group leads in a term that none of them has left.
-NodeName leader_of(Stage& stage, const Nodes& group) {
-  const auto rank = [&](const NodeName& node) { return std::pair(stage.term(node), stage.status(node).leads()); };
-  const NodeName newest = std::ranges::max(group, {}, rank);
-  return stage.status(newest).leads() ? newest : NodeName();
+void offer_writes(Stage& stage, const NodeName& leader, int count, Request::Counts counts) {
+  stage.look(leader);
+  stage.then([=, &stage] {
+    if (!stage.status(leader).leads()) return stage.miss(leader + " no longer led when it was to take a write");
+    stage.state().commit_marks[leader] = stage.commit(leader);
+    const auto receipt = send_unawaited(stage, leader, count, counts);
+    stage.state().waiting_clients = receipt;
+    stage.then([=, &stage] {
+      if (receipt->taken() > 0) return stage.see(Fact::write_taken);
+      stage.doubt(leader + (receipt->refused > 0 ? " refused its writes at once" : " did not get its writes"));
+    });
+  });
 }
 
 // A leader that was cut off may step down at any moment, so the write follows the leadership.
 void commit_within(Stage& stage, const Nodes& group, const Node& leader, int attempts) {
-  *leader = leader_of(stage, group);
+  *leader = stage.leader_of(group);
   if ((*leader).empty()) {
     const auto election = hold_election(stage, group);
     stage.then([=] { *leader = election->winner; });
@@ -39,61 +49,41 @@ void commit_within(Stage& stage, const Nodes& group, const Node& leader, int att
   });
   const auto is_over = [=, &stage] { return stage.clients().is_done() || !stage.status(*leader).leads(); };
   stage.await(is_over, stage.patience(8), [=, &stage](bool is_in_time) {
-    if (stage.clients().is_done())
-      return stage.tell(fmt::format("{} go on alone: {} leads term {}, and commits a write.", listed(group), *leader,
-                                    stage.term(*leader)));
+    if (stage.clients().is_done()) {
+      stage.clients().hang_up();
+      stage.see(Fact::majority_committed);
+      return stage.tell(
+          fmt::format("Among {}, {} leads term {}, and commits a write.", listed(group), *leader, stage.term(*leader)));
+    }
     stage.clients().give_up();
-    if (!is_in_time || attempts == 1) return stage.miss(listed(group) + " committed no write");
+    if (!is_in_time || attempts == 1) return stage.miss_or_stall(group, listed(group) + " committed no write");
     commit_within(stage, group, leader, attempts - 1);
   });
 }
 
-constexpr const char* no_snapshot = "no snapshot was seen; add an action named snapshot, or `snapshot` to the status";
-
-// The leader's state before the writes that are to end in a snapshot.
-struct BeforeSnapshot {
-  std::int64_t commit = 0;
-  std::uint64_t files = 0;
-};
-
-// The status says it best. Otherwise the action's success is believed, or a new file.
-bool has_dropped_entries(Stage& stage, const NodeName& leader, const BeforeSnapshot& before,
-                         bool has_action_succeeded) {
-  if (const auto dropped = stage.status(leader).snapshot) return *dropped > before.commit;
-  return stage.setting().takes_snapshots_often || has_action_succeeded ||
-         stage.disk(leader).value_or(DiskActivity()).new_files > before.files;
+// REQUIRES: the cluster has three nodes.
+void make_leader(Stage& stage, const NodeName& node, const Node& leader) {
+  Nodes voters = stage.setting().nodes;
+  std::erase(voters, *leader);
+  // Only the node has this write, so the other follower cannot win.
+  commit_within(stage, {*leader, node}, leader, 3);
+  stage.then([=, &stage] { commit_within(stage, voters, leader, 3); });
+  stage.then([=, &stage] {
+    if (*leader != node) stage.doubt(node + " did not lead again, and the status has no digest that shows its state");
+  });
 }
 
-void write_for_snapshot(Stage& stage, const Nodes& nodes, const BeforeSnapshot& before, std::uint64_t written) {
-  constexpr std::uint64_t most_writes = 500;
-  constexpr Duration time_for_a_write = std::chrono::milliseconds(20);
-  const Setting& setting = stage.setting();
-  const NodeName& leader = nodes.front();
-  const std::uint64_t writes = std::max(written, setting.episode.writes * (setting.takes_snapshots_often ? 2 : 1));
-  for (std::uint64_t n = 0; n < writes; ++n)
-    stage.clients().send({Request::Kind::put, setting.filler_keys[n % setting.filler_keys.size()], leader});
-  stage.require([&stage] { return stage.clients().is_done(); },
-                stage.patience(4) + time_for_a_write * static_cast<Duration::rep>(writes),
-                leader + " did not commit the writes for a snapshot");
-  const auto requests = std::make_shared<std::vector<Stage::Id>>();
-  for (const NodeName& node : setting.episode.compaction.empty() ? Nodes() : nodes) {
-    stage.then([=, &stage] {
-      stage.await_fault(requests->emplace_back(stage.start_action(stage.setting().episode.compaction, node)));
-    });
-  }
-  const auto is_taken = [=, &stage] {
-    return has_dropped_entries(stage, leader, before,
-                               !requests->empty() && stage.nemesis().has_succeeded(requests->front()));
-  };
-  stage.look(leader);
-  stage.await(is_taken, stage.elections(0.5), [=, &stage, total = written + writes](bool has_dropped) {
-    if (has_dropped) return stage.tell(fmt::format("{} commits {} writes, and takes a snapshot.", leader, total));
-    const bool can_see_it = stage.status(leader).snapshot || stage.disk(leader);
-    if (can_see_it && total < most_writes) return write_for_snapshot(stage, nodes, before, total);
-    if (!requests->empty()) return stage.miss(leader + " dropped no entries for the action `snapshot`");
-    stage.note_lack_of_snapshots();
-    stage.rule_out(no_snapshot);
+// REQUIRES: the leader has just acknowledged the last write.
+void read_all_keys(Stage& stage, const NodeName& leader) {
+  const auto is_done = [&stage] { return stage.clients().is_done(); };
+  stage.clients().send({.key = stage.state().keys.back(), .node = leader, .counts = Request::Counts::value});
+  stage.await(is_done, stage.patience(4), [=, &stage](bool) {
+    stage.clients().give_up();
+    stage.tell(fmt::format("Clients read all keys at {}.", leader));
+    stage.clients().send({Request::Kind::read, stage.setting().deleted_key, leader});
+    for (const std::uint64_t key : stage.state().keys) stage.clients().send({Request::Kind::read, key, leader});
   });
+  stage.require(is_done, stage.patience(8), leader + " did not serve its reads");
 }
 
 }  // namespace
@@ -101,33 +91,64 @@ void write_for_snapshot(Stage& stage, const Nodes& nodes, const BeforeSnapshot& 
 void Scenario::write(const Node& node, int count) {
   add([=](Stage& stage) {
     stage.send_writes(*node, count, Request::Effort::until_ok);
-    stage.require([&stage] { return stage.clients().is_done(); }, stage.patience(8), *node + " committed no write");
-    stage.then([=, &stage] { stage.tell(fmt::format("{} acknowledges {}.", *node, several(count, "write"))); });
+    const auto is_over = [=, &stage] { return stage.clients().is_done() || !stage.status(*node).leads(); };
+    stage.await(is_over, stage.patience(8), [=, &stage](bool is_in_time) {
+      if (stage.clients().is_done())
+        return stage.tell(fmt::format("{} acknowledges {}.", *node, several(count, "write")));
+      if (is_in_time) return stage.miss(*node + " was deposed before it had committed a write");
+      stage.miss_or_stall(stage.connected_to(*node), *node + " committed no write");
+    });
   });
 }
 
 void Scenario::offer(const Node& leader, int count) {
-  add([=](Stage& stage) { stage.look(*leader); });
+  add([=](Stage& stage) { offer_writes(stage, *leader, count, Request::Counts::acknowledgement); });
+}
+
+void Scenario::offer_and_wait(const Node& leader, int count) {
+  add([=](Stage& stage) { offer_writes(stage, *leader, count, Request::Counts::any_answer); });
+}
+
+// A leader may also answer its clients when it steps down. A timeout says nothing about that.
+void Scenario::check_clients_wait(const Node& deposed) {
+  needs_.patient_clients = true;
   add([=](Stage& stage) {
-    if (!stage.status(*leader).leads()) return stage.miss(*leader + " no longer led when it was to take a write");
-    stage.state().commit_marks[*leader] = stage.commit(*leader);
-    stage.tell(fmt::format("{} is sent {}.", *leader, several(count, "write")));
-    send_unawaited(stage, *leader, count);
+    const composed::Receipt& clients = *stage.state().waiting_clients;
+    const bool is_unaware = stage.status(*deposed).leads() && stage.term(*deposed) < stage.last_led_term();
+    if (clients.waiting > 0 || (clients.timed_out == 0 && !is_unaware)) stage.see(Fact::client_waited);
   });
+}
+
+void Scenario::hang_up() {
+  add([](Stage& stage) { stage.clients().hang_up(); });
 }
 
 void Scenario::try_write(const Node& node, int count) {
-  add([=](Stage& stage) {
-    stage.tell(fmt::format("{} is sent {}.", *node, several(count, "write")));
-    send_unawaited(stage, *node, count);
-  });
+  add([=](Stage& stage) { send_unawaited(stage, *node, count, Request::Counts::acknowledgement); });
 }
 
 void Scenario::forward(const Node& follower) {
-  add([](Stage& stage) {
-    if (!stage.setting().do_followers_write) stage.rule_out("followers do not forward writes");
+  add([=](Stage& stage) {
+    if (!stage.setting().do_followers_write) return stage.rule_out("followers do not forward writes");
+    const auto receipt = send_unawaited(stage, *follower, 1, Request::Counts::any_answer);
+    stage.then([=, &stage] {
+      if (receipt->waiting == 0)
+        stage.miss(*follower + " answered its write without waiting for a message of the leader");
+    });
   });
-  try_write(follower);
+}
+
+// Without appends, a write that is applied twice shows only if it undoes a later one.
+void Scenario::overwrite(const Node& leader) {
+  add([=](Stage& stage) {
+    if (stage.clients().has_appends()) return;
+    const std::uint64_t key = stage.state().keys.back();
+    for (const Request::Kind kind : {Request::Kind::read, Request::Kind::put}) {
+      stage.then([=, &stage] { stage.clients().send({kind, key, *leader}); });
+      stage.require([&stage] { return stage.clients().is_done(); }, stage.patience(4), *leader + " served no request");
+    }
+    stage.then([=, &stage] { stage.tell(fmt::format("A client of {} reads that key, and overwrites it.", *leader)); });
+  });
 }
 
 void Scenario::write_steadily(const Node& node, double elections) {
@@ -149,54 +170,78 @@ void Scenario::await_answers(const Node& node) {
   });
 }
 
-void Scenario::read(const Node& node) {
+void Scenario::let_answer(const Node& node, double elections) {
   add([=](Stage& stage) {
-    stage.tell(*node + " is sent a read.");
-    stage.clients().send({Request::Kind::read, stage.state().keys.back(), *node, Request::Effort::if_free});
-    stage.let_react(*node);
+    stage.await([=, &stage] { return stage.clients().in_flight(*node, Request::Kind::append) == 0; },
+                stage.elections(elections));
   });
 }
 
+void Scenario::read(const Node& node) {
+  needs_.basics.insert(Basic::reads);
+  add([=](Stage& stage) {
+    stage.tell(*node + " is sent a read.");
+    const auto receipt = std::make_shared<composed::Receipt>();
+    stage.clients().send(
+        {.key = stage.state().keys.back(), .node = *node, .effort = Request::Effort::if_free, .receipt = receipt});
+    stage.let_react(*node);
+    stage.then([=, &stage] {
+      if (receipt->arrived() == 0) return;
+      stage.see(Fact::read_arrived);
+      if (!stage.status(*node).leads()) return;
+      stage.see(stage.term(*node) < stage.last_led_term() ? Fact::read_at_deposed_leader : Fact::read_at_leader);
+    });
+  });
+}
+
+void Scenario::read_at_follower(const Node& follower) {
+  needs_.follower_reads = true;
+  read(follower);
+}
+
 Node Scenario::carry_on(const Group& group) {
+  needs_.basics.insert(Basic::failover);
   Node leader;
   add([=](Stage& stage) { commit_within(stage, names_of(group), leader, 3); });
   return leader;
 }
 
-// A snapshot must also bring a deletion and a changed value.
-void Scenario::outgrow(const Node& leader, const Group& followers) {
-  needs_.snapshot = true;
-  add([=](Stage& stage) { stage.look(*leader); });
+void Scenario::replace_if_acknowledged(const Node& leader, const Group& others) {
+  needs_.basics.insert(Basic::failover);
   add([=](Stage& stage) {
-    if (stage.lacks_snapshots()) return stage.rule_out(no_snapshot);
-    Nodes nodes = names_of(followers);
-    nodes.insert(nodes.begin(), *leader);
-    stage.clients().send({Request::Kind::remove, stage.setting().deleted_key, *leader});
-    stage.clients().send({Request::Kind::put, stage.setting().overwritten_key, *leader});
-    write_for_snapshot(stage, nodes, {stage.commit(*leader), stage.disk(*leader).value_or(DiskActivity()).new_files},
-                       0);
+    const bool is_acknowledged = stage.state().waiting_clients->acknowledged > 0;
+    if (is_acknowledged) stage.tell(*leader + " acknowledges the write, which no other node has.");
+    commit_within(stage, is_acknowledged ? names_of(others) : Nodes{*leader, *others.front()}, Node(), 3);
   });
 }
 
-// The run's ServiceWatch knows what is owed under a partition, and makes the finding.
-void Scenario::require_progress_without(const Node& node) {
+void Scenario::expose(const Node& node) {
   add([=](Stage& stage) {
-    stage.inject(
-        {.kind = "partition", .nodes = {}, .grudge = isolate(stage.setting().nodes, {*node}), .parameters = {}});
+    if (stage.setting().sees_digests) return;
+    const Node leader;
+    stage.clients().hang_up();
+    commit_within(stage, stage.setting().nodes, leader, 3);
+    stage.then([=, &stage] {
+      if (*leader != *node) make_leader(stage, *node, leader);
+    });
+    stage.then([=, &stage] { read_all_keys(stage, *leader); });
+    // The audit then reads another node's state.
+    stage.then([=, &stage] {
+      Nodes others = stage.setting().nodes;
+      std::erase(others, *leader);
+      commit_within(stage, others, leader, 3);
+    });
   });
-  add([](Stage& stage) {
-    stage.filter().lose_waiting();
-    stage.release_gate();
-    stage.await_fault(stage.state().gate);
-  });
+}
+
+void Scenario::require_progress_without(const Node& node) {
   add([=](Stage& stage) {
     Nodes majority = stage.setting().nodes;
     std::erase(majority, *node);
-    stage.tell(fmt::format("{} can talk freely, without {}.", listed(majority), *node));
-    stage.state().partitioned = {*node};
-    stage.clients().send({Request::Kind::put, stage.state().keys.emplace_back(stage.clients().fresh_key())});
-    stage.require([&stage] { return stage.clients().is_done(); }, 2 * stage.setting().failover_limit,
-                  listed(majority) + " committed no write; with fails-over-within that is a failure");
+    stage.demand_progress(majority, [=, &stage](bool has_committed) {
+      if (!has_committed) return stage.miss(listed(majority) + " committed no write");
+      stage.see(Fact::majority_committed);
+    });
   });
 }
 

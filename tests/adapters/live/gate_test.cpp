@@ -160,6 +160,25 @@ TEST_P(GateTest, AMessageSurvivesTheLossOfOneInTheOtherDirection) {
   EXPECT_EQ(read(ends.n1), "(reset)");
 }
 
+TEST_P(GateTest, ARequestOutlivesTheResetOfItsSender) {
+  const Ends ends = connection();
+  const auto kept = submit(ends.n1, "append");
+  gate().reset_sender(kept.id);
+  EXPECT_EQ(read(ends.n1), "(reset)");
+  EXPECT_TRUE(is_silent(ends.n2));
+  EXPECT_TRUE(gate().take_undeliverable().empty());
+  pass(kept);
+  EXPECT_EQ(read(ends.n2), "append");
+}
+
+TEST_P(GateTest, AMessageWhoseReceiverHasClosedIsUndeliverable) {
+  Ends ends = connection();
+  const auto kept = submit(ends.n2, "yes");
+  ends.n1.reset();
+  EXPECT_TRUE(
+      test::eventually([&] { return gate().take_undeliverable() == std::vector{kept.id}; }, std::chrono::seconds(30)));
+}
+
 TEST_P(GateTest, ARequestOutlivesItsSenderAndTheEndFollowsIt) {
   Ends ends = connection();
   const auto kept = submit(ends.n1, "vote?");

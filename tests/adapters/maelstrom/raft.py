@@ -1,4 +1,7 @@
-"""A Raft in memory for lin-kv. With the flaw `broken` each node reads locally, and with `votes-for-any-log` it compares no logs."""
+"""A Raft in memory for lin-kv. With the flaw `broken` each node reads locally, and with `votes-for-any-log` it compares no logs.
+
+With `early-read` the leader reads locally, even before it has committed an entry of its term.
+"""
 import functools
 import random
 import time
@@ -124,4 +127,5 @@ class Raft(Node):
     on_cas = on_write
 
     def on_read(self, body: Body) -> Body | None:
-        return self.perform(body) if self.flaw == 'broken' else self.on_write(body)
+        is_local = self.flaw == 'broken' or (self.flaw == 'early-read' and self.leader == self.name)
+        return self.perform(body) if is_local else self.on_write(body)

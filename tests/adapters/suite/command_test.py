@@ -8,7 +8,7 @@ import xml.etree.ElementTree as ET
 
 from as_a_user import ROOT, AsAUser
 
-STALE = 'faultline suite --target raft --reads local --test old-leader-read:plain --out out'
+STALE = 'faultline suite --target raft --reads local --test old-leader-read:pause --out out'
 
 
 class Suite(AsAUser):
@@ -16,6 +16,7 @@ class Suite(AsAUser):
         self.expect('faultline suite --list', 0, 'Replication figure-8: ')
         for name, message in [('figure-9', 'figure-8'), ('figure-8:x', 'it has: backlog'), ('lease:plain:x', 'kill or power'), (':', '--list')]:
             self.expect(f'faultline suite --test {name}', 64, message)
+        self.expect('faultline suite --failed', 64, 'run the suite once without --failed')
         self.assertEqual(list(self.folder.iterdir()), [])
 
     def test_it_says_what_a_description_lacks(self) -> None:
@@ -24,13 +25,33 @@ class Suite(AsAUser):
         self.assertIsNotNone(ET.fromstring(self.read('out/junit.xml')).find('.//error'))
         self.expect('faultline suite --target raft --nodes 3 --without membership --list', 0, 'it takes 5 nodes.*membership is left out')
 
+    def test_failed_chooses_what_failed_or_was_blocked(self) -> None:
+        states = {'lease': 'blocked', 'old-leader': 'failed', 'minority': 'passed', 'learner': 'not-reached'}
+        tests = [{'name': name, 'state': state, 'variants': [{'name': 'plain', 'state': state}]} for name, state in states.items()]
+        for time_of_run, results in [('20260101T000000Z', []), ('20260102T000000Z', tests)]:
+            (self.folder / 'suites/raft' / time_of_run).mkdir(parents=True)
+            self.write(f'suites/raft/{time_of_run}/suite.json', json.dumps({'schema': 1, 'system': 'raft', 'tests': results}))
+        listed = json.loads(self.sh('faultline suite --target raft --failed --list --json'))['tests']
+        self.assertEqual({test['name']: test['variants'] for test in listed}, {'old-leader': ['plain'], 'lease': ['plain']})
+        self.expect('faultline suite --failed --out suites/raft/20260101T000000Z', 64, 'no test failed')
+
+    def test_slow_a_failure_is_explained_at_once_and_outlasts_an_interrupt(self) -> None:
+        suite = self.start('faultline suite --target raft --reads local --out out', stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
+        self.assertTrue(any('--test current-reads:' in line for line in suite.stderr))
+        suite.send_signal(signal.SIGINT)
+        suite.communicate()
+        result = json.loads(self.read('out/suite.json'))
+        self.assertEqual((result['exit_code'], [problem['id'] for problem in result['problems']]), (130, ['current-reads']))
+        self.assertIn('lease', result['problems'][0]['blocks'])
+        self.assertIn('leads term', self.read('out/index.html'))
+
     def test_slow_a_failure_is_an_ordinary_finding(self) -> None:
         result = json.loads(self.sh(STALE + ' --json', 1))
         failure = result['tests'][0]['failure']
         self.assertIn('is sent a read', self.read('out/index.html'))
         self.assertIn(failure['repro'], ET.fromstring(self.read('out/junit.xml')).findtext('.//failure', ''))
         self.expect(failure['repro'], 1, '0 passed, 1 failed')
-        self.expect(f'faultline report {failure["run"]}', 1, r'1\. n. leads term.*The test old-leader-read:plain is about this rule')
+        self.expect(f'faultline report {failure["run"]}', 1, r'1\. n. leads term.*The test old-leader-read:pause is about this rule')
         self.sh(f'faultline replay {failure["run"]} --confirm --set reads=index')
         self.sh(f'faultline shrink {failure["run"]} --faults --candidates 3', 1)
         self.sh(f'faultline bundle {failure["run"]}/shrunk --out finding')

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <faultline/formats.hpp>
+#include <faultline/rng.hpp>
 #include <functional>
 
 #include "adapters/campaign/suite/enumeration.hpp"
@@ -24,18 +26,38 @@ enum class Behaviour : std::uint8_t {
   fails_unnoticed,
   fails_at_end,
   fails_at_restart,
+  fails_early,
   fails_next
 };
 using System = std::function<Behaviour(const ComposedEpisode&)>;
 
+bool is_control(const ComposedEpisode& episode) { return episode.variant.ends_with("+control"); }
+
+// The tests behave so by their decisive steps.
 System with(Behaviour behaviour, const std::set<std::string>& tests) {
-  return [=](const ComposedEpisode& episode) { return tests.contains(episode.test) ? behaviour : Behaviour::passes; };
+  return [=](const ComposedEpisode& episode) {
+    return tests.contains(episode.test) && !is_control(episode) ? behaviour : Behaviour::passes;
+  };
+}
+
+// Each test fails that needs this, as does its control.
+System without(suite::Basic basic) {
+  return [=](const ComposedEpisode& episode) {
+    const suite::Test& test = *suite::find_test(episode.test).value();
+    if (test.proves == basic || suite::needs_of(test, episode.variant).value().basics.contains(basic))
+      return Behaviour::fails;
+    const bool loses_data = basic == suite::Basic::power_loss && episode.restart == ComposedEpisode::Restart::power;
+    return loses_data ? Behaviour::fails_at_restart : Behaviour::passes;
+  };
 }
 
 struct FakeSuite {
   SuiteOffer offer = {};
   std::vector<std::string> names = {};
   bool is_finding_known = false;
+  std::string detector = "diverged";
+  std::function<std::string(const ComposedEpisode&)> finding_id = [](const auto&) { return "0badc0de"; };
+  std::set<std::string> known_ids = {};
   SuiteCases cases = {};
   std::vector<SuiteBatch> batches = {};
   reports::SuiteReport report = {};
@@ -46,14 +68,17 @@ struct FakeSuite {
     played.record.outcome = Outcome::valid;
     Behaviour behaviour = passes;
     for (const ComposedEpisode& episode : batch.schedule.episodes) {
-      behaviour = behaviour == fails_next ? fails : system(episode);
+      const bool is_left_over = behaviour == fails_next;
+      behaviour = is_left_over ? fails_early : system(episode);
       const Instant began(10s * static_cast<int>(played.episodes.size()));
       played.episodes.push_back({.episode = episode, .began = began, .elections = {250ms}});
       played.episodes.back().test_result = {composed::TestResult::Reach::reached};
-      if (behaviour == fails_at_restart) {
-        played.episodes.back().situations = {"cluster-restart"};
-        behaviour = fails;
-      }
+      if (behaviour != is_skipped)
+        played.episodes.back().test_steps = {{began + (is_left_over ? 2s : 0s), "n1 leads."}};
+      auto phase = behaviour == fails_early ? composed::TestPhase::preparation : composed::TestPhase::decisive;
+      if (behaviour == fails_at_restart) phase = composed::TestPhase::restart;
+      played.episodes.back().test_phases = {{began, phase}};
+      if (behaviour == fails_at_restart || behaviour == fails_early) behaviour = fails;
       if (behaviour == misses)
         played.episodes.back().test_result = {composed::TestResult::Reach::missed, "n1 did not win"};
       if (behaviour == is_skipped)
@@ -61,8 +86,9 @@ struct FakeSuite {
       if (behaviour == has_no_verdict) played.record.outcome = Outcome::unknown;
       if (behaviour == fails || behaviour == fails_unnoticed || behaviour == fails_at_end) {
         const Finding finding{
-            .detector = "diverged", .sentence = "", .time = began + (behaviour == fails_at_end ? 1000s : 1s)};
-        played.sightings.push_back({finding, "0badc0de", {.is_accepted = is_finding_known}});
+            .detector = detector, .sentence = "", .time = began + (behaviour == fails_at_end ? 1000s : 1s)};
+        const std::string id = finding_id(episode);
+        played.sightings.push_back({finding, id, {.is_accepted = is_finding_known || known_ids.contains(id)}});
         played.record.outcome = Outcome::invalid;
       }
       if (behaviour == fails || behaviour == is_not_audited) break;
@@ -74,14 +100,16 @@ struct FakeSuite {
   // Three clusters run side by side. Returns the exit code.
   int play(const System& system) {
     cases = enumerate_cases(choose_variants(names).value(), offer);
-    SuitePlanner planner(cases, 3);
+    order_by_test(cases);
+    SuitePlanner planner(cases, SuitePlanner::Use::suite);
     for (std::size_t ended = 0; ended < 2000; ++ended) {
       while (batches.size() < ended + 3 && planner.has_next()) batches.push_back(planner.next(3, batches.size()));
       if (ended == batches.size()) break;
       planner.learn(batches[ended], run(batches[ended], system));
     }
     EXPECT_EQ(planner.cases_left(), 0U);
-    report = {.system = "fake", .tests = test_results(cases, "suite"), .are_tests_named = !names.empty()};
+    report = suite_results(cases, "suite");
+    report.are_tests_named = !names.empty();
     return report.exit_code();
   }
 
@@ -89,6 +117,11 @@ struct FakeSuite {
     return *std::ranges::find(report.tests, name, &reports::SuiteTest::name);
   }
   [[nodiscard]] std::size_t others() const { return report.tests.size() - report.count(SuiteState::passed); }
+  [[nodiscard]] std::string problems() const {
+    std::string ids;
+    for (const auto& problem : report.problems) ids += (ids.empty() ? "" : " ") + problem.id;
+    return ids;
+  }
   [[nodiscard]] bool prints(const std::string& text) const {
     return render_suite_terminal(report, {}).find(text) != std::string::npos;
   }
@@ -112,11 +145,12 @@ TEST(Suite, ACorrectSystemPlaysEachCaseOnceAndMemberChangesLast) {
   for (const SuiteCase& one : fake.cases) EXPECT_EQ(one.passes, 1U) << one.name();
   EXPECT_LT(4 * fake.batches.size(), fake.cases.size());
   for (const SuiteBatch& batch : fake.batches) {
-    EXPECT_TRUE(std::ranges::is_sorted(batch.cases, {}, [&](std::size_t n) { return fake.cases[n].changes_members; }));
+    EXPECT_TRUE(
+        std::ranges::is_sorted(batch.cases, {}, [&](std::size_t n) { return fake.cases[n].changes_members(); }));
     for (const std::size_t n : batch.cases) {
       EXPECT_TRUE(std::ranges::includes(batch.options, fake.cases[n].settings));
-      EXPECT_EQ(batch.options.at("nodes"), std::to_string(fake.cases[n].nodes));
-      EXPECT_TRUE(!fake.cases[n].keeps_spare || n == batch.cases.back());
+      EXPECT_EQ(batch.options.at("nodes"), std::to_string(fake.cases[n].needs.nodes));
+      EXPECT_TRUE(!fake.cases[n].needs.learner || n == batch.cases.back());
     }
     EXPECT_TRUE(schedule_from_value(to_value(batch.schedule), {}).ok());
   }
@@ -148,38 +182,154 @@ TEST(Suite, AFailureIsLaidToItsOwnTestEvenIfItShowsLater) {
     FakeSuite fake{with_parameters};
     EXPECT_EQ(fake.play(with(behaviour, {"figure-8"})), 1);
     EXPECT_EQ(fake.others(), 1U);
-    EXPECT_TRUE(fake.prints("recurred in 3 of 3 runs"));
+    EXPECT_EQ(fake.problems(), "figure-8");
+    EXPECT_TRUE(fake.prints("Without the decisive step, it did not come."));
     EXPECT_TRUE(fake.prints("suite --test figure-8:"));
-    EXPECT_TRUE(fake.prints(" --set batch=2 --set mode=a --set timeout=200ms\n"));
+    const Options& settings = std::ranges::find(fake.cases, Blame::own, &SuiteCase::blame)->settings;
+    EXPECT_TRUE(fake.prints(" --set batch=" + settings.at("parameters.batch") +
+                            " --set mode=" + settings.at("parameters.mode") + " --set timeout=200ms\n"));
     EXPECT_EQ(fake.test("figure-8").variants.back().state, SuiteState::not_run);
   }
 }
 
-TEST(Suite, AFailureThatDoesNotRecurStillFailsTheSuite) {
+void expect_unexplained(const FakeSuite& fake, const std::string& reason) {
+  EXPECT_EQ(fake.report.exit_code(), 1);
+  EXPECT_EQ(fake.report.count(SuiteState::failed), 0U);
+  EXPECT_EQ(fake.report.problems.size(), 1U);
+  EXPECT_TRUE(fake.prints("Harm that no test explains"));
+  EXPECT_TRUE(fake.prints(reason));
+  EXPECT_FALSE(fake.prints("Look at"));
+  EXPECT_NE(render_suite_junit(fake.report).find("<failure "), std::string::npos);
+}
+
+TEST(Suite, HarmThatDoesNotRecurFailsTheSuiteAndGivesItsTestNoMark) {
   FakeSuite fake;
   int played = 0;
-  EXPECT_EQ(fake.play([&](const ComposedEpisode&) { return ++played == 5 ? Behaviour::fails : Behaviour::passes; }), 1);
-  EXPECT_EQ(fake.others(), 1U);
-  EXPECT_TRUE(fake.prints("did not recur in 3 runs"));
+  fake.play(
+      [&](const auto& one) { return one.test == "figure-8" && ++played == 1 ? Behaviour::fails : Behaviour::passes; });
+  expect_unexplained(fake, "did not recur");
+  EXPECT_EQ(fake.test("figure-8").state(), SuiteState::blocked);
 }
 
-TEST(Suite, OneMistakeThatFailsTwoTestsIsToldOnce) {
+TEST(Suite, HarmThatStrikesAnyStoryNowAndThenGivesNoCross) {
   FakeSuite fake;
-  EXPECT_EQ(fake.play(with(Behaviour::fails, {"figure-8", "lease"})), 1);
-  EXPECT_TRUE(fake.prints("The same finding as figure-8."));
-  EXPECT_FALSE(fake.prints("--test lease"));
+  int played = 0;
+  fake.play([&](const auto& one) {
+    return one.test == "power-loss" && played++ % 8 == 0 ? Behaviour::fails : Behaviour::passes;
+  });
+  expect_unexplained(fake, "did not recur");
 }
 
-TEST(Suite, AFinalPowerLossFailsOnlyOneTestUnlessItsFindingIsKnown) {
-  FakeSuite fake{with_parameters}, known{.is_finding_known = true};
-  const auto never_syncs = [](const ComposedEpisode& episode) {
-    return episode.restart == ComposedEpisode::Restart::power ? Behaviour::fails_at_restart : Behaviour::passes;
-  };
-  known.play(never_syncs);
-  EXPECT_GT(known.others(), 1U);
-  EXPECT_EQ(fake.play(never_syncs), 1);
+TEST(Suite, OnlyTheSameFindingIsARecurrence) {
+  int findings = 0;
+  FakeSuite fake{.finding_id = [&](const auto&) { return std::to_string(++findings); }};
+  fake.play(with(Behaviour::fails, {"lost-at-commit"}));
+  expect_unexplained(fake, "did not recur");
+}
+
+TEST(Suite, HarmThatAlsoComesWithoutTheDecisiveStepGivesNoCross) {
+  FakeSuite fake;
+  fake.play([](const auto& one) { return one.test == "figure-8" ? Behaviour::fails : Behaviour::passes; });
+  expect_unexplained(fake, "without its decisive step");
+  EXPECT_EQ(fake.test("figure-8").state(), SuiteState::blocked);
+}
+
+TEST(Suite, HarmBeforeTheDecisiveStepOrOfAnotherKindGivesNoCross) {
+  FakeSuite early, crash{.detector = "crashed"};
+  early.play(with(Behaviour::fails_early, {"figure-8"}));
+  expect_unexplained(early, "before the decisive step");
+  crash.play(with(Behaviour::fails, {"two-candidates"}));
+  expect_unexplained(crash, "not what that rule prevents");
+}
+
+TEST(Suite, HarmAtAFinalRestartFailsNoRule) {
+  FakeSuite fake;
+  fake.play([](const auto& one) {
+    return one.restart == ComposedEpisode::Restart::kill ? Behaviour::fails_at_restart : Behaviour::passes;
+  });
+  expect_unexplained(fake, "had passed its audit");
   EXPECT_EQ(fake.others(), 1U);
-  EXPECT_TRUE(fake.prints("recurred in 3 of 3 runs"));
+  EXPECT_EQ(fake.test("restart").state(), SuiteState::blocked);
+}
+
+TEST(Suite, AMajorityThatWasStuckInAnotherTestLeavesProgressWithoutATick) {
+  FakeSuite fake{.detector = "no-failover"};
+  fake.play(with(Behaviour::fails, {"torn-write"}));
+  expect_unexplained(fake, "during torn-write");
+  EXPECT_EQ(fake.test("any-majority").state(), SuiteState::blocked);
+}
+
+TEST(Suite, TwoRulesWithTheSameHarmAreTwoProblemsUnlessItIsOneCrash) {
+  FakeSuite data, crash{.detector = "crashed"};
+  for (FakeSuite* fake : {&data, &crash}) fake->play(with(Behaviour::fails, {"figure-8", "late-append"}));
+  EXPECT_EQ(data.problems(), "figure-8 late-append");
+  EXPECT_EQ(crash.problems(), "figure-8");
+}
+
+TEST(Suite, AFundamentalFailureTakesTheSameHarmFromLaterTests) {
+  FakeSuite fake;
+  fake.play(with(Behaviour::fails, {"shorter-log", "figure-8", "partitions"}));
+  EXPECT_EQ(fake.problems(), "shorter-log");
+  EXPECT_EQ(fake.report.tests_blocked_by(fake.report.problems.at(0)),
+            (std::vector<std::string>{"partitions", "figure-8"}));
+}
+
+TEST(Suite, AFailedBasicIsOneProblemAndWhatNeedsItIsNeverPlayed) {
+  for (const auto& [basic, own, blocked] : {std::tuple(suite::Basic::reads, "current-reads", "lease"),
+                                            std::tuple(suite::Basic::power_loss, "power-loss", "synced-write")}) {
+    for (const bool is_known : {false, true}) {
+      FakeSuite fake{.is_finding_known = is_known};
+      EXPECT_EQ(fake.play(without(basic)), is_known ? 0 : 1);
+      EXPECT_EQ(fake.problems(), own);
+      EXPECT_EQ(fake.test(blocked).note(), std::string("blocked by ") + own);
+      EXPECT_TRUE(fake.test("figure-8").is_complete());
+      for (const SuiteCase& one : fake.cases) EXPECT_TRUE(one.test == own || one.incidents.empty()) << one.name();
+    }
+  }
+}
+
+TEST(Suite, ANewProblemComesBeforeAKnownOneWhichCannotHideIt) {
+  FakeSuite fake{.finding_id = [](const auto& one) { return one.test; }, .known_ids = {"shorter-log"}};
+  EXPECT_EQ(fake.play(with(Behaviour::fails, {"shorter-log", "figure-8"})), 1);
+  EXPECT_EQ(fake.problems(), "figure-8 shorter-log");
+  EXPECT_TRUE(render_suite_terminal(fake.report, {}).starts_with("1 new problem and 1 known\n1 "));
+}
+
+TEST(Suite, WhateverFailsItEndsAndMarksNoTestWrongly) {
+  for (std::uint64_t seed = 0; seed < 6; ++seed) {
+    Rng rng(seed);
+    std::set<std::string> broken;
+    for (int n = 0; n < 4; ++n) broken.emplace(rng.pick(suite::tests_in_order())->name);
+    FakeSuite fake{.detector = std::array{"diverged", "crashed", "stalled"}.at(seed % 3)};
+    EXPECT_EQ(fake.play(with(Behaviour::fails, broken)), 1);
+    for (const reports::SuiteTest& test : fake.report.tests)
+      EXPECT_NE(test.state(), broken.contains(std::string(test.name)) ? SuiteState::passed : SuiteState::failed)
+          << seed << " " << test.name;
+  }
+}
+
+TEST(Suite, MinorVariantsAloneGiveNoTick) {
+  FakeSuite fake;
+  fake.play(
+      [](const auto& one) { return one.variant.starts_with("bare-majority") ? Behaviour::misses : Behaviour::passes; });
+  EXPECT_EQ(fake.test("failed-write").state(), SuiteState::not_reached);
+}
+
+TEST(Suite, APassWithOneSettingDoesNotHideAMissWithAnotherInAnyFormat) {
+  const SuiteCases cases{
+      {.test = "torn-write", .variant = "plain", .settings = {{"parameters.batch", "2"}}, .passes = 1},
+      {.test = "torn-write", .variant = "plain", .settings = {{"parameters.batch", "8"}}, .misses = 2}};
+  const reports::SuiteReport report = suite_results(cases, "");
+  EXPECT_EQ(report.counts_text(), "1 passed (1 in part)");
+  for (const std::string& text : {render_suite_terminal(report, {}), render_suite_json(report),
+                                  render_suite_junit(report), render_suite_html(report)})
+    EXPECT_NE(text.find("not reached with --set batch=8"), std::string::npos);
+}
+
+TEST(Suite, ACaseThatVersion040StoredKeepsItsFinding) {
+  const Value stored =
+      parse_json(R"([{"test":"figure-8","variant":"backlog-12","finding":"0badc0de","known":false}])").value();
+  EXPECT_EQ(suite_results(cases_from_value(stored), "").count(SuiteState::failed), 1U);
 }
 
 TEST(Suite, AKnownFindingFailsNothingAndDropsNoVariant) {
@@ -238,7 +388,7 @@ TEST(Suite, AStatusWithoutRolesEndsItUnlessAnotherClusterHasThem) {
   EXPECT_EQ(never.play([](const auto&) { return Behaviour::is_skipped; }), 2);
   EXPECT_EQ(never.batches.size(), 3U);
   int played = 0;
-  EXPECT_EQ(once.play([&](const auto&) { return ++played <= 12 ? Behaviour::is_skipped : Behaviour::passes; }), 0);
+  EXPECT_EQ(once.play([&](const auto&) { return ++played <= 3 ? Behaviour::is_skipped : Behaviour::passes; }), 0);
   EXPECT_EQ(once.others(), 0U);
 }
 
@@ -255,7 +405,7 @@ TEST(Suite, AFailureOfOneShardOutweighsThePassOfAnother) {
   passing.play(correct);
   failing.play(with(Behaviour::fails, {"figure-8"}));
   merge_cases(passing.cases, cases_from_value(cases_to_value(failing.cases)));
-  const reports::SuiteReport merged{.system = "fake", .tests = test_results(passing.cases, "")};
+  const reports::SuiteReport merged = suite_results(passing.cases, "");
   EXPECT_EQ(suite_property(merged).state(), Property::State::broken);
 }
 

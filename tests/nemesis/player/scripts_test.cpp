@@ -71,15 +71,84 @@ TEST(SuiteScripts, AFollowerThatIsStuckAheadOfItsLeaderFailsTheAudit) {
   }
 }
 
-TEST(SuiteScripts, EveryVariantEndsAndHealsOnAClusterThatItCannotSteer) {
+TEST(SuiteScripts, EveryVariantStatesADecisiveFact) {
+  for (const ComposedEpisode& episode : all_variants())
+    EXPECT_FALSE(suite::needs_of(*suite::find_test(episode.test).value(), episode.variant).value().facts.empty())
+        << to_text(episode);
+}
+
+TEST(SuiteScripts, ATestComesAfterThoseThatItReliesOnAndHasAMajorVariant) {
+  std::set<std::string_view> earlier;
+  for (const suite::Test* test : suite::tests_in_order()) {
+    for (const std::string_view premise : test->relies_on) EXPECT_TRUE(earlier.contains(premise)) << test->name;
+    for (const std::string_view minor : test->minor_variants)
+      EXPECT_EQ(std::ranges::count(test->variants, minor), 1) << test->name;
+    EXPECT_LT(test->minor_variants.size(), test->variants.size());
+    earlier.insert(test->name);
+  }
+}
+
+TEST(SuiteScripts, NoVariantIsReachedOnAClusterThatIgnoresTheGateAndEachHeals) {
   for (const ComposedEpisode& episode : all_variants()) {
     SCOPED_TRACE(to_text(episode));
     ToyCluster cluster;
     cluster.shows_heartbeats = true;
     const TestResult result = result_of_test(cluster, episode);
     EXPECT_NE(result.detail, "no result");
-    EXPECT_FALSE(episode.test == "figure-8" && result.reach == TestResult::Reach::reached);
+    EXPECT_NE(result.reach, TestResult::Reach::reached);
     EXPECT_EQ(cluster.faults_in_force(), 0U);
+  }
+}
+
+TEST(SuiteScripts, AWriteThatArrivesPastTheGateMissesEvenATestWhoseFactWasSeen) {
+  ToyCluster cluster;
+  cluster.shows_heartbeats = cluster.shows_replies = true;
+  const TestResult result = result_of_test(cluster, {.test = "follower-read"});
+  EXPECT_TRUE(result.detail.starts_with("a write reached n1 past the gate")) << result.detail;
+}
+
+TEST(SuiteScripts, ATransferThatChangesNoLeaderMissesItsTests) {
+  for (const char* refused : {"action", ""}) {
+    ToyCluster cluster;
+    cluster.shows_heartbeats = true;
+    cluster.refused_kind = refused;
+    EXPECT_TRUE(result_of_test(cluster, {.test = "failed-transfer"})
+                    .detail.starts_with("the action transfer changed no leader"));
+  }
+}
+
+TEST(SuiteScripts, AnAuditRecordsNoStaleReadOfANodeThatIsOnlyLate) {
+  ToyCluster cluster;
+  cluster.shows_heartbeats = cluster.shows_replies = true;
+  cluster.stale_reads = 7;
+  const History history = cluster.play({{.test = "concurrent-writes"}});
+  EXPECT_EQ(episode_records(history).at(0).why_unreached(), "");
+  std::map<EventType, int> empty_reads;
+  for (EventIndex index = 0; index < history.size(); ++index) {
+    const Event event = history.event(index);
+    if (event.f == "get" && event.value.is_null()) ++empty_reads[event.type];
+  }
+  EXPECT_EQ(empty_reads[EventType::fail], 7);
+  EXPECT_EQ(empty_reads[EventType::ok], 0);
+}
+
+TEST(SuiteScripts, AnAnswerThatDoesNotCountIsRecordedAsIndeterminateAndStaysOnTheReceipt) {
+  using enum EventType;
+  const auto recorded = [](ClientRequest::Counts counts, bool hangs_up, EventType answer) {
+    EpisodeClients clients(find_workload("register").value(), false, {"n1"}, 4);
+    const auto receipt = std::make_shared<Receipt>();
+    clients.send({.kind = ClientRequest::Kind::put, .receipt = receipt, .counts = counts});
+    Event event = clients.take({}, "n1", {"n1"}, std::chrono::seconds(1)).at(0);
+    if (hangs_up) clients.hang_up();
+    event.type = answer;
+    const EventType type = clients.as_recorded(event).type;
+    EXPECT_EQ(receipt->taken(), answer == ok ? 1 : 0);
+    return type;
+  };
+  for (const EventType answer : {ok, fail}) {
+    EXPECT_EQ(recorded(ClientRequest::Counts::any_answer, true, answer), answer);
+    EXPECT_EQ(recorded(ClientRequest::Counts::acknowledgement, true, answer), info);
+    EXPECT_EQ(recorded(ClientRequest::Counts::acknowledgement, false, answer), answer == ok ? ok : info);
   }
 }
 

@@ -17,6 +17,8 @@ class ToyCluster {
   bool has_status = true;
   Availability::Level serving = Availability::Level::everywhere;  // as the first probe has seen it
   bool shows_heartbeats = false;                                  // to the gate, whose orders change nothing
+  bool shows_replies = false;                                     // to those heartbeats
+  int stale_reads = 0;                                            // So many reads after each write find nothing.
   std::string refused_kind;
   std::int64_t overwritten_entries = 0;  // n3 has applied so many, and stands still once the leader has passed them
   bool loses_restarted_nodes = false;    // they never catch up again
@@ -45,12 +47,14 @@ class ToyCluster {
       elect_and_replicate();
       player.observe(views());
       for (const char* node : {"n1", "n2", "n3"}) {
-        if (shows_heartbeats && has_fault(node, {"gate"}) && node != leader_)
-          player.see_message({.from = leader_, .to = node, .size = 10, .arrived = now_});
+        if (!shows_heartbeats || !has_fault(node, {"gate"}) || node == leader_) continue;
+        player.see_message({.from = leader_, .to = node, .size = 10, .arrived = now_});
+        if (shows_replies)
+          player.see_message({.from = node, .to = leader_, .is_reply = true, .size = 5, .arrived = now_});
       }
       for (const Event& event : player.advance(now_)) {
         if (record(event).type != EventType::invoke) continue;
-        player.complete(record(event.process == nemesis_process ? perform(event) : serve(event)));
+        player.complete(record(player.as_recorded(event.process == nemesis_process ? perform(event) : serve(event))));
       }
     }
     EXPECT_TRUE(player.is_done());
@@ -108,6 +112,8 @@ class ToyCluster {
     const bool is_served = !is_away(leader_) && !is_away(std::string(event.extra.get(addressee_field).as_text()));
     event.type = is_served ? EventType::ok : EventType::info;
     if (is_served && event.f != "get") ++index_;
+    reads_since_write_ = event.f == "get" ? reads_since_write_ + 1 : 0;
+    if (is_served && reads_since_write_ > stale_reads) event.value = "1,";
     return event;
   }
 
@@ -141,6 +147,7 @@ class ToyCluster {
   std::map<NodeName, Replica> replicas_{{"n1", {}}, {"n2", {}}, {"n3", {}}, {"n4", {}}};
   std::map<std::int64_t, Fault> faults_;
   NodeName leader_ = "n2";
+  int reads_since_write_ = 0;
   std::int64_t index_ = 0, term_ = 1;
 };
 

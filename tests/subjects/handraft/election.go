@@ -45,7 +45,7 @@ func (n *Node) campaign(pre bool) {
 			if reply.Term > n.term {
 				n.becomeFollower(reply.Term, Member{})
 			}
-			if mistake == "late-vote" {
+			if planted("late-vote") {
 				if reply.Granted && !pre && n.role == Candidate {
 					n.countVote(m.ID)
 					return
@@ -64,6 +64,8 @@ func (n *Node) countVote(from int) {
 	e.granted[from] = true
 	switch {
 	case !n.config.majority(func(id int) bool { return e.granted[id] }):
+	case planted("all-votes") && len(e.granted) < len(n.config.Members):
+	case planted("all-but-one") && len(e.granted) < len(n.config.Members)-1:
 	case e.pre:
 		n.campaign(false)
 	default:
@@ -74,19 +76,19 @@ func (n *Node) countVote(from int) {
 func (n *Node) HandleVote(r VoteRequest) VoteReply {
 	n.Mu.Lock()
 	defer n.Mu.Unlock()
-	led := n.role == Leader || n.leader.ID != 0 && time.Since(n.heard) < electionMin && mistake != "eager-vote"
+	led := n.role == Leader || n.leader.ID != 0 && time.Since(n.heard) < electionMin && !planted("eager-vote")
 	if r.Term < n.term || led && (r.Pre || !n.config.isVoter(r.Candidate)) {
 		return VoteReply{n.term, false}
 	}
 	lastIndex, lastTerm := n.log.last(), n.log.lastTerm()
-	if mistake == "empty-log" && len(n.log.entries) == 0 {
+	if planted("empty-log") && len(n.log.entries) == 0 {
 		lastIndex, lastTerm = 0, 0
 	}
 	upToDate := r.LastTerm > lastTerm || r.LastTerm == lastTerm && r.LastIndex >= lastIndex
-	if mistake == "length-first" {
+	if planted("length-first") {
 		upToDate = r.LastIndex >= lastIndex
 	}
-	if mistake == "stubborn-voter" && !upToDate {
+	if planted("stubborn-voter") && !upToDate {
 		n.deadline = time.Now().Add(2 * electionMax)
 	}
 	if r.Pre {
@@ -152,7 +154,7 @@ func (n *Node) advanceTransfer() {
 		t.told = true
 		call(n, p.Member, "timeout-now", TimeoutNowRequest{t.term}, func(struct{}, error) {})
 	}
-	if mistake == "endless-transfer" || mistake == "kept-transfer" {
+	if planted("endless-transfer") || planted("kept-transfer") {
 		return
 	}
 	if time.Now().After(t.deadline) {

@@ -42,7 +42,7 @@ func hashPair(key, value string) uint64 {
 func (kv *KV) restore(from KV) {
 	old := kv.Data
 	*kv = KV{Data: map[string]string{}, Sessions: map[string]lastRequest{}}
-	if mistake == "merged-snapshot" {
+	if planted("merged-snapshot") {
 		for key, value := range old {
 			kv.set(key, value)
 		}
@@ -50,7 +50,7 @@ func (kv *KV) restore(from KV) {
 	for key, value := range from.Data {
 		kv.set(key, value)
 	}
-	if mistake == "lost-sessions" {
+	if planted("lost-sessions") {
 		return
 	}
 	for id, last := range from.Sessions {
@@ -75,7 +75,7 @@ func (kv *KV) apply(c *Command) Outcome {
 	switch last := kv.Sessions[c.Session]; {
 	case c.Seq == last.Seq:
 		return last.Outcome
-	case c.Seq < last.Seq && mistake != "only-last-duplicate":
+	case c.Seq < last.Seq && !planted("only-last-duplicate"):
 		return Unknown // nobody waits for it any more
 	}
 	outcome := Done

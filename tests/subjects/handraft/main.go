@@ -6,12 +6,15 @@ import (
 	"log"
 	"net/http"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
 )
 
-var mistake = "none"
+var mistakes []string
+
+func planted(name string) bool { return slices.Contains(mistakes, name) }
 
 func main() {
 	log.SetFlags(log.Ltime | log.Lmicroseconds)
@@ -24,13 +27,17 @@ func main() {
 	flag.IntVar(&o.Batch, "batch", 64, "most entries in one request")
 	flag.IntVar(&o.Chunk, "chunk", 65536, "most bytes of a snapshot in one request")
 	flag.BoolVar(&o.PreVote, "pre-vote", true, "ask before starting an election")
-	flag.StringVar(&mistake, "mistake", "none", "the planted mistake; see system.toml")
+	mistake := flag.String("mistake", "none", "the planted mistakes, with + between them")
+	flag.BoolVar(&o.LeaderOnly, "leader-only", false, "followers refuse reads and writes")
+	slowness := flag.Int("slowness", 1, "a factor for all timers")
 	client := flag.String("client", "", "HOST:PORT to listen on for clients")
 	peer := flag.String("peer", "", "HOST:PORT to listen on for peers")
 	data := flag.String("data", "", "the data directory, which must exist")
 	bootstrap := flag.String("bootstrap", "", "the members of a new cluster: ID=NAME=HOST:PORT,...")
 	join := flag.Bool("join", false, "wait to be added, whatever --bootstrap says")
 	flag.Parse()
+	mistakes = strings.Split(*mistake, "+")
+	slowDown(*slowness)
 	if *client == "" || *peer == "" || *data == "" || o.Self.Name == "" ||
 		min(o.Self.ID, o.SnapshotEvery, o.Batch, o.Chunk) < 1 {
 		flag.Usage()

@@ -41,7 +41,7 @@ func (c Config) names() (names []string) {
 func (c Config) agreed(value func(id int) int) int {
 	var values []int
 	for _, m := range c.Members {
-		if !m.Learner || mistake == "learner-counts" {
+		if !m.Learner || planted("learner-counts") {
 			values = append(values, value(m.ID))
 		}
 	}
@@ -49,7 +49,7 @@ func (c Config) agreed(value func(id int) int) int {
 		return 0
 	}
 	slices.Sort(values)
-	if mistake == "half-quorum" || mistake == "learner-counts" && slices.ContainsFunc(c.Members, func(m Member) bool { return m.Learner }) {
+	if planted("half-quorum") || planted("learner-counts") && slices.ContainsFunc(c.Members, func(m Member) bool { return m.Learner }) {
 		return values[len(values)/2]
 	}
 	return values[(len(values)-1)/2]
@@ -87,7 +87,7 @@ func (n *Node) trackPeers() {
 	for _, m := range n.config.Members {
 		if m.ID != n.Self.ID && n.peers[m.ID] == nil {
 			n.peers[m.ID] = &progress{Member: m, next: n.log.last() + 1}
-			if mistake == "kept-match" {
+			if planted("kept-match") {
 				n.peers[m.ID].match = n.oldMatches[m.ID]
 			}
 		}
@@ -106,8 +106,8 @@ type Change struct {
 }
 
 func (n *Node) changeMembers(ctx context.Context, change Change) Outcome {
-	pending := n.config.Index > n.commit && mistake != "two-changes"
-	early := !n.log.has(n.commit, n.term) && mistake != "early-change"
+	pending := n.config.Index > n.commit && !planted("two-changes")
+	early := !n.log.has(n.commit, n.term) && !planted("early-change")
 	if pending || early {
 		return NotDone
 	}
@@ -134,7 +134,7 @@ func (n *Node) changeMembers(ctx context.Context, change Change) Outcome {
 	default:
 		return Refused
 	}
-	if mistake == "config-before-write" {
+	if planted("config-before-write") {
 		// The entry is written again below, with the same index.
 		if _, err := n.log.wal.Write(encode(record{Entry{Index: n.log.last() + 1, Term: n.term}, n.log.synced})); err != nil {
 			n.config.Members = c.Members

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-const (
+var (
 	electionMin    = 150 * time.Millisecond
 	electionMax    = 300 * time.Millisecond
 	heartbeat      = 50 * time.Millisecond
@@ -17,6 +17,14 @@ const (
 	attemptTimeout = 700 * time.Millisecond
 	requestTimeout = 1500 * time.Millisecond
 )
+
+func slowDown(factor int) {
+	for _, d := range []*time.Duration{
+		&electionMin, &electionMax, &heartbeat, &quorumInterval, &rpcTimeout, &attemptTimeout, &requestTimeout,
+	} {
+		*d *= time.Duration(factor)
+	}
+}
 
 type Role string
 
@@ -38,6 +46,7 @@ type Options struct {
 	Batch         int
 	Chunk         int
 	PreVote       bool
+	LeaderOnly    bool // followers refuse clients
 
 	Disk Disk
 	Net  Transport
@@ -98,7 +107,7 @@ func (n *Node) recover() {
 	var hard hardState
 	n.log.load("vote", &hard)
 	n.term, n.vote = hard.Term, hard.Vote
-	if mistake == "forgotten-vote" {
+	if planted("forgotten-vote") {
 		n.vote = 0
 	}
 
@@ -111,12 +120,14 @@ func (n *Node) recover() {
 	}
 	n.adopt(s, data)
 
-	n.log.replay()
+	if !planted("no-replay") {
+		n.log.replay()
+	}
 	if n.log.base.Index > s.Index {
 		n.Exit(fmt.Sprintf("the log begins after %d, but the snapshot ends at %d", n.log.base.Index, s.Index))
 	}
 	// Writing the log anew drops a torn tail, and makes all that was read durable.
-	if mistake != "torn-tail" || !n.log.reopen(s.Index) {
+	if !planted("torn-tail") || !n.log.reopen(s.Index) {
 		n.log.rebase(s.Index, s.Term)
 	}
 	n.config = n.configAt(n.log.last())
@@ -200,10 +211,10 @@ func (n *Node) becomeFollower(term int, leader Member) {
 	if term > n.term {
 		n.persist(term, 0)
 	}
-	if mistake == "cleared-vote" {
+	if planted("cleared-vote") {
 		n.persist(term, 0)
 	}
-	if mistake == "false-refusal" && n.role == Leader {
+	if planted("false-refusal") && n.role == Leader {
 		for _, w := range n.waiters {
 			w.outcome = NotDone
 		}
@@ -213,7 +224,7 @@ func (n *Node) becomeFollower(term int, leader Member) {
 		n.resetTimer()
 	}
 	n.role, n.election, n.peers = Follower, nil, nil
-	if mistake != "kept-transfer" {
+	if !planted("kept-transfer") {
 		n.transfer = nil
 	}
 	n.setLeader(leader)
@@ -227,11 +238,12 @@ func (n *Node) commitTo(index int) {
 	for n.applied < n.commit {
 		n.applied++
 		e, outcome := n.log.at(n.applied), Done
-		if e.Command != nil {
+		if e.Command != nil && (!planted("skipped-entries") || n.role == Leader || n.applied == n.commit) {
 			outcome = n.kv.apply(e.Command)
 		}
 		if w := n.waiters[e.Index]; w != nil {
-			if w.term != e.Term && mistake != "wrong-waiter" {
+			trustsIndex := planted("wrong-waiter") || planted("old-waiter") && e.Term == n.term && n.role == Leader
+			if w.term != e.Term && !trustsIndex {
 				outcome = NotDone
 			}
 			w.outcome = outcome

@@ -111,7 +111,7 @@ func (n *Node) send(p *progress) {
 			return
 		}
 		if reply.Success {
-			if mistake == "match-at-reply" {
+			if planted("match-at-reply") {
 				if len(r.Entries) > 0 && len(r.Entries) < limit {
 					p.match = n.log.last()
 				}
@@ -126,7 +126,7 @@ func (n *Node) send(p *progress) {
 
 // answered does what all replies to a leader have in common, and says whether this one counts.
 func (n *Node) answered(p *progress, t ticket, term int, err error) bool {
-	if mistake == "ignored-term" {
+	if planted("ignored-term") {
 		if err == nil && term != n.term {
 			return false
 		}
@@ -147,7 +147,7 @@ func (n *Node) answered(p *progress, t ticket, term int, err error) bool {
 		return false
 	}
 	p.active, p.answeredAt = true, time.Now()
-	if mistake == "old-reply-confirms" {
+	if planted("old-reply-confirms") {
 		t.round = n.round
 	}
 	if t.round > p.ackedRound {
@@ -177,12 +177,12 @@ func (n *Node) advanceCommit() {
 		}
 		return n.log.durable
 	})
-	if mistake == "leaver-counts" && !n.config.isVoter(n.Self.ID) {
+	if planted("leaver-counts") && !n.config.isVoter(n.Self.ID) {
 		for _, p := range n.peers {
 			index = max(index, min(p.match, n.log.durable))
 		}
 	}
-	if mistake == "old-term-commit" {
+	if planted("old-term-commit") {
 		n.commitTo(index)
 	}
 	if n.log.has(index, n.term) {
@@ -201,7 +201,7 @@ func (n *Node) heardLeader() {
 func (n *Node) HandleAppend(r AppendRequest) AppendReply {
 	n.Mu.Lock()
 	defer n.Mu.Unlock()
-	if r.Term < n.term && mistake != "old-leader" {
+	if r.Term < n.term && !planted("old-leader") {
 		return AppendReply{Term: n.term}
 	}
 	n.becomeFollower(r.Term, r.Leader)
@@ -210,7 +210,7 @@ func (n *Node) HandleAppend(r AppendRequest) AppendReply {
 	if r.PrevIndex > n.log.last() {
 		return AppendReply{Term: n.term, Next: n.log.last() + 1}
 	}
-	if r.PrevIndex >= n.commit && !n.log.has(r.PrevIndex, r.PrevTerm) && mistake != "no-term-check" {
+	if r.PrevIndex >= n.commit && !n.log.has(r.PrevIndex, r.PrevTerm) && !planted("no-term-check") {
 		next := r.PrevIndex // skip the whole term that conflicts
 		for next-1 > n.commit && n.log.at(next-1).Term == n.log.at(next).Term {
 			next--
@@ -226,13 +226,16 @@ func (n *Node) HandleAppend(r AppendRequest) AppendReply {
 			break
 		}
 	}
-	if last := len(r.Entries) - 1; mistake == "always-truncates" && last >= 0 && r.Entries[last].Index > n.log.base.Index {
+	if last := len(r.Entries) - 1; planted("always-truncates") && last >= 0 && r.Entries[last].Index > n.log.base.Index {
 		n.accept(r.Entries[last:])
 	}
-	if mistake != "no-sync" {
+	if last := len(r.Entries) - 1; planted("truncates-uncommitted") && last >= 0 && r.Entries[last].Index > n.commit {
+		n.accept(r.Entries[last:])
+	}
+	if !planted("no-sync") {
 		n.log.sync()
 	}
-	if mistake == "commit-beyond-match" {
+	if planted("commit-beyond-match") {
 		n.commitTo(min(r.Commit, n.log.last()))
 	}
 	n.commitTo(min(r.Commit, r.PrevIndex+len(r.Entries)))
@@ -247,7 +250,7 @@ func (n *Node) accept(entries []Entry) {
 			n.setConfig(*e.Config)
 		}
 	}
-	if mistake == "kept-config" {
+	if planted("kept-config") {
 		return
 	}
 	if n.config.Index >= entries[0].Index {

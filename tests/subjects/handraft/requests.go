@@ -50,8 +50,12 @@ func (n *Node) Read(key string) (value string, found bool, outcome Outcome) {
 	defer cancel()
 	n.Mu.Lock()
 	defer n.Mu.Unlock()
+	if planted("local-reads") {
+		value, found = n.kv.Data[key]
+		return value, found, Done
+	}
 	reply := n.askLeader(ctx, LeaderRequest{})
-	if reply.Outcome != Done || !n.await(ctx, func() bool { return n.applied >= reply.Index || mistake == "unapplied-read" }) {
+	if reply.Outcome != Done || !n.await(ctx, func() bool { return n.applied >= reply.Index || planted("unapplied-read") }) {
 		return "", false, NotDone
 	}
 	value, found = n.kv.Data[key]
@@ -69,13 +73,16 @@ func (n *Node) ChangeMembers(c Change) Outcome {
 // askLeader tries whoever leads, until there is an answer or ctx ends.
 func (n *Node) askLeader(ctx context.Context, r LeaderRequest) LeaderReply {
 	failure := NotDone
+	if n.LeaderOnly && r.Change == nil {
+		return n.serve(ctx, r)
+	}
 	for ctx.Err() == nil && n.await(ctx, func() bool { return n.leader.ID != 0 }) {
 		reign := n.reign
 		switch reply := n.attempt(ctx, r); reply.Outcome {
 		case Done, Refused:
 			return reply
 		case NotDone:
-			if mistake == "false-refusal" {
+			if planted("false-refusal") {
 				return reply
 			}
 		case Unknown:
@@ -130,6 +137,12 @@ func (n *Node) propose(ctx context.Context, e Entry) Outcome {
 		return NotDone
 	}
 	index, w := n.appendEntry(e), &waiter{n.term, Unknown}
+	if planted("early-answer") {
+		return Done
+	}
+	if earlier := n.waiters[index]; earlier != nil && planted("old-waiter") {
+		w = earlier
+	}
 	n.waiters[index] = w
 	n.await(ctx, func() bool { return n.applied >= index || w.outcome == NotDone })
 	if n.waiters[index] == w {
@@ -145,13 +158,13 @@ func (n *Node) readIndex(ctx context.Context) LeaderReply {
 		return n.await(ctx, func() bool { return deposed() || ready() }) && !deposed()
 	}
 	established := func() bool {
-		return n.log.has(n.commit, term) || mistake == "early-read"
+		return n.log.has(n.commit, term) || planted("early-read")
 	}
 	if !leadsUntil(established) {
 		return LeaderReply{Outcome: NotDone}
 	}
 	leased := func(id int) bool { return id == n.Self.ID || time.Since(n.peers[id].answeredAt) < electionMin }
-	if mistake == "unconfirmed-read" || mistake == "eager-vote" && n.config.majority(leased) {
+	if planted("unconfirmed-read") || planted("eager-vote") && n.config.majority(leased) {
 		return LeaderReply{Done, n.commit}
 	}
 	n.round++

@@ -74,7 +74,7 @@ func (n *Node) sendChunk(p *progress, t ticket) {
 	r := ChunkRequest{n.term, n.Self, s.index, s.offset, s.data[s.offset:end], end == len(s.data)}
 	call(n, p.Member, "snapshot", r, func(reply ChunkReply, err error) {
 		if !n.answered(p, t, reply.Term, err) {
-			p.givenUp = mistake == "snapshot-once"
+			p.givenUp = planted("snapshot-once")
 			return
 		}
 		if reply.Installed {
@@ -112,11 +112,11 @@ func (n *Node) HandleChunk(r ChunkRequest) ChunkReply {
 	if !decode(in.data, &s) {
 		return ChunkReply{Term: n.term}
 	}
-	if mistake == "old-snapshot" {
+	if planted("old-snapshot") {
 		n.kv.restore(s.State)
 	}
 	if s.Index > n.commit {
-		if mistake == "snapshot-without-config" {
+		if planted("snapshot-without-config") {
 			s.Config = n.config
 		}
 		n.log.save("snapshot", in.data)

@@ -20,28 +20,35 @@ GatedConnection::GatedConnection(asio::io_context& context, Gate& gate, suite::G
       forth_{.timer = asio::steady_timer(context)},
       back_{.timer = asio::steady_timer(context)} {}
 
-asio::awaitable<bool> GatedConnection::await_fate(bool forth, std::size_t size) {
+asio::awaitable<bool> GatedConnection::await_fate(bool forth, std::size_t size, std::function<void()> reset_sender) {
   constexpr Duration longest_delay_of_end = std::chrono::milliseconds(50);
   Direction& direction = forth ? forth_ : back_;
   suite::GatedMessage message = request_;
   if (!forth) std::swap(message.from, message.to);
-  message.is_reply = !forth && last_went_forth_;
+  const bool is_reply = !forth && last_went_forth_;
+  message.is_reply = is_reply;
   message.size = size;
   const auto submitted = std::chrono::steady_clock::now();
   direction.timer.expires_at(asio::steady_timer::time_point::max());
-  gate_.submit(std::move(message), [&context = context_, &direction](bool passes) {
+  const auto decided = [&context = context_, &direction](bool passes) {
     asio::post(context, [&direction, passes] {
       direction.passes = passes;
       direction.timer.cancel();
     });
-  });
+  };
+  gate_.submit(std::move(message), decided, std::move(reset_sender));
   ++waiting_;
   co_await direction.timer.async_wait(asio::as_tuple(asio::use_awaitable));
   --waiting_;
   const auto now = std::chrono::steady_clock::now();
   const auto end = now + std::min<Duration>(now - submitted, longest_delay_of_end);
-  if (direction.passes) direction.earliest_end = std::max(direction.earliest_end, end);
+  // After a reply, a late end would only make the opener send its next request in vain.
+  if (direction.passes && !is_reply) direction.earliest_end = std::max(direction.earliest_end, end);
   co_return direction.passes;
+}
+
+void GatedConnection::ended(bool forth) {
+  if (waiting_ > 0) gate_.note_closed(request_.connection, forth ? request_.from : request_.to);
 }
 
 void GatedConnection::delivered(bool forth) {

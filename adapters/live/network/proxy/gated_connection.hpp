@@ -22,7 +22,9 @@ class GatedConnection {
   // See Handshakes::read(). The rest of the read is a message.
   std::size_t handshake_bytes(bool forth, std::string_view bytes) { return handshakes_.read(forth, bytes); }
   // Submits a message, and returns whether it passes. The end of the fault `gate` bounds the wait.
-  boost::asio::awaitable<bool> await_fate(bool forth, std::size_t size);
+  boost::asio::awaitable<bool> await_fate(bool forth, std::size_t size, std::function<void()> reset_sender);
+  // The sender of this direction has closed the connection.
+  void ended(bool forth);
   // REQUIRES: it is called for each message that is delivered, also while the gate is not engaged.
   void delivered(bool forth);
   // Many servers drop a request whose connection has ended, so the end behind a late message is a little late too.

@@ -88,6 +88,15 @@ struct Connection {
 
 using ConnectionPointer = std::shared_ptr<Connection>;
 
+// Returns a function for any thread. Only the opener of a connection would replace it.
+std::function<void()> reset_of_opener(asio::io_context& context, const std::weak_ptr<Connection>& connection) {
+  return [&context, connection] {
+    asio::post(context, [connection] {
+      if (const auto open = connection.lock()) abort_connection(open->source);
+    });
+  };
+}
+
 }  // namespace
 
 struct Proxy::Core {
@@ -516,7 +525,8 @@ asio::awaitable<bool> Proxy::Core::forward_gated(ConnectionPointer connection, b
       if (co_await forward(connection, forth, bytes.first(handshake))) co_return false;
       bytes = bytes.subspan(handshake);
     }
-    if (!co_await gated.await_fate(forth, bytes.size())) {
+    const std::function<void()> reset_sender = forth ? reset_of_opener(context, connection) : nullptr;
+    if (!co_await gated.await_fate(forth, bytes.size(), reset_sender)) {
       co_await gated.delay_end(forth);
       abort_connection(forth ? connection->target : connection->source);
       co_return false;
@@ -535,6 +545,7 @@ asio::awaitable<void> Proxy::Core::end_stream(ConnectionPointer connection, bool
     enter_lane(connection, forth, rest);
     while (stream->draining) co_await stream->moved.async_wait(token);
   }
+  if (connection->gated) connection->gated->ended(forth);
   if (connection->gated) co_await connection->gated->delay_end(forth);
   co_await wait_for_gates(forth ? connection->from : connection->to, forth ? connection->to : connection->from, false);
   connection->is_half_closed = true;

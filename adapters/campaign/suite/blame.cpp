@@ -1,0 +1,65 @@
+#include "blame.hpp"
+
+#include <algorithm>
+
+namespace faultline::campaign {
+namespace {
+
+using Circumstance = Incident::Circumstance;
+
+std::size_t incidents_in(const SuiteCase& one, Circumstance circumstance) {
+  return static_cast<std::size_t>(std::ranges::count(one.incidents, circumstance, &Incident::circumstance));
+}
+
+// Harm that strikes any story now and then may well recur once in a dozen plays.
+bool has_failed_alone(const SuiteCase& one) {
+  const bool is_once_enough = one.is_named || suite::find_test(one.test).value()->is_general;
+  const auto counts = [](const Incident& incident) {
+    return incident.circumstance == Circumstance::fitting && incident.was_alone;
+  };
+  return std::ranges::any_of(one.incidents, counts) &&
+         (is_once_enough || one.has_recurred_at_once || one.recurrences > 1);
+}
+
+bool has_harmed_control(const SuiteCase& one) {
+  const suite::Harms& harms = suite::find_test(one.test).value()->harms;
+  return std::ranges::any_of(one.incidents, [&](const Incident& incident) {
+    return incident.circumstance == Circumstance::control && incident.harm && harms.contains(*incident.harm);
+  });
+}
+
+}  // namespace
+
+suite::Harm harm_of(const Finding& finding) {
+  using enum suite::Harm;
+  const std::string &name = finding.detector, &signature = finding.signature;
+  if (name == "invariant" && signature.starts_with("two leaders")) return two_leaders;
+  if (name == "invariant" && signature.starts_with("term went back")) return lost_term;
+  if (name == "crashed" || name == "logged" || name == "no-restart" || name == "asserted") return crash;
+  const bool is_of_reads_alone = name == "stalled" && signature.find("writes") == std::string::npos;
+  if (signature == "never caught up" || signature.ends_with("some nodes") || is_of_reads_alone) return lag;
+  return name == "stalled" || name == "no-failover" || name == "outage" ? stall : wrong_data;
+}
+
+bool needs_repeat(const SuiteCase& one) {
+  constexpr std::size_t most_repeats = 4, most_if_unrelated = 2;
+  if (incidents_in(one, Circumstance::fitting) > 0) return !has_failed_alone(one) && one.repeats < most_repeats;
+  return one.passes == 0 && incidents_in(one, Circumstance::unrelated) == 1 && one.repeats < most_if_unrelated;
+}
+
+// Harm that took several runs to recur gets as many to show in a control.
+bool needs_control(const SuiteCase& one) {
+  if (suite::is_basic(one.test) || incidents_in(one, Circumstance::fitting) == 0) return false;
+  const std::size_t wanted = has_failed_alone(one) ? std::max<std::size_t>(one.repeats, 1) : 1;
+  return one.clean_controls < wanted && one.controls < wanted + 2;
+}
+
+Blame blame_of(const SuiteCase& one) {
+  if (has_harmed_control(one)) return Blame::foreign;
+  if (needs_repeat(one) || needs_control(one)) return Blame::suspected;
+  if (has_failed_alone(one)) return suite::is_basic(one.test) || one.clean_controls > 0 ? Blame::own : Blame::unproved;
+  if (incidents_in(one, Circumstance::fitting) > 0) return Blame::unproved;
+  return incidents_in(one, Circumstance::unrelated) == 0 || one.passes > 0 ? Blame::cleared : Blame::foreign;
+}
+
+}  // namespace faultline::campaign

@@ -1,0 +1,161 @@
+#include "problems.hpp"
+
+#include <algorithm>
+
+namespace faultline::campaign {
+namespace {
+
+// A known problem must not hide a new finding.
+bool may_cover(const FoundProblem& problem, const Incident& incident) {
+  return incident.is_known || !problem.incident->is_known;
+}
+
+bool is_of_final_restart(const Incident& incident) { return incident.circumstance >= Incident::Circumstance::restart; }
+
+// One damaged log shows as wrong data in one run, and as a follower that stands still in the next.
+suite::Harms harms_like(suite::Harm harm) {
+  using enum suite::Harm;
+  return harm == wrong_data ? suite::Harms{wrong_data, lag} : suite::Harms{harm};
+}
+
+// The test whose rule an unexplained incident contradicts, although that test's own story may pass.
+std::string_view test_in_doubt(const Incident& incident) {
+  if (incident.circumstance == Incident::Circumstance::power_loss) return "power-loss";
+  if (incident.circumstance == Incident::Circumstance::restart) return "restart";
+  return incident.harm == suite::Harm::stall ? "any-majority" : "";
+}
+
+void add_incidents(FoundProblem& problem, const SuiteCase& one) {
+  for (const Incident& incident : one.incidents) {
+    if (is_of_final_restart(incident) || !may_cover(problem, incident)) continue;
+    if (problem.test != nullptr && incident.circumstance != Incident::Circumstance::fitting) continue;
+    problem.findings.insert(incident.all_findings.begin(), incident.all_findings.end());
+    if (incident.harm) problem.harms.merge(harms_like(*incident.harm));
+  }
+}
+
+}  // namespace
+
+bool is_fundamental_case(const SuiteCase& one) {
+  return one.variant == "plain" && suite::find_test(one.test).value()->is_fundamental;
+}
+
+bool relies_on(const suite::Test& test, const SuiteCase& premise) {
+  const auto& order = suite::tests_in_order();
+  const bool is_earlier = std::ranges::find(order, premise.test, &suite::Test::name) < std::ranges::find(order, &test);
+  return is_earlier &&
+         (test.is_general || std::ranges::count(test.relies_on, premise.test) > 0 || is_fundamental_case(premise));
+}
+
+Problems::Problems(const SuiteCases& cases) {
+  for (const suite::Test* test : suite::tests_in_order()) {
+    for (const SuiteCase& one : cases) {
+      if (one.test != test->name || !one.lack.empty()) continue;
+      if (const FoundProblem* premise = failed_premise(*test, one)) {
+        block(one, *premise);
+        with_failed_premise_.insert(&one);
+      } else if (one.blame == Blame::own) {
+        add_failure(*test, one);
+      }
+    }
+  }
+  for (const SuiteCase& one : cases) {
+    // Snapshots are proved by a test that comes after some of those that use them.
+    const FoundProblem* snapshots =
+        one.needs.basics.contains(suite::Basic::snapshots) ? failure_of(suite::Basic::snapshots) : nullptr;
+    if (snapshots != nullptr && one.lack.empty() && one.blame != Blame::own) block(one, *snapshots);
+    add_unexplained(one);
+  }
+  for (const FoundProblem& problem : problems_) {
+    for (const SuiteCase& one : cases) {
+      if (problem.test == nullptr && one.test == test_in_doubt(*problem.incident) && one.passes > 0 &&
+          one.blame == Blame::cleared)
+        block(one, problem);
+    }
+  }
+}
+
+const FoundProblem* Problems::blocker_of(const SuiteCase& one) const {
+  return blockers_.contains(&one) ? &problems_[blockers_.at(&one)] : nullptr;
+}
+
+const FoundProblem* Problems::failure_of(suite::Basic basic) const {
+  const auto found = std::ranges::find_if(problems_, [basic](const FoundProblem& one) {
+    return one.test != nullptr && one.test->proves == basic && !one.shown_by->is_minor();
+  });
+  return found == problems_.end() ? nullptr : &*found;
+}
+
+void Problems::block(const SuiteCase& one, const FoundProblem& problem) {
+  blockers_.emplace(&one, static_cast<std::size_t>(&problem - problems_.data()));
+}
+
+const FoundProblem* Problems::failed_premise(const suite::Test& test, const SuiteCase& one) const {
+  for (const suite::Basic basic : one.needs.basics) {
+    if (const FoundProblem* failure = failure_of(basic)) return failure;
+  }
+  if (one.blame == Blame::cleared) return nullptr;
+  const Incident& incident = one.main_incident();
+  for (const FoundProblem& earlier : problems_) {
+    if (earlier.test == &test || !may_cover(earlier, incident) || !incident.harm) continue;
+    // Only a crash has a cause that is specific enough to stand for one bug.
+    const bool is_same = earlier.incident->finding == incident.finding && incident.harm == suite::Harm::crash;
+    // The general test is spared whatever a basic has shown to be broken.
+    const bool is_avoided = test.is_general && earlier.test->proves;
+    const bool is_premise = earlier.is_fundamental || (relies_on(test, *earlier.shown_by) && !is_avoided);
+    if (is_same || (is_premise && earlier.harms.contains(*incident.harm))) return &earlier;
+  }
+  return nullptr;
+}
+
+void Problems::add_failure(const suite::Test& test, const SuiteCase& one) {
+  if (problems_.empty() || problems_.back().test != &test) problems_.push_back({&test, &one, &one.main_incident()});
+  FoundProblem& problem = problems_.back();
+  if (!may_cover(problem, one.main_incident())) {
+    problem.shown_by = &one;
+    problem.incident = &one.main_incident();
+  }
+  problem.is_fundamental = problem.is_fundamental || is_fundamental_case(one);
+  add_incidents(problem, one);
+}
+
+const FoundProblem* Problems::problem_with(const Incident& incident) const {
+  const FoundProblem* basic = is_of_final_restart(incident) ? failure_of(suite::Basic::restart) : nullptr;
+  if (basic == nullptr && incident.circumstance == Incident::Circumstance::power_loss)
+    basic = failure_of(suite::Basic::power_loss);
+  if (basic != nullptr && may_cover(*basic, incident)) return basic;
+  const auto same = std::ranges::find_if(problems_, [&](const FoundProblem& problem) {
+    // Restarts that are known to be broken are avoided, so they cannot be behind the harm of another case.
+    const bool is_avoided = problem.test != nullptr && (problem.test->proves == suite::Basic::restart ||
+                                                        problem.test->proves == suite::Basic::power_loss);
+    return problem.findings.contains(incident.finding) && may_cover(problem, incident) && !is_avoided;
+  });
+  return same == problems_.end() ? nullptr : &*same;
+}
+
+void Problems::add_unexplained(const SuiteCase& one) {
+  std::vector<const Incident*> incidents;
+  for (const Incident& incident : one.incidents) incidents.push_back(&incident);
+  // A control has the shortest story.
+  std::ranges::stable_sort(incidents, {}, [](const Incident* incident) {
+    return std::tuple(incident->is_known, incident->circumstance != Incident::Circumstance::control,
+                      !incident->was_alone);
+  });
+  for (const Incident* incident : incidents) {
+    const FoundProblem* problem = is_of_final_restart(*incident) ? nullptr : blocker_of(one);
+    if (problem == nullptr && one.blame == Blame::own && incident->circumstance == Incident::Circumstance::fitting)
+      problem = &*std::ranges::find(problems_, suite::find_test(one.test).value(), &FoundProblem::test);
+    if (problem == nullptr || !may_cover(*problem, *incident)) problem = problem_with(*incident);
+    if (problem == nullptr) {
+      problem = &problems_.emplace_back(FoundProblem{nullptr, &one, incident, incident->all_findings});
+      if (!is_of_final_restart(*incident)) add_incidents(problems_.back(), one);
+    }
+    if (is_of_final_restart(*incident) || one.blame == Blame::cleared || one.blame == Blame::own) continue;
+    // It has only shown what an earlier test had left on its cluster.
+    const bool is_bystander =
+        one.blame == Blame::unproved && one.passes > 0 && !one.main_incident().was_alone && problem->test != nullptr;
+    if (!is_bystander) block(one, *problem);
+  }
+}
+
+}  // namespace faultline::campaign

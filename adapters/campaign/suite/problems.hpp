@@ -1,0 +1,51 @@
+// Problems reduces the incidents of all cases to the distinct problems of a system, and says what each one blocks. Pure.
+//
+// A test that has failed by its own rule is a problem, unless it relies on an earlier one that has failed. So is harm
+// that no test explains.
+#pragma once
+
+#include "suite_cases.hpp"
+
+namespace faultline::campaign {
+
+struct FoundProblem {
+  const suite::Test* test = nullptr;  // null if no test explains it
+  const SuiteCase* shown_by = nullptr;
+  const Incident* incident = nullptr;
+  std::set<std::string> findings = {};  // the ids of all that came with it
+  suite::Harms harms = {};
+  bool is_fundamental = false;
+};
+
+class Problems {
+ public:
+  // REQUIRES: the cases outlive it, and do not change meanwhile.
+  explicit Problems(const SuiteCases& cases);
+
+  // In the order of suite::tests_in_order(), and then those that no test explains.
+  [[nodiscard]] const std::vector<FoundProblem>& all() const { return problems_; }
+  // The problem because of which a case gets no mark; null if there is none.
+  [[nodiscard]] const FoundProblem* blocker_of(const SuiteCase& one) const;
+  // Whether that is the failure of a test on which it relies, so that no further run of it can tell anything.
+  [[nodiscard]] bool has_failed_premise(const SuiteCase& one) const { return with_failed_premise_.contains(&one); }
+  // The failure of the test that proves this; null if there is none.
+  [[nodiscard]] const FoundProblem* failure_of(suite::Basic basic) const;
+
+ private:
+  [[nodiscard]] const FoundProblem* failed_premise(const suite::Test& test, const SuiteCase& one) const;
+  [[nodiscard]] const FoundProblem* problem_with(const Incident& incident) const;
+  void add_failure(const suite::Test& test, const SuiteCase& one);
+  void add_unexplained(const SuiteCase& one);
+  void block(const SuiteCase& one, const FoundProblem& problem);
+
+  std::vector<FoundProblem> problems_;
+  std::map<const SuiteCase*, std::size_t> blockers_;
+  std::set<const SuiteCase*> with_failed_premise_;
+};
+
+// See suite::Test::is_fundamental.
+bool is_fundamental_case(const SuiteCase& one);
+// Whether harm in the case `premise` could explain the same harm in the test.
+bool relies_on(const suite::Test& test, const SuiteCase& premise);
+
+}  // namespace faultline::campaign

@@ -1,0 +1,69 @@
+#include "earlier_result.hpp"
+
+#include <faultline/formats.hpp>
+
+#include <algorithm>
+
+#include "adapters/platform/read_file.hpp"
+#include "nemesis/episodes/fields.hpp"
+
+namespace faultline::cli {
+namespace {
+
+std::filesystem::path last_result_file(const Settings& settings, const std::string& system) {
+  namespace fs = std::filesystem;
+  if (settings.given("out")) return fs::path(settings.text("out")) / "suite.json";
+  const fs::path all = fs::path("suites") / system;
+  fs::path newest;
+  std::error_code ignored;
+  for (const fs::directory_entry& entry : fs::directory_iterator(all, ignored)) {
+    if (fs::exists(entry.path() / "suite.json", ignored)) newest = std::max(newest, entry.path() / "suite.json");
+  }
+  return newest.empty() ? all / "*" / "suite.json" : newest;
+}
+
+// Variants as "figure-8:backlog-12".
+struct OpenVariants {
+  std::set<std::string> all, harmed;
+};
+
+OpenVariants open_variants_in(const Value& result) {
+  using namespace stored_fields;
+  OpenVariants open;
+  for (const Value& test : items_in(result.get("tests"))) {
+    for (const Value& variant : items_in(test.get("variants"))) {
+      const std::string state = as_string(variant.get("state"));
+      const std::string name = as_string(test.get("name")) + ":" + as_string(variant.get("name"));
+      if (state == "failed") open.harmed.insert(name);
+      if (state != "passed" && state != "inapplicable" && state != "not-reached") open.all.insert(name);
+    }
+  }
+  for (const Value& problem : items_in(result.get("problems"))) open.harmed.insert(as_string(problem.get("test")));
+  open.all.insert(open.harmed.begin(), open.harmed.end());
+  return open;
+}
+
+}  // namespace
+
+Result<campaign::SuiteCases> cases_to_play_again(campaign::SuiteCases cases, const Settings& settings,
+                                                 const std::string& system) {
+  if (settings.given("test"))
+    return Error::bad_input("--failed and --test both choose the tests", "remove one of them");
+  const std::filesystem::path file = last_result_file(settings, system);
+  const auto text = read_file(file);
+  const auto result = text ? parse_json(text.value()) : text.error();
+  if (!result || result.value().get("system") != Value(system) || !result.value().get("tests").is_list())
+    return Error::bad_input("--failed: " + file.string() + " is not the result of a suite of " + system,
+                            "run the suite once without --failed, or name its directory with --out");
+  const OpenVariants open = open_variants_in(result.value());
+  const auto name_of = [](const campaign::SuiteCase& one) { return one.test + ":" + one.variant; };
+  std::erase_if(cases, [&](const campaign::SuiteCase& one) { return !open.all.contains(name_of(one)); });
+  if (cases.empty())
+    return Error::bad_input("--failed: no test failed or was blocked in " + file.string(),
+                            "remove --failed to play all tests");
+  // One play could pass by luck.
+  for (campaign::SuiteCase& one : cases) one.runs_alone = open.harmed.contains(name_of(one));
+  return cases;
+}
+
+}  // namespace faultline::cli

@@ -1,0 +1,71 @@
+#include "problem_accounts.hpp"
+
+#include <fmt/format.h>
+
+#include "adapters/campaign/suite/suite_planner.hpp"
+#include "adapters/platform/spelling.hpp"
+#include "adapters/runner/account/messages.hpp"
+#include "adapters/triage/finding_file.hpp"
+#include "check/judge.hpp"
+#include "reproduce/conversion.hpp"
+#include "run/configure.hpp"
+
+namespace faultline::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+// Stores the repeats with the run, so that `replay --confirm` knows how many runs show a fix.
+Result<void> save_rate(const fs::path& run, const reports::SuiteProblem& failure, const std::string& cause) {
+  auto read = triage::read_reproducer(run, cause, read_run_options);
+  if (!read) return read.error();
+  triage::Reproducer& reproducer = read.value();
+  if (failure.recurrences == 0 || reproducer.episode.episodes.empty()) return {};
+  reproducer.keep_first_finding();
+  reproducer.episode.episodes.resize(1);  // A failure that has recurred keeps a run that began with its test.
+  reproducer.rounds = campaign::rounds_alone;
+  reproducer.rate = {.replays = failure.repeats, .recurred = failure.recurrences};
+  return write_finding_file(run / triage::finding_file, reproducer);
+}
+
+// Checks a failure's run again, so that its page is about this finding and has its rate.
+Result<runner::FinishedRun> reopen_run(const fs::path& path, const reports::SuiteProblem& failure,
+                                       const std::string& cause) {
+  const auto directory = RunDirectory::open(path);
+  const auto settings = directory ? Settings::from_file(*find_verb("run"), path / "run.toml") : directory.error();
+  if (!settings) return settings.error();
+  runner::Presentation presentation{.focus = cause};
+  if (failure.repeats > 0)
+    presentation.trials = {{"alone", fmt::format("recurred in {} of {} runs", failure.recurrences, failure.repeats)}};
+  Console quiet(Settings::parse(*find_verb("suite"), {"--quiet"}).value());
+  return runner::conclude_recorded(recorded_config(settings.value()), directory.value(), quiet, {}, presentation);
+}
+
+void add_steps(reports::SuiteProblem& failure, const runner::FinishedRun& run, const fs::path& directory) {
+  constexpr std::size_t most_drawn = 24;
+  const std::vector<FindingAccount::Step>& steps = run.report.account.steps;
+  if (steps.empty()) return;
+  failure.sentence = run.outcome.findings.front().sentence;
+  failure.history = run.history.get();
+  failure.account.steps = steps;
+  failure.first_drawn_step = steps.size() - std::min(steps.size(), most_drawn);
+  failure.account.messages = runner::messages_around(directory, failure.account, failure.first_drawn_step);
+}
+
+}  // namespace
+
+void ProblemAccounts::complete(reports::SuiteProblem& problem, const reports::SuiteReport& report) {
+  const CampaignFinding& finding = *std::ranges::find(report.findings, problem.finding, &CampaignFinding::id);
+  const fs::path directory = fs::path(report.directory) / problem.directory;
+  if (problem.command.empty()) problem.command = command_on("replay", directory) + finding.system_option + " --confirm";
+  // A check ends at once after an interrupt.
+  if (!runs_.contains(problem.directory) && interrupts() == 0) {
+    auto run = reopen_run(directory, problem, finding.cause);
+    const Result<void> saved = run ? save_rate(directory, problem, finding.cause) : run.error();
+    if (!saved) console_.error(saved.error().to_string());
+    if (run) runs_.emplace(problem.directory, std::move(run).value());
+  }
+  if (runs_.contains(problem.directory)) add_steps(problem, runs_.at(problem.directory), directory);
+}
+
+}  // namespace faultline::cli

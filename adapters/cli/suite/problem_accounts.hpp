@@ -1,0 +1,22 @@
+// ProblemAccounts reads the runs of a suite's problems, each once, for their sentences and their steps. One thread.
+#pragma once
+
+#include "adapters/runner/record/conclude.hpp"
+#include "commands.hpp"
+#include "reports/suite/suite_report.hpp"
+
+namespace faultline::cli {
+
+class ProblemAccounts {
+ public:
+  explicit ProblemAccounts(Console& console) : console_(console) {}
+
+  // The problem then points to a history that lives as long as this.
+  void complete(reports::SuiteProblem& problem, const reports::SuiteReport& report);
+
+ private:
+  Console& console_;
+  std::map<std::string, runner::FinishedRun> runs_;  // by directory
+};
+
+}  // namespace faultline::cli

@@ -1,0 +1,70 @@
+// Fact: something that a step has seen happen, by a status, a message at the gate or a receipt. Pure.
+//
+// A script names the fact without which its rule was never put to the test. It does not say how that is observed.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+namespace faultline::suite {
+
+enum class Fact : std::uint8_t {
+  concurrent_writes,
+  write_taken,
+  client_waited,
+  read_arrived,
+  read_at_leader,
+  read_at_deposed_leader,
+  second_vote_requested,
+  vote_requested,
+  late_vote,
+  minority_campaigned,
+  challenged,
+  higher_term_heard,
+  leader_heard,
+  messages_exchanged,
+  late_message,
+  connection_broken,
+  majority_committed,
+  caught_up,
+  snapshot_taken,
+  restarted,
+  disk_failed,
+  change_arrived,
+  transfer_failed,
+  transfer_arrived,
+};
+
+inline std::string_view text_of(Fact fact) {
+  static constexpr auto texts = std::to_array<std::string_view>({
+      "concurrent writes were acknowledged",
+      "a leader took a write",
+      "a client still waited when its leader was deposed",
+      "a read reached the node",
+      "a read reached the leader",
+      "a read reached a deposed leader that still claimed to lead",
+      "the voter was asked for a real vote in the same term",
+      "a voter that was free to vote was asked",
+      "the old vote reached the candidate in its next election",
+      "a minority tried to elect a leader",
+      "a follower asked for a vote while the leader still led",
+      "the leader stepped down at a reply of a higher term",
+      "a request of the leader arrived while it still claimed to lead",
+      "the leader and its follower exchanged messages",
+      "a delayed message reached its receiver",
+      "a message was lost with its connection",
+      "the remaining nodes committed a write",
+      "the follower caught up",
+      "a node took a snapshot",
+      "the node was stopped, and started again",
+      "a write to the disk failed",
+      "the leader got the member change while it led",
+      "the leader stayed in office after a transfer",
+      "the leader got the request for a transfer while it led",
+  });
+  static_assert(texts.size() == static_cast<std::size_t>(Fact::transfer_arrived) + 1);
+  return texts.at(static_cast<std::size_t>(fact));
+}
+
+}  // namespace faultline::suite

@@ -1,0 +1,75 @@
+// The steps in which several clients work at once.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "nemesis/suite/scenario.hpp"
+#include "nemesis/suite/stage.hpp"
+
+namespace faultline::suite {
+namespace {
+
+// Each write has a key of its own, which the audit reads.
+void send_burst(Stage& stage, const std::shared_ptr<composed::Receipt>& receipt, bool reads) {
+  using Request = composed::ClientRequest;
+  constexpr std::size_t at_once = 3, most_waiting = 6;
+  const std::uint64_t last_key = stage.state().keys.back();
+  for (const NodeName& node : stage.setting().nodes) {
+    if (reads && stage.clients().in_flight(node, Request::Kind::read) < most_waiting)
+      stage.clients().send({Request::Kind::read, last_key, node, Request::Effort::if_free});
+    if (!stage.status(node).leads() || stage.clients().in_flight(node, Request::Kind::append) >= most_waiting) continue;
+    for (std::size_t n = 0; n < at_once; ++n) {
+      stage.clients().send({.kind = Request::Kind::append,
+                            .key = stage.state().keys.emplace_back(stage.clients().fresh_key()),
+                            .node = node,
+                            .effort = Request::Effort::if_free,
+                            .receipt = receipt,
+                            .counts = Request::Counts::acknowledgement});
+    }
+  }
+}
+
+}  // namespace
+
+// It ends with writes in flight, for the next step to strike.
+void Scenario::load(double elections, bool reads) {
+  constexpr double between_bursts = 0.15;
+  if (reads) needs_.basics.insert(Basic::reads);
+  add([=](Stage& stage) {
+    stage.tell(reads ? "Several clients write and read." : "Several clients write.");
+    const auto receipt = std::make_shared<composed::Receipt>();
+    for (int burst = 0; burst * between_bursts < elections; ++burst) {
+      stage.sleep(stage.elections(between_bursts));
+      stage.then([=, &stage] { send_burst(stage, receipt, reads); });
+    }
+    stage.sleep(std::chrono::milliseconds(1));
+    stage.then([=, &stage] {
+      if (receipt->acknowledged > 1) stage.see(Fact::concurrent_writes);
+    });
+  });
+}
+
+void Scenario::race_reads(const Node& leader, const Group& readers) {
+  using Request = composed::ClientRequest;
+  constexpr int rounds = 8, writers = 3;
+  needs_.basics.insert(Basic::reads);
+  add([=](Stage& stage) {
+    stage.tell(
+        fmt::format("Several clients write one key at {}, and read it at {}.", *leader, listed(names_of(readers))));
+    const std::uint64_t key = stage.state().keys.emplace_back(stage.clients().fresh_key());
+    const auto reads = std::make_shared<composed::Receipt>();
+    for (int round = 0; round < rounds; ++round) {
+      stage.then([=, &stage] {
+        for (const Node& reader : readers)
+          stage.clients().send({.key = key, .node = *reader, .effort = Request::Effort::if_free, .receipt = reads});
+        for (int n = 0; n < writers; ++n) stage.clients().send({Request::Kind::append, key, *leader});
+      });
+      stage.require([&stage] { return stage.clients().is_done(); }, stage.patience(8), *leader + " committed no write");
+    }
+    stage.then([=, &stage] {
+      if (reads->acknowledged > 0) stage.see(Fact::read_arrived);
+    });
+  });
+}
+
+}  // namespace faultline::suite

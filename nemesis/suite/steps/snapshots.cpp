@@ -1,0 +1,109 @@
+// The steps in which nodes take snapshots.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "nemesis/suite/scenario.hpp"
+#include "nemesis/suite/stage.hpp"
+
+namespace faultline::suite {
+namespace {
+
+constexpr const char* no_snapshot = "no snapshot was seen; add `snapshot` to the status, or an action named snapshot";
+
+// The leader's state before the writes that are to end in a snapshot.
+struct BeforeSnapshot {
+  std::int64_t commit = 0;
+  std::uint64_t files = 0;
+};
+
+std::uint64_t snapshot_files(const Stage& stage, const NodeName& node) {
+  return stage.disk(node).value_or(DiskActivity()).snapshot_files;
+}
+
+// The status says it best. Otherwise the action's success is believed, or a new file that is named like a snapshot,
+// unless every write makes one.
+bool has_dropped_entries(Stage& stage, const NodeName& leader, const BeforeSnapshot& before, std::uint64_t writes,
+                         bool has_action_succeeded) {
+  if (const auto dropped = stage.status(leader).snapshot) return *dropped > before.commit;
+  const std::uint64_t files = snapshot_files(stage, leader) - before.files;
+  return stage.setting().takes_snapshots_often || has_action_succeeded || (files > 0 && files < writes);
+}
+
+// A leader may keep its log behind a snapshot. Unless the status rules that out, the receiver must store a snapshot.
+void expect_install(Stage& stage, const NodeName& leader, const NodeName& absent) {
+  if (stage.status(leader).snapshot || stage.setting().takes_snapshots_often) return;
+  stage.state().last_checks.emplace_back([=, &stage, before = snapshot_files(stage, absent)] {
+    if (snapshot_files(stage, absent) == before)
+      stage.doubt(absent + " was not seen to install a snapshot; add `snapshot` to the status");
+  });
+}
+
+void write_for_snapshot(Stage& stage, const Nodes& nodes, const BeforeSnapshot& before, std::uint64_t written) {
+  constexpr std::uint64_t most_writes = 500;
+  constexpr Duration time_for_a_write = std::chrono::milliseconds(60);
+  const Setting& setting = stage.setting();
+  const NodeName& leader = nodes.front();
+  const std::uint64_t writes = std::max(written, setting.episode.writes * (setting.takes_snapshots_often ? 2 : 1));
+  for (std::uint64_t n = 0; n < writes; ++n)
+    stage.clients().send(
+        {composed::ClientRequest::Kind::put, setting.filler_keys[n % setting.filler_keys.size()], leader});
+  stage.require([&stage] { return stage.clients().is_done(); },
+                stage.patience(4) + time_for_a_write * static_cast<Duration::rep>(writes),
+                leader + " did not commit the writes for a snapshot");
+  const auto requests = std::make_shared<std::vector<Stage::Id>>();
+  for (const NodeName& node : setting.episode.compaction.empty() ? Nodes() : nodes) {
+    stage.then([=, &stage] {
+      stage.await_fault(requests->emplace_back(stage.start_action(stage.setting().episode.compaction, node)));
+    });
+  }
+  const auto is_taken = [=, &stage] {
+    return has_dropped_entries(stage, leader, before, written + writes,
+                               !requests->empty() && stage.nemesis().has_succeeded(requests->front()));
+  };
+  stage.look(leader);
+  stage.await(is_taken, stage.elections(0.5), [=, &stage, total = written + writes](bool has_dropped) {
+    if (has_dropped) return stage.tell(fmt::format("{} commits {} writes, and takes a snapshot.", leader, total));
+    const bool can_see_it = stage.status(leader).snapshot || stage.disk(leader);
+    if (can_see_it && total < most_writes) return write_for_snapshot(stage, nodes, before, total);
+    if (!requests->empty()) return stage.miss(leader + " dropped no entries for the action `snapshot`");
+    stage.note_lack_of_snapshots();
+    stage.rule_out(no_snapshot);
+  });
+}
+
+}  // namespace
+
+void Scenario::compact(const Node& node) {
+  needs_.compaction = true;
+  add([=](Stage& stage) {
+    const std::string& action = stage.setting().episode.compaction;
+    if (action.empty()) return stage.rule_out("there is no action `snapshot`");
+    const Stage::Id request = stage.start_action(action, *node);
+    stage.await_fault(request);
+    stage.then([=, &stage] {
+      if (!stage.nemesis().has_succeeded(request)) return stage.miss(*node + " refused to take a snapshot");
+      stage.see(Fact::snapshot_taken);
+      stage.tell(*node + " takes a snapshot.");
+    });
+  });
+}
+
+// A snapshot must also bring a deletion and a changed value.
+void Scenario::outgrow(const Node& leader, const Node& absent) {
+  using Kind = composed::ClientRequest::Kind;
+  needs_.snapshot = true;
+  needs_.basics.insert(Basic::snapshots);
+  const Node third = other({leader, absent});
+  add([=](Stage& stage) { stage.look(*leader); });
+  add([=](Stage& stage) {
+    if (stage.lacks_snapshots()) return stage.rule_out(no_snapshot);
+    expect_install(stage, *leader, *absent);
+    stage.clients().send({Kind::remove, stage.setting().deleted_key, *leader});
+    stage.clients().send({Kind::put, stage.setting().overwritten_key, *leader});
+    write_for_snapshot(stage, {*leader, *third}, {stage.commit(*leader), snapshot_files(stage, *leader)}, 0);
+  });
+  add([](Stage& stage) { stage.see(Fact::snapshot_taken); });
+}
+
+}  // namespace faultline::suite

@@ -1,0 +1,213 @@
+// The steps that single out one vote.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "election.hpp"
+#include "nemesis/suite/scenario.hpp"
+#include "nemesis/suite/stage.hpp"
+
+namespace faultline::suite {
+namespace {
+
+constexpr const char* no_pre_vote = "no pre-vote came before the new term";
+
+// Follows the elections of two nodes. The first to send in a new term is its candidate. The other has voted if it sends
+// in that term only after it was asked.
+struct Ballot {
+  std::int64_t term = 0;
+  NodeName candidate = {};  // empty after a split vote
+  Instant asked = {};
+
+  bool is_vote(Stage& stage, const Message& message) {
+    if (stage.term(message.from) > term) *this = {stage.term(message.from), message.from, stage.now()};
+    if (message.to != candidate || stage.term(message.from) < term) return false;
+    const bool is_request = stage.filter().sees_replies() && !message.is_reply;
+    if (is_request || message.arrived <= asked) candidate.clear();
+    return !candidate.empty();
+  }
+};
+
+// A status that is only inferred makes no finding of two leaders, so the test must at least not pass.
+void doubt_if_elected(Stage& stage, const NodeName& candidate, std::int64_t term) {
+  if (!stage.leads_term(candidate, term)) return;
+  stage.tell(fmt::format("{} wins term {} with that vote.", candidate, term));
+  stage.doubt(fmt::format("{} won term {} with a vote that must not count, but no harm showed", candidate, term));
+}
+
+}  // namespace
+
+// A request without a higher term is a pre-vote, or too old. Those of both pass together, which keeps the two in step.
+// One that is far ahead teaches the voter its term, and does not get the answer.
+void Scenario::await_rivals(const Node& first, const Node& second, const Node& voter) {
+  add([=](Stage& stage) {
+    stage.connect_only({*first, *voter});
+    stage.connect({*second, *voter});
+    const auto taught = std::make_shared<std::pair<NodeName, std::int64_t>>();
+    const auto earlier = std::make_shared<NodeName>();
+    const auto fate = [=, &stage](const Message& message) {
+      if (*taught == std::pair(message.to, stage.term(message.to))) return Fate::lose;
+      if (message.from == *voter) return is_rival_request(stage, message) ? Fate::lose : Fate::pass;
+      return message.is_reply ? Fate::pass : Fate::wait;
+    };
+    stage.filter().set_rule({fate, true});
+    const auto are_rivals = [=, &stage] {
+      MessageFilter& filter = stage.filter();
+      if (stage.term(*first) != stage.term(*second))
+        *earlier = stage.term(*first) > stage.term(*second) ? *first : *second;
+      if (!filter.has_waiting({*first, *voter}) || !filter.has_waiting({*second, *voter})) return false;
+      for (const NodeName& node : {*first, *second}) {
+        const bool is_far_ahead = stage.term(node) > std::min(stage.term(*first), stage.term(*second)) + 1;
+        if (is_far_ahead) *taught = {node, stage.term(node)};
+        if (is_far_ahead || stage.term(node) <= stage.term(*voter)) filter.pass_waiting({node, *voter});
+      }
+      return stage.term(*first) == stage.term(*second) && stage.term(*first) > stage.term(*voter);
+    };
+    const std::string both = listed({*first, *second});
+    stage.require(are_rivals, stage.patience(16), both + " were not candidates in one term");
+    stage.then([=, &stage] {
+      stage.filter().freeze();
+      if (*earlier == *second) std::swap(*first, *second);
+      stage.tell(fmt::format("{} are candidates in term {}, and their requests to {} are held.", both,
+                             stage.term(*first), *voter));
+    });
+  });
+}
+
+void Scenario::win_vote(const Node& candidate, const Node& voter, int messages_as_leader) {
+  add([=](Stage& stage) {
+    const std::int64_t term = stage.term(*candidate);
+    const auto sent = std::make_shared<int>(0);
+    const auto has_won = [=, &stage] { return stage.status(*candidate).leads() && stage.term(*candidate) == term; };
+    const auto fate = [=](const Message& message) {
+      if (message.from != *candidate || !has_won()) return Fate::pass;
+      return ++*sent <= messages_as_leader ? Fate::pass : Fate::wait;
+    };
+    stage.connect({*candidate, *voter});
+    stage.filter().set_rule({fate, true});
+    stage.require([=] { return has_won() && *sent >= messages_as_leader; }, stage.elections(1),
+                  fmt::format("{} did not win term {}", *candidate, term));
+    stage.then([=, &stage] {
+      stage.filter().freeze();
+      stage.tell(fmt::format("{} wins term {} with {}{}.", *candidate, term, *voter,
+                             messages_as_leader > 0 ? ", which hears from it once more" : ""));
+      if (messages_as_leader > 0) stage.let_react(*voter);
+    });
+  });
+}
+
+Node Scenario::keep_vote(const Node& a, const Node& b, bool is_pre_vote) {
+  Node candidate;
+  add([=](Stage& stage) {
+    const auto ballot = std::make_shared<Ballot>(Ballot{.term = stage.last_led_term()});
+    const auto fate = [=, &stage](const Message& message) {
+      if (!(*candidate).empty()) return Fate::wait;
+      if (stage.status(message.from).leads())
+        return Fate::lose;  // It has won unnoticed, so another election is needed.
+      if (!ballot->is_vote(stage, message) && !(is_pre_vote && message.answers)) return Fate::pass;
+      *candidate = message.to;
+      return Fate::keep;
+    };
+    stage.connect_only({*a, *b});
+    stage.filter().set_rule({fate, true});
+    stage.require([=] { return !(*candidate).empty(); }, stage.patience(8),
+                  fmt::format("neither {} nor {} voted for the other", *a, *b));
+    stage.then([=, &stage] {
+      if (is_pre_vote && stage.term(*candidate) > stage.last_led_term()) return stage.rule_out(no_pre_vote);
+      stage.filter().freeze();
+      stage.tell(fmt::format("{} asks for a vote in term {}, and the answer of {} is delayed.", *candidate,
+                             stage.term(*candidate), stage.filter().kept().back().from));
+    });
+  });
+  return candidate;
+}
+
+void Scenario::keep_pre_vote(const Node& candidate, const Node& voter) {
+  add([=](Stage& stage) {
+    const auto has_asked = std::make_shared<bool>();
+    const auto has_new_term = [=, &stage] { return stage.term(*candidate) > stage.last_led_term(); };
+    const auto fate = [=](const Message& message) {
+      if (message.from == *voter) return *has_asked && message.answers ? Fate::keep : Fate::wait;
+      *has_asked = true;
+      return has_new_term() ? Fate::wait : Fate::pass;
+    };
+    stage.connect({*candidate, *voter});
+    stage.filter().set_rule({fate, true});
+    stage.require([=, &stage] { return has_new_term() || !stage.filter().kept().empty(); }, stage.patience(3),
+                  fmt::format("{} got no answer from {}", *candidate, *voter));
+    stage.then([=, &stage] {
+      if (has_new_term()) return stage.rule_out(no_pre_vote);
+      stage.filter().freeze();
+      stage.tell(fmt::format("{} asks {} for a pre-vote, and the answer is delayed.", *candidate, *voter));
+    });
+  });
+}
+
+void Scenario::approach_won_term(const Node& node) {
+  add([=](Stage& stage) {
+    const std::int64_t goal = stage.last_led_term() - 1;
+    // Some nodes show no term until their first timeout.
+    if (stage.term(*node) == 0) return;
+    stage.require([=, &stage] { return stage.poll(*node).term >= goal; }, stage.patience(6),
+                  fmt::format("{} did not reach term {}", *node, goal));
+    stage.sleep(stage.elections(0.2));  // A timer that counts ticks stands still in a pause.
+  });
+}
+
+// A node that has heard nothing can be in that term only as a real candidate.
+void Scenario::request_second_vote(const Node& candidate, const Node& voter, bool has_pre_vote) {
+  struct Seen {
+    bool early_request = false, request = false, answer = false;
+    std::uint64_t connection = 0;  // of the last request
+  };
+  add([=](Stage& stage) {
+    const std::int64_t term = stage.last_led_term();
+    const auto seen = std::make_shared<Seen>();
+    const auto fate = [=, &stage](const Message& message) {
+      if (message.from == *candidate) {
+        seen->early_request = seen->early_request || stage.term(*candidate) < term;
+        seen->request = seen->request || stage.term(*candidate) == term;
+        seen->connection = message.connection;
+        return Fate::pass;
+      }
+      const bool is_reply =
+          !stage.filter().sees_replies() || (message.is_reply && message.connection == seen->connection);
+      seen->answer = seen->answer || (seen->request && is_reply);
+      return seen->request ? Fate::pass : Fate::wait;
+    };
+    stage.connect_only({*candidate, *voter});
+    stage.filter().set_rule({fate, true});
+    const auto has_term_ended = [=, &stage] { return std::max(stage.term(*candidate), stage.term(*voter)) > term; };
+    stage.await([=] { return seen->request || has_term_ended(); }, stage.elections(has_pre_vote ? 1 : 2.5),
+                [=, &stage](bool is_over) {
+                  if (!is_over && seen->early_request && !has_pre_vote)
+                    return stage.rule_out("a pre-vote comes first, which the voter refuses");
+                  if (!seen->request)
+                    return stage.miss(fmt::format("{} did not ask for a vote in term {}", *candidate, term));
+                  stage.filter().pass_waiting({*voter, *candidate});
+                  stage.tell(fmt::format("{} asks {} for its vote in term {}.", *candidate, *voter, term));
+                });
+    stage.await([seen] { return seen->answer; }, stage.elections(0.25));
+    stage.look(*candidate);
+    stage.then([=, &stage] {
+      // Some voters refuse in silence. But a connection may be one that has ended with the voter's last process.
+      const bool has_arrived = seen->answer || seen->connection == 0;
+      if (has_arrived && !has_term_ended()) stage.see(Fact::second_vote_requested);
+    });
+    stage.let_react(*candidate, stage.elections(0.1));
+    stage.then([=, &stage] { doubt_if_elected(stage, *candidate, term); });
+  });
+}
+
+void Scenario::deliver_vote(const Node& candidate) {
+  const auto term = std::make_shared<std::int64_t>();
+  add([=](Stage& stage) { *term = stage.term(*candidate); });
+  decisive(Fact::late_vote);
+  deliver();
+  add([=](Stage& stage) {
+    if (stage.term(*candidate) == *term) stage.see(Fact::late_vote);
+    doubt_if_elected(stage, *candidate, *term);
+  });
+}
+
+}  // namespace faultline::suite
