@@ -40,6 +40,8 @@ struct PlayerOptions {
   Duration first_election_limit{};                          // if it is longer than failover_limit
   bool takes_snapshots_often = false;                       // the nodes were set up to drop an entry within 64 writes
   bool compares_digests = false, compares_members = false;  // when the replicas are compared
+  bool changes_members_directly = false;  // by a request of Faultline's own, and not by a tool that has to start
+  Duration calm_before_change{};          // Members must have been connected for so long.
 };
 
 class Player {

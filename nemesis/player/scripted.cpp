@@ -93,7 +93,9 @@ suite::Setting Player::test_setting() const {
           .do_followers_write = watch_.does_every_node_serve(service::Need::writes),
           .sees_digests = options_.compares_digests,
           .sees_members = options_.compares_members,
-          .takes_snapshots_often = options_.takes_snapshots_often};
+          .takes_snapshots_often = options_.takes_snapshots_often,
+          .changes_members_directly = options_.changes_members_directly,
+          .calm_before_change = options_.calm_before_change};
 }
 
 void Player::use_stage(const std::function<void()>& add_steps) {

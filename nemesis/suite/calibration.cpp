@@ -29,6 +29,20 @@ std::size_t median_of(std::vector<std::size_t> sizes) {
 
 constexpr const char* bypass_remedy = "; do the nodes use their peer addresses?";
 
+// etcd packs an append so tightly that it is hardly larger than a heartbeat.
+void measure_append(Stage& stage, const std::shared_ptr<Traffic>& traffic) {
+  constexpr std::size_t least = 5, variation = 2;
+  stage.send_writes(stage.setting().nodes.front(), 1, composed::ClientRequest::Effort::until_ok);
+  stage.await([&stage] { return stage.clients().is_done(); }, stage.patience(1),
+              [=, &stage, before = traffic->requests.size()](bool) {
+                Calibration& known = stage.calibration();
+                const auto largest = std::max_element(traffic->requests.begin() + static_cast<std::ptrdiff_t>(before),
+                                                      traffic->requests.end());
+                if (largest == traffic->requests.end() || *largest < known.request_size + least) return;
+                known.least_payload = std::clamp(*largest - known.request_size - variation, least, known.least_payload);
+              });
+}
+
 void note_bypass(Stage& stage, const NodeName& leader, const NodeName& follower) {
   const std::int64_t before = stage.commit(leader);
   stage.send_writes(leader, 1, composed::ClientRequest::Effort::until_ok);
@@ -63,6 +77,7 @@ void measure_heartbeats(Stage& stage) {
     Calibration& known = stage.calibration();
     known.request_size = median_of(traffic->requests);
     known.reply_size = median_of(traffic->replies);
+    measure_append(stage, traffic);
     known.bypass.clear();
     if (traffic->requests.empty())
       known.bypass = std::string("no message of the leader passed the gate") + bypass_remedy;

@@ -8,7 +8,7 @@ namespace faultline::suite {
 // Holds the leader's messages, and reports the time until a new term begins. A split vote does not add to that.
 void measure_election(Stage& stage, const std::function<void(Duration)>& report);
 
-// Notes the sizes of heartbeats and of their replies. It disturbs nothing.
+// Notes the sizes of heartbeats, of their replies and of an append. It disturbs nothing.
 void measure_heartbeats(Stage& stage);
 
 // Breaks a follower's connections, and has connections spared if they do not come back within an election. It also

@@ -84,6 +84,7 @@ void Scenario::play(Stage& stage) const {
     if (needs.commit_index && !stage.sees_positions()) return stage.rule_out("the status has no commit index");
     if (needs.working_transfer && !known.transfer_delay && !is_control) stage.miss(known.transfer_failure);
   });
+  if (needs_.groups.contains("membership")) stage.sleep(stage.setting().calm_before_change);
   for (const Step& step : steps_) stage.then([step, &stage] { step(stage); });
   stage.then([&stage, is_control = is_control_] { stage.conclude_by_facts(is_control); });
 }

@@ -73,7 +73,7 @@ class Scenario {
   void lose_held();
   // Waits for a held message between the two, and loses it with its connection.
   void break_connections(const Node& a, const Node& b);
-  // The leader's heartbeats pass, which keeps it in office, and its entries are held.
+  // The leader's entries are held. If a member change needs a tool, heartbeats pass and keep it in office meanwhile.
   void withhold_entries(const Node& leader);
   // After these two, the group's messages are held.
   void talk_for(int messages, const Group& group);
@@ -149,6 +149,8 @@ class Scenario {
   void offer_and_wait(const Node& leader, int count = 1);
   // Sees whether the clients of the last offer have outlasted their leader's term.
   void check_clients_wait(const Node& deposed);
+  // The test does not pass if the last offer has been acknowledged, even if no harm follows.
+  void expect_no_acknowledgement();
   // What a deposed leader tells its waiting clients is another rule's matter. carry_on() implies this.
   void hang_up();
   // As offer(), for a node that may no longer lead.

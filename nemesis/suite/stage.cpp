@@ -227,8 +227,8 @@ std::shared_ptr<composed::Receipt> Stage::send_writes(const NodeName& node, int 
 }
 
 bool Stage::has_payload(const Message& message, bool is_of_leader) const {
-  constexpr std::size_t least_payload = 14;  // The numbers in a heartbeat grow by a few digits.
-  return message.size >= (is_of_leader ? calibration_.request_size : calibration_.reply_size) + least_payload;
+  return message.size >=
+         (is_of_leader ? calibration_.request_size : calibration_.reply_size) + calibration_.least_payload;
 }
 
 NodeName Stage::leader_of(const Nodes& group) const {

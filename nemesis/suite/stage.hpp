@@ -38,7 +38,9 @@ struct Setting {
   std::uint64_t deleted_key = 0, overwritten_key = 0;  // both have a value
   bool is_spare_free = false, sees_positions = false, do_followers_write = false;
   bool sees_digests = false, sees_members = false;
-  bool takes_snapshots_often = false;  // see PlayerOptions
+  bool takes_snapshots_often = false;  // see PlayerOptions for these three
+  bool changes_members_directly = false;
+  Duration calm_before_change{};
 };
 
 // What the steps of one test tell each other, and the audits after them.
@@ -57,7 +59,7 @@ struct TestState {
   Id transfer = 0;                                     // the last request for one
   std::int64_t transfer_term = 0;
   std::optional<Duration> change_delay;  // from the request for a member change to its entry
-  bool has_failing_disk = false, has_reset_sender = false;
+  bool has_failing_disk = false, has_reset_sender = false, withholds_entries = false;
   std::vector<std::function<void()>> last_checks;  // They run after the last step, and may raise a doubt.
   std::map<Fact, bool> facts;             // of the decisive steps that have begun, and whether each was seen since
   std::map<Fact, std::string> obstacles;  // why a fact was not seen, if a step knows
@@ -68,6 +70,7 @@ struct TestState {
 // What calibration.hpp has measured on this cluster.
 struct Calibration {
   std::size_t request_size = 0, reply_size = 0;  // of the usual messages of an idle cluster
+  std::size_t least_payload = 14;                // The numbers in a heartbeat grow by a few digits.
   bool knows_reconnection = false;
   std::string bypass;                      // Not empty: how it shows that the nodes talk past the gate.
   std::optional<Duration> transfer_delay;  // from the request to the new term

@@ -110,11 +110,8 @@ void write_variant_rows(HtmlWriter& html, const SuiteTest& test, bool only_gaps)
 void write_problem(HtmlWriter& html, const SuiteReport& report, const SuiteProblem& problem) {
   const SuiteTest* test = report.test_of(problem);
   html.open("article", {{"id", problem.id}, {"class", &problem == &report.problems.front() ? "shown" : ""}});
-  html.value_element("h2", {}, spoken(problem.sentence));
-  if (test != nullptr)
-    html.element(
-        "p", {},
-        fmt::format("It breaks this rule: {} ({}). {} {}", test->title, test->source, test->story, test->advice));
+  html.element("h2", {}, fmt::format("✗ {}", report.title_of(problem)));
+  if (test != nullptr) html.element("p", {}, fmt::format("{} {}. {}", test->story, test->source, test->advice));
   write_test_failure(html, problem);
   if (test != nullptr) {
     write_variant_rows(html.open("table"), *test, false);

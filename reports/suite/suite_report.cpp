@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 #include "history/base/phrases.hpp"
 #include "words.hpp"
@@ -55,7 +56,13 @@ SuiteState SuiteTest::state() const {
 std::string SuiteTest::note() const {
   if (state() <= SuiteState::known)
     return fmt::format("{}:{}{}", name, leading_variant().name, state() == SuiteState::known ? ", known" : "");
-  if (state() == SuiteState::blocked) return "blocked " + leading_variant().detail;
+  if (state() == SuiteState::blocked) {
+    std::set<std::string> blockers;
+    for (const SuiteVariant& variant : variants) {
+      if (variant.state == leading_variant().state) blockers.insert(variant.blocked_by);
+    }
+    return "blocked by " + join({blockers.begin(), blockers.end()}, " and ");
+  }
   if (state() != SuiteState::passed) return std::string(words_of(state()).text);
   const std::size_t passed = variants_in_state(*this, SuiteState::passed);
   const std::string all = counted(variants.size(), "variant");

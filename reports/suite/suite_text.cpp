@@ -21,7 +21,8 @@ std::vector<std::string> problem_lines(const SuiteReport& report, const SuitePro
   if (const auto blocked = report.tests_blocked_by(problem); !blocked.empty())
     lines.push_back(fmt::format("It blocks {}.", counted(blocked.size(), "test")));
   lines.push_back(harmless(problem.command));
-  lines.push_back(harmless(fmt::format("run: {}/{}", report.directory, problem.directory)));
+  lines.push_back(
+      harmless(fmt::format("finding {}, run: {}/{}", problem.finding, report.directory, problem.directory)));
   return lines;
 }
 
@@ -35,7 +36,11 @@ std::string indented(const std::vector<std::string>& lines) {
 std::vector<std::string> unplayed_lines(const SuiteTest& test) {
   std::map<std::pair<SuiteState, std::string>, std::vector<std::string>> by_reason;
   for (const SuiteVariant& variant : test.variants) {
-    if (!variant.detail.empty()) by_reason[{variant.state, variant.detail}].push_back(variant.name);
+    std::string detail = variant.detail;
+    if (variant.state == SuiteState::not_run) detail = "the suite or this test ended first";
+    if (variant.state == SuiteState::passed && variant.is_minor && test.state() > SuiteState::passed)
+      detail = "only about a corner of the rule";
+    if (!detail.empty()) by_reason[{variant.state, detail}].push_back(variant.name);
   }
   std::vector<std::string> lines;
   lines.reserve(by_reason.size());
@@ -57,14 +62,17 @@ std::string painted_glyph(SuiteState state, const TerminalStyle& style) {
 
 // An empty topic stands for all.
 std::string inapplicable_lines(const SuiteReport& report, std::string_view topic) {
-  std::map<std::string, std::size_t> by_lack;
+  std::map<std::string, std::vector<std::string_view>> by_lack;
   for (const SuiteTest& test : report.tests) {
     if (test.state() == SuiteState::inapplicable && (topic.empty() || test.topic == topic))
-      ++by_lack[test.leading_variant().detail];
+      by_lack[test.leading_variant().detail].push_back(test.name);
   }
   std::string text;
-  for (const auto& [lack, tests] : by_lack)
-    text += fmt::format("  – {} not apply: {}\n", counted(tests, "test does", "tests do"), spoken(lack));
+  for (const auto& [lack, tests] : by_lack) {
+    const std::string subject =
+        tests.size() == 1 ? fmt::format("{} does", tests.front()) : fmt::format("{} tests do", tests.size());
+    text += fmt::format("  – {} not apply: {}\n", subject, spoken(lack));
+  }
   return text;
 }
 
@@ -102,7 +110,8 @@ std::string test_lines(const SuiteReport& report, const TerminalStyle& style) {
     }
     if (test.state() == SuiteState::inapplicable) continue;
     text += "  " + title_line(test.state(), test.title, test.note(), report, style);
-    if (report.problem_of(test) == nullptr && test.state() != SuiteState::blocked)
+    if (report.problem_of(test) == nullptr && test.state() != SuiteState::blocked &&
+        test.state() != SuiteState::not_run)
       text += indented(unplayed_lines(test));
   }
   return text + inapplicable_lines(report, topic);

@@ -50,7 +50,7 @@ bool relies_on(const suite::Test& test, const SuiteCase& premise) {
 Problems::Problems(const SuiteCases& cases) {
   for (const suite::Test* test : suite::tests_in_order()) {
     for (const SuiteCase& one : cases) {
-      if (one.test != test->name || !one.lack.empty()) continue;
+      if (one.test != test->name || (!one.lack.empty() && one.blame == Blame::cleared)) continue;
       if (const FoundProblem* premise = failed_premise(*test, one)) {
         block(one, *premise);
         with_failed_premise_.insert(&one);

@@ -293,6 +293,7 @@ void SuitePlanner::learn_incident(const SuiteBatch& batch, const SuiteRun& run) 
     if (one.repeats == 1 && position == 0) one.has_recurred_at_once = true;
   }
   one.incidents.push_back(incident);
+  if (incident.circumstance == fitting) one.lack.clear();  // Another run may have found that it does not apply.
   one.restart.clear();
   one.wanted_passes = 1;
   const bool has_passed_audit = incident.circumstance >= restart;

@@ -19,7 +19,7 @@ std::filesystem::path last_result_file(const Settings& settings, const std::stri
   for (const fs::directory_entry& entry : fs::directory_iterator(all, ignored)) {
     if (fs::exists(entry.path() / "suite.json", ignored)) newest = std::max(newest, entry.path() / "suite.json");
   }
-  return newest.empty() ? all / "*" / "suite.json" : newest;
+  return newest.empty() ? all / "suite.json" : newest;
 }
 
 // Variants as "figure-8:backlog-12".
@@ -53,14 +53,12 @@ Result<campaign::SuiteCases> cases_to_play_again(campaign::SuiteCases cases, con
   const auto text = read_file(file);
   const auto result = text ? parse_json(text.value()) : text.error();
   if (!result || result.value().get("system") != Value(system) || !result.value().get("tests").is_list())
-    return Error::bad_input("--failed: " + file.string() + " is not the result of a suite of " + system,
+    return Error::bad_input("--failed: " + file.parent_path().string() + " has no result of a suite of " + system,
                             "run the suite once without --failed, or name its directory with --out");
   const OpenVariants open = open_variants_in(result.value());
   const auto name_of = [](const campaign::SuiteCase& one) { return one.test + ":" + one.variant; };
-  std::erase_if(cases, [&](const campaign::SuiteCase& one) { return !open.all.contains(name_of(one)); });
-  if (cases.empty())
-    return Error::bad_input("--failed: no test failed or was blocked in " + file.string(),
-                            "remove --failed to play all tests");
+  const auto is_done = [&](const campaign::SuiteCase& one) { return !open.all.contains(name_of(one)); };
+  if (!std::ranges::all_of(cases, is_done)) std::erase_if(cases, is_done);
   // One play could pass by luck.
   for (campaign::SuiteCase& one : cases) one.runs_alone = open.harmed.contains(name_of(one));
   return cases;

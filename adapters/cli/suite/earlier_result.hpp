@@ -6,7 +6,8 @@
 
 namespace faultline::cli {
 
-// The result is that in --out, or else the newest of this system. Bad input: there is none, or it leaves nothing to play.
+// The result is that in --out, or else the newest of this system. If it leaves nothing open, all cases are played.
+// Bad input: there is no result.
 Result<campaign::SuiteCases> cases_to_play_again(campaign::SuiteCases cases, const Settings& settings,
                                                  const std::string& system);
 

@@ -141,6 +141,10 @@ PlayedEpisodes play_episodes(const RunConfig& config, Generator workload, Played
   const bool is_built_in = !description && !config.system.maelstrom;
   options.compares_digests = is_built_in || (status && !status->digest.empty());
   options.compares_members = is_built_in || (status && !status->members.empty());
+  options.changes_members_directly = is_built_in;
+  // Until then it answers "unhealthy cluster".
+  if (is_built_in && config.system.row->facts.name == "etcd")
+    options.calm_before_change = std::chrono::milliseconds(5500);
   // Each further client would be a program that has to start.
   if (description && !description->client.run.empty()) options.clients_per_node = kept_clients_per_node;
   // The clients of mvcc follow the faults.

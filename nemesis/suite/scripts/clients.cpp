@@ -42,12 +42,15 @@ void surviving_write(Scenario& t) {
 
 void retried_write(Scenario& t) {
   const auto [leader, follower, third] = t.cluster();
-  t.hold_after(1, {follower, leader, [&t, writer = follower] { t.forward(writer); }});
+  const bool loses_answer = t.decisive(Fact::connection_broken);
+  if (loses_answer) {
+    t.hold_after(1, {follower, leader, [&t, writer = follower] { t.forward(writer); }});
+  } else {
+    t.write(leader);
+  }
   t.wait(0.15);
   t.overwrite(leader);
   t.await_catch_up(third, leader);
-  const bool loses_answer = t.decisive(Fact::connection_broken);
-  if (!loses_answer) t.talk_all();
   t.age(third);  // It must still know the write when the second copy comes.
   if (loses_answer) t.break_connections(leader, follower);
   if (t.has("new-leader")) t.carry_on({follower, third});

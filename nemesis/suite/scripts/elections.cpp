@@ -164,6 +164,7 @@ void write_in_minority(Scenario& t, const Group& few, const Group& others) {
   if (!is_connected) return;
   t.decisive(Fact::messages_exchanged);
   t.let_replicate(few.front(), few.back());
+  t.expect_no_acknowledgement();
 }
 
 // The leader, which is the first of the others, commits a write while the minority campaigns.
@@ -258,7 +259,8 @@ Topic election_tests() {
        .source = "Raft paper, section 5.4.1",
        .advice = "Look at how a voter compares logs: the last term decides before the length.",
        .variants = {"plain", "compact", "compact+restart"},
-       .script = older_log},
+       .script = older_log,
+       .is_fundamental = true},
       {.name = "lone-candidate",
        .title = "A higher term in a reply deposes the leader",
        .story = "A follower begins a term that no other node hears of, while the leader keeps its majority.",
@@ -273,7 +275,8 @@ Topic election_tests() {
        .source = "Raft paper, section 5.1",
        .advice = "Look at where a follower checks the term of a request, and at whether its own term is durable.",
        .variants = {"plain", "power", "pause+restart"},
-       .script = old_leader},
+       .script = old_leader,
+       .is_fundamental = true},
       {.name = "minority",
        .title = "Only a majority decides",
        .story = "Two of five nodes, two of four, or one of three are cut off. Both sides are sent writes.",

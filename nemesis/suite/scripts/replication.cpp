@@ -47,8 +47,10 @@ void old_acknowledgement(Scenario& t) {
     t.offer(leader, 10);
     t.let_replicate(leader, witness);
   } else {
-    t.silence();
+    t.hold({witness}, {leader});  // It gets the same entries, but its answers never arrive.
     t.offer(leader, 10);
+    t.wait(0.4);
+    t.lose_held();
   }
   const Node successor = t.carry_on({a, b, c});
   if (!t.has("late")) t.await_answers(leader);  // Retries would fill those indexes again.

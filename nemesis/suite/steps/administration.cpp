@@ -17,14 +17,16 @@ void await_first_change(Stage& stage, const NodeName& leader, Stage::Id request)
     if (message.from == leader && stage.has_payload(message)) *has_sent_entry = true;
   });
   const auto is_answered = [=, &stage] { return stage.nemesis().is_settled(request); };
-  const auto is_taken = [=, &stage, before = stage.status(leader).members] {
+  const auto is_taken = [=, &stage, before = stage.status(leader).members, since = stage.now()] {
     const Value report = stage.nemesis().report(request);
     const bool is_confirmed =
         is_answered() && !report.get("requested").is_null() && report.get("unconfirmed").is_null();
-    return *has_sent_entry || is_confirmed || stage.poll(leader).members != before;
+    const bool is_pending = stage.setting().changes_members_directly && !is_answered() &&
+                            stage.now() - since > stage.elections(0.25) && stage.status(leader).leads();
+    return *has_sent_entry || is_confirmed || is_pending || stage.poll(leader).members != before;
   };
   stage.await([=] { return is_taken() || is_answered(); }, Duration::max(),
-              [=, &stage, began = stage.now()](bool) {
+              [=, &stage, began = stage.now(), commit = stage.commit(leader)](bool) {
                 stage.filter().set_observer({});
                 // An idle leader writes nothing else, so there the failed write is the receipt.
                 if (stage.state().has_failing_disk) return;
@@ -33,7 +35,10 @@ void await_first_change(Stage& stage, const NodeName& leader, Stage::Id request)
                   return stage.miss(fmt::format("{} did not take the change of members: {}", leader,
                                                 answer.is_string() ? answer.as_text() : "it was not asked"));
                 }
-                stage.state().change_delay = stage.now() - began;
+                if (stage.state().withholds_entries && stage.commit(leader) > commit)
+                  return stage.miss("the change could not be told from a heartbeat, and was committed");
+                stage.state().change_delay =
+                    stage.setting().changes_members_directly ? stage.elections(0.05) : stage.now() - began;
                 stage.see(Fact::change_arrived);
               });
 }
@@ -168,6 +173,7 @@ Node Scenario::add_member(bool votes) {
       stage.state().has_voter = votes;
       stage.state().has_learner = !votes;
       stage.tell(fmt::format("{} joins {} a vote.", *member, votes ? "with" : "without"));
+      if (votes) stage.sleep(stage.setting().calm_before_change);
     });
   });
   return member;

@@ -54,7 +54,8 @@ void pass_one_append(Stage& stage, const Link& link, const std::shared_ptr<compo
 // A server may drop a request whose sender has given up, so where requests are answered, the answer is the receipt.
 void await_receipt(Stage& stage, const std::vector<Message>& delivered) {
   const auto needs_answer = [&stage](const Message& message) {
-    return stage.filter().sees_replies() && !message.is_reply && !stage.state().absences.contains(message.to);
+    const bool can_answer = !stage.state().has_reset_sender && !stage.state().absences.contains(message.to);
+    return stage.filter().sees_replies() && !message.is_reply && can_answer;
   };
   const auto has_arrived = std::make_shared<bool>(!std::ranges::all_of(delivered, needs_answer));
   stage.filter().set_observer([=, since = stage.now()](const Message& answer, Fate) {

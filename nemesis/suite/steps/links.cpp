@@ -118,8 +118,10 @@ void Scenario::break_connections(const Node& a, const Node& b) {
 void Scenario::withhold_entries(const Node& leader) {
   add([=](Stage& stage) {
     stage.filter().set_rule({[=, &stage](const Message& message) {
-      return message.from == *leader && stage.has_payload(message) ? Fate::wait : Fate::pass;
+      const bool may_have_entries = stage.has_payload(message) || stage.setting().changes_members_directly;
+      return message.from == *leader && may_have_entries ? Fate::wait : Fate::pass;
     }});
+    stage.state().withholds_entries = true;
     stage.tell(fmt::format("No new entry of {} reaches another node.", *leader));
   });
 }

@@ -119,6 +119,13 @@ void Scenario::check_clients_wait(const Node& deposed) {
   });
 }
 
+void Scenario::expect_no_acknowledgement() {
+  add([](Stage& stage) {
+    if (stage.state().waiting_clients->acknowledged > 0)
+      stage.doubt("a write was acknowledged without a majority, but no harm showed");
+  });
+}
+
 void Scenario::hang_up() {
   add([](Stage& stage) { stage.clients().hang_up(); });
 }

@@ -9,7 +9,7 @@
 namespace faultline::suite {
 namespace {
 
-constexpr const char* no_snapshot = "no snapshot was seen; add `snapshot` to the status, or an action named snapshot";
+constexpr const char* no_snapshot = "no snapshot was seen; lower its threshold, and add `snapshot` to the status";
 
 // The leader's state before the writes that are to end in a snapshot.
 struct BeforeSnapshot {

@@ -173,7 +173,9 @@ void Scenario::request_second_vote(const Node& candidate, const Node& voter, boo
       const bool is_reply =
           !stage.filter().sees_replies() || (message.is_reply && message.connection == seen->connection);
       seen->answer = seen->answer || (seen->request && is_reply);
-      return seen->request ? Fate::pass : Fate::wait;
+      // A voter that has forgotten the term cannot teach it, and may grant a pre-vote for it.
+      const bool knows_term = stage.term(*voter) >= term || stage.term(*voter) == 0;
+      return seen->request || !knows_term ? Fate::pass : Fate::wait;
     };
     stage.connect_only({*candidate, *voter});
     stage.filter().set_rule({fate, true});

@@ -33,7 +33,7 @@ class Suite(AsAUser):
             self.write(f'suites/raft/{time_of_run}/suite.json', json.dumps({'schema': 1, 'system': 'raft', 'tests': results}))
         listed = json.loads(self.sh('faultline suite --target raft --failed --list --json'))['tests']
         self.assertEqual({test['name']: test['variants'] for test in listed}, {'old-leader': ['plain'], 'lease': ['plain']})
-        self.expect('faultline suite --failed --out suites/raft/20260101T000000Z', 64, 'no test failed')
+        self.expect('faultline suite --failed --out suites/raft/20260101T000000Z --list --target raft', 0, 'figure-8')
 
     def test_slow_a_failure_is_explained_at_once_and_outlasts_an_interrupt(self) -> None:
         suite = self.start('faultline suite --target raft --reads local --out out', stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)

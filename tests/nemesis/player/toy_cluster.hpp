@@ -28,7 +28,8 @@ class ToyCluster {
 
   History play(const std::vector<ComposedEpisode>& episodes) {
     service::ServiceWatch watch({.nodes = {"n1", "n2", "n3"}, .before = {serving, serving}});
-    Player player({.episodes = episodes},
+    // No held heartbeat causes an election here, so the suite would measure in vain.
+    Player player({.episodes = episodes, .election_time = shows_heartbeats ? election : Duration()},
                   {.nodes = {"n1", "n2", "n3"},
                    .spares = {"n4"},
                    .workload = find_workload("kv-append").value(),

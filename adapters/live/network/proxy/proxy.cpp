@@ -574,7 +574,7 @@ asio::awaitable<void> Proxy::Core::pump(ConnectionPointer connection, bool forth
     connection->is_broken = true;
     for (;;) {
       const auto discarded = co_await from.async_read_some(asio::buffer(*chunk), token);
-      if (std::get<error_code>(discarded)) co_return;
+      if (std::get<error_code>(discarded)) co_return connection->gated->ended(forth);
     }
   }
   // The news that the receiver is gone travels the other way.
