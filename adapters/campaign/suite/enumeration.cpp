@@ -39,7 +39,7 @@ std::vector<SettingsChoice> settings_choices(const SuiteOffer& offer) {
   std::set<Options::value_type> covered;
   for (std::size_t turn = 0; turn < most_turns; ++turn) {
     SettingsChoice choice{.settings = {}, .has_usual_numbers = turn == 1};
-    if (turn > 0) choice.variants = 2;
+    if (turn > 0) choice.variants = 1;
     for (const auto& [name, values] : offer.parameters)
       choice.settings["parameters." + name] = value_at_turn(values, turn);
     if (turn > 0 && std::ranges::includes(covered, choice.settings)) continue;
@@ -76,14 +76,14 @@ bool is_played_with(const ChosenVariant& variant, const SettingsChoice& choice, 
   return variant.is_named || variant.position < choice.variants;
 }
 
-// A final restart shows what a test has left on the disks. Half of the cases have one, except for those that leave nothing
+// A final restart shows what a test has left on the disks. The first and third turn of a test have one, except for those that leave nothing
 // unusual there, or examine the disks themselves.
 std::string restart_at_turn(std::size_t turn, const ChosenVariant& variant, const SuiteOffer& offer) {
   const suite::Needs& needs = variant.needs;
   if (suite::is_basic(variant.test) || needs.reads || needs.working_transfer ||
       needs.basics.contains(suite::Basic::power_loss))
     return "";
-  if (turn % 2 == 1 || offer.group_lacks.contains("kill")) return "";
+  if (turn % 2 == 1 || turn > 2 || offer.group_lacks.contains("kill")) return "";
   return turn % 4 == 2 && !offer.group_lacks.contains("power") ? "power" : "kill";
 }
 

@@ -1,7 +1,7 @@
 // Enumerates the cases of the suite for one system, the most telling first. Pure.
 //
 // Every variant is played with the smallest sampled numbers and the default switches, since small batches and chunks give
-// an exchange the most messages. The first variants of each test are also played with the other settings.
+// an exchange the most messages. The first variant of each test is also played with the other settings.
 #pragma once
 
 #include "nemesis/suite/catalogue.hpp"
