@@ -76,8 +76,8 @@ bool is_played_with(const ChosenVariant& variant, const SettingsChoice& choice, 
   return variant.is_named || variant.position < choice.variants;
 }
 
-// A final restart shows what a test has left on the disks. The first and third turn of a test have one, except for those that leave nothing
-// unusual there, or examine the disks themselves.
+// A final restart shows what a test has left on the disks. A test's first and third turn have one, unless it leaves
+// nothing unusual there, or examines the disks itself.
 std::string restart_at_turn(std::size_t turn, const ChosenVariant& variant, const SuiteOffer& offer) {
   const suite::Needs& needs = variant.needs;
   if (suite::is_basic(variant.test) || needs.reads || needs.working_transfer ||
@@ -137,26 +137,29 @@ Result<std::vector<ChosenVariant>> choose_variants(const std::vector<std::string
 SuiteCases enumerate_cases(const std::vector<ChosenVariant>& variants, const SuiteOffer& offer) {
   constexpr std::size_t runs_of_named_variant = 5;
   const std::vector<SettingsChoice> choices = settings_choices(offer);
-  std::multimap<std::size_t, SuiteCase> by_rank;
+  std::multimap<std::pair<std::size_t, bool>, SuiteCase> by_rank;
   for (std::size_t turn = 0; turn < choices.size(); ++turn) {
     for (const ChosenVariant& variant : variants) {
       const suite::Needs& needs = variant.needs;
       const std::string lack = lack_for(variant, offer);
       if (turn > 0 && (!lack.empty() || !is_played_with(variant, choices[turn], offer))) continue;
       const std::size_t rank = variant.position + turn;
-      by_rank.emplace(rank, SuiteCase{.test = variant.test,
-                                      .variant = variant.variant,
-                                      .restart = variant.restart.value_or(restart_at_turn(rank, variant, offer)),
-                                      .compaction = needs.snapshot || needs.compaction ? offer.compaction : "",
-                                      .settings = choices[turn].settings,
-                                      .needs = needs,
-                                      .watches_files = needs.snapshot && offer.hides_snapshots &&
-                                                       !offer.group_lacks.contains("disk"),
-                                      .client_timeout = needs.patient_clients ? offer.client_timeout : Duration(),
-                                      .is_named = variant.is_named,
-                                      .wanted_passes = variant.restart ? runs_of_named_variant : 1,
-                                      .runs_alone = variant.is_named,
-                                      .lack = lack});
+      // A short hunt gets further if the quick cases come first.
+      const bool is_slow = needs.snapshot || needs.nodes > 3 || needs.groups.size() > 1;
+      by_rank.emplace(
+          std::pair(rank, is_slow),
+          SuiteCase{.test = variant.test,
+                    .variant = variant.variant,
+                    .restart = variant.restart.value_or(restart_at_turn(rank, variant, offer)),
+                    .compaction = needs.snapshot || needs.compaction ? offer.compaction : "",
+                    .settings = choices[turn].settings,
+                    .needs = needs,
+                    .watches_files = needs.snapshot && offer.hides_snapshots && !offer.group_lacks.contains("disk"),
+                    .client_timeout = needs.patient_clients ? offer.client_timeout : Duration(),
+                    .is_named = variant.is_named,
+                    .wanted_passes = variant.restart ? runs_of_named_variant : 1,
+                    .runs_alone = variant.is_named,
+                    .lack = lack});
     }
   }
   SuiteCases cases;

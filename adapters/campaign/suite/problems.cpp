@@ -143,8 +143,10 @@ void Problems::add_unexplained(const SuiteCase& one) {
   });
   for (const Incident* incident : incidents) {
     const FoundProblem* problem = is_of_final_restart(*incident) ? nullptr : blocker_of(one);
-    if (problem == nullptr && one.blame == Blame::own && incident->circumstance == Incident::Circumstance::fitting)
-      problem = &*std::ranges::find(problems_, suite::find_test(one.test).value(), &FoundProblem::test);
+    // Once a test has failed, the harm of its other variants is not examined any further.
+    const auto own = std::ranges::find(problems_, suite::find_test(one.test).value(), &FoundProblem::test);
+    if (problem == nullptr && own != problems_.end() && incident->circumstance == Incident::Circumstance::fitting)
+      problem = &*own;
     if (problem == nullptr || !may_cover(*problem, *incident)) problem = problem_with(*incident);
     if (problem == nullptr) {
       problem = &problems_.emplace_back(FoundProblem{nullptr, &one, incident, incident->all_findings});

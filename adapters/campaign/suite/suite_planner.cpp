@@ -200,9 +200,10 @@ std::vector<std::size_t> SuitePlanner::choose_cases(std::size_t clusters) const 
   }
   // A run without a verdict does not say which of its cases is the reason.
   if (first.is_undecided) return {waiting.front()};
-  // A run's results are known only at its end.
+  // A run's results are known only at its end. A hunt gives the suite every other run, and waits for no result.
   constexpr Duration longest_run = std::chrono::seconds(35);
-  const auto in_time = std::clamp(static_cast<std::size_t>(longest_run / time_of_a_case_), most_basics, most_cases);
+  const auto fitting = static_cast<std::size_t>(longest_run / time_of_a_case_);
+  const std::size_t in_time = use_ == Use::hunt ? most_cases : std::clamp(fitting, most_basics, most_cases);
   // The others wait for the basics, and the user for a first result.
   const bool is_basic = suite::is_basic(first.test);
   const std::size_t wanted = std::clamp(waiting.size() / clusters, least_cases, is_basic ? most_basics : in_time);

@@ -63,14 +63,16 @@ void read_with_old_replies(Scenario& t, const Node& old) {
 }
 
 // The read races with the old leader's timers, so it may take several rounds.
-void old_replies(Scenario& t) {
-  read_with_old_replies(t, t.cluster().front());
-  for (int round = 1; round < t.number("rounds", 1); ++round) {
+void play_rounds(Scenario& t, int rounds, void (*round)(Scenario&, const Node& leader)) {
+  round(t, t.cluster().front());
+  for (int played = 1; played < rounds; ++played) {
     const Node leader = t.carry_on(t.all());
     for (const Node& node : t.all()) t.await_catch_up(node, leader);
-    read_with_old_replies(t, leader);
+    round(t, leader);
   }
 }
+
+void old_replies(Scenario& t) { play_rounds(t, t.number("rounds", 1), read_with_old_replies); }
 
 void follower_read(Scenario& t) {
   const auto [leader, follower, third] = t.cluster();
@@ -91,8 +93,8 @@ void follower_read(Scenario& t) {
   t.wait(0.2);
 }
 
-void lease(Scenario& t) {
-  const auto [leader, challenger, voter] = t.cluster();
+void challenge_lease(Scenario& t, const Node& leader) {
+  const Node challenger = t.other({leader}), voter = t.other({leader, challenger});
   const bool is_challenged = t.decisive(Fact::challenged);
   if (is_challenged && t.has("transfer")) {
     t.transfer(leader);
@@ -109,6 +111,8 @@ void lease(Scenario& t) {
   t.read(leader);
   t.wait(0.2);
 }
+
+void lease(Scenario& t) { play_rounds(t, t.has("restart") || t.has("transfer") ? 1 : 4, challenge_lease); }
 
 }  // namespace
 

@@ -326,6 +326,13 @@ TEST(Suite, APassWithOneSettingDoesNotHideAMissWithAnotherInAnyFormat) {
     EXPECT_NE(text.find("not reached with --set batch=8"), std::string::npos);
 }
 
+TEST(Suite, AnotherVariantOfAFailedTestIsNoSecondProblem) {
+  const SuiteCases cases{
+      {.test = "restart", .variant = "all", .incidents = {{.finding = "a"}}, .blame = Blame::own},
+      {.test = "restart", .variant = "plain", .incidents = {{.finding = "b"}}, .blame = Blame::suspected}};
+  EXPECT_EQ(suite_results(cases, "").problems.size(), 1U);
+}
+
 TEST(Suite, ACaseThatVersion040StoredKeepsItsFinding) {
   const Value stored =
       parse_json(R"([{"test":"figure-8","variant":"backlog-12","finding":"0badc0de","known":false}])").value();
