@@ -58,7 +58,7 @@ TEST(HuntPlanner, EveryOtherRunPlaysTheSuiteUntilItIsThrough) {
   const FindingTally tally(matrix, "2026-01-01", ".");
   HuntOffer offer{.workloads = {"register"}, .suite_options = {{"workload", "register"}}};
   for (const std::size_t nodes : {3, 4, 5})
-    offer.suite.push_back({.test = "figure-8", .variant = std::to_string(nodes), .nodes = nodes});
+    offer.suite.push_back({.test = "figure-8", .variant = std::to_string(nodes), .needs = {.nodes = nodes}});
   // The hunt resumes after it has played one of them.
   HuntState earlier{.suite = offer.suite};
   earlier.suite.front().passes = 1;

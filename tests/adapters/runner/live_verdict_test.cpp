@@ -66,12 +66,12 @@ FaultConfig sample_fake_faults(std::uint64_t seed) {
   return faults;
 }
 
-Plan plan_for(const RunConfig& config, const FakeCluster& cluster, const RecoveryPlan& recovery) {
+Plan plan_for(const RunConfig& config, FakeCluster& cluster, const RecoveryPlan& recovery) {
   RunPlan generators{.workload = plan_workload(config, 3).value()};
   Plan plan{.heal = Invocation{"heal-all", {}, {}}, .final = generators.workload.final_reads, .recovery = recovery};
   if (config.faults.has_episodes()) {
     const PlayedCluster played{cluster.nodes(), {}, [&cluster](Instant) { return cluster.views(); }};
-    plan.main = play_episodes(config, generators.workload.clients, played, *recovery.watch);
+    plan.main = play_episodes(config, generators.workload.clients, played, *recovery.watch, cluster).generator;
     return plan;
   }
   const auto& schedule = config.faults.schedule;
