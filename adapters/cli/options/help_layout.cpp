@@ -36,7 +36,7 @@ std::vector<HelpLayout> testing_layouts() {
       {"suite",
        {{"play all tests on your own Raft", "faultline suite --system mykv"},
         {"repeat one test", "faultline suite --system mykv --test figure-8"}},
-       {{common_heading, "system target list test set known out"},
+       {{common_heading, "system target list test failed set known out"},
         {"Each run", "parallel seed workload nemesis without recovers-within fails-over-within"},
         {"The nodes", "nodes network binary server-flags reads gomaxprocs maelstrom"}}},
       {"maelstrom",

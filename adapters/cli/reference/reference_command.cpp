@@ -6,6 +6,7 @@
 #include <faultline/workload.hpp>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <map>
 

@@ -88,15 +88,6 @@ struct Connection {
 
 using ConnectionPointer = std::shared_ptr<Connection>;
 
-// Returns a function for any thread. Only the opener of a connection would replace it.
-std::function<void()> reset_of_opener(asio::io_context& context, const std::weak_ptr<Connection>& connection) {
-  return [&context, connection] {
-    asio::post(context, [connection] {
-      if (const auto open = connection.lock()) abort_connection(open->source);
-    });
-  };
-}
-
 }  // namespace
 
 struct Proxy::Core {
@@ -525,7 +516,8 @@ asio::awaitable<bool> Proxy::Core::forward_gated(ConnectionPointer connection, b
       if (co_await forward(connection, forth, bytes.first(handshake))) co_return false;
       bytes = bytes.subspan(handshake);
     }
-    const std::function<void()> reset_sender = forth ? reset_of_opener(context, connection) : nullptr;
+    // Only the opener of a connection would replace it.
+    const auto reset_sender = forth ? deferred_abort({connection, &connection->source}) : nullptr;
     if (!co_await gated.await_fate(forth, bytes.size(), reset_sender)) {
       co_await gated.delay_end(forth);
       abort_connection(forth ? connection->target : connection->source);

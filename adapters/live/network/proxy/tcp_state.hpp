@@ -2,6 +2,10 @@
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
+
+#include <functional>
+#include <memory>
 
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -29,6 +33,15 @@ inline Duration time_since_data(boost::asio::ip::tcp::socket& socket) {
   socklen_t size = sizeof info;
   ::getsockopt(socket.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size);
   return std::chrono::milliseconds(info.tcpi_last_data_recv);
+}
+
+// Returns a function by which any thread has the connection aborted, if its socket still exists.
+inline std::function<void()> deferred_abort(const std::shared_ptr<boost::asio::ip::tcp::socket>& socket) {
+  return [executor = socket->get_executor(), weak = std::weak_ptr(socket)] {
+    boost::asio::post(executor, [weak] {
+      if (const auto open = weak.lock()) abort_connection(*open);
+    });
+  };
 }
 
 }  // namespace faultline::live
