@@ -43,6 +43,7 @@ struct SuiteProblem {
   std::string command = {};  // that shows it again
   std::string why_unexplained = {};
   std::size_t repeats = 0, recurrences = 0, clean_controls = 0;
+  std::size_t runs_alone = 0, failures_alone = 0;  // the repeats, or with --test all of its runs
   std::string sentence = {};
   const History* history = nullptr;  // null if the run was not read
   FindingAccount account = {};

@@ -128,8 +128,10 @@ class Witnesses(Rows):
 
     def test_a_request_that_the_server_does_not_know_tests_nothing(self):
         system = self.edited(('POST /transfer', 'POST /transfre'), ('/members/', '/membres/'))
-        for test in self.suite(system, {}, '--test failed-transfer,two-changes', 2)['tests']:
-            self.assertIn('404', test['variants'][0]['detail'])
+        change, transfer = self.suite(system, {}, '--test failed-transfer,two-changes', 2)['tests']
+        self.assertEqual((change['state'], transfer['state']), ('undecided', 'not-reached'))
+        self.assertIn('check [membership]', change['variants'][0]['detail'])
+        self.assertIn('404', transfer['variants'][0]['detail'])
 
     def test_reads_that_may_be_stale_are_not_tested(self):
         system = self.edited(('^kv-append = .*', 'kv-append.consistency = "eventual"'))

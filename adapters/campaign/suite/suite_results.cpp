@@ -94,6 +94,10 @@ reports::SuiteProblem reported_problem(const FoundProblem& problem, const std::s
   reported.repeats = one.repeats;
   reported.recurrences = one.recurrences;
   reported.clean_controls = one.clean_controls;
+  const auto with_finding =
+      static_cast<std::size_t>(std::ranges::count(one.incidents, reported.finding, &Incident::finding));
+  reported.runs_alone = one.is_named ? one.passes + one.misses + one.incidents.size() : one.repeats;
+  reported.failures_alone = one.is_named ? with_finding : one.recurrences;
   return reported;
 }
 

@@ -15,16 +15,16 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// Stores the repeats with the run, so that `replay --confirm` knows how many runs show a fix.
+// Stores the failure's rate with the run, so that `replay --confirm` knows how many runs show a fix.
 Result<void> save_rate(const fs::path& run, const reports::SuiteProblem& failure, const std::string& cause) {
   auto read = triage::read_reproducer(run, cause, read_run_options);
   if (!read) return read.error();
   triage::Reproducer& reproducer = read.value();
-  if (failure.recurrences == 0 || reproducer.episode.episodes.empty()) return {};
+  if (failure.failures_alone == 0 || reproducer.episode.episodes.empty()) return {};
   reproducer.keep_first_finding();
-  reproducer.episode.episodes.resize(1);  // A failure that has recurred keeps a run that began with its test.
+  reproducer.episode.episodes.resize(1);  // A test that has failed keeps a run that began with its test.
   reproducer.rounds = campaign::rounds_alone;
-  reproducer.rate = {.replays = failure.repeats, .recurred = failure.recurrences};
+  reproducer.rate = {.replays = failure.runs_alone, .recurred = failure.failures_alone};
   return write_finding_file(run / triage::finding_file, reproducer);
 }
 
