@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "raft/rule_notes.hpp"
+
 namespace faultline {
 namespace {
 
@@ -130,7 +132,9 @@ std::vector<SystemEvent> system_events(const History& history, SystemEvent::Kind
 
 EventIndex last_fault_note(const History& history) {
   for (auto note = history.notes().rbegin(); note != history.notes().rend(); ++note) {
-    if (std::ranges::count(system_event_names, history.functions()[history.function(*note)]) == 0) return *note;
+    const std::string& f = history.functions()[history.function(*note)];
+    if (std::ranges::count(system_event_names, f) == 0 && f != violation_note_name && f != summary_note_name)
+      return *note;
   }
   return 0;
 }

@@ -48,8 +48,10 @@ struct RuleViolation {
   std::string field = {};  // the key in that JSON whose value is wrong, if it is known
 
   std::vector<std::string> followed = {};  // sentences: "n2 won term 5, and replaced entries 5 and 6."
-  bool did_damage = false;  // The messages show two leaders, or entries that were lost or differ.
-  bool is_guess = false;    // The meaning of the messages was only recognised by the names of their fields.
+  bool did_damage = false;                 // The messages show two leaders, or entries that were lost or differ.
+  bool is_guess = false;  // The meaning of the messages was only recognised by the names of their fields.
+  // What tells the ways to break one rule apart, such as "late-snapshot". The suite chooses the test by it.
+  std::string circumstance = {};
 };
 
 }  // namespace faultline

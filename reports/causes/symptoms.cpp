@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broken_rules.hpp"
+
 namespace faultline::reports {
 namespace {
 
@@ -25,9 +27,7 @@ Symptom classified(Finding& finding) {
   return {};
 }
 
-}  // namespace
-
-std::vector<Finding> with_symptoms_marked(const History& history, std::vector<Finding> findings) {
+std::vector<Finding> with_symptoms_of_episodes(const History& history, std::vector<Finding> findings) {
   if (findings.size() < 2) return findings;
   std::vector<Instant> beginnings;
   for (const EventIndex note : history.notes()) {
@@ -47,6 +47,18 @@ std::vector<Finding> with_symptoms_marked(const History& history, std::vector<Fi
              (other.is_of_all_nodes || std::ranges::find_first_of(nodes, other.finding->nodes) != nodes.end());
     });
     if (leading != later) later->finding->symptom_of = leading->finding->cause;
+  }
+  return findings;
+}
+
+}  // namespace
+
+std::vector<Finding> with_symptoms_marked(const History& history, std::vector<Finding> findings) {
+  findings = with_symptoms_of_episodes(history, std::move(findings));
+  for (Finding& harm : findings) {
+    const auto rule = std::ranges::find_if(
+        findings, [&](const Finding& other) { return other.violation && explains(*other.violation, harm); });
+    if (rule != findings.end() && harm.symptom_of.empty()) harm.symptom_of = rule->cause;
   }
   return findings;
 }

@@ -5,7 +5,7 @@
 
 namespace faultline::reports {
 
-// Sets Finding::symptom_of, always to a finding that is no symptom itself. A history without episodes has none.
+// Sets Finding::symptom_of. The finding that it names may itself be the symptom of a broken rule, but of nothing else.
 std::vector<Finding> with_symptoms_marked(const History& history, std::vector<Finding> findings);
 
 }  // namespace faultline::reports

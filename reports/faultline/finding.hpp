@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,8 @@
 #include <faultline/verdict.hpp>
 
 namespace faultline {
+
+struct RuleViolation;
 
 // What detected a finding.
 enum class Origin : std::uint8_t {
@@ -46,7 +49,8 @@ struct Finding {
   std::vector<std::string> consequences = {};  // a sentence for each failure that followed from this one
   // The cause of another finding of the same episode and node, under which hunts and campaigns file this one.
   std::string symptom_of = {};
-  std::string outlier = {};  // the one node that differs, if all others agree
+  std::string outlier = {};                             // the one node that differs, if all others agree
+  std::shared_ptr<const RuleViolation> violation = {};  // of the class `broken-rule`, unless it was read from a result
 
   // Programs written for version 0.1 mark such a finding by its signature alone.
   [[nodiscard]] bool is_of_nodes() const { return origin == Origin::nodes || !signature.empty(); }

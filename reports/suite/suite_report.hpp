@@ -48,6 +48,8 @@ struct SuiteProblem {
   const History* history = nullptr;  // null if the run was not read
   FindingAccount account = {};
   std::size_t first_drawn_step = 0;
+  std::shared_ptr<const RuleViolation> violation = {};  // if the messages show the cause
+  std::vector<std::string> consequences = {};           // of that violation, with the harm that it explains
 
   // "Alone, it recurred in 1 of 2 runs. Without the decisive step, it did not come."; it may be empty.
   [[nodiscard]] std::string evidence() const;

@@ -16,6 +16,7 @@
 #include "reading/guesses.hpp"
 #include "reading/misreading.hpp"
 #include "reading/unchecked.hpp"
+#include "reports/causes/broken_rules.hpp"
 #include "store_directory.hpp"
 
 namespace faultline::cli {
@@ -145,6 +146,7 @@ Result<Checked> check_one(std::vector<std::string> paths, const Settings& settin
   if (const auto twins = twin_keys(read.remarks); twins && untested(judgement.verdict)) return in_file(path, *twins);
   input.verdict = std::move(judgement.verdict);
   input.observed = observed_in(read.history, *input.verdict, settings, console);
+  reports::add_broken_rules(input);
   input.certificate_verified = judgement.certificate_verified;
   if (interrupts() > 0) input.ending = Ending::interrupted;
   input.time_limit = limits.time;

@@ -14,6 +14,7 @@
 #include "known_bugs.hpp"
 #include "node_logs.hpp"
 #include "online_watch.hpp"
+#include "reports/causes/broken_rules.hpp"
 #include "results/judge.hpp"
 #include "results/run_files.hpp"
 #include "run_info.hpp"
@@ -184,6 +185,7 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
   constexpr const char* split_cause = "diverged: different cluster ids";
   if (input.focus.empty() && std::ranges::count(input.observed, split_cause, &Finding::cause) > 0)
     input.focus = split_cause;
+  reports::add_broken_rules(input);
   add_account(directory, input);
   if (config.is_deterministic) input.story = numbered_steps(input.account);
   describe_tool(input);

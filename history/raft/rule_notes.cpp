@@ -1,0 +1,183 @@
+#include "rule_notes.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "raft_rules.hpp"
+
+namespace faultline {
+namespace {
+
+constexpr std::array interruption_words{"nothing", "restart", "power-loss", "disk-error"};
+
+std::string stored_text(const Value& value) { return value.is_string() ? std::string(value.as_text()) : ""; }
+
+std::int64_t stored_number(const Value& value) {
+  constexpr std::int64_t largest = std::int64_t{1} << 60;  // Sums of a few must not overflow.
+  return value.is_integer() ? std::clamp(value.as_integer(), -largest, largest) : 0;
+}
+
+template <class Item>
+std::vector<Item> stored_items(const Value& list, Item (*read)(const Value&)) {
+  constexpr std::size_t most_items = 32;
+  std::vector<Item> items;
+  for (const Value& item : list.is_list() ? list.as_list() : std::span<const Value>()) {
+    if (items.size() < most_items) items.push_back(read(item));
+  }
+  return items;
+}
+
+template <class Items>
+Value items_value(const Items& items) {
+  return Value::list(std::vector<Value>(items.begin(), items.end()));
+}
+
+RuleViolation::Row stored_row(const Value& row) {
+  return {.from = stored_text(row.get("from")),
+          .to = stored_text(row.get("to")),
+          .label = stored_text(row.get("label")),
+          .remark = stored_text(row.get("remark")),
+          .is_of_leader = row.get("of_leader") == Value(true),
+          .is_wrong = row.get("wrong") == Value(true)};
+}
+
+RuleViolation::Log stored_log(const Value& fields) {
+  RuleViolation::Log log{.node = stored_text(fields.get("node")),
+                         .remark = stored_text(fields.get("remark")),
+                         .terms = stored_items(fields.get("terms"), stored_number)};
+  if (fields.get("commit").is_integer()) log.commit = stored_number(fields.get("commit"));
+  return log;
+}
+
+RuleViolation stored_violation(const Value& fields) {
+  RuleViolation violation{.rule = stored_text(fields.get("rule")),
+                          .node = stored_text(fields.get("node")),
+                          .time = Instant(Duration(stored_number(fields.get("time")))),
+                          .sentence = stored_text(fields.get("sentence")),
+                          .rows = stored_items(fields.get("rows"), stored_row),
+                          .logs = stored_items(fields.get("logs"), stored_log),
+                          .first_index = stored_number(fields.get("first_index")),
+                          .marked = stored_items(fields.get("marked"), stored_number),
+                          .message = stored_text(fields.get("message")),
+                          .field = stored_text(fields.get("field")),
+                          .followed = stored_items(fields.get("followed"), stored_text),
+                          .did_damage = fields.get("damage") == Value(true),
+                          .is_guess = fields.get("guess") != Value(false),
+                          .circumstance = stored_text(fields.get("circumstance"))};
+  for (std::size_t word = 0; word < interruption_words.size(); ++word) {
+    if (fields.get("interruption") == Value(interruption_words.at(word)))
+      violation.interruption = static_cast<RuleViolation::Interruption>(word);
+  }
+  return violation;
+}
+
+Event rule_note(std::string_view name, std::vector<Value::Entry> fields) {
+  Event note;
+  note.type = EventType::info;
+  note.process = nemesis_process;
+  note.f = name;
+  note.value = Value::map(std::move(fields));
+  return note;
+}
+
+}  // namespace
+
+void MessageSummary::add(const MessageSummary& other) {
+  messages += other.messages;
+  if (format.empty()) format = other.format;
+  if (problem.empty()) problem = other.problem;
+  // The longest has seen the most fields.
+  if (other.confirmation.size() > confirmation.size()) confirmation = other.confirmation;
+  for (const auto& [rule, count] : other.checks) checks[rule] += count;
+  suspended.insert(other.suspended.begin(), other.suspended.end());
+}
+
+std::map<std::string, std::vector<std::string>> MessageSummary::untested() const {
+  std::map<std::string, std::vector<std::string>> by_reason;
+  for (const RaftRuleInfo& rule : raft_rules()) {
+    const std::string id(rule.id);
+    if (checks.contains(id)) continue;
+    by_reason[suspended.contains(id) ? suspended.at(id) : "no message could have broken it"].push_back(id);
+  }
+  return by_reason;
+}
+
+Event to_note(const RuleViolation& violation) {
+  std::vector<Value> rows, logs;
+  rows.reserve(violation.rows.size());
+  for (const RuleViolation::Row& row : violation.rows) {
+    rows.push_back(Value::map({{"from", row.from},
+                               {"to", row.to},
+                               {"label", row.label},
+                               {"remark", row.remark},
+                               {"of_leader", row.is_of_leader},
+                               {"wrong", row.is_wrong}}));
+  }
+  logs.reserve(violation.logs.size());
+  for (const RuleViolation::Log& log : violation.logs) {
+    logs.push_back(Value::map({{"node", log.node},
+                               {"remark", log.remark},
+                               {"terms", items_value(log.terms)},
+                               {"commit", log.commit ? Value(*log.commit) : Value()}}));
+  }
+  return rule_note(violation_note_name,
+                   {{"rule", violation.rule},
+                    {"interruption", interruption_words.at(static_cast<std::size_t>(violation.interruption))},
+                    {"circumstance", violation.circumstance},
+                    {"node", violation.node},
+                    {"time", violation.time.time_since_epoch().count()},
+                    {"sentence", violation.sentence},
+                    {"rows", items_value(rows)},
+                    {"logs", items_value(logs)},
+                    {"first_index", violation.first_index},
+                    {"marked", items_value(violation.marked)},
+                    {"message", violation.message},
+                    {"field", violation.field},
+                    {"followed", items_value(violation.followed)},
+                    {"damage", violation.did_damage},
+                    {"guess", violation.is_guess}});
+}
+
+Event to_note(const MessageSummary& summary) {
+  return rule_note(summary_note_name,
+                   {{"format", summary.format},
+                    {"messages", summary.messages},
+                    {"problem", summary.problem},
+                    {"confirmation", summary.confirmation},
+                    {"checks", Value::map({summary.checks.begin(), summary.checks.end()})},
+                    {"suspended", Value::map({summary.suspended.begin(), summary.suspended.end()})}});
+}
+
+std::vector<RuleViolation> rule_violations(const History& history) {
+  std::vector<RuleViolation> violations;
+  for (const EventIndex note : history.notes()) {
+    if (history.functions()[history.function(note)] != violation_note_name) continue;
+    RuleViolation violation = stored_violation(history.value(note));
+    if (find_raft_rule(violation.rule) == nullptr) continue;
+    std::erase_if(violations, [&](const RuleViolation& old) { return signature_of(old) == signature_of(violation); });
+    violations.push_back(std::move(violation));
+  }
+  std::ranges::stable_sort(violations, {}, &RuleViolation::time);
+  return violations;
+}
+
+std::optional<MessageSummary> message_summary(const History& history) {
+  for (const EventIndex note : history.notes()) {
+    if (history.functions()[history.function(note)] != summary_note_name) continue;
+    const Value& fields = history.value(note);
+    MessageSummary summary{.format = stored_text(fields.get("format")),
+                           .messages = stored_number(fields.get("messages")),
+                           .problem = stored_text(fields.get("problem")),
+                           .confirmation = stored_text(fields.get("confirmation"))};
+    for (const RaftRuleInfo& rule : raft_rules()) {
+      const std::int64_t count = stored_number(fields.get("checks").get(rule.id));
+      const std::string reason = stored_text(fields.get("suspended").get(rule.id));
+      if (count > 0) summary.checks.emplace(rule.id, count);
+      if (!reason.empty()) summary.suspended.emplace(rule.id, reason);
+    }
+    return summary;
+  }
+  return std::nullopt;
+}
+
+}  // namespace faultline

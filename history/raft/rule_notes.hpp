@@ -1,0 +1,38 @@
+// The notes in which a run stores what the messages between its nodes have shown. Reading skips what is malformed. Pure.
+//
+//   broken-rule     a RuleViolation. A later note with the same signature replaces it.
+//   messages-read   a MessageSummary, at the end of the run
+#pragma once
+
+#include <faultline/history.hpp>
+
+#include <map>
+
+#include "violation.hpp"
+
+namespace faultline {
+
+inline constexpr std::string_view violation_note_name = "broken-rule", summary_note_name = "messages-read";
+
+struct MessageSummary {
+  std::string format = {};        // of Raft's messages; empty if none was recognised
+  std::int64_t messages = 0;      // that were recognised
+  std::string problem = {};       // why some bytes or messages could not be read
+  std::string confirmation = {};  // Not empty: the reading is a guess, and this text would confirm it.
+  std::map<std::string, std::int64_t> checks = {};    // by rule: how often it could have been broken
+  std::map<std::string, std::string> suspended = {};  // by rule: why it was not checked from some time on
+
+  // Makes it the summary of both runs.
+  void add(const MessageSummary& other);
+  // The rules that were never checked, by the reason.
+  [[nodiscard]] std::map<std::string, std::vector<std::string>> untested() const;
+};
+
+Event to_note(const RuleViolation& violation);
+Event to_note(const MessageSummary& summary);
+
+// In order of time. Each has a rule that exists.
+std::vector<RuleViolation> rule_violations(const History& history);
+std::optional<MessageSummary> message_summary(const History& history);
+
+}  // namespace faultline

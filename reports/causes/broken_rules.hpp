@@ -1,0 +1,17 @@
+// Makes findings of the rules that a run's messages have broken. docs/messages.md says when. Pure.
+#pragma once
+
+#include <faultline/report.hpp>
+
+#include "history/raft/raft_rules.hpp"
+
+namespace faultline::reports {
+
+// Whether the other finding can be the harm that has come of the violation.
+bool explains(const RuleViolation& violation, const Finding& harm);
+
+// Adds them to ReportInput::observed. One that rests on a guess is added only if it explains another finding. Without
+// a focus, the report is then about the first that explains one. REQUIRES: the verdict and the other findings are there.
+void add_broken_rules(ReportInput& input);
+
+}  // namespace faultline::reports
