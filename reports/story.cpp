@@ -11,6 +11,7 @@
 #include <map>
 #include <set>
 
+#include "history/raft/raft_rules.hpp"
 #include "isolation.hpp"
 #include "properties/property_list.hpp"
 #include "run/experience.hpp"
@@ -181,6 +182,11 @@ std::string headline_of(const ReportInput& input, const Finding& finding) {
 }
 
 std::string node_headline(const Finding& finding) {
+  if (finding.detector == broken_rule_class) {
+    // A finding that was read from a result has no violation, but its signature begins with the rule's id too.
+    const RaftRuleInfo* rule = find_raft_rule(finding.signature.substr(0, finding.signature.find(',')));
+    return fmt::format("✗ {}", rule != nullptr ? rule->title : "Raft rule broken");
+  }
   constexpr std::pair<std::string_view, const char*> headlines[] = {
       {"crashed", "✗ Node crashed"},        {"no-restart", "✗ Node did not restart"},
       {"logged", "✗ Fatal error in a log"}, {"lost-write", "✗ Writes were lost"},
@@ -192,7 +198,18 @@ std::string node_headline(const Finding& finding) {
   return found != std::end(headlines) ? found->second : "✗ " + capitalised(outside(finding.detector));
 }
 
+std::string rule_advice(const RuleViolation* violation) {
+  return violation != nullptr && find_raft_rule(violation->rule) != nullptr ? advice_for(*violation) : "";
+}
+
+std::string advice_line(const Finding& finding) {
+  std::string line = rule_advice(finding.violation.get());
+  if (!line.empty() && finding.violation->is_guess) line += fmt::format(" {}", guessed_fields_caveat);
+  return line;
+}
+
 std::string evidence_title(const Finding& finding) {
+  if (finding.detector == broken_rule_class) return "The message";
   if (finding.detector == "stalled") return "Last answer to each probe";
   if (finding.detector == "voters") return "The members before and after";
   if (finding.detector == "outage") return "The longest outage of each member";

@@ -28,6 +28,13 @@ std::string node_headline(const Finding& finding);
 std::string headline_of(const ReportInput& input, const Finding& finding);
 // "Log of n2". REQUIRES: it is of the nodes.
 std::string evidence_title(const Finding& finding);
+// Where to look for the bug that broke a rule. It is empty for null, and for a rule that does not exist.
+std::string rule_advice(const RuleViolation* violation);
+// Every format prints this beside a violation that is a guess.
+inline constexpr std::string_view guessed_fields_caveat =
+    "The fields of these messages were recognised by their names, so their meaning is a guess.";
+// The advice and that caveat as one line, for the formats that are text. It is empty unless a rule was broken.
+std::string advice_line(const Finding& finding);
 // What the check of the history alone says: "linearizable", "undecided".
 std::string history_words(const ReportInput& input);
 // "Operations are linearizable". REQUIRES: the input has a verdict.

@@ -71,6 +71,9 @@ std::string failure_element(const ReportInput& input, const Finding& finding, co
   constexpr std::size_t most_frames = 40;
   std::string body;
   if (const std::string cause = cause_beyond_class(finding); !cause.empty()) body += "cause: " + cause + "\n";
+  if (finding.violation) body += node_headline(finding) + "\n";
+  if (const std::string advice = advice_line(finding); !advice.empty()) body += "advice: " + advice + "\n";
+  if (finding.violation && !finding.evidence.empty()) body += evidence_title(finding) + ":\n";
   if (finding.anomaly != nullptr) body += prefix_lines(input, *finding.anomaly);
   for (const std::string& line : finding.evidence) body += "| " + outside(line, 500) + "\n";
   if (!finding.stack.empty()) body += "stack:\n";

@@ -74,6 +74,8 @@ std::string other_findings(const std::vector<Finding>& found) {
             (found[i].key.is_null() ? "" : code(show_key(found[i].key)) + " ") + prose(found[i].sentence) + "\n";
     if (const std::string cause = cause_beyond_class(found[i]); !cause.empty())
       text += "  - cause: " + code(cause) + "\n";
+    if (const std::string advice = advice_line(found[i]); !advice.empty())
+      text += "  - advice: " + prose(advice) + "\n";
     for (const std::string& line : top_of_stack(found[i], 3)) text += "  - " + code(line) + "\n";
     for (const std::string& sentence : found[i].consequences)
       text += "  - consequence: " + prose(spoken(sentence)) + "\n";
@@ -98,7 +100,8 @@ std::string stack_block(const Finding& finding) {
 std::string consequence_list(const Finding& finding) {
   std::string items;
   for (const std::string& sentence : finding.consequences) items += "- " + prose(spoken(sentence)) + "\n";
-  return items.empty() ? items : "\n### Consequences\n\n" + items;
+  if (items.empty()) return {};
+  return fmt::format("\n### {}\n\n{}", finding.violation ? "What followed" : "Consequences", items);
 }
 
 std::string story_list(const ReportInput& input) {
@@ -134,6 +137,7 @@ std::string render_markdown(const ReportInput& input) {
   const std::vector<Finding> found = findings(input);
   std::string text = "## " + prose(headline(input)) + "\n\n" + prose(contradiction(input)) + "\n\n" +
                      (caveat(input).empty() ? "" : prose(caveat(input)) + "\n\n");
+  if (!found.empty() && found.front().violation) text += prose(advice_line(found.front())) + "\n\n";
   for (const std::string& gap : gap_lines_without_properties(input)) text += "Not tested: " + prose(gap) + "\n\n";
   text += properties_for_markdown(run_properties(input)) + facts_table(input);
   std::string commands_text;

@@ -7,6 +7,7 @@
 
 #include <faultline/tested.hpp>
 
+#include "history/base/phrases.hpp"
 #include "isolation.hpp"
 #include "properties/property_list.hpp"
 #include "run/experience.hpp"
@@ -76,6 +77,10 @@ std::string cause_lines(const Finding& finding, const Painter& paint) {
   std::string text;
   if (const std::string cause = cause_beyond_class(finding); !cause.empty())
     text += paint.dim("cause:") + " " + cause + "\n";
+  if (finding.violation && !finding.evidence.empty())
+    text += paint.dim("message:") + " " + outside(join(finding.evidence, " "), 500) + "\n";
+  if (const std::string advice = advice_line(finding); !advice.empty())
+    text += paint.dim("advice:") + " " + advice + "\n";
   for (const std::string& line : top_of_stack(finding, most_frames)) text += paint.dim("  |") + " " + line + "\n";
   for (const std::string& sentence : finding.consequences)
     text += paint.dim("consequence:") + " " + spoken(sentence) + "\n";
