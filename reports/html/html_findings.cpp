@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "html_broken_rule.hpp"
 #include "html_parts.hpp"
 #include "run/experience.hpp"
 #include "story.hpp"
@@ -46,10 +47,28 @@ void write_observations(HtmlWriter& html, const Finding& finding) {
   html.close("ul").line_break();
 }
 
+// The contradictions in the history if the page lists some, or else the whole history.
+std::string link_to_history(const ReportInput& input) {
+  if (leading_anomaly(input) != nullptr) return "#contradiction";
+  if (!ordered_anomalies(input).empty() && rollback_in(input) == nullptr) return "#others";
+  return input.history->operation_count() > 0 ? "#history" : "";
+}
+
 }  // namespace
 
+void write_leading_rule(HtmlWriter& html, const ReportInput& input) {
+  const Finding* finding = leading_node_finding(input);
+  if (finding == nullptr || !finding->violation) return;
+  const Command repeat = commands(input).front();
+  write_rule_advice(html, *finding->violation, repeat.line, repeat.note.empty() ? "" : "# " + repeat.note);
+  write_rule_evidence(
+      html, *finding->violation,
+      {.consequences = finding->consequences, .history_link = link_to_history(input), .heading_tag = "h2"});
+}
+
 void write_node_evidence(HtmlWriter& html, const ReportInput& input) {
-  if (const Finding* first = leading_node_finding(input)) write_observations(html, *first);
+  const Finding* first = leading_node_finding(input);
+  if (first != nullptr && !first->violation) write_observations(html, *first);
 }
 
 void write_node_findings(HtmlWriter& html, const ReportInput& input) {
@@ -61,14 +80,21 @@ void write_node_findings(HtmlWriter& html, const ReportInput& input) {
   html.open("section", {{"aria-labelledby", "observed"}}).element("h2", {{"id", "observed"}}, "Also observed");
   html.open("ul", {{"class", "others"}});
   for (const Finding* finding : others) {
-    html.open("li").element("span", {{"class", "what"}}, "✗ " + outside(finding->detector));
+    const std::string title = finding->violation ? node_headline(*finding) : "✗ " + outside(finding->detector);
+    html.open("li").element("span", {{"class", "what"}}, title);
     html.text(" ").value(spoken(finding->sentence));
     const std::string when =
         moment_text(input, finding->time) + (finding->fault_before.empty() ? "" : ", ") + finding->fault_before;
     html.open("details").value_element("summary", {}, when.empty() ? "Evidence" : when);
     if (!finding->cause.empty())
       html.open("p").text("Cause: ").value_element("code", {}, outside(finding->cause, 200)).close("p");
-    write_observations(html, *finding);
+    if (finding->violation) {
+      write_rule_advice(html, *finding->violation);
+      write_rule_evidence(html, *finding->violation,
+                          {.consequences = finding->consequences, .history_link = link_to_history(input)});
+    } else {
+      write_observations(html, *finding);
+    }
     html.close("details").close("li");
   }
   html.close("ul").close("section").line_break();

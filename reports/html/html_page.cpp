@@ -6,10 +6,12 @@
 // data alone, and it may only ever make text of them.
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <string>
 
 #include "facts.hpp"
 #include "history/base/sha256.hpp"
+#include "html_broken_rule.hpp"
 #include "html_parts.hpp"
 #include "html_writer.hpp"
 #include "isolation.hpp"
@@ -49,6 +51,7 @@ void write_body(HtmlWriter& html, const ReportInput& input) {
   html.value_element("p", {}, scope(input)).close("header").line_break();
   html.open("main", {{"data-folder", outside(run_folder(input), 1000)}});
   write_sentence(html, input);
+  write_leading_rule(html, input);
   if (!caveat(input).empty()) html.element("p", {{"class", "caveat"}}, caveat(input));
   for (const std::string& gap : gap_lines_without_properties(input))
     html.value_element("p", {{"class", "caveat"}}, "Not tested: " + gap);
@@ -116,7 +119,10 @@ void reports::write_head(HtmlWriter& html, const Head& head) {
 void write_html(const ReportInput& input, const ReportSink& sink) {
   HtmlWriter html;
   html.doctype().open("html", {{"lang", "en"}}).line_break();
-  write_head(html, {page_title(input), tone_class(tone(input)), style_sheet(), shell_script()});
+  std::string css = style_sheet();
+  if (std::ranges::any_of(input.observed, [](const Finding& finding) { return finding.violation != nullptr; }))
+    css += broken_rule_style();
+  write_head(html, {page_title(input), tone_class(tone(input)), css, shell_script()});
   write_body(html, input);
   html.open("script", {{"type", "application/octet-stream;base64"}, {"id", "faultline-data"}});
   sink(html.take_piece());

@@ -31,6 +31,8 @@ void write_legal_order(HtmlWriter& html, const ReportInput& input);
 // The log or the probes of the finding that the page is about, if that is one of the nodes; and the other such findings.
 void write_node_evidence(HtmlWriter& html, const ReportInput& input);
 void write_node_findings(HtmlWriter& html, const ReportInput& input);
+// The advice, the command and the pictures, if the page is about a broken rule.
+void write_leading_rule(HtmlWriter& html, const ReportInput& input);
 // What was exercised: where the counterexample would be. Nothing for an empty history.
 void write_coverage(HtmlWriter& html, const ReportInput& input);
 // The lanes and the steps of a live finding.

@@ -8,7 +8,7 @@ namespace faultline::reports {
 
 namespace {
 
-constexpr std::array<Colour, 25> colours{{
+constexpr std::array<Colour, 31> colours{{
     {"page", 0xffffff, 0x14171c},
     {"panel", 0xf6f7f9, 0x1c2026},
     {"line", 0xd9dde3, 0x343a43},
@@ -37,6 +37,13 @@ constexpr std::array<Colour, 25> colours{{
     {"change", 0xfff1cf, 0x43340f},
     {"focus", 0x0b57d0, 0x9ccbf7},
     {"code", 0xf0f2f5, 0x23282f},
+    // The terms of a Raft log.
+    {"term-0", 0xdbe9f6, 0x1d3a54},
+    {"term-1", 0xfde9b8, 0x54410f},
+    {"term-2", 0xd8efd3, 0x21472a},
+    {"term-3", 0xe6dcf3, 0x43325f},
+    {"term-4", 0xc4eeee, 0x0f4a4d},
+    {"term-5", 0xf5d9c4, 0x58341e},
 }};
 
 std::string declarations(bool dark) {

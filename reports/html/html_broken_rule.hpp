@@ -1,0 +1,28 @@
+// The evidence of a broken rule of Raft, for the pages of a run and of the suite: the messages, the logs, the wrong
+// message and what followed. A part without data is left out. Pure.
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "history/raft/violation.hpp"
+#include "html_writer.hpp"
+
+namespace faultline::reports {
+
+struct RuleContext {
+  std::span<const std::string> consequences = {};  // If there are none, RuleViolation::followed is shown.
+  std::string history_link = {};                   // empty if there is no history to show
+  std::string_view heading_tag = "h3";
+};
+
+// The advice, and the command that shows the violation again with a note beside it.
+void write_rule_advice(HtmlWriter& html, const RuleViolation& violation, std::string_view command = {},
+                       std::string_view note = {});
+void write_rule_evidence(HtmlWriter& html, const RuleViolation& violation, const RuleContext& context);
+
+// A page that calls them adds this to style_sheet().
+std::string broken_rule_style();
+
+}  // namespace faultline::reports
