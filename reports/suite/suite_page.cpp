@@ -2,6 +2,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "history/base/phrases.hpp"
+#include "html/html_broken_rule.hpp"
 #include "html/html_parts.hpp"
 #include "html/style_sheet.hpp"
 #include "pictures/lanes_svg.hpp"
@@ -26,6 +28,10 @@ constexpr const char* suite_rules = R"css(
 .suite article>p,.suite .commands{margin:8px 0}
 .suite .story{margin:12px 0}
 .suite .story li:last-child{color:var(--bad)}
+.suite:has(.rule-evidence){grid-template-columns:minmax(0,310px) minmax(0,1fr)}
+.suite article:has(.rule-evidence)>h2{color:var(--bad)}
+.suite .sentence{font-size:17px}
+.suite article>p{overflow-wrap:anywhere}
 .problems{margin:14px 0;padding-left:28px}
 .problems li{margin:8px 0;overflow-wrap:anywhere}
 .problems a{font-weight:650;color:var(--tone)}
@@ -74,7 +80,7 @@ void write_test_list(HtmlWriter& html, const SuiteReport& report) {
 
 void write_test_steps(HtmlWriter& html, const SuiteProblem& failure) {
   const std::vector<FindingAccount::Step>& steps = failure.account.steps;
-  if (steps.size() < 2) return;
+  if (steps.size() < 2 || failure.history == nullptr) return;
   html.open("figure", {{"class", "wide"}});
   draw_lanes(html, *failure.history, failure.account, failure.first_drawn_step, 860);
   html.element("figcaption", {{"class", "legend"}},
@@ -107,12 +113,31 @@ void write_variant_rows(HtmlWriter& html, const SuiteTest& test, bool only_gaps)
   }
 }
 
+// The messages show the cause, so the steps that provoked it are folded.
+void write_rule_problem(HtmlWriter& html, const SuiteProblem& problem) {
+  const RuleViolation& violation = *problem.violation;
+  const std::string page = problem.directory + "/report.html";
+  html.value_element("p", {{"class", "sentence"}}, spoken(violation.sentence));
+  write_rule_advice(html, violation, problem.command, problem.evidence());
+  write_rule_evidence(html, violation, {.consequences = problem.consequences, .history_link = page + "#others"});
+  if (problem.history != nullptr && problem.account.steps.size() >= 2) {
+    write_test_steps(html.open("details").element("summary", {}, "The steps of " + outside(problem.played)), problem);
+    html.close("details");
+  }
+  html.open("p").element("a", {{"href", page}}, "The run's page");
+  html.text(" has the history, and the logs of the nodes.").close("p");
+}
+
 void write_problem(HtmlWriter& html, const SuiteReport& report, const SuiteProblem& problem) {
   const SuiteTest* test = report.test_of(problem);
   html.open("article", {{"id", problem.id}, {"class", &problem == &report.problems.front() ? "shown" : ""}});
   html.element("h2", {}, fmt::format("✗ {}", report.title_of(problem)));
-  if (test != nullptr) html.element("p", {}, fmt::format("{} {}. {}", test->story, test->source, test->advice));
-  write_test_failure(html, problem);
+  if (problem.violation) {
+    write_rule_problem(html, problem);
+  } else {
+    if (test != nullptr) html.element("p", {}, fmt::format("{} {}. {}", test->story, test->source, test->advice));
+    write_test_failure(html, problem);
+  }
   if (test != nullptr) {
     write_variant_rows(html.open("table"), *test, false);
     html.close("table");
@@ -133,12 +158,23 @@ void write_test(HtmlWriter& html, const SuiteTest& test) {
   html.close("table").close("article").line_break();
 }
 
+void write_suite_note(HtmlWriter& html, std::string_view note) {
+  const std::vector<std::string> lines = split(note, '\n');
+  if (lines.empty()) return;
+  html.value_element("p", {}, spoken(lines.front()));
+  if (lines.size() == 1) return;
+  html.open("figure", {{"class", "excerpt"}}).open("pre");
+  for (const std::string& line : std::span(lines).subspan(1)) html.value(outside(line, 1000)).line_break();
+  html.close("pre").close("figure");
+}
+
 void write_suite_summary(HtmlWriter& html, const SuiteReport& report) {
   html.open("article", {{"class", "shown"}}).element("h2", {}, report.counts_text());
   if (const std::string reason = why_no_pass(report); !reason.empty())
     html.value_element("p", {{"class", "caveat"}}, "This is no pass: " + reason + ".");
   html.element("p", {},
                "A test passes if its decisive fact was seen, and no harm followed. Choose one to see what it does.");
+  for (const std::string& note : report.notes) write_suite_note(html, note);
   for (const CampaignFinding& finding : report.findings) {
     html.open("p").element("a", {{"href", finding.page}}, "Finding " + finding.id);
     html.text(finding.state == FindingState::known ? ", known: " : ": ").value(spoken(finding.cause)).close("p");
@@ -154,8 +190,8 @@ std::string render_suite_html(const SuiteReport& report) {
   const auto [title, colour] = suite_headline_and_tone(report);
   HtmlWriter html;
   html.doctype().open("html", {{"lang", "en"}}).line_break();
-  write_head(html, {title + " · " + outside(report.system, 40) + " · Faultline", colour, style_sheet() + suite_rules,
-                    campaign_script()});
+  write_head(html, {title + " · " + outside(report.system, 40) + " · Faultline", colour,
+                    style_sheet() + broken_rule_style() + suite_rules, campaign_script()});
   html.open("body").open("div", {{"class", "page"}});
   html.open("header", {{"class", "verdict " + colour}}).element("h1", {}, title);
   html.value_element("p", {},

@@ -79,6 +79,8 @@ struct SuiteReport {
   std::string directory = {};
   std::uint64_t seed = 0;
   double seconds = 0;
+  // What was read of the messages, and which rules were not tested. The lines after a note's first are TOML.
+  std::vector<std::string> notes = {};
 
   [[nodiscard]] std::size_t count(SuiteState state) const;
   // Null if no test explains the problem, or if the test has not failed.
