@@ -22,3 +22,8 @@ set_tests_properties(browser.a_stale_read_is_explained PROPERTIES FIXTURES_REQUI
 add_test(NAME browser.site COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/site_test.sh" "$<TARGET_FILE:faultline>" "${web}"
                                    "${PROJECT_SOURCE_DIR}/tests/adapters/cli/old-run" "${CMAKE_BINARY_DIR}/browser-site")
 set_tests_properties(browser.site PROPERTIES FIXTURES_REQUIRED node_modules SKIP_RETURN_CODE ${skipped} TIMEOUT 900 PROCESSORS 2)
+
+add_test(NAME browser.broken_rules COMMAND "${CMAKE_CURRENT_SOURCE_DIR}/rules_test.sh"
+         "$<TARGET_FILE:reports_rules_test>" "${web}" "${CMAKE_BINARY_DIR}/browser-rules")
+set_tests_properties(browser.broken_rules PROPERTIES FIXTURES_REQUIRED node_modules SKIP_RETURN_CODE ${skipped}
+                     TIMEOUT 300 PROCESSORS 2)
