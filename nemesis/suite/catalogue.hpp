@@ -40,7 +40,8 @@ struct Test {
   void (*script)(Scenario&) = nullptr;
   Harms harms = {Harm::wrong_data, Harm::crash, Harm::lag};  // that can follow if its rule is broken
   std::optional<Basic> proves = {};
-  // Nearly every story relies on the rule of its variant `plain`. If that fails, the same harm in another test says nothing.
+  // Nearly every story relies on the rule of its variant `plain`.
+  // If that fails, the same harm in another test says nothing.
   bool is_fundamental = false;
   std::vector<std::string_view> relies_on = {};  // the same for any variant of these tests, and for this test alone
   bool is_general = false;  // It is about no single rule, so a test that is explains its harm better.

@@ -1,8 +1,8 @@
 // Scenario: the language in which the tests of the Raft suite are written. docs/architecture.md shows how to add one.
 //
-// A script calls these functions in the order of its story. Each only records a step, so the needs of a variant are known
-// before any cluster runs. A Node is a part in that story, and gets its name when the step that returned it is played.
-// Times are in elections: the time that the system takes to replace its leader. Pure.
+// A script calls these functions in the order of its story. Each only records a step, so the needs of a variant are
+// known before any cluster runs. A Node is a part in that story, and gets its name when the step that returned it is
+// played. Times are in elections: the time that the system takes to replace its leader. Pure.
 #pragma once
 
 #include <array>
@@ -119,7 +119,8 @@ class Scenario {
   void await_rivals(const Node& first, const Node& second, const Node& voter);
   // The candidate's held request and its answer pass. Other held messages stay held.
   void win_vote(const Node& candidate, const Node& voter, int messages_as_leader);
-  // The candidate asks for the term that another node has just won with this voter. Nothing can teach it that term first.
+  // The candidate asks for the term that another node has just won with this voter.
+  // Nothing can teach it that term first.
   void request_second_vote(const Node& candidate, const Node& voter, bool has_pre_vote = false);
   // The node is cut off, and times out until it is about to begin the term that was last won.
   void approach_won_term(const Node& node);
@@ -214,7 +215,8 @@ class Scenario {
   Node keep_transfer_order(const Node& leader);
   // Waits, and sees whether the leader is still in the term in which it was asked to hand over.
   void outlast_transfer(const Node& leader, double elections);
-  // These two wait until the request has arrived. The system must take the first change of a test, and may refuse others.
+  // These two wait until the request has arrived.
+  // The system must take the first change of a test, and may refuse others.
   void request_removal(const Node& node, const Node& leader);
   void request_addition(const Node& leader);
   // The harm of this story shows only in the members that the status lists.
