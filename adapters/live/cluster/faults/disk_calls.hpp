@@ -25,6 +25,7 @@ inline void add_calls(Fields& fields, const std::string& name, const std::vector
 inline void add_loss(Fields& fields, const LossReport& lost) {
   add_count(fields, "rolled_back_pages", lost.pages);
   add_count(fields, "undone_entries", lost.entries);
+  if (lost.torn_files > 0) add_count(fields, "torn_files", lost.torn_files);
   add_calls(fields, "undone", lost.undone);
 }
 

@@ -226,7 +226,11 @@ Result<LossReport> lose(const Log& log, DiskLoss loss, const Rng& rng, const Tre
     if (file.is_clean() || found == tree.files.end()) continue;  // of a file without any name nothing can be seen
     const std::string name = found->second.lexically_relative(tree.data).string();
     Rng own = rng.fork(name);
-    const auto changed = rewrite(file, found->second, [&](const Pages& now) { return file.lose(loss, now, own); });
+    const auto changed = rewrite(file, found->second, [&](const Pages& now) {
+      Pages image = file.lose(loss, now, own);
+      if (loss != DiskLoss::lose_unsynced && file.is_torn(image, now)) ++report.torn_files;
+      return image;
+    });
     if (!changed) return changed.error();
     report.pages += changed.value();
     if (changed.value() > 0 && !name.starts_with("..")) note_undone(report, "write " + name);

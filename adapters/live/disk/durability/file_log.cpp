@@ -140,6 +140,24 @@ Pages FileLog::lose(DiskLoss loss, const Pages& now, Rng& rng) const {
   return image;
 }
 
+bool FileLog::is_torn(const Pages& image, const Pages& now) const {
+  Pages version = now;
+  std::set<std::uint64_t> different;  // Comparing all pages after each record would take quadratic time.
+  const auto matches_after_change = [&](std::uint64_t first_page, std::uint64_t end_page) {
+    for (auto at = version.pages.lower_bound(first_page); at != version.pages.end() && at->first < end_page; ++at) {
+      different.erase(at->first);
+      if (at->second != image.pages.at(at->first)) different.insert(at->first);
+    }
+    return different.empty() && version.size == image.size;
+  };
+  if (matches_after_change(0, UINT64_MAX)) return false;
+  for (auto record = log_.rbegin(); record != log_.rend(); ++record) {
+    undo(*record, version);
+    if (matches_after_change(record->first_page(), record->end_page())) return false;
+  }
+  return true;
+}
+
 void FileLog::tear(Pages& image, Rng& rng) const {
   const std::size_t whole = rng.below(log_.size() + 1);
   std::set<std::uint64_t> awake;

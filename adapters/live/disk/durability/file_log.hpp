@@ -50,6 +50,8 @@ class FileLog {
   [[nodiscard]] std::set<std::uint64_t> touched() const;
   // As it is after the power loss, of the pages that are touched. `now`: the file as it reads now.
   [[nodiscard]] Pages lose(DiskLoss loss, const Pages& now, Rng& rng) const;
+  // Whether the file never read as `image` between two calls: a write is there in part, or without an earlier one.
+  [[nodiscard]] bool is_torn(const Pages& image, const Pages& now) const;
   // As it reads once the pages that were dropped have left the cache.
   [[nodiscard]] Pages evict_dropped(const Pages& now) const;
 

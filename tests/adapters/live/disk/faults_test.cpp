@@ -354,6 +354,34 @@ TEST(DiskFaults, AFileThatIsMappedSharedAndWritableIsRefusedWithItsName) {
   EXPECT_FALSE(supervisor->can_lose().ok());
 }
 
+TEST(DiskFaults, AFileCountsAsTornUnlessItHasExactlyItsFirstWrites) {
+  constexpr std::size_t length = 3000;
+  const std::string written = std::string(length, 'a') + std::string(length, 'b');
+  DiskFolder folder;
+  auto supervisor = supervise(folder);
+  const auto write_twice = [&] {
+    const int file = open_file(folder, "f");
+    FL_STEP(::fsync(file) == 0);
+    FL_STEP(::write(file, written.data(), length) > 0 && ::write(file, written.data() + length, length) > 0);
+    return 0;
+  };
+  ASSERT_EQ(run_child(*supervisor, write_twice), 0);
+  constexpr std::uint64_t seeds = 40;
+  std::uint64_t torn = 0;
+  for (std::uint64_t seed = 0; seed < seeds; ++seed) {
+    Rng rng(seed);
+    const auto copy = folder.data().parent_path() / std::to_string(seed);
+    const auto lost = supervisor->image(seed % 2 == 0 ? DiskLoss::torn : DiskLoss::reordered, rng, copy);
+    ASSERT_TRUE(lost.ok());
+    const std::string left = bytes_of(copy / "f");
+    const bool is_whole = left.size() % length == 0 && written.starts_with(left);
+    EXPECT_EQ(lost.value().torn_files, is_whole ? 0U : 1U) << "seed " << seed;
+    torn += lost.value().torn_files;
+  }
+  EXPECT_GT(torn, 0U);
+  EXPECT_LT(torn, seeds);
+}
+
 TEST(DiskFaults, WhatTheCacheHeldOutlivesTheProcessAndGoesWithThePower) {
   DiskFolder folder;
   auto supervisor = supervise(folder);

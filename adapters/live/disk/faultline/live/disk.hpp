@@ -46,6 +46,7 @@ struct LossReport {
   std::uint64_t pages = 0;               // that read differently afterwards
   std::uint64_t entries = 0;             // creations, renames and removals undone
   std::vector<std::string> undone = {};  // the last of those, and the files that lost writes: "rename a to b"
+  std::uint64_t torn_files = 0;          // see FileLog::is_torn(); counted only on this machine
 };
 
 // Files are named by globs (* and ? match any character, also '/') relative to the data directory or to any folder in it; empty: any.
