@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <utility>
 
 #include "history/base/phrases.hpp"
 #include "stage.hpp"
@@ -46,6 +47,16 @@ bool Scenario::decisive(Fact fact) {
   if (std::ranges::count(needs_.facts, text_of(fact)) == 0) needs_.facts.push_back(text_of(fact));
   add([fact](Stage& stage) { stage.begin_decisive_step(fact); });
   return !is_control_;
+}
+
+void Scenario::unless_seen(Fact fact, const std::function<void()>& steps) {
+  std::vector<Step> earlier = std::exchange(steps_, {});
+  steps();
+  const std::vector<Step> optional = std::exchange(steps_, std::move(earlier));
+  add([fact, optional](Stage& stage) {
+    if (stage.state().facts.at(fact)) return;
+    for (const Step& step : optional) stage.then([step, &stage] { step(stage); });
+  });
 }
 
 void Scenario::cast(const Group& nodes) {

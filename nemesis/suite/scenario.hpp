@@ -42,6 +42,8 @@ class Scenario {
   // The steps that follow put the rule to the test. The variant is reached only if one of them sees the fact, and
   // earlier harm is not this rule's. Returns false in a control, for which the script leaves those steps out.
   bool decisive(Fact fact);
+  // The steps are played only if that decisive fact has not been seen before the first of them.
+  void unless_seen(Fact fact, const std::function<void()>& steps);
   // The script needs no measurement that would disturb the cluster before it.
   void skip_calibration() { needs_.basics.erase(Basic::reconnection); }
 
@@ -193,9 +195,11 @@ class Scenario {
   void kill(const Node& node);
   void pause(const Node& node);
   void cut_power(const Node& node);
+  // The same, for a node without which the last write had no majority.
+  void cut_power_after_write(const Node& node);
   // The node's syncs are held while the leader takes writes. Then it loses power; `disk` is as for the fault `kill`.
   void cut_power_during_writes(const Node& node, const Node& leader, const std::string& disk = "lose_unsynced");
-  // Ends any of these four.
+  // Ends any of these five.
   void start(const Node& node);
   void restart(const Node& node);
   void restart_all(bool cuts_power);

@@ -11,10 +11,11 @@ void rely_on(Scenario& t, const Node& victim, const Node& leader, const Node& fo
   t.talk({leader, follower});
   t.write(leader);
   if (t.has("at-once")) t.commit_unannounced(leader, follower);  // No later message can make it sync.
-  if (!t.decisive(Fact::restarted)) {
+  const bool is_idle = t.has("idle") || t.has("at-once");
+  if (!t.decisive(is_idle ? Fact::power_lost_after_write : Fact::power_lost_during_write)) {
     t.kill(victim);
-  } else if (t.has("idle") || t.has("at-once")) {
-    t.cut_power(victim);  // This also works on a disk image, whose syncs cannot be held.
+  } else if (is_idle) {
+    t.cut_power_after_write(victim);  // This also works on a disk image, whose syncs cannot be held.
   } else {
     t.cut_power_during_writes(victim, leader);
   }
@@ -53,14 +54,19 @@ void synced_truncation(Scenario& t) {
 void torn_write(Scenario& t) {
   const auto [first, follower, third] = t.cluster();
   const Node victim = t.has("leader") ? first : follower;
-  const bool tears = t.decisive(Fact::restarted);
+  const bool tears = t.decisive(Fact::write_torn);
+  const Group majority{first, follower};
   Node leader = first;
-  // About one power loss in four leaves a damaged tail. One that a recovery keeps is still there after the others.
-  for (const char* disk : {"reordered", "torn", "reordered", "reordered", "reordered"}) {
+  const auto lose_power = [&](const char* disk) {
     t.cut_power_during_writes(victim, leader, tears ? disk : "lose_unsynced");
     t.start(victim);
-    leader = t.carry_on({first, follower});  // This write lies behind whatever the recovery has left.
-  }
+    leader = t.carry_on(majority);  // This write lies behind whatever the recovery has left.
+  };
+  // About one power loss in four leaves a damaged tail. One that a recovery keeps is still there after the others.
+  for (const char* disk : {"reordered", "torn", "reordered", "reordered", "reordered"}) lose_power(disk);
+  constexpr int most_further_losses = 7;
+  for (int loss = 0; tears && loss < most_further_losses; ++loss)
+    t.unless_seen(Fact::write_torn, [&] { lose_power("reordered"); });
   t.silence();
   t.restart(victim);
   t.carry_on({victim, third});
@@ -128,7 +134,8 @@ Topic durability_tests() {
        .relies_on = {"synced-write"}},
       {.name = "torn-write",
        .title = "Recovery leaves a sound log",
-       .story = "Five power losses may each tear a write. The node takes another write after each, and then restarts.",
+       .story = "A node loses power five to twelve times, until a write is torn. It takes another write after each "
+                "loss, and then restarts.",
        .source = "Ongaro's thesis, section 3.8",
        .advice = "Look at whether recovery cuts a torn tail off the file before it appends.",
        .variants = {"plain", "leader"},

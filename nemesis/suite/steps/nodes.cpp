@@ -9,6 +9,24 @@
 #include "nemesis/suite/stage.hpp"
 
 namespace faultline::suite {
+namespace {
+
+bool has_counted(const Value& report, const char* counter) {
+  const Value count = report.get(counter);
+  return count.is_integer() && count.as_integer() > 0;
+}
+
+// A node that keeps a write in its own memory leaves no trace on the disk, so an acknowledgement counts too.
+void note_loss_during_writes(Stage& stage, const NodeName& node, const composed::Receipt& writes) {
+  const Value report = stage.nemesis().report(stage.state().absences.at(node));
+  if (has_counted(report, "held_syncs") || has_counted(report, "rolled_back_pages") || writes.acknowledged > 0)
+    stage.see(Fact::power_lost_during_write);
+  if (!has_counted(report, "torn_files")) return;
+  stage.see(Fact::write_torn);
+  stage.tell(fmt::format("That tears a write of {}.", node));
+}
+
+}  // namespace
 
 void Scenario::stop_node(const Node& node, const char* kind, const char* verb, const Value& parameters) {
   add([=](Stage& stage) {
@@ -35,6 +53,14 @@ void Scenario::cut_power(const Node& node) {
   stop_node(node, "kill", "loses power", Value::map({{"disk", "lose_unsynced"}}));
 }
 
+void Scenario::cut_power_after_write(const Node& node) {
+  cut_power(node);
+  add([=](Stage& stage) {
+    const Value report = stage.nemesis().report(stage.state().absences.at(*node));
+    if (!report.get("killed").get(*node).is_null()) stage.see(Fact::power_lost_after_write);
+  });
+}
+
 void Scenario::cut_power_during_writes(const Node& node, const Node& leader, const std::string& disk) {
   const bool tears = disk != "lose_unsynced";
   needs_.groups.insert("slow-sync");
@@ -44,11 +70,14 @@ void Scenario::cut_power_during_writes(const Node& node, const Node& leader, con
         composed::fault_on({*node}, "kill", {{"disk", disk}, {"hold", exact(rounded(stage.elections(0.5)))}});
     // The fault starts at once, and is awaited after the writes.
     stage.sleep(stage.elections(0.08));
-    stage.then([=, &stage] { stage.send_writes(*leader, tears ? 3 : 2, composed::ClientRequest::Effort::if_free); });
+    const auto writes = std::make_shared<std::shared_ptr<composed::Receipt>>();
+    stage.then(
+        [=, &stage] { *writes = stage.send_writes(*leader, tears ? 3 : 2, composed::ClientRequest::Effort::if_free); });
     stage.state().absences[*node] = stage.inject(loss);
     stage.then([=, &stage] {
-      stage.tell(fmt::format("{} is sent writes while no sync of {} completes. Then {} loses power{}.", *leader, *node,
-                             *node, tears ? ", which may tear a write" : ""));
+      stage.tell(
+          fmt::format("{0} is sent writes while no sync of {1} completes. Then {1} loses power.", *leader, *node));
+      note_loss_during_writes(stage, *node, **writes);
     });
   });
 }

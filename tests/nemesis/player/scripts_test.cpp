@@ -107,6 +107,20 @@ TEST(SuiteScripts, AWriteThatArrivesPastTheGateMissesEvenATestWhoseFactWasSeen) 
   EXPECT_TRUE(result.detail.starts_with("a write reached n1 past the gate")) << result.detail;
 }
 
+TEST(SuiteScripts, ARestartIsNotTheDecisiveFactOfAPowerLoss) {
+  const auto detail_of = [](const char* test, const char* counter) {
+    ToyCluster cluster;
+    cluster.shows_heartbeats = cluster.shows_replies = true;
+    cluster.kill_report = Value::map({{counter, 1}});
+    return result_of_test(cluster, {.test = test, .variant = "leader"}).detail;
+  };
+  EXPECT_EQ(detail_of("torn-write", "rolled_back_pages"), "it was not seen that a power loss tore a write");
+  EXPECT_EQ(detail_of("synced-write", "killed"), "it was not seen that the node lost power while it stored a write");
+  // With the fact, the only objection is that this cluster ignores the gate.
+  for (const std::string& detail : {detail_of("torn-write", "torn_files"), detail_of("synced-write", "held_syncs")})
+    EXPECT_TRUE(detail.starts_with("a write reached n1 past the gate")) << detail;
+}
+
 TEST(SuiteScripts, ATransferThatChangesNoLeaderMissesItsTests) {
   for (const char* refused : {"action", ""}) {
     ToyCluster cluster;

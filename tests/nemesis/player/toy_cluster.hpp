@@ -20,6 +20,7 @@ class ToyCluster {
   bool shows_replies = false;                                     // to those heartbeats
   int stale_reads = 0;                                            // So many reads after each write find nothing.
   std::string refused_kind;
+  Value kill_report;                     // the `done` of each kill
   std::int64_t overwritten_entries = 0;  // n3 has applied so many, and stands still once the leader has passed them
   bool loses_restarted_nodes = false;    // they never catch up again
 
@@ -136,6 +137,7 @@ class ToyCluster {
     if (fault.kind == refused_kind) return event.with("error", "refused");
     const std::int64_t id = event.extra.get("decision").as_integer();
     EXPECT_TRUE(event.f.starts_with("start-") ? faults_.emplace(id, fault).second : faults_.erase(id) == 1);
+    if (fault.kind == "kill" && !kill_report.is_null()) event.value = Value::map({{"done", kill_report}});
     if (const Value nth = fault.parameters.get("nth"); nth.is_integer()) {
       const Value call = nth.as_integer() <= file_calls ? Value("write") : Value();
       event.value =
