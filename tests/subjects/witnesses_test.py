@@ -138,6 +138,28 @@ class Witnesses(Rows):
         result = self.suite(system, {'mistake': 'local-reads'}, '--test lost-at-commit,old-leader-read', 2)
         self.assertEqual([test['state'] for test in result['tests']], ['passed', 'inapplicable'])
 
+    def fail_only_with_mistake(self, variant, settings):
+        system = self.built('handraft')
+        self.fail_own_test(system, variant, settings)
+        result = self.suite(system, settings, f'--test {variant} --parallel 2', 0)
+        self.assertEqual(result['tests'][0]['state'], 'passed')
+
+    def test_an_endless_transfer_is_not_cured_by_deposing_a_leader_with_a_short_lease(self):
+        self.fail_only_with_mistake('failed-transfer:plain', {'short-lease': 'true', 'slowness': '4'})
+
+    def test_a_late_append_is_overtaken_although_its_sender_waits_for_it(self):
+        self.fail_only_with_mistake('late-append:message-1', {'one-in-flight': 'true'})
+
+    def test_a_renamed_file_is_no_snapshot(self):
+        system = self.edited((', snapshot = "/compacted"', ''), ('^snapshot = .*', ''))
+        options = '--test snapshot-install:plain,late-snapshot:applied,synced-compaction:install'
+        tests = self.suite(system, {'save-every': '20', 'snapshot-every': '1000000'}, options, 2)['tests']
+        self.assertEqual([test['state'] for test in tests], ['inapplicable'] * 3)
+        for test in tests:
+            self.assertIn('no snapshot was seen', test['variants'][0]['detail'])
+        result = self.suite(system, {'save-every': '20', 'snapshot-every': '20'}, '--test snapshot-install:plain', 0)
+        self.assertEqual(result['tests'][0]['state'], 'passed')
+
     def test_they_fail_with_slow_timers(self):
         system = self.edited(('^fails-over-within.*', ''))
         for variant in TYPICAL:

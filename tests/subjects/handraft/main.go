@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"time"
 )
 
 var mistakes []string
@@ -29,6 +30,9 @@ func main() {
 	flag.BoolVar(&o.PreVote, "pre-vote", true, "ask before starting an election")
 	mistake := flag.String("mistake", "none", "the planted mistakes, with + between them")
 	flag.BoolVar(&o.LeaderOnly, "leader-only", false, "followers refuse reads and writes")
+	flag.BoolVar(&o.OneInFlight, "one-in-flight", false, "wait 10 s for a reply, and send only heartbeats meanwhile")
+	flag.IntVar(&o.SaveEvery, "save-every", 0, "entries after which the file of the vote is replaced; 0: never")
+	shortLease := flag.Bool("short-lease", false, "a leader needs a majority's replies six times per election timeout")
 	slowness := flag.Int("slowness", 1, "a factor for all timers")
 	client := flag.String("client", "", "HOST:PORT to listen on for clients")
 	peer := flag.String("peer", "", "HOST:PORT to listen on for peers")
@@ -38,6 +42,12 @@ func main() {
 	flag.Parse()
 	mistakes = strings.Split(*mistake, "+")
 	slowDown(*slowness)
+	if *shortLease {
+		quorumInterval, heartbeat = electionMin/6, electionMin/20
+	}
+	if o.OneInFlight {
+		rpcTimeout = 10 * time.Second
+	}
 	if *client == "" || *peer == "" || *data == "" || o.Self.Name == "" ||
 		min(o.Self.ID, o.SnapshotEvery, o.Batch, o.Chunk) < 1 {
 		flag.Usage()

@@ -47,6 +47,8 @@ type Options struct {
 	Chunk         int
 	PreVote       bool
 	LeaderOnly    bool // followers refuse clients
+	OneInFlight   bool // entries are sent again only after their request has failed
+	SaveEvery     int  // entries between needless renames, which are no snapshots
 
 	Disk Disk
 	Net  Transport
@@ -237,6 +239,9 @@ func (n *Node) commitTo(index int) {
 	n.commit = index
 	for n.applied < n.commit {
 		n.applied++
+		if n.SaveEvery > 0 && n.applied%n.SaveEvery == 0 {
+			n.log.save("vote", encode(hardState{n.term, n.vote}))
+		}
 		e, outcome := n.log.at(n.applied), Done
 		if e.Command != nil && (!planted("skipped-entries") || n.role == Leader || n.applied == n.commit) {
 			outcome = n.kv.apply(e.Command)

@@ -93,7 +93,20 @@ func (n *Node) replicate() {
 	}
 }
 
+// sendHeartbeat keeps the leader in office, and says nothing about its log.
+func (n *Node) sendHeartbeat(p *progress) {
+	p.sentAt = time.Now()
+	t := ticket{round: n.round}
+	call(n, p.Member, "append", AppendRequest{Term: n.term, Leader: n.Self}, func(reply AppendReply, err error) {
+		n.answered(p, t, reply.Term, err)
+	})
+}
+
 func (n *Node) send(p *progress) {
+	if n.OneInFlight && p.busy {
+		n.sendHeartbeat(p)
+		return
+	}
 	p.serial++
 	p.busy, p.sentAt, p.sentRound = true, time.Now(), n.round
 	t := ticket{p.serial, n.round}
