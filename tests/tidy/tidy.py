@@ -49,6 +49,8 @@ ROOMS = {
     'adapters/raft/sim': (('history', 'checker', 'workloads', 'nemesis', 'adapters/raft/core', 'adapters/raft/kv',
                            'adapters/raft/storage', 'adapters/raft/host', 'adapters/raft/gateway', 'adapters/sim',
                            'adapters/etcd/faultline/etcd/codec.hpp', 'adapters/etcd/faultline/etcd/watch.hpp'), True),
+    'adapters/wire/formats': (('history', 'adapters/wire/decoder.hpp', 'adapters/platform', 'adapters/raft/core',
+                               'adapters/raft/host'), False),
     'adapters/serve': (('history', 'checker', 'reports'), False),
     'adapters/platform': (('history', 'adapters/live/local/pidfd.hpp'), False),
     'adapters/deterministic': (('history', 'adapters/live', 'adapters/platform'), False),

@@ -1,0 +1,95 @@
+#include <boost/beast/http/basic_parser.hpp>
+
+#include <charconv>
+
+#include "history/base/phrases.hpp"
+#include "http.hpp"
+
+namespace faultline::wire::formats {
+namespace {
+
+namespace beast = boost::beast;
+
+template <bool IsRequest>
+class HeadParser final : public beast::http::basic_parser<IsRequest> {
+ public:
+  HttpHead parse(std::string_view text) && {
+    this->header_limit(UINT32_MAX);
+    this->body_limit(UINT64_MAX);
+    Code error;
+    const std::size_t used = this->put(boost::asio::const_buffer(text.data(), text.size()), error);
+    if (error || used != text.size() || !this->is_header_done()) unreadable("a message is not valid HTTP");
+    if (this->is_done()) {
+      head_.length = 0;
+    } else if (this->chunked()) {
+      head_.is_chunked = true;
+    } else if (const auto length = this->content_length()) {
+      head_.length = *length;
+    }
+    return std::move(head_);
+  }
+
+ private:
+  using Text = beast::string_view;
+  using Code = beast::error_code;
+
+  void on_request_impl(beast::http::verb, Text method, Text target, int, Code&) override {
+    const std::string_view whole(target.data(), target.size());
+    const std::size_t mark = whole.find('?');
+    head_.method = text_of_bytes({method.data(), method.size()});
+    head_.path = text_of_bytes(whole.substr(0, mark));
+    if (mark != std::string_view::npos) head_.query = whole.substr(mark + 1);
+  }
+  void on_response_impl(int status, Text, int, Code&) override { head_.status = status; }
+  void on_field_impl(beast::http::field field, Text name, Text value, Code&) override {
+    if (field == beast::http::field::content_encoding) head_.is_compressed = !beast::iequals(value, "identity");
+    if (field == beast::http::field::unknown && beast::iequals(name, "X-Etcd-Cluster-ID"))
+      head_.names_etcd_cluster = true;
+  }
+  void on_header_impl(Code&) override {}
+  void on_body_init_impl(const boost::optional<std::uint64_t>&, Code&) override {}
+  std::size_t on_body_impl(Text, Code&) override { return 0; }
+  void on_chunk_header_impl(std::uint64_t, Text, Code&) override {}
+  std::size_t on_chunk_body_impl(std::uint64_t, Text, Code&) override { return 0; }
+  void on_finish_impl(Code&) override {}
+
+  HttpHead head_;
+};
+
+std::string percent_decoded(std::string_view text) {
+  std::string bytes;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    auto byte = static_cast<std::uint8_t>(text[at] == '+' ? ' ' : text[at]);
+    const char* const digits = text.data() + at + 1;
+    if (byte == '%' && at + 2 < text.size()) at += std::from_chars(digits, digits + 2, byte, 16).ptr - digits;
+    bytes += static_cast<char>(byte);
+  }
+  return bytes;
+}
+
+Value parameter_value(const std::string& text) {
+  if (text == "true" || text == "false") return text == "true";
+  std::int64_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  if (std::to_string(number) == text) return number;
+  return text_of_bytes(text);
+}
+
+}  // namespace
+
+HttpHead parse_http_head(bool is_request, std::string_view text) {
+  return is_request ? HeadParser<true>().parse(text) : HeadParser<false>().parse(text);
+}
+
+Value query_parameters(std::string_view query) {
+  if (query.empty()) return {};
+  std::vector<Value::Entry> parameters;
+  for (const std::string& pair : split(query, '&')) {
+    const std::size_t mark = pair.find('=');
+    const std::string value = mark == std::string::npos ? "" : percent_decoded(pair.substr(mark + 1));
+    parameters.emplace_back(text_of_bytes(percent_decoded(pair.substr(0, mark))), parameter_value(value));
+  }
+  return Value::map(std::move(parameters));
+}
+
+}  // namespace faultline::wire::formats
