@@ -19,10 +19,11 @@ bool read_number(const std::string& text, Number least, Number most, Number& num
   return error == std::errc{} && end == text.data() + text.size() && number >= least && number <= most;
 }
 
-template <std::string RaftNames::* Name>
-bool read_raft_name(const std::string& text, Options& options) {
-  options.raft.*Name = text;
-  return !text.empty();
+// The key of [messages] that the option stands for; empty if there is none.
+std::string message_key(const std::string& name) {
+  if (name == "leader") return "append";
+  if (name == "candidate") return "vote";
+  return std::ranges::count(wire::name_keys, name) > 0 ? name : "";
 }
 
 struct OptionRow {
@@ -65,10 +66,6 @@ constexpr OptionRow option_rows[] = {
      [](const std::string& text, Options& options) {
        return read_number<std::int64_t>(text, 0, 1, options.first_node);
      }},
-    {"term", "the name of a field", read_raft_name<&RaftNames::term>},
-    {"commit", "the name of a field", read_raft_name<&RaftNames::commit>},
-    {"leader", "the type of a message", read_raft_name<&RaftNames::leader>},
-    {"candidate", "the type of a message", read_raft_name<&RaftNames::candidate>},
 };
 
 // REQUIRES: low < high < count.
@@ -104,10 +101,16 @@ Result<Options> read_options(const std::vector<std::string>& pairs) {
   Options options;
   for (const std::string& pair : pairs) {
     const std::string name = pair.substr(0, pair.find('=')), text = pair.substr(std::min(name.size() + 1, pair.size()));
+    if (const std::string key = message_key(name); !key.empty()) {
+      if (text.empty()) return Error::bad_input(name + " cannot be ''", "give the name of a field or a type");
+      options.message_names[key] = split(text, '+');
+      continue;
+    }
     const OptionRow* row = std::ranges::find(option_rows, name, &OptionRow::name);
     if (row == std::end(option_rows)) {
       std::vector<std::string> known;
       for (const OptionRow& other : option_rows) known.emplace_back(other.name);
+      known.insert(known.end(), wire::name_keys.begin(), wire::name_keys.end());
       return Error::bad_input("unknown key maelstrom." + escape_controls(name), "there are: " + join(known, ", "));
     }
     if (!row->read(text, options))

@@ -3,6 +3,7 @@
 
 #include <faultline/grudge.hpp>
 
+#include "adapters/wire/settings.hpp"
 #include "workloads/maelstrom/workloads.hpp"
 
 namespace faultline::maelstrom {
@@ -13,19 +14,13 @@ struct Latency {
   Distribution distribution = Distribution::constant;
 };
 
-// The user's names for what a Raft's messages show. An empty one stands for the usual names.
-struct RaftNames {
-  std::string term = {}, commit = {};       // fields
-  std::string leader = {}, candidate = {};  // the types of the messages that only such a node sends
-};
-
 struct Options {
   std::int64_t first_node = 0;
   Latency latency = {};
   std::string topology = "grid";
   std::optional<double> availability = {};  // the share of the operations that must succeed
   KeyLimits limits = {};
-  RaftNames raft = {};
+  wire::Names message_names = {};
 
   [[nodiscard]] Nodes node_names(std::size_t count) const;
   // Returns a map from each node to the list of its neighbours.

@@ -22,7 +22,6 @@ class NodesTarget final : public live::ClusterTarget {
     cluster.ready = [this](const live::NodePlace& node, Duration) {
       return router_.problem() ? Result<void>() : router_.readiness(node.index);
     };
-    cluster.inferred_leaders = [this] { return router_.leaders(); };
     cluster_.emplace(std::move(cluster));
   }
   ~NodesTarget() override { cluster_.reset(); }
@@ -50,25 +49,13 @@ class NodesTarget final : public live::ClusterTarget {
     return problem ? problem : cluster_->lost();
   }
 
-  // The status is only inferred, so it goes past the supervisor, which would compare the replicas by it.
+  // A node has no status until it has answered its greeting.
   [[nodiscard]] std::vector<NodeView> view_nodes(Instant now) const override {
     std::vector<NodeView> views = cluster_->view_nodes(now);
     for (std::size_t node = 0; node < views.size(); ++node) {
-      views[node].status = router_.status(node);
-      views[node].sampled = now;
+      if (!router_.readiness(node)) views[node].status.reset();
     }
     return views;
-  }
-
-  void request_status(const NodeName&) override { router_.gate().announce(); }
-
-  std::vector<SystemEvent> take_events(Instant now) override {
-    std::vector<SystemEvent> events = cluster_->take_events(now);
-    for (SystemEvent& sample : router_.take_samples()) {
-      sample.time = std::max(Instant(), now - (live::steady_now() - sample.time));
-      events.push_back(std::move(sample));
-    }
-    return events;
   }
 
  private:
@@ -92,8 +79,7 @@ std::unique_ptr<live::Target> make_target(live::TargetOptions run, const Options
   RouterOptions routing{
       .nodes = run.names, .run_directory = run.run_directory, .seed = seed, .latency = options.latency};
   if (workload.name == "broadcast") routing.topology = options.neighbours(run.names);
-  if (workload.only_key.empty()) routing.raft = options.raft;
-  routing.needs_status = run.needs.gate || !options.raft.term.empty();
+  routing.reader = run.needs.reader;
   return std::make_unique<NodesTarget>(std::move(run), std::move(routing), workload);
 }
 

@@ -16,6 +16,7 @@
 #include "adapters/live/secrets/masking.hpp"
 #include "adapters/maelstrom/figures.hpp"
 #include "deployment/deployment_run.hpp"
+#include "episodes/message_reading.hpp"
 #include "episodes/playing.hpp"
 #include "history/base/phrases.hpp"
 #include "marks.hpp"
@@ -93,6 +94,7 @@ class LiveRun {
     deployment_.begin(recovery.value().before, directory_.path());
     operator_ = deployment_.active_operator();
     live::Gate* const gate = target_.gate();
+    reader_ = reader_of(target_);
     if (gate != nullptr) gate->on_news([&live] { live.interrupt(); });
     RunResult result = run_in(live, recovery.value(), options(live, journal.value()));
     if (gate != nullptr) gate->on_news({});
@@ -244,6 +246,7 @@ class LiveRun {
       console_.note(fmt::format("{}: {}", live::replica_summary_key, target_.describe().at(live::replica_summary_key)));
     const Instant now = world.now();
     std::vector<Event> notes = take_events(now);
+    if (reader_ != nullptr) std::ranges::move(reader_->take_last_notes(now), std::back_inserter(notes));
     if (const SystemConfig& system = config_.system; system.row->check_replies != nullptr && !config_.mvcc) {
       for (const SystemEvent& event : system.row->check_replies(result.history, system.reads)) {
         notes.push_back(to_note(event));
@@ -327,12 +330,14 @@ class LiveRun {
       if (event.process < 0 || now >= next_progress_) show_progress(now);
       progress_.record(event);
       if (operator_) operator_->see(event);
+      if (reader_ != nullptr) reader_->see(event);
       if (watch_) watch_->record(event, now);
       return journal.append(event, now);
     };
     auto marks = config_.faults.marks.empty() ? std::nullopt : std::optional(Marks(config_.faults.marks));
     options.notes = [this, &world, marks = std::move(marks)]() mutable {
       std::vector<Event> notes = take_events(world.now());
+      if (reader_ != nullptr) std::ranges::move(reader_->take_notes(world.now()), std::back_inserter(notes));
       std::ranges::move(take_waits(world.now()), std::back_inserter(notes));
       std::ranges::move(deployment_.take_notes(world.now()), std::back_inserter(notes));
       if (const auto own = deployment_.own_fault()) service_->distrust(own->reason, own->since);
@@ -416,7 +421,8 @@ class LiveRun {
   std::unique_ptr<OnlineWatch> watch_;
   std::shared_ptr<service::ServiceWatch> service_;
   DeploymentRun deployment_{config_, target_, console_};
-  Operator* operator_ = nullptr;  // of `deployment_`
+  Operator* operator_ = nullptr;    // of `deployment_`
+  wire::Reader* reader_ = nullptr;  // of the target
   RaftInvariants invariants_;
   std::size_t told_ = 0;       // violations of the watch
   bool has_finding_ = false;   // of the nodes

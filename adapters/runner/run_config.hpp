@@ -100,6 +100,7 @@ struct CheckConfig {
   bool keeps_going = false;  // online: run to the end
   // The command of the model `program`, and the one that reports name instead if the program's files are about to move.
   std::string model_program = {}, shown_model_program = {};
+  bool reads_messages = false;  // and checks Raft's rules, as a test of the suite always does
 };
 
 struct RunConfig {

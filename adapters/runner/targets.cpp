@@ -7,6 +7,7 @@
 
 #include "adapters/maelstrom/target.hpp"
 #include "adapters/platform/system.hpp"
+#include "episodes/message_reading.hpp"
 #include "episodes/playing.hpp"
 
 namespace faultline::runner {
@@ -79,8 +80,6 @@ live::NetworkNeeds network_needs(const FaultConfig& faults, std::size_t concurre
     needs.packets = needs.packets || (package && live::is_traffic_fault(package.value()->kind));
   }
   if (!faults.schedule) return needs;
-  needs.gate =
-      std::ranges::any_of(faults.schedule->episodes, [](const auto& episode) { return !episode.test.empty(); });
   needs.frames = !triggers_of<FrameTrigger>(faults).empty();
   for (const Decision& decision : faults.schedule->decisions) {
     needs.packets = needs.packets || live::is_traffic_fault(decision.fault.kind);
@@ -91,14 +90,15 @@ live::NetworkNeeds network_needs(const FaultConfig& faults, std::size_t concurre
 
 // A saved test of the suite can be replayed with other options.
 Result<void> check_gate(const RunConfig& config) {
-  if (!network_needs(config.faults, config.concurrency).gate) return {};
+  if (!needs_gate(config)) return {};
   const std::pair<const char*, bool> obstacles[] = {{"--endpoints", config.system.is_running()},
                                                     {"--inventory", config.system.remote.has_value()},
                                                     {"containers", config.system.containers.has_value()},
                                                     {"--deterministic", config.is_deterministic}};
   for (const auto& [obstacle, is_given] : obstacles) {
     if (!is_given) continue;
-    return Error::bad_input(std::string("a test of the Raft suite cannot be used with ") + obstacle +
+    return Error::bad_input(std::string(config.check.reads_messages ? "--messages" : "a test of the Raft suite") +
+                                " cannot be used with " + obstacle +
                                 ": the messages between the nodes cannot be held there",
                             "let faultline start the nodes as processes of this machine");
   }
@@ -183,11 +183,15 @@ Result<std::unique_ptr<live::Target>> make_target(const RunConfig& config, const
                               .access = system.access,
                               .mvcc = config.mvcc,
                               .server_flags = system.server_flags};
+  auto reader = open_reader(config, directory);
+  if (!reader) return reader.error();
+  options.needs.gate = needs_gate(config);
+  options.needs.reader = std::move(reader).value();
   if (config.faults.has("learner") && !system.description && !machines) ++options.spares;
   if (system.gomaxprocs) options.environment["GOMAXPROCS"] = std::to_string(*system.gomaxprocs);
   options.catch_up_entries = system.log_entries;
   // The tests of the suite wait for many elections and snapshots.
-  if (options.needs.gate && is_tuned_for_suite(system)) {
+  if (plays_tests(config.faults) && is_tuned_for_suite(system)) {
     options.election_timeout = std::chrono::milliseconds(300);
     options.heartbeat_interval = std::chrono::milliseconds(50);
     options.catch_up_entries = system.log_entries.value_or(20);

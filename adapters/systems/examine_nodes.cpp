@@ -35,7 +35,7 @@ Finding leader_of(FaultPort& cluster, const Clients& clients, StatusExamination&
                   const std::optional<NodeName>& only_writer) {
   const Description& system = clients.system();
   if (system.node.is_leaderless) return {ok, "roles", "all nodes are alike", {}};
-  if (!system.node.leader && !describes_role(system))
+  if (!system.node.leader && !system.node.shows_role())
     return {degraded, "leader",
             only_writer ? "only " + *only_writer + " serves writes, so runs infer the leader from that"
                         : "faults cannot aim at a leader",

@@ -9,16 +9,6 @@
 
 namespace faultline::systems {
 
-bool describes_role(const Description& system) {
-  const auto& status = system.node.status;
-  return status && (!status->role.empty() || status->log.find("<role>") != std::string::npos);
-}
-
-bool describes_term(const Description& system) {
-  const auto& status = system.node.status;
-  return status && (!status->term.empty() || status->log.find("<term>") != std::string::npos);
-}
-
 StatusExamination::StatusExamination(live::Target& target)
     : target_(target),
       source_(dynamic_cast<HasStatus&>(target)),
@@ -52,8 +42,8 @@ std::vector<std::string> StatusExamination::missing_fields() const {
   const auto has_role = [](const auto& node) { return !node.second.role.empty(); };
   const auto has_term = [](const auto& node) { return node.second.term.has_value(); };
   std::vector<std::string> missing;
-  if (describes_role(clients_.system()) && std::ranges::none_of(latest_, has_role)) missing.emplace_back("role");
-  if (describes_term(clients_.system()) && std::ranges::none_of(latest_, has_term)) missing.emplace_back("term");
+  if (clients_.system().node.shows_role() && std::ranges::none_of(latest_, has_role)) missing.emplace_back("role");
+  if (clients_.system().node.shows_term() && std::ranges::none_of(latest_, has_term)) missing.emplace_back("term");
   return missing;
 }
 

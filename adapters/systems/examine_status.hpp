@@ -14,10 +14,6 @@ struct HasStatus {
   virtual Result<std::vector<NodeStatus>> read_status(const NodeName& node) = 0;
 };
 
-// Whether the status of the description has this field, as a key or as a group of its pattern.
-bool describes_role(const Description& system);
-bool describes_term(const Description& system);
-
 class Clients;
 
 class StatusExamination {

@@ -49,28 +49,6 @@ RuleViolation::Log stored_log(const Value& fields) {
   return log;
 }
 
-RuleViolation stored_violation(const Value& fields) {
-  RuleViolation violation{.rule = stored_text(fields.get("rule")),
-                          .node = stored_text(fields.get("node")),
-                          .time = Instant(Duration(stored_number(fields.get("time")))),
-                          .sentence = stored_text(fields.get("sentence")),
-                          .rows = stored_items(fields.get("rows"), stored_row),
-                          .logs = stored_items(fields.get("logs"), stored_log),
-                          .first_index = stored_number(fields.get("first_index")),
-                          .marked = stored_items(fields.get("marked"), stored_number),
-                          .message = stored_text(fields.get("message")),
-                          .field = stored_text(fields.get("field")),
-                          .followed = stored_items(fields.get("followed"), stored_text),
-                          .did_damage = fields.get("damage") == Value(true),
-                          .is_guess = fields.get("guess") != Value(false),
-                          .circumstance = stored_text(fields.get("circumstance"))};
-  for (std::size_t word = 0; word < interruption_words.size(); ++word) {
-    if (fields.get("interruption") == Value(interruption_words.at(word)))
-      violation.interruption = static_cast<RuleViolation::Interruption>(word);
-  }
-  return violation;
-}
-
 Event rule_note(std::string_view name, std::vector<Value::Entry> fields) {
   Event note;
   note.type = EventType::info;
@@ -97,12 +75,12 @@ std::map<std::string, std::vector<std::string>> MessageSummary::untested() const
   for (const RaftRuleInfo& rule : raft_rules()) {
     const std::string id(rule.id);
     if (checks.contains(id)) continue;
-    by_reason[suspended.contains(id) ? suspended.at(id) : "no message could have broken it"].push_back(id);
+    by_reason[suspended.contains(id) ? suspended.at(id) : "the situation did not arise"].push_back(id);
   }
   return by_reason;
 }
 
-Event to_note(const RuleViolation& violation) {
+Event violation_note(const RuleViolation& violation) {
   std::vector<Value> rows, logs;
   rows.reserve(violation.rows.size());
   for (const RuleViolation::Row& row : violation.rows) {
@@ -138,7 +116,7 @@ Event to_note(const RuleViolation& violation) {
                     {"guess", violation.is_guess}});
 }
 
-Event to_note(const MessageSummary& summary) {
+Event summary_note(const MessageSummary& summary) {
   return rule_note(summary_note_name,
                    {{"format", summary.format},
                     {"messages", summary.messages},
@@ -146,6 +124,28 @@ Event to_note(const MessageSummary& summary) {
                     {"confirmation", summary.confirmation},
                     {"checks", Value::map({summary.checks.begin(), summary.checks.end()})},
                     {"suspended", Value::map({summary.suspended.begin(), summary.suspended.end()})}});
+}
+
+RuleViolation stored_violation(const Value& fields) {
+  RuleViolation violation{.rule = stored_text(fields.get("rule")),
+                          .node = stored_text(fields.get("node")),
+                          .time = Instant(Duration(stored_number(fields.get("time")))),
+                          .sentence = stored_text(fields.get("sentence")),
+                          .rows = stored_items(fields.get("rows"), stored_row),
+                          .logs = stored_items(fields.get("logs"), stored_log),
+                          .first_index = stored_number(fields.get("first_index")),
+                          .marked = stored_items(fields.get("marked"), stored_number),
+                          .message = stored_text(fields.get("message")),
+                          .field = stored_text(fields.get("field")),
+                          .followed = stored_items(fields.get("followed"), stored_text),
+                          .did_damage = fields.get("damage") == Value(true),
+                          .is_guess = fields.get("guess") != Value(false),
+                          .circumstance = stored_text(fields.get("circumstance"))};
+  for (std::size_t word = 0; word < interruption_words.size(); ++word) {
+    if (fields.get("interruption") == Value(interruption_words.at(word)))
+      violation.interruption = static_cast<RuleViolation::Interruption>(word);
+  }
+  return violation;
 }
 
 std::vector<RuleViolation> rule_violations(const History& history) {

@@ -28,9 +28,11 @@ struct MessageSummary {
   [[nodiscard]] std::map<std::string, std::vector<std::string>> untested() const;
 };
 
-Event to_note(const RuleViolation& violation);
-Event to_note(const MessageSummary& summary);
+Event violation_note(const RuleViolation& violation);
+Event summary_note(const MessageSummary& summary);
 
+// From the value of its note. Its rule need not exist.
+RuleViolation stored_violation(const Value& fields);
 // In order of time. Each has a rule that exists.
 std::vector<RuleViolation> rule_violations(const History& history);
 std::optional<MessageSummary> message_summary(const History& history);

@@ -20,7 +20,7 @@ void Player::play_test() {
   script_.then([this] {
     const NodeStatus* leader = status_of(leader_);
     if (!clients_.has_operations()) return skip_test("the workload has no reads and writes of keys");
-    if (!sees_roles_ || (leader != nullptr && !leader->term)) return skip_test("the status has no role and term");
+    if (!sees_roles_ || (leader != nullptr && !leader->term)) return skip_test(std::string(suite::lack_of_roles));
     const suite::Needs needs = suite::needs_of(*suite::find_test(episode_.test).value(), episode_.variant).value();
     const suite::Calibration& known = stage_.calibration();
     if (known.request_size == 0) calibrate(suite::measure_heartbeats);
@@ -117,7 +117,11 @@ void Player::play_script() {
   watch_.assume_failover_limit(std::max<Duration>(elections(elections_for_a_failover), std::chrono::seconds(10)));
   suite::Scenario scenario(episode_.variant);
   suite::find_test(episode_.test).value()->script(scenario);
-  use_stage([&] { scenario.play(stage_); });
+  use_stage([&] {
+    if (sees_positions_ || !scenario.needs().commit_index) return scenario.play(stage_);
+    stage_.tell("No commit index can be seen.");
+    stage_.then([this] { stage_.rule_out("[node] status has neither `commit` nor `applied`"); });
+  });
   script_.then([this] {
     suite::TestState& state = stage_.state();
     notes_.push_back(test_result_note(state.result));

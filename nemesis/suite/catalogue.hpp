@@ -62,6 +62,10 @@ const std::vector<const Test*>& tests_in_order();
 // Bad input: there is no such test.
 Result<const Test*> find_test(std::string_view name);
 
+inline constexpr std::string_view lack_of_roles =
+    R"(the suite needs each node's role and term; make its messages readable, or add to [node]: )"
+    R"(status = { http = "GET /status", role = "/role", term = "/term" })";
+
 // What a variant needs of a system, beside the role and the term of each node.
 struct Needs {
   std::size_t nodes = 3;              // exactly so many

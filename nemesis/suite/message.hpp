@@ -1,8 +1,10 @@
-// GatedMessage: a message between two nodes that waits at the gate for its fate. Its content is never parsed. Pure.
+// GatedMessage: a message between two nodes that waits at the gate for its fate. Pure.
 #pragma once
 
 #include <faultline/fault.hpp>
 #include <faultline/time.hpp>
+
+#include "history/raft/raft_message.hpp"
 
 namespace faultline::suite {
 
@@ -17,6 +19,15 @@ struct GatedMessage {
   bool is_reply = false;
   std::size_t size = 0;  // in bytes
   Instant arrived = {};
+  std::vector<RaftMessage> contents = {};  // what these bytes complete, if they can be read
+
+  // The last of its contents that is one of Raft's; null if there is none. Steps then go by its size and its sender.
+  [[nodiscard]] const RaftMessage* meaning() const {
+    for (auto part = contents.rbegin(); part != contents.rend(); ++part) {
+      if (part->kind != RaftMessage::Kind::other) return &*part;
+    }
+    return nullptr;
+  }
 };
 
 using Link = std::pair<NodeName, NodeName>;  // from, to

@@ -99,7 +99,9 @@ void MessageFilter::finish() {
 void MessageFilter::add(const GatedMessage& message) {
   const auto request = unanswered_.extract({message.to, message.from});
   const bool follows_request = !request.empty() && message.arrived - request.mapped() < election_time_ / 3;
-  const bool answers = message.is_reply || (follows_request && !sees_replies());
+  const RaftMessage* meaning = message.meaning();
+  const bool answers =
+      meaning != nullptr ? meaning->is_reply : message.is_reply || (follows_request && !sees_replies());
   entries_.push_back({.message = {message, answers}, .since = message.arrived});
 }
 
@@ -117,7 +119,7 @@ std::optional<Fate> MessageFilter::decide(Entry& entry, const IsSampled& is_samp
   if (rule_.looks_at_sender) {
     // A node that sends under its lock never answers meanwhile, and must not lose every election to the wait.
     const Duration limit = election_time_ / (unseen_in_a_row_ < 3 ? 2 : 8);
-    message.is_unseen = !is_sampled(message.from, entry.since);
+    message.is_unseen = !is_sampled(message, entry.since);
     if (message.is_unseen && now_ - entry.since < limit) return std::nullopt;
     unseen_in_a_row_ = message.is_unseen ? unseen_in_a_row_ + 1 : 0;
   }

@@ -32,8 +32,8 @@ struct Rule {
 
 class MessageFilter {
  public:
-  // Whether the node's status is at least as new as that. If it is not, it is requested.
-  using IsSampled = std::function<bool(const NodeName&, Instant)>;
+  // Whether the sender's status is as new as that, or agrees with the message. If not, it is requested.
+  using IsSampled = std::function<bool(const Message&, Instant)>;
 
   void set_election_time(Duration time) { election_time_ = time; }
   // From now on `lose` means `wait` on a connection, for a system that is slow to connect again.

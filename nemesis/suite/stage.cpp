@@ -12,6 +12,17 @@ namespace faultline::suite {
 
 using Reach = composed::TestResult::Reach;
 
+namespace {
+
+// Whether the message shows nothing of its sender that this status lacks.
+bool agrees_with(const NodeStatus& sender, const Message& message) {
+  const RaftMessage* meaning = message.meaning();
+  if (meaning == nullptr || meaning->kind == RaftMessage::Kind::pre_vote || !meaning->term) return false;
+  return meaning->term == sender.term && meaning->is_of_leader() == sender.leads() && meaning->commit <= sender.commit;
+}
+
+}  // namespace
+
 std::string listed(Nodes nodes) {
   std::ranges::sort(nodes);
   if (nodes.size() < 2) return join(nodes, "");
@@ -40,7 +51,9 @@ bool Stage::advance(Instant now) {
   for (const auto& [node, view] : parts_.views) {
     if (view.status && view.status->leads()) last_led_term_ = std::max(last_led_term_, view.status->term.value_or(0));
   }
-  const MessageFilter::IsSampled is_known = std::bind_front(&Stage::is_sampled, this);
+  const MessageFilter::IsSampled is_known = [this](const Message& message, Instant since) {
+    return agrees_with(status(message.from), message) || is_sampled(message.from, since);
+  };
   filter_.advance(now, is_known);
   script_.advance(now);
   filter_.advance(now, is_known);
@@ -227,6 +240,12 @@ std::shared_ptr<composed::Receipt> Stage::send_writes(const NodeName& node, int 
 }
 
 bool Stage::has_payload(const Message& message, bool is_of_leader) const {
+  const auto is_other = [](const RaftMessage& part) { return part.kind == RaftMessage::Kind::other; };
+  const auto has_data = [](const RaftMessage& part) {
+    return !part.entries.empty() || part.is_request(RaftMessage::Kind::snapshot);
+  };
+  if (std::ranges::any_of(message.contents, has_data)) return true;
+  if (!message.contents.empty() && std::ranges::none_of(message.contents, is_other)) return false;
   return message.size >=
          (is_of_leader ? calibration_.request_size : calibration_.reply_size) + calibration_.least_payload;
 }

@@ -142,7 +142,8 @@ class Stage {
   std::shared_ptr<composed::Receipt> send_writes(
       const NodeName& node, int count, composed::ClientRequest::Effort effort,
       composed::ClientRequest::Counts counts = composed::ClientRequest::Counts::acknowledgement);
-  // Whether a message of a leader, or of a follower, is larger than those of an idle cluster.
+  // Whether a message has entries or a snapshot. One that is not read has if it is larger than those that a leader, or
+  // a follower, sends in an idle cluster.
   [[nodiscard]] bool has_payload(const Message& message, bool is_of_leader = true) const;
   [[nodiscard]] bool leads_term(const NodeName& node, std::int64_t wanted) const {
     return status(node).leads() && term(node) == wanted;

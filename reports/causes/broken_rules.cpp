@@ -2,11 +2,12 @@
 
 #include <faultline/identity.hpp>
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <array>
 
 #include "history/base/phrases.hpp"
-#include "history/raft/rule_notes.hpp"
 #include "story.hpp"
 #include "words.hpp"
 
@@ -53,6 +54,44 @@ void add_broken_rules(ReportInput& input) {
     if (explains_harm && input.focus.empty()) input.focus = finding.cause;
     if (explains_harm || !violation.is_guess) input.observed.push_back(std::move(finding));
   }
+}
+
+Property message_property(const MessageSummary& summary, const std::vector<RuleViolation>& violations) {
+  Property property = usual_property("messages");
+  property.unit = "message";
+  if (!violations.empty()) {
+    property.lack = fmt::format("they seem to break {}, but the reading is not confirmed", violations.front().rule);
+  } else if (summary.checks.empty()) {
+    property.lack = outside(summary.messages > 0 ? summary.untested().begin()->first : summary.problem, 400);
+  } else {
+    property.count = static_cast<std::uint64_t>(summary.messages);
+    property.evidence = fmt::format("tested {} of {} rules", summary.checks.size(), raft_rules().size());
+  }
+  return property;
+}
+
+std::vector<std::string> message_notes(const MessageSummary& summary, const std::vector<RuleViolation>& guesses) {
+  if (summary.messages == 0) return {"No rule was tested on the messages: " + outside(summary.problem, 400) + "."};
+  std::vector<std::string> notes{fmt::format("{} messages were read as {}, and tested {} of {} rules.",
+                                             summary.messages, outside(summary.format), summary.checks.size(),
+                                             raft_rules().size())};
+  for (const auto& [reason, rules] : summary.untested())
+    notes.push_back(fmt::format("Not tested: {}, because {}.", join(rules, ", "), outside(reason, 400)));
+  std::map<std::string, std::size_t> suspensions;
+  for (const auto& [rule, reason] : summary.suspended) {
+    if (summary.checks.contains(rule)) ++suspensions[reason];
+  }
+  for (const auto& [reason, rules] : suspensions)
+    notes.push_back(
+        fmt::format("Suspended for part of the time: {}, because {}.", counted(rules, "rule"), outside(reason, 400)));
+  for (const RuleViolation& guess : guesses)
+    notes.push_back(
+        fmt::format("The rule {} seems broken, but no harm showed: {}", guess.rule, outside(guess.sentence, 600)));
+  if (guesses.empty()) return notes;
+  notes.emplace_back(
+      "The fields were only recognised by their names. If these are right, add them, and that is a finding:");
+  for (const std::string& line : split(summary.confirmation, '\n')) notes.back() += "\n" + outside(line, 1000);
+  return notes;
 }
 
 }  // namespace faultline::reports

@@ -51,6 +51,7 @@ struct Finding {
   std::string symptom_of = {};
   std::string outlier = {};                             // the one node that differs, if all others agree
   std::shared_ptr<const RuleViolation> violation = {};  // of the class `broken-rule`, unless it was read from a result
+  std::string own_cause = {};                           // of a symptom that a campaign has filed under a broken rule
 
   // Programs written for version 0.1 mark such a finding by its signature alone.
   [[nodiscard]] bool is_of_nodes() const { return origin == Origin::nodes || !signature.empty(); }

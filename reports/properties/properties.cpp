@@ -27,6 +27,7 @@ constexpr auto usual_claims = std::to_array<PropertyWord>({
     {"replicas", "Replicas hold the same data"},
     {"voters", "The cluster has all its voters"},
     {"raft", "Terms only rise, with one leader each"},
+    {"messages", "Messages keep Raft's rules"},
     {"assertions", "The system's own checks pass"},
     {"episodes", "The episodes pass their audits"},
     {"faults", "The faults take effect"},
@@ -45,6 +46,7 @@ constexpr auto properties_of_classes = std::to_array<PropertyWord>({
     {"logged", "crashes"},
     {"diverged", "replicas"},
     {"invariant", "raft"},
+    {"broken-rule", "messages"},
     {"asserted", "assertions"},
     {"revision", "consistency"},
 });

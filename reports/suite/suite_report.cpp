@@ -9,6 +9,7 @@
 #include <set>
 
 #include "history/base/phrases.hpp"
+#include "history/raft/raft_rules.hpp"
 #include "words.hpp"
 
 namespace faultline::reports {
@@ -54,6 +55,7 @@ SuiteState SuiteTest::state() const {
 }
 
 std::string SuiteTest::note() const {
+  if (state() == SuiteState::failed && !leading_variant().detail.empty()) return leading_variant().detail;
   if (state() <= SuiteState::known)
     return fmt::format("{}:{}{}", name, leading_variant().name, state() == SuiteState::known ? ", known" : "");
   if (state() == SuiteState::blocked) {
@@ -91,6 +93,7 @@ const SuiteProblem* SuiteReport::problem_of(const SuiteTest& test) const {
 }
 
 std::string_view SuiteReport::title_of(const SuiteProblem& problem) const {
+  if (test_of(problem) == nullptr && problem.violation) return find_raft_rule(problem.violation->rule)->title;
   return test_of(problem) != nullptr ? test_of(problem)->title : "Harm that no test explains";
 }
 

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "history/base/phrases.hpp"
+#include "history/raft/raft_rules.hpp"
 #include "suite_report.hpp"
 #include "text/escapes.hpp"
 #include "words.hpp"
@@ -15,8 +16,12 @@ namespace {
 
 std::vector<std::string> problem_lines(const SuiteReport& report, const SuiteProblem& problem) {
   std::vector<std::string> lines{spoken(problem.sentence)};
-  if (const SuiteTest* test = report.test_of(problem))
+  if (problem.violation) {
+    if (!problem.consequences.empty()) lines.push_back("What followed: " + spoken(problem.consequences.front()));
+    lines.push_back(advice_for(*problem.violation));
+  } else if (const SuiteTest* test = report.test_of(problem)) {
     lines.push_back(fmt::format("{}. {}", test->source, test->advice));
+  }
   if (!problem.evidence().empty()) lines.push_back(problem.evidence());
   if (const auto blocked = report.tests_blocked_by(problem); !blocked.empty())
     lines.push_back(fmt::format("It blocks {}.", counted(blocked.size(), "test")));
@@ -88,7 +93,7 @@ std::string problem_list(const SuiteReport& report, const TerminalStyle& style) 
   std::string text = report.problems_text() + "\n";
   std::size_t number = 0;
   for (const SuiteProblem& problem : report.problems) {
-    const std::string& name = report.test_of(problem) != nullptr ? problem.played : problem.id;
+    const std::string& name = problem.played.starts_with(problem.id + ":") ? problem.played : problem.id;
     const SuiteState state = problem.is_known ? SuiteState::known : SuiteState::failed;
     text += fmt::format(
         "{} {}", ++number,
@@ -120,7 +125,8 @@ std::string test_lines(const SuiteReport& report, const TerminalStyle& style) {
 Value problem_value(const SuiteReport& report, const SuiteProblem& problem) {
   const std::vector<std::string> blocked = report.tests_blocked_by(problem);
   return Value::map({{"id", problem.id},
-                     {"explained", report.test_of(problem) != nullptr},
+                     {"explained", report.test_of(problem) != nullptr || problem.violation},
+                     {"rule", problem.violation ? Value(signature_of(*problem.violation)) : Value()},
                      {"known", problem.is_known},
                      {"test", problem.played},
                      {"finding", problem.finding},
@@ -175,6 +181,8 @@ std::string render_suite_terminal(const SuiteReport& report, const TerminalStyle
   const bool has_run = report.count(SuiteState::passed) > 0 || !report.findings.empty();
   std::string text = problem_list(report, style);
   if (has_run || report.harness_error.empty()) text += test_lines(report, style);
+  if (!report.notes.empty()) text += "Messages\n";
+  for (const std::string& note : report.notes) text += "  " + join(split(note, '\n'), "\n      ") + "\n";
   for (const CampaignFinding& finding : report.findings) {
     const bool is_listed = std::ranges::count(report.problems, finding.id, &SuiteProblem::finding) > 0;
     text += fmt::format("{} {}{}: {}\n", is_listed ? "finding" : "also seen", finding.id,
@@ -219,6 +227,7 @@ std::string render_suite_json(const SuiteReport& report) {
                              {"directory", report.directory},
                              {"seed", static_cast<std::int64_t>(report.seed)},
                              {"seconds", report.seconds},
+                             {"notes", Value::list({report.notes.begin(), report.notes.end()})},
                              {"problems", Value::list(std::move(problems))},
                              {"tests", Value::list(std::move(tests))},
                              {"findings", Value::list(std::move(found))}})) +

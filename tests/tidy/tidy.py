@@ -35,7 +35,7 @@ ROOMS = {
     'adapters/live/containers': (('history', 'nemesis', 'adapters/live'), False),
     'adapters/http': (('history', 'adapters/live'), False),
     # Of etcd it uses the fence of locks, and base64.
-    'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/etcd',
+    'adapters/systems': (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/etcd', 'adapters/wire/settings.hpp',
                           'adapters/platform/toml_text.hpp', 'adapters/platform/reference_row.hpp', PROCESS_GROUP), False),
     'adapters/raft/core': (('history/base',), True),
     'adapters/raft/kv': (('history/base', 'adapters/raft/core'), True),
@@ -49,6 +49,7 @@ ROOMS = {
     'adapters/raft/sim': (('history', 'checker', 'workloads', 'nemesis', 'adapters/raft/core', 'adapters/raft/kv',
                            'adapters/raft/storage', 'adapters/raft/host', 'adapters/raft/gateway', 'adapters/sim',
                            'adapters/etcd/faultline/etcd/codec.hpp', 'adapters/etcd/faultline/etcd/watch.hpp'), True),
+    'adapters/wire': (('history', 'checker', 'nemesis', 'adapters/live', 'adapters/platform'), False),
     'adapters/wire/formats': (('history', 'adapters/wire/decoder.hpp', 'adapters/platform', 'adapters/raft/core',
                                'adapters/raft/host'), False),
     'adapters/serve': (('history', 'checker', 'reports'), False),
@@ -58,7 +59,7 @@ ROOMS = {
     'adapters/runner/results': (('history', 'checker', 'reports', 'adapters/platform', 'adapters/model'), False),
     'adapters/runner': (('history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/runner/results',
                          'adapters/deterministic', 'adapters/live', 'adapters/live/remote', 'adapters/live/containers',
-                         'adapters/systems', 'adapters/maelstrom'), False),
+                         'adapters/systems', 'adapters/maelstrom', 'adapters/wire'), False),
     'adapters/campaign': (('history', 'reports', 'adapters/platform', 'adapters/campaign/ledger',
                            'adapters/live/leftovers/mounts.hpp'), False),
     'adapters/campaign/hunt': (('history', 'workloads', 'nemesis', 'reports', 'adapters/platform', 'adapters/campaign',
@@ -76,7 +77,7 @@ ROOMS = {
     'tests': (None, False),
 }
 # Of every folder below adapters/ that has a row.hpp.
-TARGET_ROOM = (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http'), False)
+TARGET_ROOM = (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/wire/settings.hpp'), False)
 EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/sim', 'adapters/cli')
 THREADS_ALLOWED = ('checker/parallel.cpp',)
 LONGEST_FILE = 700

@@ -119,8 +119,7 @@ void HuntEngine::add_run(const PlannedRun& planned, EndedRun ended) {
     broken_in_a_row_ = 0;
   }
   add_planned_run(matrix_, record);
-  if (planned.tests)
-    planner_.suite().learn(*planned.tests, {record, tally_.identify(record), test_episodes_in(directory)});
+  if (planned.tests) planner_.suite().learn(*planned.tests, read_suite_run(directory, record, tally_));
   if (adopt_findings(record, directory, landmarks) || is_worth_keeping(record)) {
     kept_bytes_ += folder_bytes(all_attempts);
     record.measured.directory = directory.lexically_relative(folder_.path()).string();

@@ -2,6 +2,7 @@
 
 #include <faultline/fault_timeline.hpp>
 #include <faultline/formats.hpp>
+#include <faultline/outcome.hpp>
 
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/toml_text.hpp"
@@ -43,10 +44,20 @@ std::optional<std::size_t> faults_before(const std::filesystem::path& run, const
   return episodes > 0 ? episodes : timeline.faults().size();
 }
 
-std::vector<composed::EpisodeRecord> test_episodes_in(const std::filesystem::path& run) {
-  const auto read = read_history_file((run / "history.jsonl").string(), {.format = Format::jsonl});
-  if (!read) return {};
-  return composed::episode_records(read.value().history);
+SuiteRun read_suite_run(const std::filesystem::path& directory, const Record& record, const FindingTally& tally) {
+  SuiteRun run{.record = record, .sightings = tally.identify(record), .directory = record.measured.directory};
+  const auto read = read_history_file((directory / "history.jsonl").string(), {.format = Format::jsonl});
+  if (!read) return run;
+  run.episodes = composed::episode_records(read.value().history);
+  run.violations = rule_violations(read.value().history);
+  run.messages = message_summary(read.value().history);
+  if (run.violations.empty()) return run;
+  const auto verdict = read_file(directory / "verdict.json");
+  const RunOutcome outcome = verdict ? faultline::read_outcome(verdict.value()) : RunOutcome();
+  const auto has_doubt = [](const Property& property) { return !property.doubt.empty(); };
+  run.is_sound_but_for_rules = outcome.history_verdict == VerdictKind::valid && outcome.harness_error.empty() &&
+                               std::ranges::none_of(read_properties(verdict.value()), has_doubt);
+  return run;
 }
 
 }  // namespace faultline::campaign

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 
+#include "adapters/campaign/suite/suite_planner.hpp"
 #include "ledger/matrix.hpp"
 #include "nemesis/episodes/situations.hpp"
 
@@ -18,7 +19,7 @@ Options sampled_settings_in(const std::filesystem::path& run, const Options& giv
 // How many faults, or composed episodes, began before the finding.
 std::optional<std::size_t> faults_before(const std::filesystem::path& run, const Finding& finding);
 
-// The tests of the suite that the run began.
-std::vector<composed::EpisodeRecord> test_episodes_in(const std::filesystem::path& run);
+// The tests of the suite that the run began, and what its messages have shown.
+SuiteRun read_suite_run(const std::filesystem::path& directory, const Record& record, const FindingTally& tally);
 
 }  // namespace faultline::campaign

@@ -1,6 +1,5 @@
 #include "suite_engine.hpp"
 
-#include <faultline/formats.hpp>
 #include <faultline/outcome.hpp>
 #include <faultline/rng.hpp>
 
@@ -14,14 +13,6 @@
 
 namespace faultline::campaign {
 namespace {
-
-// Returns what the run says of the names by which it inferred the status, if it did that.
-std::string inferred_status_in(const std::filesystem::path& run) {
-  const auto text = read_file(run / "verdict.json");
-  const auto verdict = text ? parse_json(text.value()) : text.error();
-  const Value names = verdict ? verdict.value().get("versions").get("inferred status") : Value();
-  return names.is_string() ? "inferred status: " + harmless_line(names.as_text()) : "";
-}
 
 // An interrupted run still checks its history. Returns false if it did not get that far.
 bool take_verdict_of_interrupted(Record& record, const std::filesystem::path& run) {
@@ -89,18 +80,17 @@ void SuiteEngine::finish_run(const RunSpec& spec, const SuiteBatch& batch, Ended
   record.planned = {spec.seed, suite_stage, spec.options};
   record.measured.directory = directory.lexically_relative(setup_.out).string();
   add_planned_run(matrix_, record);
-  planner_.learn(batch, {record, tally_.identify(record), test_episodes_in(directory), record.measured.directory,
-                         was_interrupted});
+  SuiteRun run = read_suite_run(directory, record, tally_);
+  run.was_interrupted = was_interrupted;
+  planner_.learn(batch, run);
+  if (run.messages) (messages_ ? *messages_ : messages_.emplace()).add(*run.messages);
   tally_.add(record);
   console_.log(fmt::format("{}: {} after {:.1f} s, {:.1f} s of CPU, for {} tests from {}{}. {}", spec.id,
                            to_string(record.outcome), record.measured.seconds, record.measured.cpu_seconds,
                            batch.cases.size(), cases_[batch.cases.front()].name(),
                            batch.is_control ? " as a control" : "", harmless_line(record.sentence)));
 
-  if (const std::string names = inferred_status_in(directory); !names.empty() && announced_notes_.insert(names).second)
-    console_.note(names);
-
-  bool has_miss = false;
+  bool has_miss = !run.violations.empty();
   for (const std::size_t index : batch.cases) {
     const SuiteCase& one = cases_[index];
     has_miss = has_miss || one.is_undecided || (one.misses > 1 && one.passes == 0);

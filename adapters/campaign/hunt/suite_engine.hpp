@@ -23,6 +23,8 @@ class SuiteEngine {
   SuiteEngine(Matrix& matrix, SuiteCases& cases, FindingTally& tally, Setup setup, Progress& console);
 
   PoolEnd run();
+  // Of all runs that have read messages.
+  [[nodiscard]] const std::optional<MessageSummary>& messages() const { return messages_; }
 
  private:
   void start_next();
@@ -40,7 +42,7 @@ class SuiteEngine {
   const std::string began_ = utc_compact();  // It keeps the runs apart from earlier ones in the same directory.
   std::size_t runs_begun_ = 0, broken_in_a_row_ = 0, undecided_kept_ = 0;
   std::set<std::string_view> settled_;  // the names of tests
-  std::set<std::string> announced_notes_;
+  std::optional<MessageSummary> messages_;
   std::vector<std::string> schedules_;  // their files
   JobCapacity capacity_;
   Stopwatch watch_;

@@ -7,6 +7,8 @@
 
 #include <algorithm>
 
+#include "history/raft/raft_rules.hpp"
+
 namespace faultline::campaign {
 
 namespace {
@@ -21,7 +23,8 @@ std::string cell_name(const CampaignCell& cell) { return cell.target + " × " + 
 bool is_same(const PastFinding& past, const CampaignFinding& finding) {
   if (past.id == finding.id) return true;
   if (past.target != finding.target) return false;
-  if (past.cause.empty() && finding.is_of_nodes) return std::ranges::count(finding.former_ids, past.id) > 0;
+  if ((past.cause.empty() && finding.is_of_nodes) || finding.anomaly == broken_rule_class)
+    return std::ranges::count(finding.former_ids, past.id) > 0;
   return std::ranges::any_of(finding.classes, [&](const std::string& name) {
     return same_finding({.detector = past.anomaly, .cause = past.cause}, {.detector = name, .cause = finding.cause});
   });

@@ -10,6 +10,7 @@
 #include <algorithm>
 
 #include "goals/goal_json.hpp"
+#include "history/raft/raft_rules.hpp"
 #include "run_options.hpp"
 
 namespace faultline::campaign {
@@ -102,8 +103,11 @@ void file_symptoms(std::vector<Finding>& findings) {
     if (!finding.symptom_of.empty()) leading_causes[finding.cause] = finding.symptom_of;
   }
   const auto stands_alone = [&](const Finding& finding) { return !leading_causes.contains(finding.cause); };
-  for (Finding& symptom : std::ranges::stable_partition(findings, stands_alone))
-    symptom.cause = leading_causes.at(symptom.cause);
+  for (Finding& symptom : std::ranges::stable_partition(findings, stands_alone)) {
+    const std::string& leading = leading_causes.at(symptom.cause);
+    if (leading.starts_with(broken_rule_class)) symptom.own_cause = symptom.cause;
+    symptom.cause = leading_causes.contains(leading) ? leading_causes.at(leading) : leading;
+  }
 }
 
 // The detector that fires first is the nearest to the bug, and the others see its consequences.
@@ -118,6 +122,7 @@ std::vector<Finding> simulated_findings(const std::vector<std::string>& detector
 Json finding_json(const Finding& finding) {
   Json object{{"class", finding.detector}};
   if (!finding.cause.empty()) object["cause"] = finding.cause;
+  if (!finding.own_cause.empty()) object["own_cause"] = finding.own_cause;
   if (finding.is_of_nodes()) object["signature"] = finding.signature;
   object["sentence"] = finding.sentence;
   return object;
@@ -129,7 +134,8 @@ Finding finding_from(const Json& object) {
           .sentence = text_in(object, "sentence"),
           .signature = signature,
           .origin = signature.empty() ? Origin::history : Origin::nodes,
-          .cause = text_in(object, "cause")};
+          .cause = text_in(object, "cause"),
+          .own_cause = text_in(object, "own_cause")};
 }
 
 std::vector<Finding> findings_in_line(const Json& line) {

@@ -96,6 +96,16 @@ std::string repro_of(const Matrix& matrix, const Record& record, const Finding& 
   return command;
 }
 
+// The findings that the run would have had without this broken rule. Stored ids and [[known]] tables may name them.
+std::vector<Finding> harms_under(const Finding& rule, const Record& record) {
+  std::vector<Finding> harms;
+  for (const Finding& finding : record.findings) {
+    if (finding.cause == rule.cause && !finding.own_cause.empty())
+      harms.emplace_back(finding).cause = finding.own_cause;
+  }
+  return harms;
+}
+
 }  // namespace
 
 FindingTally::FindingTally(const Matrix& matrix, std::string today, std::string directory)
@@ -118,7 +128,10 @@ std::vector<Sighting> FindingTally::identify(const Record& record) const {
       return old.first.first == scope.target && same_finding(old.second, finding) && !is_taken;
     });
     if (ancestor != inherited_.end() && !finding.cause.empty() && runs_with(id) == 0) id = ancestor->first.second;
-    sightings.push_back({finding, id, match_known(matrix_.known, scope, finding, today_)});
+    const auto match = [&](const Finding& one) { return match_known(matrix_.known, scope, one, today_); };
+    const std::vector<Finding> harms = harms_under(finding, record);
+    const bool are_harms_known = !harms.empty() && std::ranges::all_of(harms, &KnownMatch::is_accepted, match);
+    sightings.push_back({finding, id, match(are_harms_known && !match(finding).is_accepted ? harms.front() : finding)});
   }
   return sightings;
 }
@@ -209,6 +222,8 @@ void FindingTally::count(const Record& record, const Sighting& sighting) {
   if (!record.measured.directory.empty() && shown.run_ids.back() == run.id)
     shown.run_pages[run.id] = record.measured.directory + "/report.html";
   for (const std::string& id : former_ids(scope, finding, matrix_.known)) remember(shown.former_ids, id);
+  for (const Finding& harm : harms_under(finding, record))
+    remember(shown.former_ids, finding_id(scope.target, harm, matrix_.known));
   if (same_finding(finding, leading_finding(record)))
     shown.first_failing = earlier_version(matrix_.targets[run.target], shown.first_failing, record.first_failing);
 }

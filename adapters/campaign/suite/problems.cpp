@@ -47,8 +47,14 @@ bool relies_on(const suite::Test& test, const SuiteCase& premise) {
          (test.is_general || std::ranges::count(test.relies_on, premise.test) > 0 || is_fundamental_case(premise));
 }
 
-Problems::Problems(const SuiteCases& cases) {
+Problems::Problems(const SuiteCases& cases) : rules_(broken_rules_in(cases)) {
+  const auto has_test = [&](const BrokenRule& rule) {
+    return std::ranges::count(cases, rule.test, &SuiteCase::test) > 0;
+  };
   for (const suite::Test* test : suite::tests_in_order()) {
+    for (const BrokenRule& rule : rules_) {
+      if (rule.test == test->name && has_test(rule)) add_broken_rule(rule, test, cases);
+    }
     for (const SuiteCase& one : cases) {
       if (one.test != test->name || (!one.lack.empty() && one.blame == Blame::cleared)) continue;
       if (const FoundProblem* premise = failed_premise(*test, one)) {
@@ -58,6 +64,9 @@ Problems::Problems(const SuiteCases& cases) {
         add_failure(*test, one);
       }
     }
+  }
+  for (const BrokenRule& rule : rules_) {
+    if (!has_test(rule)) add_broken_rule(rule, nullptr, cases);
   }
   for (const SuiteCase& one : cases) {
     // Snapshots are proved by a test that comes after some of those that use them.
@@ -81,7 +90,7 @@ const FoundProblem* Problems::blocker_of(const SuiteCase& one) const {
 
 const FoundProblem* Problems::failure_of(suite::Basic basic) const {
   const auto found = std::ranges::find_if(problems_, [basic](const FoundProblem& one) {
-    return one.test != nullptr && one.test->proves == basic && !one.shown_by->is_minor();
+    return one.test != nullptr && one.test->proves == basic && (one.violation || !one.shown_by->is_minor());
   });
   return found == problems_.end() ? nullptr : &*found;
 }
@@ -102,10 +111,48 @@ const FoundProblem* Problems::failed_premise(const suite::Test& test, const Suit
     const bool is_same = earlier.incident->finding == incident.finding && incident.harm == suite::Harm::crash;
     // The general test is spared whatever a basic has shown to be broken.
     const bool is_avoided = test.is_general && earlier.test->proves;
-    const bool is_premise = earlier.is_fundamental || (relies_on(test, *earlier.shown_by) && !is_avoided);
+    const bool is_premise =
+        earlier.is_fundamental ||
+        (relies_on(test, {.test = std::string(earlier.test->name), .variant = earlier.shown_by->variant}) &&
+         !is_avoided);
     if (is_same || (is_premise && earlier.harms.contains(*incident.harm))) return &earlier;
   }
   return nullptr;
+}
+
+const FoundProblem* Problems::broken_rule_of(std::string_view test) const {
+  const auto found = std::ranges::find_if(problems_, [test](const FoundProblem& one) {
+    return one.violation && one.test != nullptr && one.test->name == test;
+  });
+  return found == problems_.end() ? nullptr : &*found;
+}
+
+// One missing sync breaks several rules, so they all belong to the basic test that has failed.
+void Problems::add_broken_rule(const BrokenRule& rule, const suite::Test* test, const SuiteCases& cases) {
+  using Interruption = RuleViolation::Interruption;
+  const Incident& incident = rule.sighting->incident;
+  if (incident.finding.empty()) return;
+  const Interruption interruption = rule.sighting->violation->interruption;
+  const FoundProblem* earlier = interruption == Interruption::nothing ? nullptr : failure_of(suite::Basic::restart);
+  if (earlier == nullptr && interruption == Interruption::power_loss) earlier = failure_of(suite::Basic::power_loss);
+  if (earlier == nullptr || !may_cover(*earlier, incident)) earlier = broken_rule_of(rule.test);
+  const FoundProblem own{test,
+                         rule.shown_by,
+                         &incident,
+                         rule.findings,
+                         harms_like(suite::Harm::wrong_data),
+                         test != nullptr && test->is_fundamental,
+                         rule.sighting->violation};
+  FoundProblem& problem = earlier != nullptr ? problems_[static_cast<std::size_t>(earlier - problems_.data())]
+                                             : problems_.emplace_back(own);
+  if (!may_cover(problem, incident))
+    std::tie(problem.shown_by, problem.incident, problem.violation) =
+        std::tie(own.shown_by, own.incident, own.violation);
+  problem.findings.insert(rule.findings.begin(), rule.findings.end());
+  if (test != nullptr) problem.harms.insert(test->harms.begin(), test->harms.end());
+  for (const SuiteCase& one : cases) {
+    if (rule.tests.contains(one.test) && one.passes > 0) block(one, problem);
+  }
 }
 
 void Problems::add_failure(const suite::Test& test, const SuiteCase& one) {
@@ -114,6 +161,7 @@ void Problems::add_failure(const suite::Test& test, const SuiteCase& one) {
   if (!may_cover(problem, one.main_incident())) {
     problem.shown_by = &one;
     problem.incident = &one.main_incident();
+    problem.violation = nullptr;
   }
   problem.is_fundamental = problem.is_fundamental || is_fundamental_case(one);
   add_incidents(problem, one);
@@ -128,7 +176,9 @@ const FoundProblem* Problems::problem_with(const Incident& incident) const {
     // Restarts that are known to be broken are avoided, so they cannot be behind the harm of another case.
     const bool is_avoided = problem.test != nullptr && (problem.test->proves == suite::Basic::restart ||
                                                         problem.test->proves == suite::Basic::power_loss);
-    return problem.findings.contains(incident.finding) && may_cover(problem, incident) && !is_avoided;
+    const bool is_of_rule =
+        std::ranges::any_of(rules_, [&](const BrokenRule& rule) { return rule.findings.contains(incident.finding); });
+    return problem.findings.contains(incident.finding) && may_cover(problem, incident) && (!is_avoided || is_of_rule);
   });
   return same == problems_.end() ? nullptr : &*same;
 }

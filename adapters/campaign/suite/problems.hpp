@@ -1,10 +1,10 @@
 // Problems reduces the incidents of all cases to the distinct problems of a system, and says what each one blocks. Pure.
 //
 // A test that has failed by its own rule is a problem, unless it relies on an earlier one that has failed. So is harm
-// that no test explains.
+// that no test explains, and a rule that the messages break.
 #pragma once
 
-#include "suite_cases.hpp"
+#include "broken_rules.hpp"
 
 namespace faultline::campaign {
 
@@ -15,6 +15,7 @@ struct FoundProblem {
   std::set<std::string> findings = {};  // the ids of all that came with it
   suite::Harms harms = {};
   bool is_fundamental = false;
+  std::shared_ptr<const RuleViolation> violation = {};  // if the messages show it; any case may have been playing
 };
 
 class Problems {
@@ -30,14 +31,20 @@ class Problems {
   [[nodiscard]] bool has_failed_premise(const SuiteCase& one) const { return with_failed_premise_.contains(&one); }
   // The failure of the test that proves this; null if there is none.
   [[nodiscard]] const FoundProblem* failure_of(suite::Basic basic) const;
+  // The problem with which the messages fail the test; null if there is none.
+  [[nodiscard]] const FoundProblem* broken_rule_of(std::string_view test) const;
+  // All that the messages have shown, with the guesses, which are no problems.
+  [[nodiscard]] const std::vector<BrokenRule>& broken_rules() const { return rules_; }
 
  private:
   [[nodiscard]] const FoundProblem* failed_premise(const suite::Test& test, const SuiteCase& one) const;
   [[nodiscard]] const FoundProblem* problem_with(const Incident& incident) const;
   void add_failure(const suite::Test& test, const SuiteCase& one);
+  void add_broken_rule(const BrokenRule& rule, const suite::Test* test, const SuiteCases& cases);
   void add_unexplained(const SuiteCase& one);
   void block(const SuiteCase& one, const FoundProblem& problem);
 
+  const std::vector<BrokenRule> rules_;
   std::vector<FoundProblem> problems_;
   std::map<const SuiteCase*, std::size_t> blockers_;
   std::set<const SuiteCase*> with_failed_premise_;

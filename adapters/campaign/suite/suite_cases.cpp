@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
+#include "history/raft/raft_rules.hpp"
+#include "history/raft/rule_notes.hpp"
 #include "nemesis/episodes/fields.hpp"
 
 namespace faultline::campaign {
@@ -25,10 +27,39 @@ void take_results(SuiteCase& to, const SuiteCase& from) {
   to.is_undecided = from.is_undecided;
   to.incidents = from.incidents;
   to.blame = from.blame;
+  to.rule_sightings = from.rule_sightings;
 }
 
 Incident stored_incident(const SuiteCase& one) {
   return one.blame == Blame::cleared ? Incident() : one.main_incident();
+}
+
+// Without the pictures, which their runs have.
+Value sightings_to_value(const std::vector<RuleSighting>& sightings) {
+  std::vector<Value> list;
+  for (const auto& [violation, incident, is_after_decisive_step] : sightings) {
+    const RuleViolation brief{.rule = violation->rule,
+                              .interruption = violation->interruption,
+                              .sentence = violation->sentence,
+                              .circumstance = violation->circumstance};
+    list.push_back(Value::map({{"violation", violation_note(brief).value},
+                               {"finding", incident.finding},
+                               {"known", incident.is_known},
+                               {"decisive", is_after_decisive_step}}));
+  }
+  return Value::list(std::move(list));
+}
+
+std::vector<RuleSighting> sightings_from_value(const Value& list) {
+  std::vector<RuleSighting> sightings;
+  for (const Value& stored : items_in(list)) {
+    const auto violation = std::make_shared<const RuleViolation>(stored_violation(stored.get("violation")));
+    const Incident incident{.finding = as_string(stored.get("finding")),
+                            .is_known = stored.get("known") == Value(true)};
+    if (find_raft_rule(violation->rule) != nullptr)
+      sightings.push_back({violation, incident, stored.get("decisive") == Value(true)});
+  }
+  return sightings;
 }
 
 }  // namespace
@@ -46,8 +77,8 @@ const Incident& SuiteCase::main_incident() const {
 
 void merge_cases(SuiteCases& cases, const SuiteCases& others) {
   const auto weight = [](const SuiteCase& one) {
-    return std::tuple(one.blame == Blame::own, one.blame != Blame::cleared, !stored_incident(one).is_known, one.passes,
-                      one.misses, !one.lack.empty());
+    return std::tuple(one.blame == Blame::own, one.blame != Blame::cleared, !stored_incident(one).is_known,
+                      one.rule_sightings.size(), one.passes, one.misses, !one.lack.empty());
   };
   for (const SuiteCase& other : others) {
     const auto own = find_case(cases, other);
@@ -82,7 +113,7 @@ Value cases_to_value(const SuiteCases& cases) {
                                {"undecided", one.is_undecided},
                                {"finding", stored_incident(one).finding},
                                {"foreign", one.blame == Blame::foreign},
-
+                               {"rules", sightings_to_value(one.rule_sightings)},
                                {"known", stored_incident(one).is_known}}));
   }
   return Value::list(std::move(list));
@@ -101,7 +132,8 @@ SuiteCases cases_from_value(const Value& value) {
                      .passes = as_count(stored.get("passes")),
                      .misses = as_count(stored.get("misses")),
                      .missed_step = as_string(stored.get("missed_step")),
-                     .is_undecided = stored.get("undecided") == Value(true)});
+                     .is_undecided = stored.get("undecided") == Value(true),
+                     .rule_sightings = sightings_from_value(stored.get("rules"))});
     const std::string finding = as_string(stored.get("finding"));
     if (finding.empty()) continue;
     cases.back().incidents = {

@@ -5,7 +5,10 @@
 
 #include <faultline/value.hpp>
 
+#include <memory>
+
 #include "adapters/campaign/ledger/matrix.hpp"
+#include "history/raft/violation.hpp"
 #include "nemesis/suite/catalogue.hpp"
 
 namespace faultline::campaign {
@@ -26,6 +29,13 @@ struct Incident {
   Circumstance circumstance = Circumstance::fitting;
   bool was_alone = false;  // No other case had been played on that cluster.
   std::string directory = {}, sentence = {};
+};
+
+// A rule that the messages broke while a case was being played. It may be that of any test.
+struct RuleSighting {
+  std::shared_ptr<const RuleViolation> violation;
+  Incident incident;  // Its finding is empty if the violation rests on a guess, and explains no harm.
+  bool is_after_decisive_step = false;
 };
 
 // Whether a case's incidents are the doing of its rule.
@@ -63,6 +73,7 @@ struct SuiteCase {
   bool has_recurred_at_once = false;  // in the first play of the first of them
   // The runs without its decisive step, and those of them that were played to the end without harm.
   std::size_t controls = 0, clean_controls = 0;
+  std::vector<RuleSighting> rule_sightings = {};
 
   [[nodiscard]] bool changes_members() const { return needs.groups.contains("membership"); }
   [[nodiscard]] bool is_minor() const;  // see suite::Test

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "blame.hpp"
+#include "history/raft/raft_rules.hpp"
 
 namespace faultline::campaign {
 namespace {
@@ -21,7 +22,7 @@ ComposedEpisode episode_for(const SuiteCase& one, bool is_control, std::uint64_t
   return episode;
 }
 
-// Why the test did not even begin, as without a role in the status; empty if it began. That holds for all tests or none.
+// Why the test did not even begin, as without roles; empty if it began. That holds for all tests or none.
 std::string why_skipped(const composed::EpisodeRecord& episode) {
   const composed::TestResult result = episode.test_result.value_or(composed::TestResult());
   return result.reach == composed::TestResult::Reach::inapplicable && episode.test_steps.empty() ? result.detail : "";
@@ -116,6 +117,8 @@ SuitePlanner::Runs SuitePlanner::runs_owed(const SuiteCase& one, const Problems&
   constexpr std::size_t most_unexplained = 2;
   const FoundProblem* blocker = problems.blocker_of(one);
   if (!one.lack.empty() || problems.has_failed_premise(one)) return {};
+  if (const FoundProblem* own = problems.broken_rule_of(one.test); own != nullptr && !own->incident->is_known)
+    return {};
   std::size_t passes = 0, unexplained = 0;
   bool has_failed = false, has_suspect = false;
   for (const SuiteCase& other : cases_) {
@@ -274,6 +277,29 @@ void SuitePlanner::drop_final_restarts(const std::string& kind) {
   }
 }
 
+SuiteRun SuitePlanner::learn_violations(const SuiteBatch& batch, SuiteRun run) {
+  for (const RuleViolation& violation : run.violations) {
+    const std::size_t position = std::min(episode_at(run.episodes, violation.time), batch.cases.size() - 1);
+    const bool is_late =
+        !run.episodes.empty() && run.episodes[position].phase_at(violation.time) >= composed::TestPhase::decisive;
+    RuleSighting& sighting = cases_[batch.cases[position]].rule_sightings.emplace_back(
+        RuleSighting{std::make_shared<const RuleViolation>(violation),
+                     {.finding = "", .directory = run.directory, .sentence = violation.sentence},
+                     is_late && !batch.is_control});
+    const auto seen = std::ranges::find_if(run.sightings, [&](const Sighting& one) {
+      return one.finding.detector == broken_rule_class && one.finding.signature == signature_of(violation);
+    });
+    if (seen == run.sightings.end()) continue;
+    sighting.incident.finding = seen->id;
+    sighting.incident.is_known = seen->known.is_accepted;
+    const bool explains_harm = std::ranges::count(run.record.findings, seen->finding.cause, &Finding::cause) > 1;
+    if (explains_harm) continue;
+    run.sightings.erase(seen);
+    if (run.sightings.empty()) run.record.outcome = run.is_sound_but_for_rules ? Outcome::valid : Outcome::unknown;
+  }
+  return run;
+}
+
 void SuitePlanner::learn_incident(const SuiteBatch& batch, const SuiteRun& run) {
   using enum Incident::Circumstance;
   const Sighting& seen = first_sighting(run.sightings);
@@ -289,6 +315,8 @@ void SuitePlanner::learn_incident(const SuiteBatch& batch, const SuiteRun& run) 
       .sentence = seen.finding.sentence};
   for (const Sighting& other : run.sightings) incident.all_findings.insert(other.id);
   if (batch.is_control) incident.circumstance = control;
+  // The rule has its own test, so this case has only been disturbed.
+  if (seen.finding.detector == broken_rule_class) incident.circumstance = unrelated;
   if (batch.is_repeat && incident.circumstance == fitting && recurs(incident, one)) {
     ++one.recurrences;
     if (one.repeats == 1 && position == 0) one.has_recurred_at_once = true;
@@ -329,7 +357,8 @@ void SuitePlanner::learn_results(const SuiteBatch& batch, const SuiteRun& run) {
   }
 }
 
-void SuitePlanner::learn(const SuiteBatch& batch, const SuiteRun& run) {
+void SuitePlanner::learn(const SuiteBatch& batch, const SuiteRun& whole_run) {
+  const SuiteRun run = learn_violations(batch, whole_run);
   for (const std::size_t index : distinct_cases(batch)) {
     --(batch.is_control ? running_[index].controls : running_[index].plays);
     if (batch.is_control) ++cases_[index].controls;

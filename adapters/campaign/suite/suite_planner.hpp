@@ -8,6 +8,7 @@
 #include <faultline/schedule.hpp>
 
 #include "adapters/campaign/ledger/tally.hpp"
+#include "history/raft/rule_notes.hpp"
 #include "nemesis/episodes/situations.hpp"
 #include "problems.hpp"
 
@@ -34,6 +35,9 @@ struct SuiteRun {
   std::vector<composed::EpisodeRecord> episodes = {};
   std::string directory = {};
   bool was_interrupted = false;  // Only its complete episodes count.
+  std::vector<RuleViolation> violations = {};
+  std::optional<MessageSummary> messages = {};
+  bool is_sound_but_for_rules = false;  // Without the broken rules it would have passed.
 };
 
 class SuitePlanner {
@@ -47,7 +51,7 @@ class SuitePlanner {
   [[nodiscard]] bool has_next() const;
   // `clusters` run side by side, and share the last cases. REQUIRES: has_next().
   SuiteBatch next(std::size_t clusters, std::uint64_t seed);
-  void learn(const SuiteBatch& batch, const SuiteRun& run);
+  void learn(const SuiteBatch& batch, const SuiteRun& whole_run);
 
   // The number of cases that need another run, or are in one.
   [[nodiscard]] std::size_t cases_left() const;
@@ -67,6 +71,8 @@ class SuitePlanner {
   [[nodiscard]] std::vector<std::size_t> choose_cases(std::size_t clusters) const;
   void learn_whether_testable(const SuiteRun& run);
   void drop_final_restarts(const std::string& kind);
+  // Returns the run without the broken rules that explain no harm, since its cases may still pass.
+  SuiteRun learn_violations(const SuiteBatch& batch, SuiteRun run);
   void learn_incident(const SuiteBatch& batch, const SuiteRun& run);
   void learn_results(const SuiteBatch& batch, const SuiteRun& run);
 

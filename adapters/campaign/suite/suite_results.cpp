@@ -8,6 +8,7 @@
 #include "adapters/platform/spelling.hpp"
 #include "history/base/phrases.hpp"
 #include "problems.hpp"
+#include "reports/causes/broken_rules.hpp"
 
 namespace faultline::campaign {
 namespace {
@@ -34,6 +35,11 @@ reports::SuiteVariant result_of_case(const SuiteCase& one, const Problems& probl
     return {one.variant, one.main_incident().is_known ? SuiteState::known : SuiteState::failed};
   if (one.blame == Blame::suspected || one.blame == Blame::foreign) return {one.variant, SuiteState::not_run};
   if (one.is_undecided) return {one.variant, SuiteState::undecided, one.missed_step};
+  for (const BrokenRule& rule : problems.broken_rules()) {
+    if (one.passes > 0 && rule.sighting->incident.finding.empty() && rule.tests.contains(one.test))
+      return {one.variant, SuiteState::not_reached,
+              "no harm showed, but the messages seem to break the rule " + rule.sighting->violation->rule};
+  }
   if (one.passes > 0) return {one.variant, SuiteState::passed};
   if (!one.lack.empty()) return {one.variant, SuiteState::inapplicable, one.lack};
   return {one.variant, one.misses > 0 ? SuiteState::not_reached : SuiteState::not_run, one.missed_step};
@@ -54,6 +60,16 @@ reports::SuiteVariant result_of_variant(const std::vector<const SuiteCase*>& cas
   best.facts = cases.front()->needs.facts;
   best.is_minor = cases.front()->is_minor();
   return best;
+}
+
+// If another test was playing, the first variant stands for the rule.
+void mark_failed(reports::SuiteTest& test, const FoundProblem& problem) {
+  const SuiteCase& played = *problem.shown_by;
+  const auto own = std::ranges::find(test.variants, played.variant, &reports::SuiteVariant::name);
+  const bool was_playing = played.test == test.name && own != test.variants.end();
+  reports::SuiteVariant& variant = was_playing ? *own : test.variants.front();
+  variant = {variant.name, problem.incident->is_known ? SuiteState::known : SuiteState::failed,
+             was_playing ? "" : "seen during " + played.name()};
 }
 
 // Why the harm is not laid to the rule of the test that was playing.
@@ -86,11 +102,18 @@ reports::SuiteProblem reported_problem(const FoundProblem& problem, const std::s
                                  .is_known = problem.incident->is_known,
                                  .directory = problem.incident->directory,
                                  .sentence = problem.incident->sentence};
-  if (problem.test == nullptr) {
+  reported.violation = problem.violation;
+  if (problem.test == nullptr && !problem.violation) {
     reported.why_unexplained = why_unexplained(problem);
     return reported;
   }
   reported.command = command + " --test " + shell_word(one.name()) + settings_text(one);
+  if (problem.violation) {
+    for (const RuleSighting& seen : one.rule_sightings)
+      reported.failures_alone += one.is_named && seen.incident.finding == reported.finding ? 1 : 0;
+    reported.runs_alone = std::max(one.passes + one.misses + one.incidents.size(), reported.failures_alone);
+    return reported;
+  }
   reported.repeats = one.repeats;
   reported.recurrences = one.recurrences;
   reported.clean_controls = one.clean_controls;
@@ -124,12 +147,21 @@ reports::SuiteReport suite_results(const SuiteCases& cases, const std::string& c
         }
         if (!own.empty()) result.variants.push_back(result_of_variant(own, problems));
       }
+      if (const FoundProblem* problem = problems.broken_rule_of(test.name)) mark_failed(result, *problem);
       if (!result.variants.empty()) report.tests.push_back(std::move(result));
     }
   }
   for (const FoundProblem& problem : problems.all()) report.problems.push_back(reported_problem(problem, command));
   std::ranges::stable_sort(report.problems, {}, &reports::SuiteProblem::is_known);
   return report;
+}
+
+std::vector<std::string> notes_on_messages(const SuiteCases& cases, const MessageSummary& summary) {
+  std::vector<RuleViolation> guesses;
+  for (const BrokenRule& rule : broken_rules_in(cases)) {
+    if (rule.sighting->incident.finding.empty()) guesses.push_back(*rule.sighting->violation);
+  }
+  return reports::message_notes(summary, guesses);
 }
 
 }  // namespace faultline::campaign

@@ -1,6 +1,7 @@
 // Sums the cases of a suite up by test. Pure.
 #pragma once
 
+#include "history/raft/rule_notes.hpp"
 #include "reports/suite/suite_report.hpp"
 #include "suite_cases.hpp"
 
@@ -12,5 +13,8 @@ reports::SuiteReport suite_results(const SuiteCases& cases, const std::string& c
 
 // An option or key of a run as `faultline suite` takes it: "--reads lease", "--set batch=2".
 std::string setting_words(const std::string& key, const std::string& value);
+
+// The lines of SuiteReport::notes.
+std::vector<std::string> notes_on_messages(const SuiteCases& cases, const MessageSummary& summary);
 
 }  // namespace faultline::campaign

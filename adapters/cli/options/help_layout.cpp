@@ -26,7 +26,7 @@ HelpLayout run_layout() {
         "endpoints cluster cacert user command actions-file with dry-run max-outage quiet-for expect-voters "
         "allow-no-effect"},
        {"Checking",
-        "consistency model-program recovers-within fails-over-within skip-hashkv keep-going check-time-limit "
+        "consistency messages model-program recovers-within fails-over-within skip-hashkv keep-going check-time-limit "
         "memory-limit threads"}}};
 }
 

@@ -295,6 +295,7 @@ std::vector<OptionSpec> run_options() {
        "with --deterministic: PATH in the guest (default: yours for a described system)", ""},
       {"online", flag, "", "", "check during the run, and stop it within a second of a proved violation", ""},
       {"keep-going", flag, "", "", "with --online: report a violation, and run to the end", ""},
+      {"messages", flag, "", "", "read the messages between the nodes, and check Raft's rules on them", ""},
       {"out", text, "DIR", "runs", "parent directory of the run directories", ""},
       {"check-time-limit", duration, "DURATION", "60s", "time limit of the check; the verdict is then unknown", ""},
       {"memory-limit", size, "SIZE", "", "memory limit of the search (default: half of the free memory)", ""},

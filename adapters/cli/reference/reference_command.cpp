@@ -15,6 +15,7 @@
 #include "commands.hpp"
 #include "environment.hpp"
 #include "finding_classes.hpp"
+#include "history/raft/raft_rules.hpp"
 #include "markdown.hpp"
 #include "nemesis/suite/catalogue.hpp"
 #include "options/units.hpp"
@@ -161,6 +162,13 @@ std::string suite_page() {
                          std::string(test.story),
                          fmt::format("{}", fmt::join(suite::needs_of(test, test.variants.front()).value().facts, "; ")),
                          as_code(test.variants)});
+  }
+  page += "\n## Rules of messages\n" + table_head({"id", "rule", "broken if", "needs"});
+  for (const RaftRuleInfo& rule : raft_rules()) {
+    const std::string needs = fmt::format("{}{}", rule.needs_all_messages ? "all messages" : "",
+                                          rule.needs_fixed_members ? ", fixed members" : "");
+    page += table_row({fmt::format("`{}`", rule.id), fmt::format("{} ({})", rule.title, rule.source),
+                       std::string(rule.broken_if), needs});
   }
   return page;
 }

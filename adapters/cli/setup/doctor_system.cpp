@@ -14,6 +14,7 @@
 #include "adapters/runner/refusals.hpp"
 #include "adapters/runner/targets.hpp"
 #include "commands.hpp"
+#include "doctor_messages.hpp"
 #include "options/choices.hpp"
 #include "options/units.hpp"
 #include "run/configure.hpp"
@@ -43,7 +44,7 @@ bool is_wrong(const std::vector<Finding>& findings) {
 // What doctor has found out so far.
 struct Examination {
   std::vector<Finding> findings;
-  bool has_broken_nodes = false;
+  bool has_broken_nodes = false, reads_messages = false;
   std::map<std::string, std::string> unavailable = {};  // by kind of fault, as the machines say
   std::map<std::string, Finding> failed_trials = {};    // by package
 };
@@ -98,6 +99,23 @@ void try_power(const Settings& doctor, const std::filesystem::path& logs, Examin
        "power",
        "runs use disk images, which tear and reorder no writes, because with supervised disks " + unseen,
        {}});
+}
+
+// Only a cluster whose traffic passes the gate from its start shows its messages.
+void try_messages(runner::RunConfig run, const std::filesystem::path& logs, Examination& exam, Console& console) {
+  run.check.reads_messages = true;
+  const systems::Description& system = *run.system.description;
+  if (run.system.nodes < 2 || system.node.is_leaderless || !system.messages.is_read || !runner::check_mechanisms(run))
+    return;
+  const auto up = with_started(run, logs, console, [&](live::Target& target) {
+    const std::vector<Finding> findings = examine_messages(target);
+    exam.reads_messages = findings.front().state == Finding::State::ok;
+    std::ranges::copy(findings, std::back_inserter(exam.findings));
+  });
+  const bool is_described = !system.messages.protos.empty() || !system.messages.decoder.empty();
+  if (!up)
+    exam.findings.push_back({is_described ? Finding::State::wrong : Finding::State::degraded, "messages",
+                             up.error().message, up.error().remedy});
 }
 
 // What a run with each package would be told: before it starts, by the machines, and by the trials.
@@ -173,7 +191,7 @@ std::string next_step(const Settings& doctor, const runner::SystemConfig& system
   std::string options = fmt::format("--{} {}", option, shell_word(doctor.text(option)));
   for (const auto& [name, value] : doctor.parameters())
     options += " --set " + shell_word(name + "=" + live::mask_logged_secrets(value, *live::declared_secrets()));
-  const std::string hint = suite_hint(*system.description, options);
+  const std::string hint = suite_hint(*system.description, options, exam.reads_messages);
   if (hint.empty()) return {};
   const bool has_bad_status = std::ranges::any_of(exam.findings, [](const Finding& finding) {
     return finding.name == "status" && finding.state != Finding::State::ok;
@@ -186,8 +204,8 @@ void print_findings(const std::vector<Finding>& findings, const std::string& foo
   auto list = nlohmann::ordered_json::array();
   for (const auto& [state, name, what, remedy] : findings) {
     const char* word = std::array{"ok", "degraded", "wrong"}[static_cast<std::size_t>(state)];
-    text += fmt::format("{:<9} {:<13} {}\n", word, name, what) +
-            (remedy.empty() ? "" : fmt::format("{:24}{}\n", "", remedy));
+    const std::vector<std::string> lines = split(remedy.empty() ? what : what + "\n" + remedy, '\n');
+    text += fmt::format("{:<9} {:<13} {}\n", word, name, join(lines, fmt::format("\n{:24}", "")));
     list.push_back({{"state", word}, {"name", name}, {"enables", what}, {"remedy", remedy.empty() ? "-" : remedy}});
   }
   console.result(console.json() ? nlohmann::ordered_json{{"schema", 1}, {"abilities", list}}.dump(2) + "\n"
@@ -207,6 +225,8 @@ int doctor_system(const Settings& settings, Console& console) {
   const auto up = with_started(run.value(), logs, console,
                                [&](live::Target& target) { exam = examine_started(settings, run.value(), target); });
   if (!up) exam.findings = {{Finding::State::wrong, "start", up.error().message, up.error().remedy}};
+  if (exam.has_broken_nodes && interrupts() == 0 && !is_wrong(exam.findings))
+    try_messages(run.value(), logs / "messages", exam, console);
   const bool has_failed = is_wrong(exam.findings);
   if (exam.has_broken_nodes && interrupts() == 0) {
     if (!has_failed) try_power(settings, logs / "power", exam, console);

@@ -44,6 +44,8 @@ Result<runner::FinishedRun> reopen_run(const fs::path& path, const reports::Suit
 void add_steps(reports::SuiteProblem& failure, const runner::FinishedRun& run, const fs::path& directory) {
   constexpr std::size_t most_drawn = 24;
   const std::vector<FindingAccount::Step>& steps = run.report.account.steps;
+  if (failure.violation && !run.outcome.findings.empty())
+    failure.consequences = run.outcome.findings.front().consequences;
   if (steps.empty()) return;
   failure.sentence = run.outcome.findings.front().sentence;
   failure.history = run.history.get();
@@ -58,14 +60,15 @@ void ProblemAccounts::complete(reports::SuiteProblem& problem, const reports::Su
   const CampaignFinding& finding = *std::ranges::find(report.findings, problem.finding, &CampaignFinding::id);
   const fs::path directory = fs::path(report.directory) / problem.directory;
   if (problem.command.empty()) problem.command = command_on("replay", directory) + finding.system_option + " --confirm";
+  const std::string key = problem.directory + " " + problem.finding;  // One run may break several rules.
   // A check ends at once after an interrupt.
-  if (!runs_.contains(problem.directory) && interrupts() == 0) {
+  if (!runs_.contains(key) && interrupts() == 0) {
     auto run = reopen_run(directory, problem, finding.cause);
     const Result<void> saved = run ? save_rate(directory, problem, finding.cause) : run.error();
     if (!saved) console_.error(saved.error().to_string());
-    if (run) runs_.emplace(problem.directory, std::move(run).value());
+    if (run) runs_.emplace(key, std::move(run).value());
   }
-  if (runs_.contains(problem.directory)) add_steps(problem, runs_.at(problem.directory), directory);
+  if (runs_.contains(key)) add_steps(problem, runs_.at(key), directory);
 }
 
 }  // namespace faultline::cli

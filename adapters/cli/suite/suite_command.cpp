@@ -136,9 +136,11 @@ int play_suite(const Settings& settings, campaign::Matrix& matrix, campaign::Sui
                                            .on_settled = [&](const std::vector<std::string_view>& tests) {
                                              announce_tests(results(), tests, accounts, console);
                                            }};
-  const campaign::PoolEnd end = campaign::SuiteEngine(matrix, cases, tally, setup, console).run();
+  campaign::SuiteEngine engine(matrix, cases, tally, setup, console);
+  const campaign::PoolEnd end = engine.run();
   console.phase("report");
   reports::SuiteReport report = results();
+  if (const auto& messages = engine.messages()) report.notes = notes_on_messages(cases, *messages);
   report.is_interrupted = end.interrupted;
   if (end.failure) report.harness_error = runner::in_one_sentence(*end.failure);
   const int code = report_suite(std::move(report), accounts, console);

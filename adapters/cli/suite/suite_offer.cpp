@@ -12,23 +12,14 @@
 namespace faultline::cli {
 namespace {
 
-// A status that comes from a log has its fields as named groups.
-bool status_has(const runner::SystemConfig& system, const std::string& name,
-                std::string systems::StatusDescription::* field) {
-  if (!system.description) return true;
-  const auto& status = system.description->node.status;
-  return status && (!((*status).*field).empty() || status->log.find("<" + name + ">") != std::string::npos);
-}
-
 std::string lack_of_system(const runner::RunConfig& config) {
   const runner::SystemConfig& system = config.system;
   const bool has_leader =
       system.description ? !system.description->node.is_leaderless : !system.row->facts.is_one_server;
   if (!has_leader) return "the system elects no leader";
-  if (!status_has(system, "role", &systems::StatusDescription::role) ||
-      !status_has(system, "term", &systems::StatusDescription::term))
-    return R"(the suite needs each node's role and term; add to [node]: status = { http = "GET /status", )"
-           R"(role = "/role", term = "/term" })";
+  const auto& described = system.description;
+  if (described && !described->messages.is_read && !(described->node.shows_role() && described->node.shows_term()))
+    return std::string(suite::lack_of_roles);
   if (system.remote || system.containers) return "the suite needs nodes that [node] start runs on this machine";
   return config.is_deterministic ? "the suite does not run with --deterministic" : "";
 }
@@ -115,14 +106,14 @@ campaign::SuiteOffer offer_to_suite(const campaign::Options& given, const runner
   for (std::size_t nodes = 1; nodes <= most_nodes; ++nodes) {
     if (auto lack = lack_of_size(nodes, given, system); !lack.empty()) offer.size_lacks[nodes] = lack;
   }
-  if (!status_has(system, "commit", &systems::StatusDescription::commit) &&
-      !status_has(system, "applied", &systems::StatusDescription::applied))
+  const auto& described = system.description;
+  if (described && !described->node.shows_position() && !described->messages.is_read)
     offer.commit_index_lack = "[node] status has neither `commit` nor `applied`";
   if (!offer.group_lacks.contains(std::string(actions_package))) offer.compaction = snapshot_action(config);
   if (offer.compaction.empty()) offer.compaction_lack = "the system has no action named snapshot";
   if (system.maelstrom) offer.snapshot_lack = offer.compaction_lack = "the snapshots of these nodes cannot be seen";
   if (!runner::episode_options(config, {}).adds_without_vote) offer.learner_lack = "[membership] has no `promote`";
-  offer.hides_snapshots = !status_has(system, "snapshot", &systems::StatusDescription::snapshot);
+  offer.hides_snapshots = described && described->node.status.value_or(systems::StatusDescription()).snapshot.empty();
   if (system.description && system.description->client.reads_at_leader)
     offer.follower_reads_lack = "the description sends all reads to the leader";
   if (!given.contains("operation-timeout")) offer.client_timeout = config.operation_timeout;

@@ -136,7 +136,8 @@ Gate* LocalCluster::gate() { return cluster_->network->gate(); }
 
 void LocalCluster::request_status(const NodeName& node) {
   if (gate() == nullptr) return;
-  if (!cluster_->supervisor) return gate()->announce();
+  const StatusProbe& probe = cluster_->options.status;
+  if (!cluster_->supervisor || (!probe.ask && !probe.in_log)) return gate()->announce();
   cluster_->supervisor->request_status(cluster_->index_of(node));
 }
 
@@ -146,6 +147,8 @@ std::vector<NodeView> LocalCluster::view_nodes(Instant now) const {
   for (std::size_t node = 0; node < views.size(); ++node) {
     views[node].sampled = now - (steady - views[node].sampled);
     if (const auto& disk = cluster_->nodes[node].disk) views[node].disk = disk->activity();
+    // This goes past the supervisor, which would compare the replicas by it.
+    if (const auto& reader = cluster_->options.needs.reader) reader->complete(views[node], now);
   }
   return views;
 }
@@ -222,7 +225,9 @@ std::vector<NodeName> LocalCluster::primaries() {
   const std::lock_guard lock(cluster_->mutex);
   const Overlappable scope(*cluster_, /*is_procedure=*/false);
   const LocalClusterOptions& options = cluster_->options;
-  return !options.leads && options.inferred_leaders ? options.inferred_leaders() : cluster_->primaries();
+  if (options.leads) return cluster_->primaries();
+  const std::vector<NodeName> by_messages = known_leaders();
+  return by_messages.empty() && options.inferred_leaders ? options.inferred_leaders() : by_messages;
 }
 
 Result<Value> LocalCluster::apply(const Fault& fault) {

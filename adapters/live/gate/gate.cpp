@@ -22,20 +22,25 @@ void Gate::record(const Waiting& waiting, bool passes) {
                 .sent = waiting.since,
                 .ended = now,
                 .fate = passes ? arrival : lost,
-                .body = std::to_string(waiting.message.size) + " bytes"});
+                .type = waiting.type,
+                .body = waiting.body.empty() ? std::to_string(waiting.message.size) + " bytes" : waiting.body});
 }
 
-void Gate::submit(suite::GatedMessage message, Decided decided, std::function<void()> reset_sender) {
+void Gate::submit(suite::GatedMessage message, Decided decided, std::function<void()> reset_sender,
+                  const ReadMessages& read) {
+  constexpr std::size_t largest_shown = 2048;
+  std::string body = read.body && message.size <= largest_shown ? read.body() : "";
   std::unique_lock lock(mutex_);
   const bool is_open = !is_engaged_ || free_links_.contains({message.from, message.to});
   if (is_open || waiting_.size() >= most_waiting) {
-    if (is_engaged_) record({message, std::chrono::steady_clock::now(), {}}, is_open);
+    if (is_engaged_) record({message, std::chrono::steady_clock::now(), {}, {}, read.type, body}, is_open);
     lock.unlock();
     return decided(is_open);
   }
   message.id = ++last_id_;
-  waiting_.emplace(message.id,
-                   Waiting{message, std::chrono::steady_clock::now(), std::move(decided), std::move(reset_sender)});
+  waiting_.emplace(message.id, Waiting{message, std::chrono::steady_clock::now(), std::move(decided),
+                                       std::move(reset_sender), read.type, std::move(body)});
+  message.contents = read.contents;
   arrivals_.push_back(std::move(message));
   lock.unlock();
   announce();

@@ -10,6 +10,7 @@
 #include <memory>
 #include <mutex>
 
+#include "message_reader.hpp"
 #include "nemesis/suite/message.hpp"
 
 namespace faultline::live {
@@ -30,11 +31,16 @@ class Gate {
 
   // Stores each message with its fate for the run's page. A transport that knows more about them stores them itself.
   void log_to(const std::filesystem::path& run_directory);
+  // REQUIRES: no transport runs yet.
+  void read_with(std::shared_ptr<MessageReader> reader) { reader_ = std::move(reader); }
+  // Null if messages are not read.
+  [[nodiscard]] MessageReader* reader() const { return reader_.get(); }
   // A transport need not submit anything while this is false.
   [[nodiscard]] bool is_engaged() const { return is_engaged_; }
   // Sets the message's id. `decided` is called once, from any thread and perhaps before this returns.
   // `reset_sender` breaks the connection at the sender's end alone, if the transport can do that.
-  void submit(suite::GatedMessage message, Decided decided, std::function<void()> reset_sender = {});
+  void submit(suite::GatedMessage message, Decided decided, std::function<void()> reset_sender = {},
+              const ReadMessages& read = {});
   // A transport reports that a node has closed a connection, so the message that waits for it there cannot arrive.
   void note_closed(std::uint64_t connection, const NodeName& node);
 
@@ -71,10 +77,12 @@ class Gate {
     std::chrono::steady_clock::time_point since;
     Decided decided;
     std::function<void()> reset_sender = {};
+    std::string type = {}, body = {};
   };
 
   void record(const Waiting& waiting, bool passes);
 
+  std::shared_ptr<MessageReader> reader_;
   std::atomic<bool> is_engaged_ = false, has_news_ = false, was_overloaded_ = false;
   std::mutex mutex_;  // guards the rest
   std::uint64_t last_id_ = 0;

@@ -72,7 +72,10 @@ class ThisMachine final : public Machines {
                                     .framer = framer_,
                                     .needs = needs,
                                     .leftovers = journal_});
-    if (made && needs.gate) made.value()->gate()->log_to(logs_.parent_path());
+    if (made && needs.gate) {
+      made.value()->gate()->log_to(logs_.parent_path());
+      made.value()->gate()->read_with(needs.reader);
+    }
     return made;
   }
 

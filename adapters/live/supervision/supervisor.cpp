@@ -135,8 +135,20 @@ void Supervisor::before_start(std::size_t node) {
   nodes_[node].log_start = nodes_[node].log->size_at(Instant::max());
   for (std::size_t other = 0; other < nodes_.size(); ++other) tell_status_watch(other);
   status_->restart(node, cluster_.nodes[node].is_new);
+  if (const auto& reader = cluster_.options.needs.reader)
+    reader->note_start(cluster_.places[node].name, cluster_.nodes[node].is_new);
   note_new_process(node);
   tell_status_watch(node);
+}
+
+std::vector<NodeName> Supervisor::known_leaders() const {
+  const auto& reader = cluster_.options.needs.reader;
+  std::vector<NodeName> leaders = reader && reader->supplies_roles() ? reader->leaders() : std::vector<NodeName>();
+  if (leaders.empty()) return status_ ? status_->leaders() : leaders;
+  for (const NodeView& view : views()) {
+    if (!view.is_up) std::erase(leaders, view.name);
+  }
+  return leaders;
 }
 
 void Supervisor::tell_status_watch(std::size_t node) {

@@ -84,9 +84,7 @@ class Supervisor {
   // By the last status in its log.
   [[nodiscard]] bool leads(std::size_t node) const { return status_ && status_->leads(node); }
   [[nodiscard]] std::vector<NodeView> views() const { return status_ ? status_->views() : std::vector<NodeView>(); }
-  [[nodiscard]] std::vector<NodeName> known_leaders() const {
-    return status_ ? status_->leaders() : std::vector<NodeName>();
-  }
+  [[nodiscard]] std::vector<NodeName> known_leaders() const;
   void request_status(std::size_t node) {
     if (status_) status_->request(node);
   }

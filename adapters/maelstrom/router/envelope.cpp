@@ -7,14 +7,6 @@
 namespace faultline::maelstrom {
 namespace {
 
-Value shallow_value(simdjson::dom::element element) {
-  if (element.is_int64()) return element.get_int64().value_unsafe();
-  if (element.is_bool()) return element.get_bool().value_unsafe();
-  if (element.is_string()) return element.get_string().value_unsafe();
-  if (element.is_array()) return Value::list({});
-  return element.is_object() ? Value::map({}) : Value();
-}
-
 // The fast parser refuses integers of more than 64 bits, which some nodes use as ids. The envelope does not depend on them.
 std::string with_short_numbers(std::string line) {
   constexpr int most_digits = 18;
@@ -30,45 +22,29 @@ std::string with_short_numbers(std::string line) {
 
 struct EnvelopeReader::Parser {
   simdjson::dom::parser json;
-  simdjson::dom::object body;
 };
 
 EnvelopeReader::EnvelopeReader() : parser_(std::make_unique<Parser>()) {}
 EnvelopeReader::~EnvelopeReader() = default;
 
 Result<Envelope> EnvelopeReader::read(const std::string& line) {
-  simdjson::dom::object message;
+  simdjson::dom::object message, body;
   const bool is_exact = parser_->json.parse(line).get(message) == simdjson::SUCCESS;
   if (!is_exact && parser_->json.parse(with_short_numbers(line)).get(message) != simdjson::SUCCESS)
     return Error::environment("it is not one JSON object");
   std::string_view source, destination;
   if (message["src"].get(source) != simdjson::SUCCESS) return Error::environment("it has no string `src`");
   if (message["dest"].get(destination) != simdjson::SUCCESS) return Error::environment("it has no string `dest`");
-  if (message["body"].get(parser_->body) != simdjson::SUCCESS) return Error::environment("it has no object `body`");
+  if (message["body"].get(body) != simdjson::SUCCESS) return Error::environment("it has no object `body`");
   Envelope envelope{.source = std::string(source),
                     .destination = std::string(destination),
-                    .body = is_exact ? simdjson::minify(parser_->body) : line,
+                    .body = is_exact ? simdjson::minify(body) : line,
                     .has_id = message["id"].error() == simdjson::SUCCESS};
   if (message.size() > (envelope.has_id ? 4U : 3U))
     return Error::environment("it has other keys than src, dest, body and id");
-  if (std::string_view type; parser_->body["type"].get(type) == simdjson::SUCCESS) envelope.type = type;
-  if (std::int64_t id = 0; parser_->body["in_reply_to"].get(id) == simdjson::SUCCESS) envelope.in_reply_to = id;
+  if (std::string_view type; body["type"].get(type) == simdjson::SUCCESS) envelope.type = type;
+  if (std::int64_t id = 0; body["in_reply_to"].get(id) == simdjson::SUCCESS) envelope.in_reply_to = id;
   return envelope;
-}
-
-std::vector<Field> EnvelopeReader::fields() const {
-  constexpr std::size_t most_fields = 64;
-  std::vector<Field> fields;
-  std::vector<simdjson::dom::object> objects{parser_->body};
-  for (std::size_t next = 0; next < objects.size(); ++next) {
-    const simdjson::dom::object object = objects[next];
-    for (const auto member : object) {
-      if (fields.size() == most_fields) return fields;
-      fields.push_back({std::string(member.key), shallow_value(member.value)});
-      if (member.value.is_object()) objects.push_back(member.value.get_object().value_unsafe());
-    }
-  }
-  return fields;
 }
 
 std::string quoted_line(std::string_view line) { return escape_controls(clip(line, 300)); }

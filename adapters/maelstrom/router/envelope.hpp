@@ -11,15 +11,9 @@ namespace faultline::maelstrom {
 
 struct Envelope {
   std::string source, destination;
-  std::string type, body;  // the body is JSON, and only for display
+  std::string type, body;  // the body is JSON
   std::optional<std::int64_t> in_reply_to = {};
   bool has_id = false;
-};
-
-// A member of a body, or of an object inside it. The value of an object or a list is an empty one.
-struct Field {
-  std::string name;
-  Value value;
 };
 
 // It keeps its buffers from line to line.
@@ -30,8 +24,6 @@ class EnvelopeReader {
 
   // The error says why the line is no message.
   Result<Envelope> read(const std::string& line);
-  // Returns the fields of the body, the outer ones first. REQUIRES: the last read() succeeded.
-  [[nodiscard]] std::vector<Field> fields() const;
 
  private:
   struct Parser;

@@ -4,8 +4,9 @@
 
 #include <faultline/live/network.hpp>
 
+#include "../options.hpp"
+#include "adapters/live/gate/message_reader.hpp"
 #include "adapters/live/network/lane.hpp"
-#include "raft_status.hpp"
 
 namespace faultline::maelstrom {
 
@@ -13,7 +14,7 @@ struct Message {
   std::string from, to;  // `from` wrote the line; a node that forwards a request may keep the client as its `src`
   std::string line, type, body;
   Instant sent{};
-  std::optional<RaftMessage> raft = {};
+  std::shared_ptr<const live::ReadMessages> read = {};
   bool is_lost = false, is_delayed = false, is_clogged = false, was_kept = false;
 };
 

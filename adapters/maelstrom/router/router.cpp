@@ -26,9 +26,9 @@ Router::Router(RouterOptions options)
       pipes_(nodes_.size()),
       links_(options_.latency, Rng(options_.seed).fork("links")),
       services_(Rng(options_.seed).fork("services")),
-      raft_(options_.nodes, options_.raft.value_or(RaftNames())),
       log_(options_.run_directory) {
   for (const NodeName& name : options_.nodes) indices_.emplace(name, indices_.size());
+  gate_.read_with(options_.reader);
 }
 
 Result<void> Router::start() {
@@ -99,10 +99,12 @@ Result<void> Router::route(std::size_t node, std::string& line, Instant now) {
   const bool is_to_peer = message.to != message.from && !is_service(message.to);
   have_peers_talked_ = have_peers_talked_ || is_to_peer;
   if (is_to_peer && !nodes_[node].hears_peers) admit_peers(node);
-  if (is_to_peer && options_.raft) message.raft = raft_.recognise(reader_.fields());
-  if (message.raft) raft_.sent(node, *message.raft, now);
+  if (is_to_peer && options_.reader)
+    message.read =
+        std::make_shared<const live::ReadMessages>(options_.reader->read_json(message.from, message.to, message.body));
   if (is_to_peer && gate_.is_engaged()) {
-    const bool is_reply = message.raft ? message.raft->is_reply : envelope.in_reply_to.has_value();
+    const bool is_reply = envelope.in_reply_to > 0 ||
+                          (message.read && std::ranges::any_of(message.read->contents, &RaftMessage::is_reply));
     gated_.push_back({std::move(message), is_reply});
   } else {
     links_.send(std::move(message), now);
@@ -138,7 +140,8 @@ void Router::submit(Gated gated) {
                                     .to = gated.message.to,
                                     .is_reply = gated.is_reply,
                                     .size = gated.message.body.size()};
-  gate_.submit(waiting, [this, message = std::move(gated.message)](bool passes) mutable {
+  const live::ReadMessages read{gated.message.read ? gated.message.read->contents : std::vector<RaftMessage>()};
+  auto decided = [this, message = std::move(gated.message)](bool passes) mutable {
     const std::lock_guard lock(mutex_);
     const Instant now = live::steady_now();
     message.is_lost = !passes;
@@ -146,7 +149,8 @@ void Router::submit(Gated gated) {
     if (!passes) return record(message, now);
     links_.send(std::move(message), now);
     pipes_.wake();
-  });
+  };
+  gate_.submit(waiting, std::move(decided), {}, read);
 }
 
 void Router::deliver(Message message, Instant now) {
@@ -164,11 +168,11 @@ void Router::deliver(Message message, Instant now) {
     if (nodes_[node].early.size() < most_early) return nodes_[node].early.push_back(std::move(message));
     message.is_lost = true;
   }
+  if (!message.is_lost && message.read) message.read->delivered();
   if (!message.is_lost && !pipes_.write(node, message.line)) {
     ++overflows_;
     message.is_lost = true;
   }
-  if (!message.is_lost && message.raft) raft_.received(node, *message.raft, now);
   record(message, now);
 }
 
@@ -235,7 +239,6 @@ Result<live::DaemonStreams> Router::open_streams(const NodeName& node) {
   const std::size_t index = indices_.at(node);
   nodes_[index].hears_peers = false;
   nodes_[index].lines = 0;
-  raft_.started(index);
   const Value all = Value::list(std::vector<Value>(options_.nodes.begin(), options_.nodes.end()));
   return pipes_.open(index, greeting(index, Value::map({{"type", "init"}, {"node_id", node}, {"node_ids", all}})));
 }
@@ -302,31 +305,9 @@ std::optional<Error> Router::problem() const {
   return problem_;
 }
 
-std::optional<NodeStatus> Router::status(std::size_t node) const {
-  const std::lock_guard lock(mutex_);
-  const bool is_ready = !pipes_.has_ended(node) && nodes_[node].awaited.empty();
-  return is_ready ? raft_.status(node) : std::nullopt;
-}
-
-Nodes Router::leaders() const {
-  std::multimap<std::optional<std::int64_t>, NodeName, std::greater<>> by_term;
-  for (const auto& [name, node] : indices_) {
-    if (const auto known = status(node); known && known->leads()) by_term.emplace(known->term, name);
-  }
-  Nodes names;
-  for (const auto& [term, name] : by_term) names.push_back(name);
-  return names;
-}
-
-std::vector<SystemEvent> Router::take_samples() {
-  const std::lock_guard lock(mutex_);
-  return raft_.take_samples();
-}
-
 std::map<std::string, std::string> Router::describe() const {
   const std::lock_guard lock(mutex_);
   std::map<std::string, std::string> facts{{"warning", warning_}};
-  if (options_.needs_status || raft_.has_seen_terms()) facts["inferred status"] = raft_.recognised();
   if (const auto operations = static_cast<double>(operations_); operations > 0) {
     facts["messages per operation"] = fmt::format("{:.2f} between servers ({} in all), {:.2f} with clients ({})",
                                                   static_cast<double>(server_messages_) / operations, server_messages_,

@@ -10,6 +10,7 @@
 
 #include "adapters/live/gate/gate.hpp"
 #include "adapters/live/message_log.hpp"
+#include "envelope.hpp"
 #include "links.hpp"
 #include "pipes.hpp"
 #include "services.hpp"
@@ -21,9 +22,8 @@ struct RouterOptions {
   std::filesystem::path run_directory;
   std::uint64_t seed = 0;
   Latency latency = {};
-  Value topology = {};                 // null: nodes are not told one
-  std::optional<RaftNames> raft = {};  // without them no status is inferred
-  bool needs_status = false;           // describe() then also says that none was recognised
+  Value topology = {};  // null: nodes are not told one
+  std::shared_ptr<live::MessageReader> reader = {};
 };
 
 class Router {
@@ -61,10 +61,6 @@ class Router {
   [[nodiscard]] Result<void> readiness(std::size_t node) const;
   // Returns the first way in which a node broke the protocol, or exceeded a limit.
   [[nodiscard]] std::optional<Error> problem() const;
-  [[nodiscard]] std::optional<NodeStatus> status(std::size_t node) const;
-  [[nodiscard]] Nodes leaders() const;
-  // Their times are those of steady_now().
-  std::vector<SystemEvent> take_samples();
   [[nodiscard]] std::map<std::string, std::string> describe() const;
 
  private:
@@ -121,7 +117,6 @@ class Router {
   Pipes pipes_;
   Links links_;
   Services services_;
-  RaftStatus raft_;
   EnvelopeReader reader_;
   live::MessageLog log_;
   std::map<std::string, Request> requests_;  // by client

@@ -11,6 +11,7 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "evidence.hpp"
+#include "history/base/phrases.hpp"
 #include "known_bugs.hpp"
 #include "node_logs.hpp"
 #include "online_watch.hpp"
@@ -159,6 +160,16 @@ void add_account(const RunDirectory& directory, ReportInput& input) {
   input.account = std::move(account);
 }
 
+void note_messages(const RunConfig& config, const ReportInput& input, Progress& console) {
+  const auto summary = message_summary(*input.history);
+  if (!summary || (summary->messages == 0 && !config.check.reads_messages)) return;
+  std::vector<RuleViolation> guesses = rule_violations(*input.history);
+  std::erase_if(guesses, [&](const RuleViolation& one) {
+    return !one.is_guess || std::ranges::count(input.observed, signature_of(one), &Finding::signature) > 0;
+  });
+  for (const std::string& line : split(join(reports::message_notes(*summary, guesses), "\n"), '\n')) console.note(line);
+}
+
 }  // namespace
 
 std::string in_one_sentence(const Error& error) {
@@ -186,6 +197,7 @@ FinishedRun conclude_run(const RunConfig& config, const RunDirectory& directory,
   if (input.focus.empty() && std::ranges::count(input.observed, split_cause, &Finding::cause) > 0)
     input.focus = split_cause;
   reports::add_broken_rules(input);
+  note_messages(config, input, console);
   add_account(directory, input);
   if (config.is_deterministic) input.story = numbered_steps(input.account);
   describe_tool(input);

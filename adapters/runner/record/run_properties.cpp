@@ -8,7 +8,9 @@
 #include <algorithm>
 #include <set>
 
+#include "history/faults/inferred_status.hpp"
 #include "nemesis/episodes/situations.hpp"
+#include "reports/causes/broken_rules.hpp"
 #include "workloads/proposed.hpp"
 #include "workloads/service/requests.hpp"
 
@@ -175,7 +177,9 @@ void add_observations(Property& property, const RunConfig& config, const History
   } else if (id == "replicas") {
     require_comparison(property, config.system, history);
   } else if (id == "raft") {
-    const auto has_term = [](const SystemEvent& sample) { return sample.status.term.has_value(); };
+    const auto has_term = [](const SystemEvent& sample) {
+      return sample.status.term && sample.what != inferred_status;
+    };
     property.count = count_of(system_events(history, SystemEvent::Kind::status), has_term);
   } else if (id == "assertions" && record.has_checked_final_state && config.system.description) {
     property.count = config.system.description->checks.size();
@@ -205,13 +209,16 @@ bool is_inapplicable(const Property& property, const SystemConfig& system) {
 
 service::WatchOptions watch_options(const RunConfig& config, std::vector<NodeName> nodes, Availability before_faults) {
   const SystemConfig& system = config.system;
-  const auto status = system.description ? system.description->node.status : std::nullopt;
+  const auto& described = system.description;
+  const auto status = described ? described->node.status : std::nullopt;
+  // A position that comes from a log or from messages lags.
+  const bool has_probed_positions = !described || (status && status->log.empty() && described->node.shows_position());
   return {.nodes = std::move(nodes),
           .workers = config.concurrency,
           .limits = {system.recovery_limit, system.failover_limit, config.deployment.max_outage},
           .before = before_faults,
           .blindness = blindness_of(config),
-          .has_exact_positions = !system.maelstrom && (!status || status->log.empty())};
+          .has_exact_positions = !system.maelstrom && has_probed_positions};
 }
 
 void show_nodes(service::ServiceWatch& watch, const std::vector<NodeView>& views, Instant now) {
@@ -234,6 +241,12 @@ std::vector<Property> run_properties(const RunConfig& config, const History& his
     }
     add_observations(property, config, history, record);
     if (!is_inapplicable(property, config.system)) list.push_back(std::move(property));
+  }
+  // Many of Maelstrom's nodes are no Raft.
+  const auto messages = message_summary(history);
+  if (messages && (messages->messages > 0 || !config.system.maelstrom || config.check.reads_messages)) {
+    list.push_back(reports::message_property(*messages, rule_violations(history)));
+    list.back().is_required = config.check.reads_messages && messages->checks.empty();
   }
   return list;
 }

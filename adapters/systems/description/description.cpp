@@ -50,6 +50,9 @@ class DescriptionReader {
     read_node(top.section("node"), read_files(top));
     read_cluster(top.section("cluster"));
     read_membership(top.section("membership"));
+    system_.messages = read_messages(top.section("messages"), system_.file.parent_path());
+    noted(system_.messages.protos);
+    noted(system_.messages.decoder);
     system_.actions = read_actions(top.section("actions"), scope(), knows_leader());
     for (const Action& action : system_.actions) {
       std::ranges::for_each(action.run, [this](const Probe& step) { noted(step.run); });
@@ -70,9 +73,8 @@ class DescriptionReader {
   [[nodiscard]] ProbeScope scope() const { return {of_cluster_, system_.node.ports, has_program_}; }
 
   [[nodiscard]] bool knows_leader() const {
-    const auto& status = system_.node.status;
-    return system_.node.leader ||
-           (status && (!status->role.empty() || status->log.find("<role>") != std::string::npos));
+    return system_.node.leader || system_.node.shows_role() ||
+           (system_.messages.is_read && !system_.node.is_leaderless);
   }
 
   // Parameters and needs are placeholders, so their names must be free.

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "history/base/phrases.hpp"
+#include "history/raft/raft_rules.hpp"
 #include "pattern.hpp"
 
 namespace faultline::systems {
@@ -81,6 +82,29 @@ std::vector<Action> read_actions(Section section, const ProbeScope& scope, bool 
       table.complain("stops", R"(stops is another node, as "n1")");
   }
   return actions;
+}
+
+wire::MessageSettings read_messages(Section section, const std::filesystem::path& directory) {
+  wire::MessageSettings settings{.protos = section.list("proto"),
+                                 .decoder = section.words("decoder"),
+                                 .skipped_rules = section.list("skip"),
+                                 .is_read = section.flag("read", true)};
+  for (const std::string_view key : wire::name_keys) {
+    const std::vector<std::string> names = section.list(key);
+    if (std::ranges::count(names, "") > 0) section.complain(key, "give a name, or a list of names");
+    if (!names.empty()) settings.names.emplace(key, names);
+  }
+  for (const std::string& proto : settings.protos) {
+    if (std::error_code ignored; !std::filesystem::is_regular_file(directory / proto, ignored))
+      section.complain("proto", fmt::format("there is no file {}; give a path relative to the description", proto));
+  }
+  std::vector<std::string> rules;
+  for (const RaftRuleInfo& rule : raft_rules()) rules.emplace_back(rule.id);
+  for (const std::string& id : settings.skipped_rules) {
+    if (find_raft_rule(id) == nullptr)
+      section.complain("skip", fmt::format("there is no rule '{}'; {}", id, instead_of(id, rules)));
+  }
+  return settings;
 }
 
 }  // namespace faultline::systems

@@ -274,7 +274,8 @@ class StartedTarget final : public live::ClusterTarget, public HasClients, publi
   bool leads(const NodePlace& node, Duration limit) {
     const NodeDescription& described = system_.node;
     if (described.leader) return prober_.ask(*described.leader, node, limit).ok();
-    if (!described.status->probe) return std::ranges::count(cluster_->known_leaders(), node.name) > 0;
+    if (!described.shows_role() || !described.status->probe)
+      return std::ranges::count(cluster_->known_leaders(), node.name) > 0;
     const auto said = prober_.answer_to(*described.status->probe, node, limit);
     const auto status = said ? status_in(said.value(), *described.status) : said.error();
     return status && status.value().leads();

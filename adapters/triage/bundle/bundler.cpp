@@ -1,8 +1,11 @@
 #include "bundler.hpp"
 
+#include <faultline/formats.hpp>
 #include <faultline/systems/record.hpp>
 
 #include <fmt/format.h>
+
+#include <fstream>
 
 #include "adapters/live/message_log.hpp"
 #include "adapters/live/secrets/secret_search.hpp"
@@ -11,6 +14,8 @@
 #include "adapters/platform/system.hpp"
 #include "adapters/runner/run_config.hpp"
 #include "adapters/systems/description/globs.hpp"
+#include "history/raft/rule_notes.hpp"
+#include "nemesis/episodes/fields.hpp"
 
 namespace faultline::triage {
 namespace {
@@ -149,14 +154,26 @@ void Bundler::add_secret(const std::string& secret) {
 void Bundler::find_logged_secrets() {
   constexpr std::size_t most_secrets = 50;
   std::set<std::string> logged;
+  const auto search = [&](const std::string& text) {
+    for (const std::string_view secret : live::find_secrets_in(text, live::TextKind::log)) {
+      if (logged.size() < most_secrets) logged.emplace(secret);
+    }
+  };
   for (const fs::path& log : logs_of(run_)) {
     std::error_code ignored;
     if (log.extension() != ".log" || !fs::is_regular_file(fs::symlink_status(log, ignored))) continue;
-    const auto text = read_file(log);
-    if (!text) continue;
-    for (const std::string_view secret : live::find_secrets_in(text.value(), live::TextKind::log)) {
-      if (logged.size() < most_secrets) logged.emplace(secret);
+    if (const auto text = read_file(log)) search(text.value());
+  }
+  // The bodies of messages are stored as strings, with their quotes escaped.
+  for (const char* name : live::message_files) {
+    std::ifstream file(run_ / name);
+    for (std::string line; std::getline(file, line);) {
+      const auto fields = parse_json(line);
+      if (fields) search(stored_fields::as_string(fields.value().get("body")));
     }
+  }
+  if (const auto read = read_history_file((run_ / "history.jsonl").string(), {.format = Format::jsonl})) {
+    for (const RuleViolation& violation : rule_violations(read.value().history)) search(violation.message);
   }
   for (const std::string& secret : logged) add_secret(secret);
 }

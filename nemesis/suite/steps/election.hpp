@@ -19,4 +19,7 @@ bool is_rival_request(Stage& stage, const Message& message);
 // for the next step. At first only the favourite's requests arrive, if there is one.
 std::shared_ptr<Election> hold_election(Stage& stage, const Nodes& group, const NodeName& favourite = {});
 
+// Whether it asks for a vote or a pre-vote, or is not read.
+bool may_ask_for_vote(const Message& message);
+
 }  // namespace faultline::suite

@@ -20,9 +20,11 @@ struct Requests {
   void see(Stage& stage, const Message& request) {
     const std::pair terms(stage.term(request.from), stage.term(request.to));
     const bool is_new_round = terms.first != last_terms.first || stage.now() - last_round > stage.elections(0.5);
-    if (!is_new_round || stage.status(request.from).leads()) return;
+    if (!is_new_round || !may_ask_for_vote(request) || stage.status(request.from).leads()) return;
     // Only a pre-vote is repeated in one term.
-    const bool is_for_new_term = terms.first > terms.second || (terms == last_terms && terms.first == terms.second);
+    const bool names_new_term = request.meaning() != nullptr && request.meaning()->term > terms.second;
+    const bool is_for_new_term =
+        names_new_term || terms.first > terms.second || (terms == last_terms && terms.first == terms.second);
     const bool trusts_no_leader = has_voter_timed_out || stage.now() - began > stage.elections(1.5);
     was_voter_free = was_voter_free || (is_for_new_term && trusts_no_leader);
     ++rounds;
@@ -44,9 +46,17 @@ void stop_winner(Stage& stage, const Node& winner, const Nodes& group, const Ele
 
 }  // namespace
 
+bool may_ask_for_vote(const Message& message) {
+  const auto asks = [](const RaftMessage& part) {
+    return part.is_request(RaftMessage::Kind::vote) || part.is_request(RaftMessage::Kind::pre_vote);
+  };
+  return message.meaning() == nullptr || std::ranges::any_of(message.contents, asks);
+}
+
 // On a stream, a message that follows no request may also open a connection.
 bool is_rival_request(Stage& stage, const Message& message) {
   if (message.answers) return false;
+  if (message.meaning() != nullptr) return true;
   const NodeStatus& sender = stage.status(message.from);
   const bool is_active = sender.leads() || sender.role.find("andidate") != std::string::npos;
   return message.connection == 0 || stage.filter().sees_replies() || is_active ||
@@ -180,7 +190,8 @@ void Scenario::hide_later_terms(const Node& leader, double elections) {
     const std::int64_t term = stage.term(*leader);
     const auto fate = [=, &stage](const Message& message) {
       const bool is_between_followers = message.from != *leader && message.to != *leader;
-      if (is_between_followers && stage.leads_term(*leader, term)) stage.see(Fact::challenged);
+      if (is_between_followers && may_ask_for_vote(message) && stage.leads_term(*leader, term))
+        stage.see(Fact::challenged);
       return message.to == *leader && stage.term(message.from) > term ? Fate::wait : Fate::pass;
     };
     stage.filter().set_rule({fate, true});
@@ -222,7 +233,8 @@ void Scenario::let_campaign(const Group& minority) {
     const Instant free_from = stage.now() + stage.elections(2);
     const auto has_tried = std::make_shared<bool>();
     stage.filter().set_observer([=](const Message& message, Fate) {
-      if (message.arrived >= free_from && std::ranges::count(names, message.from) > 0) *has_tried = true;
+      if (message.arrived >= free_from && may_ask_for_vote(message) && std::ranges::count(names, message.from) > 0)
+        *has_tried = true;
     });
     stage.await([=, &stage] { return *has_tried || !stage.leader_of(names).empty(); }, stage.patience(6),
                 [&stage](bool is_seen) {

@@ -106,8 +106,9 @@ void Scenario::keep_message(int nth, const Exchange& exchange) {
   add([nth](Stage& stage) {
     const Message kept = stage.filter().kept().back();
     stage.filter().set_rule({});
-    stage.tell(fmt::format("Message {} of that exchange is delayed: {} bytes from {} to {}.", nth, kept.size, kept.from,
-                           kept.to));
+    const std::string what =
+        kept.meaning() != nullptr ? "\"" + label_of(*kept.meaning()) + "\"" : fmt::format("{} bytes", kept.size);
+    stage.tell(fmt::format("Message {} of that exchange is delayed: {} from {} to {}.", nth, what, kept.from, kept.to));
   });
 }
 

@@ -21,6 +21,8 @@ struct Ballot {
 
   bool is_vote(Stage& stage, const Message& message) {
     if (stage.term(message.from) > term) *this = {stage.term(message.from), message.from, stage.now()};
+    if (const RaftMessage* meaning = message.meaning())
+      return meaning->kind == RaftMessage::Kind::vote && meaning->is_reply && meaning->accepts != false;
     if (message.to != candidate || stage.term(message.from) < term) return false;
     const bool is_request = stage.filter().sees_replies() && !message.is_reply;
     if (is_request || message.arrived <= asked) candidate.clear();
@@ -166,7 +168,10 @@ void Scenario::request_second_vote(const Node& candidate, const Node& voter, boo
     const auto fate = [=, &stage](const Message& message) {
       if (message.from == *candidate) {
         seen->early_request = seen->early_request || stage.term(*candidate) < term;
-        seen->request = seen->request || stage.term(*candidate) == term;
+        const RaftMessage* meaning = message.meaning();
+        const bool is_real =
+            meaning == nullptr || (meaning->is_request(RaftMessage::Kind::vote) && meaning->term == term);
+        seen->request = seen->request || (stage.term(*candidate) == term && is_real);
         seen->connection = message.connection;
         return Fate::pass;
       }

@@ -111,43 +111,6 @@ TEST(Links, AClogHoldsABoundedAmountAndReleasesItInOrder) {
   EXPECT_EQ(links.overflows(), 1);
 }
 
-void pass(RaftStatus& raft, std::size_t from, std::size_t to, const std::string& body) {
-  EnvelopeReader reader;
-  ASSERT_TRUE(reader.read(R"({"src":"a","dest":"b","body":)" + body + "}").ok());
-  const RaftMessage message = raft.recognise(reader.fields()).value();
-  raft.sent(from, message, {});
-  raft.received(to, message, {});
-}
-
-TEST(RaftStatus, RolesFollowTheMessagesInSeveralSpellings) {
-  RaftStatus raft({"n0", "n1"}, {});
-  EXPECT_FALSE(raft.status(0));
-  pass(raft, 0, 1, R"({"type":"RequestVote","Term":2})");
-  pass(raft, 1, 0, R"({"type":"request_vote_res","term":2,"vote_granted":true})");
-  EXPECT_EQ(raft.status(0), (NodeStatus{"candidate", 2}));
-  pass(raft, 0, 1, R"({"type":"raft","msg":{"AppendEntries":{"term":2,"leaderCommit":7,"entries":[{"term":1}]}}})");
-  pass(raft, 1, 0, R"({"type":"append_entries_ok","term":2,"success":false})");
-  EXPECT_EQ(raft.status(1), (NodeStatus{"follower", 2, 0}));
-  pass(raft, 1, 0, R"({"type":"append_entries_ok","term":2,"success":true})");
-  EXPECT_EQ(raft.status(1), (NodeStatus{"follower", 2, 7}));
-  pass(raft, 1, 0, R"({"type":"pre_vote","term":3})");
-  EXPECT_EQ(raft.status(0), (NodeStatus{"leader", 2, 7}));
-  pass(raft, 1, 0, R"({"type":"append_entries_ok","term":3,"success":false})");
-  EXPECT_EQ(raft.status(0), (NodeStatus{"follower", 3, 7}));
-}
-
-TEST(RaftStatus, TheUsersNamesAreTakenAndTwoInferredLeadersAreNoFinding) {
-  RaftStatus raft({"n0", "n1"}, {.term = "epoch", .leader = "sync"});
-  pass(raft, 0, 1, R"({"type":"sync","epoch":1})");
-  pass(raft, 1, 0, R"({"type":"sync","epoch":1})");
-  for (const std::size_t node : {0U, 1U}) EXPECT_EQ(raft.status(node), (NodeStatus{"leader", 1}));
-  EXPECT_NE(raft.recognised().find("--set maelstrom.commit=FIELD"), std::string::npos);
-  History history;
-  for (const SystemEvent& sample : raft.take_samples()) ASSERT_TRUE(history.append(to_note(sample)).ok());
-  EXPECT_EQ(history.size(), 3U);
-  EXPECT_TRUE(broken_invariants(history).empty());
-}
-
 TEST(Figures, AnElementIsStableAfterTheLastReadWithoutIt) {
   History history;
   const auto perform = [&](Duration at, const char* f, const char* value) {

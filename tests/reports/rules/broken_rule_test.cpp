@@ -90,7 +90,7 @@ struct RunWithRule {
       event.time = now += std::chrono::milliseconds(50);
       FL_ASSERT(history.append(std::move(event)).ok());
     };
-    record(to_note(violation));
+    record(violation_note(violation));
     for (const int value : {1, 2}) {
       for (const EventType type : {EventType::invoke, EventType::ok})
         record({.type = type, .process = 0, .f = "write", .key = "x", .value = value});

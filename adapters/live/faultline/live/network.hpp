@@ -40,6 +40,7 @@
 namespace faultline::live {
 
 class Gate;
+class MessageReader;
 class Leftovers;
 
 struct Endpoint {
@@ -183,6 +184,7 @@ struct NetworkNeeds {
   bool has_one_port = false;   // peers use the port for clients, so the proxy leads there
   bool only_peers_connect = false;  // to the port for peers, so any connection that the proxy did not make bypasses it
   bool gate = false;                // tests of the Raft suite decide the fate of single messages
+  std::shared_ptr<MessageReader> reader = {};  // reads what passes that gate
 };
 
 struct NetworkOptions {

@@ -68,16 +68,21 @@ void DatagramGate::read_queues(const std::stop_token& stop) {
 void DatagramGate::submit(std::size_t to, std::uint32_t id, std::string_view packet) {
   constexpr std::size_t udp_header_bytes = 8;
   iphdr header{};
-  if (!gate_.is_engaged() || packet.size() < sizeof header + udp_header_bytes) return queues_[to]->pass(id);
+  if (packet.size() < sizeof header + udp_header_bytes) return queues_[to]->pass(id);
   std::memcpy(&header, packet.data(), sizeof header);
   const auto is_sender = [&](const NodeNamespace& node) { return ::inet_addr(node.address.c_str()) == header.saddr; };
   const auto from = static_cast<std::size_t>(std::ranges::find_if(nodes_, is_sender) - nodes_.begin());
   if (from == nodes_.size()) return queues_[to]->pass(id);
   const std::size_t size = packet.size() - sizeof header - udp_header_bytes;
-  gate_.submit({.from = names_[from], .to = names_[to], .size = size}, [queue = queues_[to], id](bool passes) {
-    if (passes) return queue->pass(id);
-    queue->drop(id);
-  });
+  ReadMessages read;
+  if (MessageReader* reader = gate_.reader())
+    read = reader->open_connection(names_[from], names_[to], 0)(true, packet.substr(packet.size() - size));
+  const auto decided = [queue = queues_[to], id, read](bool passes) {
+    if (!passes) return queue->drop(id);
+    read.delivered();
+    queue->pass(id);
+  };
+  gate_.submit({.from = names_[from], .to = names_[to], .size = size}, decided, {}, read);
 }
 
 }  // namespace faultline::live

@@ -11,14 +11,21 @@ namespace faultline::live {
 
 namespace asio = boost::asio;
 
-GatedConnection::GatedConnection(asio::io_context& context, Gate& gate, suite::GatedMessage request,
+GatedConnection::GatedConnection(asio::io_context& context, Gate& gate, suite::GatedMessage request, std::uint16_t port,
                                  Handshakes handshakes)
     : context_(context),
       gate_(gate),
       request_(std::move(request)),
       handshakes_(std::move(handshakes)),
       forth_{.timer = asio::steady_timer(context)},
-      back_{.timer = asio::steady_timer(context)} {}
+      back_{.timer = asio::steady_timer(context)} {
+  if (gate.reader() != nullptr) tap_ = gate.reader()->open_connection(request_.from, request_.to, port);
+}
+
+std::size_t GatedConnection::read(bool forth, std::string_view bytes) {
+  if (tap_) (forth ? forth_ : back_).last_read = tap_(forth, bytes);
+  return handshakes_.read(forth, bytes);
+}
 
 asio::awaitable<bool> GatedConnection::await_fate(bool forth, std::size_t size, std::function<void()> reset_sender) {
   constexpr Duration longest_delay_of_end = std::chrono::milliseconds(50);
@@ -36,7 +43,7 @@ asio::awaitable<bool> GatedConnection::await_fate(bool forth, std::size_t size, 
       direction.timer.cancel();
     });
   };
-  gate_.submit(std::move(message), decided, std::move(reset_sender));
+  gate_.submit(std::move(message), decided, std::move(reset_sender), direction.last_read);
   ++waiting_;
   co_await direction.timer.async_wait(asio::as_tuple(asio::use_awaitable));
   --waiting_;
@@ -51,7 +58,9 @@ void GatedConnection::ended(bool forth) {
   if (waiting_ > 0) gate_.note_closed(request_.connection, forth ? request_.from : request_.to);
 }
 
-void GatedConnection::delivered(bool forth) {
+void GatedConnection::delivered(bool forth, bool has_message) {
+  std::exchange((forth ? forth_ : back_).last_read, {}).delivered();
+  if (!has_message) return;
   last_used_ = steady_now();
   last_went_forth_ = forth;
   if (forth) handshakes_.request_delivered();

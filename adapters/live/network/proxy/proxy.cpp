@@ -144,7 +144,7 @@ struct Proxy::Core {
   Result<std::uint16_t> listen(std::size_t index);
   std::optional<tcp::endpoint> intercept(Connection& connection) const;
   bool make_room(std::size_t from, std::size_t to);
-  bool admit(const ConnectionPointer& connection);
+  bool admit(const ConnectionPointer& connection, std::uint16_t port);
   [[nodiscard]] std::optional<std::size_t> owner(std::uint64_t inode) const;
 
   asio::awaitable<void> accept_loop(std::size_t node);
@@ -271,12 +271,12 @@ bool Proxy::Core::make_room(std::size_t from, std::size_t to) {
   return true;
 }
 
-bool Proxy::Core::admit(const ConnectionPointer& connection) {
+bool Proxy::Core::admit(const ConnectionPointer& connection, std::uint16_t port) {
   const std::size_t from = connection->from, to = connection->to;
   if (suite_gate != nullptr && from < names.size() && from != to && !connection->is_probe) {
     if (!make_room(from, to)) return false;
     suite::GatedMessage request{.from = names[from], .to = names[to], .connection = ++gated_connections};
-    connection->gated = std::make_unique<GatedConnection>(context, *suite_gate, std::move(request),
+    connection->gated = std::make_unique<GatedConnection>(context, *suite_gate, std::move(request), port,
                                                           Handshakes(stream_requests, make_framer));
   }
   connections.push_back(connection);
@@ -368,7 +368,7 @@ asio::awaitable<void> Proxy::Core::serve(ConnectionPointer connection) {
     target.emplace(asio::ip::address_v4::loopback(), *port);
   }
   if (!target) ++counts.unattributed_connections;
-  if (!target || !admit(connection)) co_return abort_connection(connection->source);
+  if (!target || !admit(connection, target->port())) co_return abort_connection(connection->source);
   if (is_cut(*connection)) {
     count_cut(*connection);
     co_await wait_for_gates(connection->from, connection->to, true);
@@ -509,7 +509,7 @@ asio::awaitable<error_code> Proxy::Core::pass_watched(ConnectionPointer connecti
 asio::awaitable<bool> Proxy::Core::forward_gated(ConnectionPointer connection, bool forth,
                                                  std::span<const char> bytes) {
   GatedConnection& gated = *connection->gated;
-  const std::size_t handshake = gated.handshake_bytes(forth, {bytes.data(), bytes.size()});
+  const std::size_t handshake = gated.read(forth, {bytes.data(), bytes.size()});
   const bool has_message = handshake < bytes.size();
   if (has_message && suite_gate->is_engaged()) {
     if (handshake > 0) {
@@ -524,7 +524,7 @@ asio::awaitable<bool> Proxy::Core::forward_gated(ConnectionPointer connection, b
       co_return false;
     }
   }
-  if (has_message) gated.delivered(forth);
+  gated.delivered(forth, has_message);
   const error_code error = co_await forward(connection, forth, bytes);
   co_return !error;
 }

@@ -14,6 +14,8 @@
 #include <faultline/live/log_patterns.hpp>
 #include <faultline/workload.hpp>
 
+#include "adapters/wire/settings.hpp"
+
 namespace faultline::systems {
 
 using Command = std::vector<std::string>;  // argv; empty: there is none
@@ -115,6 +117,15 @@ struct NodeDescription : Launch {
   [[nodiscard]] const Launch& launch_of(std::size_t number) const {
     return roles.contains(number) ? roles.at(number) : *this;
   }
+  // What the status has, as a field of a probe or as a named group of a log's pattern.
+  [[nodiscard]] bool shows_role() const { return status && (!status->role.empty() || logs("<role>")); }
+  [[nodiscard]] bool shows_term() const { return status && (!status->term.empty() || logs("<term>")); }
+  [[nodiscard]] bool shows_position() const {
+    return status && (!status->commit.empty() || !status->applied.empty() || logs("<commit>"));
+  }
+  [[nodiscard]] bool logs(std::string_view group) const {
+    return status && status->log.find(group) != std::string::npos;
+  }
 };
 
 struct MembershipDescription {
@@ -207,6 +218,7 @@ struct Description {
   std::vector<std::string> files;        // further files, directories and globs for a bundle, relative to `file`
   Command model = {};                    // its model program
   bool is_keyed = true;                  // false: it is one object
+  wire::MessageSettings messages = {};
 };
 
 // `chosen`: values of parameters, by name.

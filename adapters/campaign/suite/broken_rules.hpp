@@ -1,0 +1,20 @@
+// Groups the rules that the messages of a suite have broken, and finds the test that gets the cross of each. Pure.
+#pragma once
+
+#include "suite_cases.hpp"
+
+namespace faultline::campaign {
+
+// The sightings of one mistake.
+struct BrokenRule {
+  const SuiteCase* shown_by = nullptr;
+  const RuleSighting* sighting = nullptr;  // that shows it best; it has a finding if any has
+  std::string_view test = {};              // whose rule it is; empty if no test is about it
+  std::set<std::string_view> tests = {};   // that one, and the others of its rule in which it was seen
+  std::set<std::string> findings = {};
+};
+
+// REQUIRES: the cases outlive the result.
+std::vector<BrokenRule> broken_rules_in(const SuiteCases& cases);
+
+}  // namespace faultline::campaign

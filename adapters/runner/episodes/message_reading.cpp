@@ -1,0 +1,64 @@
+#include "message_reading.hpp"
+
+#include <faultline/nemesis.hpp>
+
+#include <algorithm>
+
+#include "adapters/live/gate/gate.hpp"
+
+namespace faultline::runner {
+namespace {
+
+// Without a probe, only the messages tell an action which node leads.
+bool has_blind_action(const RunConfig& config) {
+  const SystemConfig& system = config.system;
+  if (!system.description || system.description->node.leader || system.description->node.shows_role()) return false;
+  if (system.is_running() || system.remote || system.containers || config.is_deterministic) return false;
+  return std::ranges::any_of(system.description->actions, [&](const systems::Action& action) {
+    const bool is_used = config.faults.has(std::string(actions_package)) || config.faults.has(action.name);
+    return is_used && (action.on == "leader" || action.on == "follower");
+  });
+}
+
+}  // namespace
+
+bool plays_tests(const FaultConfig& faults) {
+  const auto is_test = [](const ComposedEpisode& episode) { return !episode.test.empty(); };
+  return faults.schedule && std::ranges::any_of(faults.schedule->episodes, is_test);
+}
+
+bool needs_gate(const RunConfig& config) {
+  return plays_tests(config.faults) || config.check.reads_messages || has_blind_action(config);
+}
+
+Result<std::shared_ptr<wire::Reader>> open_reader(const RunConfig& config, const std::filesystem::path& run_directory) {
+  const SystemConfig& system = config.system;
+  wire::ReaderOptions options{.run_directory = run_directory};
+  // The workloads with one key are those of gossip, whose messages are many.
+  const bool is_wanted = needs_gate(config) || (system.maelstrom && config.workload.only_key.empty());
+  if (system.maelstrom) {
+    options.settings.names = system.maelstrom->message_names;
+    options.option_prefix = "--set maelstrom.";
+  } else if (const auto& described = system.description) {
+    options.settings = described->messages;
+    options.directory = described->file.parent_path();
+    options.has_probe = described->node.status.has_value();
+    options.probe_has_roles = described->node.shows_role() && described->node.shows_term();
+    options.probe_has_positions = described->node.shows_position();
+    options.is_durable = described->is_durable;
+  } else {
+    options.has_probe = options.probe_has_roles = options.probe_has_positions = true;
+  }
+  if (!options.settings.is_read && config.check.reads_messages)
+    return Error::bad_input("--messages contradicts `read = false` under [messages]", "remove one of them");
+  if (!is_wanted || !options.settings.is_read) return std::shared_ptr<wire::Reader>();
+  std::error_code ignored;
+  std::filesystem::create_directories(run_directory, ignored);
+  return wire::Reader::open(std::move(options));
+}
+
+wire::Reader* reader_of(live::Target& target) {
+  return target.gate() == nullptr ? nullptr : dynamic_cast<wire::Reader*>(target.gate()->reader());
+}
+
+}  // namespace faultline::runner

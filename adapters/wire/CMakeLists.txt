@@ -1,0 +1,1 @@
+faultline_room(wire SANITIZED DEPENDS wire_formats checker live platform PRIVATE fmt::fmt)

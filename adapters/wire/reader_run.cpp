@@ -1,0 +1,124 @@
+// The part of the Reader that the run calls: it follows the history, and reports.
+#include <faultline/fault_record.hpp>
+#include <faultline/formats.hpp>
+#include <faultline/live/traffic.hpp>
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "adapters/platform/spelling.hpp"
+#include "history/base/phrases.hpp"
+#include "nemesis/episodes/fields.hpp"
+#include "reader.hpp"
+
+namespace faultline::wire {
+
+void Reader::see(const Event& event) {
+  const bool is_write = event.f == "write" || event.f == "put" || event.f == "append";
+  const std::lock_guard lock(mutex_);
+  if (!std::exchange(has_begun_, true)) checker_.fix_members();
+  if (event.process == nemesis_process) return see_fault(event);
+  if (!is_write) return;
+  if (event.type == EventType::invoke) {
+    writes_[event.process] = checker_.begin_write();
+  } else if (const auto write = writes_.extract(event.process); !write.empty() && event.type == EventType::ok) {
+    checker_.acknowledge_write(write.mapped(), live::steady_now());
+  }
+}
+
+void Reader::see_fault(const Event& note) {
+  using enum FaultKind;
+  const bool starts = note.f.starts_with("start-"), heals_all = note.f == "heal-all";
+  const bool has_stopped = (heals_all || note.f.starts_with("stop-")) && note.type != EventType::invoke;
+  if (!starts && !has_stopped) return;
+  const FaultKind kind = fault_kind_named(note.f.substr(note.f.find('-') + 1));
+  const Value& parameters = note.value.get("parameters");
+  const std::string name = stored_fields::as_string(parameters.get("name"));
+  const bool is_known_action = name == "transfer" || name == "snapshot" || name == "compact" || name == "defragment";
+  if (kind == membership) checker_.note_member_change();
+  if (kind == action && !is_known_action)
+    checker_.suspend_all(fmt::format("the action {} may change any node's state", name));
+  if (kind == bit_flip || kind == FaultKind::truncate || kind == wipe || kind == fsync_error)
+    checker_.suspend_all("a fault destroyed data that a node had stored");
+
+  // An invocation may leave the choice of its nodes to the world.
+  const auto victims = stored_fields::strings_in<std::set<std::string>>(note.value.get("nodes"));
+  const Value& disk = parameters.get("disk");
+  const bool cuts_power =
+      starts && (kind == FaultKind::kill || kind == crash_point) && disk.is_string() && disk != Value("keep");
+  for (NodeIndex node = 0; node < checker_.known().nodes.size(); ++node) {
+    const bool is_named = victims.contains(checker_.known().name(node));
+    if (cuts_power && is_named) checker_.lose_power(node);
+    const bool fails_disk = (kind == io_error || kind == enospc) && (is_named || victims.empty());
+    if (fails_disk || heals_all) checker_.set_disk_failing(node, starts);
+  }
+}
+
+std::vector<Event> Reader::take_notes(Instant now) {
+  const std::lock_guard lock(mutex_);
+  const auto in_run = [now](Instant steady) { return std::max(Instant(), now - (live::steady_now() - steady)); };
+  std::vector<Event> notes;
+  for (SystemEvent& sample : status_.take_samples()) {
+    sample.time = in_run(sample.time);
+    if (!options_.has_probe && !has_several_groups_) notes.push_back(to_note(sample));
+  }
+  for (RuleViolation& violation : checker_.take_violations()) {
+    violation.time = in_run(violation.time);
+    violation.is_guess = !meanings_.guessed_names().empty();
+    if (!has_several_groups_) notes.push_back(violation_note(violation));
+  }
+  for (Event& note : notes) note.time = now;
+  return notes;
+}
+
+std::vector<Event> Reader::take_last_notes(Instant now) {
+  std::unique_lock lock(mutex_);
+  checker_.finish();
+  lock.unlock();
+  std::vector<Event> notes = take_notes(now);
+  notes.push_back(summary_note(summary()));
+  notes.back().time = now;
+  return notes;
+}
+
+std::string Reader::confirmation() const {
+  const Names guessed = meanings_.guessed_names();
+  std::vector<std::string> parts;
+  for (const std::string_view key : name_keys) {
+    const auto found = guessed.find(key);
+    if (found == guessed.end()) continue;
+    const std::vector<std::string>& names = found->second;
+    const Value value = names.size() == 1 ? Value(names.front()) : stored_fields::list_of_strings(names);
+    parts.push_back(options_.option_prefix.empty()
+                        ? fmt::format("{} = {}", key, to_json(value))
+                        : fmt::format("{}{}={}", options_.option_prefix, key, shell_word(join(names, "+"))));
+  }
+  if (parts.empty()) return {};
+  return options_.option_prefix.empty() ? "[messages]\n" + join(parts, "\n") : join(parts, " ");
+}
+
+MessageSummary Reader::summary() const {
+  const std::lock_guard lock(mutex_);
+  MessageSummary summary = checker_.summary();
+  summary.format = format_;
+  summary.confirmation = confirmation();
+  if (has_several_groups_) return {.problem = "the nodes run several Raft groups"};
+  if (summary.messages > 0 || !summary.problem.empty()) return summary;
+  std::string example = clip(first_unrecognised_, 200);
+  std::ranges::replace(example, '\n', ' ');
+  summary.problem = example.empty() ? "no structured message was seen between the nodes"
+                                    : "no message has the usual names of Raft's types and fields; one is " + example;
+  return summary;
+}
+
+std::vector<std::string> Reader::examples() const {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::string> lines;
+  lines.reserve(examples_.size());
+  for (const auto& [kind, line] : examples_) lines.push_back(line);
+  return lines;
+}
+
+}  // namespace faultline::wire

@@ -1,0 +1,97 @@
+#include "consequences.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+namespace faultline::raft_check {
+
+bool has_majority_advanced(const Knowledge& known, std::uint64_t since) {
+  const auto has_advanced = [since](const NodeKnowledge& node) { return node.last_progress > since; };
+  return static_cast<std::size_t>(std::ranges::count_if(known.nodes, has_advanced)) + 1 >= known.majority();
+}
+
+void Consequences::report(const RuleViolation& violation) {
+  if (reported_.insert(signature_of(violation)).second) news_.push_back(violation);
+}
+
+void Consequences::blame(RuleViolation cause, const std::string& what_followed) {
+  cause.did_damage = true;
+  if (!what_followed.empty()) cause.followed.push_back(what_followed);
+  followers_.insert(cause.rule);
+  reported_.insert(signature_of(cause));
+  news_.push_back(cause);
+  cause_ = std::move(cause);
+  suspects_.clear();
+}
+
+void Consequences::add(Suspect suspect, bool is_damage) {
+  constexpr std::size_t most_suspects = 32;
+  const RuleViolation& violation = suspect.violation;
+  if (cause_) {
+    if (!followers_.insert(violation.rule).second) return;
+    cause_->followed.push_back(violation.sentence);
+    return news_.push_back(*cause_);
+  }
+  const auto is_of_election = [&](const Suspect& one) {
+    return one.term == suspect.term && !one.entry && one.write_began == 0;
+  };
+  const auto election = std::ranges::find_if(suspects_, is_of_election);
+  if (suspect.rule == RaftRule::one_leader && election != suspects_.end()) {
+    followers_.insert(violation.rule);
+    return blame(election->violation, violation.sentence);
+  }
+  if (is_damage) return blame(violation, "");
+  // A node that leads without an election has voted for itself only in effect.
+  if (suspect.rule == RaftRule::one_vote && election != suspects_.end() && election->violation.node == violation.node)
+    return;
+  if (suspect.rule != RaftRule::answer_after_commit) {
+    report(violation);
+  } else if (!early_answer_) {
+    early_answer_ = violation;
+  }
+  suspects_.push_back(std::move(suspect));
+  if (suspects_.size() > most_suspects) suspects_.pop_front();
+}
+
+void Consequences::see_leader(const Sent& sent, const Knowledge& known) {
+  const std::int64_t term = sent.request->term, commit = sent.request->commit;
+  if (!known.terms.contains(term)) return;
+  const TermKnowledge& shown = known.terms.at(term);
+  const auto replacement = [&](LogPosition entry) {
+    return fmt::format("{} won term {}, and replaced entry {}.", known.name(sent.arrow->from), term, entry.index);
+  };
+  const bool has_wrong_commit =
+      std::ranges::any_of(suspects_, [](const Suspect& one) { return one.entry.has_value(); });
+  for (const Suspect& suspect : suspects_) {
+    if (suspect.entry && term > suspect.term && shown.lacks(*suspect.entry, term))
+      return blame(suspect.violation, replacement(*suspect.entry));
+    const bool has_won_by_it =
+        suspect.rule == RaftRule::up_to_date_vote && term == suspect.term && suspect.receiver == sent.arrow->from;
+    const bool lacks_write = suspect.write_began > 0 && term > suspect.term && !has_wrong_commit;
+    if (has_won_by_it || lacks_write)
+      return blame(suspect.violation, fmt::format("{} won term {}.", known.name(sent.arrow->from), term));
+  }
+  if (!suspects_.empty() && term > last_commit_term_ && shown.lacks(last_commit_, term))
+    return blame(suspects_.back().violation, replacement(last_commit_));
+  if (commit <= last_commit_.index) return;
+  last_commit_ = {shown.term_at(commit), commit};
+  last_commit_term_ = term;
+}
+
+void Consequences::see_acknowledgement(const Knowledge& known) {
+  std::erase_if(suspects_, [&](const Suspect& suspect) {
+    if (suspect.write_began > 0) return has_majority_advanced(known, suspect.write_began);
+    return suspect.entry &&
+           std::any_of(known.terms.lower_bound(suspect.term), known.terms.end(), [&](const auto& later) {
+             const bool has_it = later.first == suspect.term || !later.second.lacks(*suspect.entry, later.first);
+             return has_it && later.second.entitled >= suspect.entry->index;
+           });
+  });
+}
+
+void Consequences::finish() {
+  if (early_answer_ && !reported_.contains(std::string(info_of(RaftRule::commit_majority).id))) report(*early_answer_);
+}
+
+}  // namespace faultline::raft_check
