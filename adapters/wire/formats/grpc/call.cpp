@@ -4,8 +4,8 @@
 
 namespace faultline::wire::formats {
 
-GrpcCall::GrpcCall(const ProtoSchema& schema, std::uint64_t number, std::string name)
-    : number_(number), name_(std::move(name)) {
+GrpcCall::GrpcCall(const ProtoSchema& schema, RatisCalls& ratis, std::uint64_t number, std::string name)
+    : ratis_(ratis), number_(number), name_(std::move(name)) {
   if (const auto found = schema.methods.find(name_); found != schema.methods.end()) method_ = &found->second;
 }
 
@@ -30,6 +30,7 @@ void GrpcCall::add(bool forth, std::string_view bytes, Decoded& decoded) {
 }
 
 WireMessage GrpcCall::message_of(bool forth, std::string_view payload) {
+  if (RatisCalls::has_method(name_)) return ratis_.message_of(forth, number_, name_, payload);
   WireMessage message{.name = name_};
   // In protobuf, a brace would begin a group, which no schema here has.
   if (payload.starts_with('{')) {

@@ -1,6 +1,7 @@
 // gRPC over HTTP/2 without TLS (RFC 9113).
 #pragma once
 
+#include "adapters/wire/formats/libraries/ratis.hpp"
 #include "schema.hpp"
 
 namespace faultline::wire::formats {
@@ -8,7 +9,7 @@ namespace faultline::wire::formats {
 // The messages of one call, which is one stream of HTTP/2.
 class GrpcCall {
  public:
-  GrpcCall(const ProtoSchema& schema, std::uint64_t number, std::string name);
+  GrpcCall(const ProtoSchema& schema, RatisCalls& ratis, std::uint64_t number, std::string name);
 
   void add(bool forth, std::string_view bytes, Decoded& decoded);
   // One side has sent its last frame. A unary call that the server ends without a reply has failed.
@@ -23,6 +24,7 @@ class GrpcCall {
   };
   WireMessage message_of(bool forth, std::string_view payload);
 
+  RatisCalls& ratis_;
   std::uint64_t number_;
   std::string name_;
   const ProtoMethod* method_ = nullptr;

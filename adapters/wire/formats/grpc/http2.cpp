@@ -54,7 +54,7 @@ class RequestHeaders {
 class Http2Reader final : public Reader {
  public:
   explicit Http2Reader(const ProtoSchema& schema) : schema_(schema) {}
-  [[nodiscard]] std::string_view format() const override { return "gRPC"; }
+  [[nodiscard]] std::string_view format() const override { return format_; }
 
  private:
   static constexpr std::size_t header_size = 9, most_abandoned_calls = 4096;
@@ -95,7 +95,8 @@ class Http2Reader final : public Reader {
   }
 
   void begin_call(std::uint64_t stream, std::string name) {
-    calls_.try_emplace(stream, schema_, stream, std::move(name));
+    format_ = RatisCalls::has_method(name) ? "Ratis" : "gRPC";
+    calls_.try_emplace(stream, schema_, ratis_, stream, std::move(name));
     check_open_calls(calls_.size());
   }
 
@@ -124,9 +125,12 @@ class Http2Reader final : public Reader {
   void forget(std::uint64_t stream) {
     buffered_ -= calls_.extract(stream).mapped().buffered();
     abandoned_.erase(stream);
+    ratis_.forget(stream);
   }
 
   const ProtoSchema& schema_;
+  std::string_view format_;
+  RatisCalls ratis_;
   bool has_preface_ = false;
   RequestHeaders headers_;
   Directions<std::size_t> passed_;  // the bytes of an incomplete DATA frame that its call already has

@@ -219,6 +219,7 @@ Match match_etcd_example(std::string_view bytes) {
   if (space == 0 || (space != std::string_view::npos && start[space] != ' ')) return Match::no;
   const std::size_t end = start.find_first_of("\n{");
   if (end == std::string_view::npos) return start.size() < longest_greeting ? Match::undecided : Match::no;
+  if (start.find(' ', space + 1) < end || start.find(':') > end) return Match::no;
   return match_start(bytes.substr(end), "\n????????\x08?\x10");
 }
 

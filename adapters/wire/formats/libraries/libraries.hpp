@@ -28,4 +28,7 @@ std::unique_ptr<Reader> new_etcd_example_reader();
 
 std::unique_ptr<Reader> new_raftd_reader();
 
+Match match_openraft(std::string_view bytes);
+std::unique_ptr<Reader> new_openraft_reader();
+
 }  // namespace faultline::wire::formats

@@ -1,12 +1,12 @@
-// Recognises the format of each connection, and gives its bytes to the reader of that format.
+#include "built_in.hpp"
+
 #include "gob.hpp"
 #include "grpc/grpc.hpp"
 #include "http.hpp"
 #include "json.hpp"
 #include "libraries/libraries.hpp"
 
-namespace faultline::wire {
-namespace formats {
+namespace faultline::wire::formats {
 namespace {
 
 struct ClusterFacts {
@@ -31,6 +31,7 @@ std::unique_ptr<Reader> reader_for(std::string_view bytes, ClusterFacts& cluster
   if (is(match_start(bytes, "\x16\x03"))) unreadable("the connection is encrypted with TLS");
   if (is(match_hashicorp(bytes))) return new_hashicorp_reader();
   if (is(match_etcd_example(bytes))) return new_etcd_example_reader();
+  if (is(match_openraft(bytes))) return new_openraft_reader();
   if (is(match_json(bytes))) return new_json_reader();
   if (is_undecided) return nullptr;
   unreadable(unknown_format);
@@ -85,12 +86,9 @@ class BuiltInFormats final : public Formats {
 };
 
 }  // namespace
-}  // namespace formats
 
-Result<std::unique_ptr<Formats>> Formats::open(const FormatOptions& options) {
-  auto schema = formats::load_protos(options.protos);
-  if (!schema) return schema.error();
-  return {std::make_unique<formats::BuiltInFormats>(std::move(schema).value())};
+std::unique_ptr<Formats> built_in_formats(ProtoSchema schema) {
+  return std::make_unique<BuiltInFormats>(std::move(schema));
 }
 
-}  // namespace faultline::wire
+}  // namespace faultline::wire::formats

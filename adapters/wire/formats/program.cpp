@@ -1,0 +1,216 @@
+#include "program.hpp"
+
+#include <fmt/format.h>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+
+#include <array>
+
+#include "adapters/platform/process_group.hpp"
+#include "adapters/platform/system.hpp"
+#include "history/base/descriptor.hpp"
+#include "history/base/phrases.hpp"
+#include "history/base/sha256.hpp"
+#include "json.hpp"
+
+namespace faultline::wire::formats {
+namespace {
+
+// The first answer may have to wait for a compiler. During any later one, all traffic between the nodes waits.
+constexpr std::chrono::seconds program_start_limit{60}, program_answer_limit{1};
+constexpr int cannot_execute = 127;
+
+// Its stdin and stdout are one socket, because writing to a socket need not raise SIGPIPE.
+class DecoderProcess {
+ public:
+  explicit DecoderProcess(const FormatOptions& options) {
+    const std::string log_path = options.program_log.empty() ? "/dev/null" : options.program_log.string();
+    const Descriptor log(::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+    if (!log) unreadable("its log cannot be created: " + errno_text(errno));
+    std::array<int, 2> ends{};
+    if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) unreadable(errno_text(errno));
+    socket_ = Descriptor(ends[0]);
+    const Descriptor other_end(ends[1]);
+    std::vector<std::string> words = options.program;
+    std::vector<char*> arguments(words.size() + 1);
+    for (std::size_t i = 0; i < words.size(); ++i) arguments[i] = words[i].data();
+    const pid_t parent = ::getpid();
+    pid_ = ::fork();
+    if (pid_ < 0) unreadable(errno_text(errno));
+    if (pid_ > 0) return;
+
+    // Until exec, the child may call only what is safe in a signal handler.
+    ::setpgid(0, 0);
+    ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+    ::dup2(other_end.get(), STDIN_FILENO);
+    ::dup2(other_end.get(), STDOUT_FILENO);
+    ::dup2(log.get(), STDERR_FILENO);
+    ::closefrom(STDERR_FILENO + 1);
+    const bool is_in_directory = options.directory.empty() || ::chdir(options.directory.c_str()) == 0;
+    if (is_in_directory && ::getppid() == parent) ::execvp(arguments.front(), arguments.data());
+    ::_exit(cannot_execute);
+  }
+  ~DecoderProcess() {
+    if (pid_ > 0) end_process_group(pid_);
+  }
+  DecoderProcess(const DecoderProcess&) = delete;
+  DecoderProcess& operator=(const DecoderProcess&) = delete;
+
+  std::string exchange(std::string_view request, std::chrono::seconds limit) {
+    const Stopwatch since;
+    const auto interrupts_before = interrupts();
+    std::string answer;
+    while (true) {
+      if (!request.empty()) {
+        const ssize_t sent = ::send(socket_.get(), request.data(), request.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+        if (sent > 0) request.remove_prefix(sent);
+      }
+      // The clock is read first, so that a stall of this process is not blamed on the program.
+      const bool is_late = since.elapsed() > limit;
+      pollfd watched{socket_.get(), static_cast<short>(request.empty() ? POLLIN : POLLIN | POLLOUT), 0};
+      if (::poll(&watched, 1, 20) > 0) receive(answer);
+      if (request.empty() && answer.ends_with('\n')) return answer;
+      if (is_late)
+        unreadable(
+            fmt::format("it did not answer within {} s; answer each line with one line, and flush it", limit.count()));
+      if (limit == program_start_limit && interrupts() > interrupts_before) unreadable("it was interrupted");
+    }
+  }
+
+ private:
+  void receive(std::string& answer) {
+    const ssize_t count = ::recv(socket_.get(), chunk_.data(), chunk_.size(), MSG_DONTWAIT);
+    if (count > 0) checked_size(answer.append(chunk_.data(), count).size());
+    if (count > 0 || (count < 0 && (errno == EAGAIN || errno == EINTR))) return;
+    const int status = end_process_group(std::exchange(pid_, 0));
+    if (!WIFEXITED(status)) unreadable("it crashed or closed its output");
+    if (WEXITSTATUS(status) == cannot_execute) unreadable("its command or directory was not found, or cannot be used");
+    unreadable(fmt::format("it exited with status {}", WEXITSTATUS(status)));
+  }
+
+  pid_t pid_ = 0;
+  Descriptor socket_;
+  std::array<char, 65536> chunk_{};
+};
+
+WireMessage answered_message(const Value& item) {
+  if (!item.is_map()) unreadable("a message is not an object");
+  WireMessage message;
+  for (const auto& [key, value] : item.as_map()) {
+    const std::string_view name = key.as_text();
+    if (name == "body") {
+      message.body = value;
+    } else if (name == "name" && value.is_string()) {
+      message.name = text_of_bytes(value.as_text());
+    } else if (name == "call" && value.is_integer()) {
+      message.call = value.as_integer();
+    } else if (name == "error" && value.is_boolean()) {
+      message.is_error = value.as_boolean();
+    } else if (name == "role" && (value == "request" || value == "reply")) {
+      message.role = value == "request" ? Role::request : Role::reply;
+    } else if (!value.is_null() && (name != "role" || value != "one-way")) {
+      unreadable(fmt::format("the key `{}` of a message is unknown or has a wrong value", text_of_bytes(name)));
+    }
+  }
+  if (message.role != Role::one_way && !item.get("call").is_integer()) unreadable("a request or reply has no `call`");
+  return message;
+}
+
+Decoded decoded_answer(std::string_view line) try {
+  const Value answer = json_value(line);
+  if (!answer.get("messages").is_list()) unreadable("it has no list `messages`");
+  Decoded decoded;
+  for (const Value& item : answer.get("messages").as_list()) decoded.messages.push_back(answered_message(item));
+  const Value& problem = answer.get("problem");
+  if (!problem.is_null()) decoded.problem = text_of_bytes(text_key(problem).as_text());
+  return decoded;
+} catch (const Unreadable& error) {
+  unreadable("its answer is wrong: " + error.problem + "; print only answers to stdout, as in docs/decoders.md");
+}
+
+std::string closing_request(std::uint64_t connection) {
+  return fmt::format("{{\"connection\":{},\"closed\":true}}\n", connection);
+}
+
+class ProgramFormats final : public Formats {
+ public:
+  explicit ProgramFormats(const FormatOptions& options) : process_(std::make_unique<DecoderProcess>(options)) {
+    decoded_answer(process_->exchange(closing_request(0), program_start_limit));
+  }
+
+  std::unique_ptr<Decoder> new_connection() override { return std::make_unique<Connection>(*this); }
+
+ private:
+  class Connection final : public Decoder {
+   public:
+    explicit Connection(ProgramFormats& program) : program_(program) {}
+    ~Connection() override {
+      if (number_ != 0) program_.close(number_);
+    }
+
+    Decoded read(bool forth, std::string_view bytes) override {
+      if (bytes.empty()) return {};
+      if (number_ == 0) number_ = ++program_.connections_;
+      const std::string encoded = base64({reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size()});
+      Decoded decoded =
+          program_.ask(fmt::format("{{\"connection\":{},\"forth\":{},\"bytes\":\"{}\"}}\n", number_, forth, encoded));
+      for (WireMessage& message : decoded.messages) name_reply(message);
+      return decoded;
+    }
+
+    [[nodiscard]] std::string_view format() const override { return "decoder program"; }
+
+   private:
+    void name_reply(WireMessage& message) {
+      if (message.role == Role::request) names_[message.call] = message.name;
+      if (names_.size() > most_open_calls) names_.erase(names_.begin());
+      if (message.role != Role::reply) return;
+      if (const auto request = names_.extract(message.call)) message.name = request.mapped();
+    }
+
+    ProgramFormats& program_;
+    std::uint64_t number_ = 0;
+    std::map<std::uint64_t, std::string> names_;  // of the open calls
+  };
+
+  Decoded ask(const std::string& request) {
+    try {
+      if (process_) return decoded_answer(process_->exchange(request, program_answer_limit));
+    } catch (const Unreadable& error) {
+      give_up(error.problem);
+    }
+    return {.problem = problem_};
+  }
+
+  void close(std::uint64_t connection) {
+    if (!ask(closing_request(connection)).messages.empty())
+      give_up("it returned a message after its connection had closed; return each with its last byte");
+  }
+
+  void give_up(const std::string& reason) {
+    problem_ = "the decoder program failed: " + reason;
+    process_.reset();
+  }
+
+  std::unique_ptr<DecoderProcess> process_;  // null after a failure
+  std::string problem_;
+  std::uint64_t connections_ = 0;
+};
+
+}  // namespace
+
+Result<std::unique_ptr<Formats>> open_program(const FormatOptions& options) {
+  try {
+    return {std::make_unique<ProgramFormats>(options)};
+  } catch (const Unreadable& error) {
+    const std::string command = text_of_bytes(join(options.program, " "));
+    const std::string log = options.program_log.empty() ? "" : ", and read " + options.program_log.string();
+    return Error::bad_input(fmt::format("the decoder program `{}` did not start: {}", command, error.problem),
+                            "check the command in [messages] decoder" + log);
+  }
+}
+
+}  // namespace faultline::wire::formats
