@@ -23,6 +23,8 @@ void values(std::string_view bytes);  // one JSON or EDN value alone
 void certificate(std::string_view bytes);
 void schedule(std::string_view bytes);
 void settings(std::string_view bytes);
+void connection(std::string_view bytes);  // a connection between nodes, as a capture
+void proto(std::string_view bytes);
 
 // --- what they share
 

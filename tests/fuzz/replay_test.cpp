@@ -83,7 +83,8 @@ INSTANTIATE_TEST_SUITE_P(Targets, Replay,
                                          Target{"jepsen_log", jepsen_log}, Target{"jepsen_tsv", jepsen_tsv},
                                          Target{"kv_log", kv_log}, Target{"values", values},
                                          Target{"certificate", certificate}, Target{"schedule", schedule},
-                                         Target{"settings", settings}),
+                                         Target{"settings", settings}, Target{"connection", connection},
+                                         Target{"proto", proto}),
                          [](const auto& instance) { return std::string(instance.param.name); });
 
 }  // namespace
