@@ -97,6 +97,15 @@ Texts starter_files(const StarterOptions& options) {
   return files;
 }
 
+Texts with_decoder(Texts files) {
+  files["decoder.py"] = starter_text("decoder.py");
+  const std::string header = "\n[messages]\n";
+  std::string& description = files["system.toml"];
+  if (description.find(header) == std::string::npos) description += header;
+  description.insert(description.find(header) + header.size(), "decoder = [\"python3\", \"decoder.py\"]\n");
+  return files;
+}
+
 ModelStarter model_starter(std::string_view language) {
   if (language == "go") return {.file = "model.go", .text = starter_text("model.go"), .command = "go run"};
   FL_ASSERT(language == "python");

@@ -153,6 +153,7 @@ std::vector<OptionSpec> init_options() {
        "language of the client; http and lines map operations to requests, without a program", language_choices()},
       {"proto", text, "FILE", "", "with --client grpc: the .proto file of the service", ""},
       {"model", choice, "LANGUAGE", "", "also write a model program in this language", "python|go"},
+      {"decoder", flag, "", "", "also write a decoder program for the messages between nodes", ""},
       {"bare", flag, "", "", "omit the example server", ""},
       {"from", text, "SOURCE", "",
        "copy this example or system of the catalogue, or describe the containers of this Compose file", ""},

@@ -139,7 +139,7 @@ int init_command(const Settings& settings, Console& console) {
   const auto made = is_copy ? shipped_files(settings.text("from"))
                             : systems::starter_files(starter_options(settings, place, services.value(), grpc.value()));
   if (!made) return fail(made.error(), console);
-  systems::Texts files = made.value();
+  systems::Texts files = settings.flag("decoder") ? systems::with_decoder(made.value()) : made.value();
   std::string model_option;
   if (settings.given("model")) {
     if (settings.text("client") == "http" || settings.text("client") == "lines")

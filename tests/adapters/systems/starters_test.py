@@ -136,6 +136,11 @@ class Starters(AsAUser):
         self.edit('my kv/client.py', "or 'null'", '''or '"OK"' ''')
         self.expect(DOCTOR + '--check-client', 0, 'answer to a write is taken for its value')
 
+    def test_a_decoder_is_written_and_named_in_the_description(self):
+        self.sh('faultline init kv --decoder')
+        self.assertIn('\n[messages]\ndecoder = ["python3", "decoder.py"]\n', self.sh('cat kv/system.toml'))
+        self.assertIn('FILL IN', self.sh('cat kv/decoder.py'))
+
     def test_nothing_is_written_over(self):
         self.write('kv/system.toml', 'mine')
         self.expect('faultline init kv', 64, 'kv/system.toml exists; nothing was written')

@@ -29,6 +29,9 @@ struct StarterOptions {
 // By the names of the files.
 Texts starter_files(const StarterOptions& options);
 
+// The same files with a decoder program, which their description then names.
+Texts with_decoder(Texts files);
+
 struct ModelStarter {
   std::string file, text;
   std::string command;  // The file's path follows it.
