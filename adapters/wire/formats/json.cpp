@@ -2,6 +2,8 @@
 
 #include <simdjson.h>
 
+#include <array>
+
 namespace faultline::wire::formats {
 namespace {
 

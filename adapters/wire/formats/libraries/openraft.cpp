@@ -2,6 +2,7 @@
 //
 // openraft may elect several leaders in a term, and orders them by their node ids. So what Raft calls a term is the
 // pair of both, and it is reported as one number: term 3 of node 2 is 3002. The log begins at index 0.
+#include <algorithm>
 #include <list>
 
 #include "adapters/wire/formats/json.hpp"
