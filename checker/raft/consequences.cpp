@@ -27,15 +27,24 @@ void Consequences::blame(RuleViolation cause, const std::string& what_followed) 
 
 void Consequences::add(Suspect suspect, bool is_damage) {
   constexpr std::size_t most_suspects = 32;
-  const RuleViolation& violation = suspect.violation;
+  RuleViolation& violation = suspect.violation;
+  // A mistake that has shown itself without a late vote or a restart also explains the cases with one.
+  if (suspect.rule == RaftRule::votes_of_its_term && miscounts_votes_)
+    violation.rule = info_of(RaftRule::vote_majority).id;
+  if (suspect.rule == RaftRule::vote_majority && violation.circumstance.empty()) miscounts_votes_ = true;
+  if (has_reported(suspect.rule)) violation.interruption = RuleViolation::Interruption::nothing;
   if (cause_) {
     if (!followers_.insert(violation.rule).second) return;
     cause_->followed.push_back(violation.sentence);
     return news_.push_back(*cause_);
   }
-  const auto is_of_election = [&](const Suspect& one) {
-    return one.term == suspect.term && !one.entry && one.write_began == 0;
-  };
+  // An early answer leaves the logs sound, so it is the cause of no other violation.
+  if (suspect.rule == RaftRule::answer_after_commit) {
+    if (!early_answer_) early_answer_ = violation;
+    open_answer_ = std::move(suspect);
+    return;
+  }
+  const auto is_of_election = [&](const Suspect& one) { return one.term == suspect.term && !one.entry; };
   const auto election = std::ranges::find_if(suspects_, is_of_election);
   if (suspect.rule == RaftRule::one_leader && election != suspects_.end()) {
     followers_.insert(violation.rule);
@@ -45,11 +54,7 @@ void Consequences::add(Suspect suspect, bool is_damage) {
   // A node that leads without an election has voted for itself only in effect.
   if (suspect.rule == RaftRule::one_vote && election != suspects_.end() && election->violation.node == violation.node)
     return;
-  if (suspect.rule != RaftRule::answer_after_commit) {
-    report(violation);
-  } else if (!early_answer_) {
-    early_answer_ = violation;
-  }
+  report(violation);
   suspects_.push_back(std::move(suspect));
   if (suspects_.size() > most_suspects) suspects_.pop_front();
 }
@@ -61,16 +66,18 @@ void Consequences::see_leader(const Sent& sent, const Knowledge& known) {
   const auto replacement = [&](LogPosition entry) {
     return fmt::format("{} won term {}, and replaced entry {}.", known.name(sent.arrow->from), term, entry.index);
   };
-  const bool has_wrong_commit =
-      std::ranges::any_of(suspects_, [](const Suspect& one) { return one.entry.has_value(); });
+  const auto win = [&] { return fmt::format("{} won term {}.", known.name(sent.arrow->from), term); };
+  if (open_answer_ && term > open_answer_->term && early_answer_ && !early_answer_->did_damage) {
+    early_answer_ = open_answer_->violation;
+    early_answer_->did_damage = true;
+    early_answer_->followed = {win()};
+  }
   for (const Suspect& suspect : suspects_) {
     if (suspect.entry && term > suspect.term && shown.lacks(*suspect.entry, term))
       return blame(suspect.violation, replacement(*suspect.entry));
     const bool has_won_by_it =
         suspect.rule == RaftRule::up_to_date_vote && term == suspect.term && suspect.receiver == sent.arrow->from;
-    const bool lacks_write = suspect.write_began > 0 && term > suspect.term && !has_wrong_commit;
-    if (has_won_by_it || lacks_write)
-      return blame(suspect.violation, fmt::format("{} won term {}.", known.name(sent.arrow->from), term));
+    if (has_won_by_it) return blame(suspect.violation, win());
   }
   if (!suspects_.empty() && term > last_commit_term_ && shown.lacks(last_commit_, term))
     return blame(suspects_.back().violation, replacement(last_commit_));
@@ -80,8 +87,8 @@ void Consequences::see_leader(const Sent& sent, const Knowledge& known) {
 }
 
 void Consequences::see_acknowledgement(const Knowledge& known) {
+  if (open_answer_ && has_majority_advanced(known, open_answer_->write_began)) open_answer_.reset();
   std::erase_if(suspects_, [&](const Suspect& suspect) {
-    if (suspect.write_began > 0) return has_majority_advanced(known, suspect.write_began);
     return suspect.entry &&
            std::any_of(known.terms.lower_bound(suspect.term), known.terms.end(), [&](const auto& later) {
              const bool has_it = later.first == suspect.term || !later.second.lacks(*suspect.entry, later.first);
@@ -91,7 +98,7 @@ void Consequences::see_acknowledgement(const Knowledge& known) {
 }
 
 void Consequences::finish() {
-  if (early_answer_ && !reported_.contains(std::string(info_of(RaftRule::commit_majority).id))) report(*early_answer_);
+  if (early_answer_ && !has_reported(RaftRule::commit_majority)) report(*early_answer_);
 }
 
 }  // namespace faultline::raft_check

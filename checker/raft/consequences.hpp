@@ -34,13 +34,16 @@ class Consequences {
   std::vector<RuleViolation> take_news() { return std::exchange(news_, {}); }
 
  private:
+  [[nodiscard]] bool has_reported(RaftRule rule) const { return reported_.contains(std::string(info_of(rule).id)); }
   void report(const RuleViolation& violation);
   void blame(RuleViolation cause, const std::string& what_followed);
 
   std::deque<Suspect> suspects_;
   std::set<std::string> reported_, followers_;  // signatures, and the rules that were broken after the damage
   std::optional<RuleViolation> early_answer_;   // It waits, since a wrong commit may explain it.
+  std::optional<Suspect> open_answer_;          // the latest, until a majority may have its write
   std::optional<RuleViolation> cause_;
+  bool miscounts_votes_ = false;  // A candidate has won with too few votes, and none was late.
   LogPosition last_commit_ = {.index = no_index};
   std::int64_t last_commit_term_ = 0;
   std::vector<RuleViolation> news_;

@@ -61,7 +61,9 @@ bool Knowledge::must_keep(NodeIndex node, const Consent& held) const {
 
 RuleViolation::Interruption Knowledge::between(const Arrow& earlier, const Arrow& later) const {
   auto worst = RuleViolation::Interruption::nothing;
-  for (std::size_t boot = earlier.first_boot; earlier.from == later.from && boot < later.last_boot; ++boot)
+  // A message may be read after its sender has restarted, and even after a message of the next process.
+  const auto [first, last] = std::minmax(earlier.first_boot, later.first_boot);
+  for (std::size_t boot = first; earlier.from == later.from && boot < last; ++boot)
     worst = std::max(worst, nodes[later.from].endings[boot]);
   return worst;
 }
@@ -96,7 +98,9 @@ void Knowledge::learn_sent(const Sent& sent) {
     if (!has_leader) raise_to(initial, message.last_index());
     if (sender.candidacy && sender.candidacy->term >= sent.request->term) return;
     sender.candidacy = sent.request;
-    sender.late_vote = {};
+    // This election may have begun long before its first request was read.
+    sender.late_vote = std::exchange(sender.unused_vote, {});
+    sender.is_late_vote_real = true;
     sender.log_end = message.position.value_or(sender.log_end);
   } else if (message.is_reply && message.accepts == true && message.kind > RaftMessage::Kind::pre_vote) {
     learn_consent(sent);
@@ -109,6 +113,7 @@ void Knowledge::learn_leader(const Sent& sent) {
   TermKnowledge& term = terms[request.term];
   NodeKnowledge& leader = nodes[sent.arrow->from];
   if (!term.leadership) term.leadership = sent.arrow;
+  if (request.term > leader.led_term && request.term >= leader.unused_vote.term) leader.unused_vote = {};
   has_leader = true;
   has_entries = has_entries || request.has_entries();
   raise_to(highest, std::max(request.last.index, request.commit));
@@ -182,8 +187,11 @@ void Knowledge::deliver_request(const Sent& sent) {
   if (std::exchange(request.is_delivered, true)) return;
   request.newest = node.newest;
   request.held = node.held;
-  term.first_requests.try_emplace({sent.arrow->from, sent.arrow->to, std::min(request.kind, RaftMessage::Kind::append)},
-                                  sent.request);
+  const auto kind = std::min(request.kind, RaftMessage::Kind::append);
+  Request& first =
+      *term.first_requests.try_emplace({sent.arrow->from, sent.arrow->to, kind}, sent.request).first->second;
+  // A candidate that crashed before it stored its term may ask again in that term, with another log.
+  if (kind == RaftMessage::Kind::vote) first.position = std::max(first.position, request.position);
   if (!sent.message.is_of_leader()) return;
   raise_to(node.leader_term, request.term);
   raise_to(node.may_have_committed, request.commit);
@@ -212,7 +220,9 @@ void Knowledge::deliver_vote(const Sent& reply) {
   const bool is_real = reply.message.kind == RaftMessage::Kind::vote;
   NodeKnowledge& candidate = nodes[reply.arrow->to];
   if (is_real) terms[grant.term].grants[reply.arrow->to].try_emplace(reply.arrow->from, grant);
+  if (is_real) candidate.unused_vote = grant;
   if (is_real && candidate.candidacy && grant.term >= candidate.candidacy->term) return;
+  if (!is_real && candidate.late_vote && candidate.is_late_vote_real) return;
   candidate.late_vote = grant;
   candidate.is_late_vote_real = is_real;
 }
@@ -233,7 +243,7 @@ void Knowledge::deliver_acknowledgement(const Sent& reply) {
   raise_to(nodes[reply.arrow->to].may_have_committed, index);
 
   const std::int64_t of_majority = term.acknowledged_by(majority() - 1), its_term = term.term_at(of_majority);
-  raise_to(counted, of_majority);
+  raise_to(nodes[reply.arrow->to].counted, of_majority);
   if (its_term == request.term || its_term == 0) raise_to(term.entitled, of_majority);
   raise_to(committed, term.entitled);
   // Raft §5.4.2: an entry that every node has is committed, whatever its term.

@@ -83,7 +83,9 @@ struct NodeKnowledge {
 
   std::shared_ptr<const Request> candidacy = {};  // its first request for votes in its highest term
   Consent late_vote = {};                         // of another election, which has reached it since
+  Consent unused_vote = {};                       // the last to reach it in this election, unless it has led since
   bool is_late_vote_real = false;                 // It is no pre-vote.
+  std::int64_t counted = no_index;                // A majority may have acknowledged so far to it.
   std::uint64_t last_progress = 0;                // when a leader last learnt that it may have more entries
 
   // These are only for pictures.
@@ -135,8 +137,7 @@ struct Knowledge {
 
   std::int64_t initial = no_index;    // Entries up to here may have come with the bootstrap.
   std::int64_t highest = no_index;    // of all indexes in requests
-  std::int64_t counted = no_index;    // A majority may have acknowledged so far to some leader,
-  std::int64_t committed = no_index;  // and some leader may commit, or has announced, so far.
+  std::int64_t committed = no_index;  // Some leader may commit, or has announced, so far.
   bool has_leader = false;
   // Until these were seen once, their absence may as well mean that they are not understood.
   bool has_grant = false, has_entries = false, has_acknowledgement = false;
@@ -146,7 +147,7 @@ struct Knowledge {
   [[nodiscard]] bool has_led(NodeIndex node, std::int64_t term) const;
   // Whether the node must still have what it has acknowledged, since no later leader has reached it.
   [[nodiscard]] bool must_keep(NodeIndex node, const Consent& held) const;
-  // What may have happened to the sender of both messages between them.
+  // What happened to the sender of both messages between them.
   [[nodiscard]] RuleViolation::Interruption between(const Arrow& earlier, const Arrow& later) const;
 
   // Gives a reply that names no request the earliest that fits it, which claims the least. There may be none.

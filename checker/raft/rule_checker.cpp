@@ -40,6 +40,8 @@ void RuleChecker::find_request(Sent& sent) {
                                                      .commit = message.commit.value_or(no_index)});
     return note_limits_of(message);
   }
+  // Some nodes call themselves like any peer. The rules already count a node's own vote and log.
+  if (sent.arrow->from == sent.arrow->to) return sent.request.reset();
   if (!sent.request || !sent.request->is_delivered) known_.pair(sent);
   // A reply that only teaches an old leader the term fits no request either.
   const bool may_count = message.accepts == true && message.match.value_or(1) > 0 &&

@@ -80,9 +80,11 @@ class MessageCheck {
   void check_votes_of_leader() {
     const std::map<NodeIndex, Consent>& grants = term_.grants[from_];
     const bool has_stood = node_.candidacy && node_.candidacy->term >= request_.term;
-    const Consent& late = node_.late_vote;
+    // Its requests for votes may all have been lost unread.
+    const Consent& late = has_stood ? node_.late_vote : node_.unused_vote;
+    const bool is_real = !has_stood || node_.is_late_vote_real;
     // A slow voter's pre-vote is often late, so it explains only a win that no vote does.
-    const bool has_late_vote = has_stood && late && (node_.is_late_vote_real || grants.empty());
+    const bool has_late_vote = late && (has_stood || late.term > node_.led_term) && (is_real || grants.empty());
     const bool checks_terms = book_.checks(votes_of_its_term), checks_count = book_.checks(vote_majority);
     if (grants.size() + 1 >= known_.majority() || !(has_late_vote ? checks_terms : checks_count)) return;
     Offence offence{.rule = vote_majority,
@@ -94,9 +96,8 @@ class MessageCheck {
       offence.context.insert(offence.context.end(), {grant.request, grant.reply});
     if (has_late_vote) {
       offence.rule = votes_of_its_term;
-      offence.sentence +=
-          fmt::format(" The {} of {} for term {} had reached it during that election.",
-                      node_.is_late_vote_real ? "vote" : "pre-vote", known_.name(late.reply->from), late.term);
+      offence.sentence += fmt::format(" The {} of {} for term {} had reached it before.", is_real ? "vote" : "pre-vote",
+                                      known_.name(late.reply->from), late.term);
       offence.context.insert(offence.context.end(), {late.request, late.reply});
     } else if (!has_stood) {
       offence.sentence = fmt::format("{} sent a leader's request in term {}, in which it had asked for no vote.",
@@ -162,7 +163,7 @@ class MessageCheck {
     if (!is_understood || commit <= std::max<std::int64_t>(known_.initial, 0)) return;
     if (commit <= known_.committed && commit <= node_.commit) return;
     const bool checks_count = book_.checks(commit_majority), checks_term = book_.checks(commit_of_its_term);
-    const bool has_majority = commit <= known_.counted;
+    const bool has_majority = commit <= node_.counted && term_.term_at(commit) != request_.term;
     if (commit <= known_.committed || !(has_majority ? checks_term : checks_count)) return;
     Offence offence{
         .rule = has_majority ? commit_of_its_term : commit_majority,
@@ -310,14 +311,26 @@ class MessageCheck {
          .is_damage = request_.has_entries() || commits_own_entries});
   }
 
+  // A refusal has the follower's term, so by its index alone it also fits a request of the leader's earlier terms.
+  [[nodiscard]] bool may_answer_older_term(std::int64_t index) const {
+    if (sent_.pairing == Sent::Pairing::exact) return false;
+    return std::any_of(known_.terms.begin(), known_.terms.find(request_.term), [&](const auto& older) {
+      const auto& followers = older.second.followers;
+      return known_.has_led(sent_.arrow->to, older.first) && followers.contains(from_) &&
+             followers.at(from_).sent >= index;
+    });
+  }
+
   // A follower may also refuse because it cannot write, is installing a snapshot, or has compacted the entry.
   void check_refusal(LogPosition previous) {
     const Consent& held = request_.held;
     if (!known_.must_keep(from_, held) || held.term != request_.term || sent_.message.term != request_.term) return;
     if (node_.endings.back() == RuleViolation::Interruption::disk_error || node_.snapshot_term >= request_.term) return;
-    const bool is_its_last = previous.index == term_.followers[from_].sent && has_restarted_since(held);
+    const bool is_its_last = previous.index == term_.followers[from_].sent &&
+                             previous.index >= node_.may_have_committed && has_restarted_since(held);
     const bool is_in_log = previous.index > std::max(node_.may_have_committed, known_.initial) || is_its_last;
     if (previous.index > held.entry.index || previous.term <= 0 || !is_in_log) return;
+    if (!says_yes() && may_answer_older_term(previous.index)) return;
     if (book_.checks(entries_stay) && !says_yes())
       found_.push_back(lost_entry(held, fmt::format("refused the same leader's append after entry {}", previous.index),
                                   Part::accepts));
