@@ -158,6 +158,7 @@ class Simulator {
     send(outbox);
     start_writing(host);
     answer_reads(host);
+    if (o_.observer) o_.observer->stepped(*host.node);
     invariants_.check_state(host.node->raft().status());
     FL_ASSERT(!host.node->raft().refusal());  // a node is never wiped while it is a member
   }
@@ -179,7 +180,10 @@ class Simulator {
   void send(std::vector<Message>& outbox) {
     for (const Message& message : outbox) {
       if (o_.trace) std::fprintf(stderr, "%9.3f %s\n", milliseconds_now(), to_text(message).c_str());
-      if (cut_.contains({message.from, message.to}) || rng_.chance(weather_.loss)) continue;
+      if (cut_.contains({message.from, message.to}) || rng_.chance(weather_.loss)) {
+        if (o_.observer) o_.observer->sent(message);
+        continue;
+      }
       const int copies = rng_.chance(weather_.duplicate) ? 2 : 1;
       for (int i = 0; i < copies; ++i) deliver_later(message);
     }
@@ -189,8 +193,10 @@ class Simulator {
     const bool slow = rng_.chance(weather_.slow_message);
     const Duration takes =
         microseconds(slow ? rng_.between(1000, rng_.chance(.1) ? 500'000 : 50'000) : rng_.between(100, 1000));
-    schedule(takes, [this, wire = encode(message), to = message.to] {
+    const auto on_arrival = o_.observer ? o_.observer->sent(message) : nullptr;
+    schedule(takes, [this, on_arrival, wire = encode(message), to = message.to] {
       if (!hosts_.contains(to)) return;
+      if (on_arrival) on_arrival();
       schedule_at(to, Duration{}, [this, wire](Host& host) {
         auto decoded = decode_message(wire);
         FL_ASSERT(decoded.ok());
@@ -228,7 +234,7 @@ class Simulator {
   }
 
   void client() {
-    schedule(microseconds(rng_.between(200, 6000)), [this] { client(); });
+    schedule(microseconds(rng_.between(200, 6000)) * o_.client_slowdown, [this] { client(); });
     Host* host = rng_.chance(.7) ? leader() : random_host([](Host&) { return true; });
     if (!host) return;
     Raft& raft = host->node->raft();
@@ -236,7 +242,10 @@ class Simulator {
       std::string command = "c";
       command += std::to_string(++commands_);
       command.append(rng_.below(40), '.');
-      for (std::uint64_t i = rng_.chance(.1) ? 20 : 1; i > 0; --i) (void)raft.propose(command);
+      for (std::uint64_t i = rng_.chance(.1) ? 20 : 1; i > 0; --i) {
+        const Proposal proposal = raft.propose(command);
+        if (o_.observer) o_.observer->proposed(host->node->id(), proposal);
+      }
     } else {
       constexpr std::array<ReadMode, 4> modes{ReadMode::index, ReadMode::index, ReadMode::lease, ReadMode::local};
       const ReadMode mode = rng_.pick(modes);
@@ -290,6 +299,7 @@ class Simulator {
   void crash(Host& host) {
     const NodeId id = host.node->id();
     say("power loss " + std::to_string(id.value));
+    if (o_.observer) o_.observer->lost_power(id);
     host.node->lose_power(rng_.below(6));
     ++host.life;
     host.writing = false;
@@ -300,9 +310,10 @@ class Simulator {
     });
   }
 
-  void restart(NodeId id) {
+  void restart(NodeId id, bool is_wiped = false) {
     Host& host = hosts_[id];
     if (host.node->running()) return;
+    if (o_.observer) o_.observer->restarted(id, is_wiped);
     say("restart " + std::to_string(id.value));
     ++host.life;
     ++boots_;
@@ -361,6 +372,7 @@ class Simulator {
     if (host->node->raft().change(target) == Outcome::accepted) {
       say("change to " + to_text(host->node->raft().status().config));
       ++result_.changes;
+      if (o_.observer) o_.observer->changed_members();
     }
     after_step(*host);
   }
@@ -376,7 +388,7 @@ class Simulator {
       if (known_to_anybody(id)) return;
       if (host->second.node->running()) crash(host->second);
       host->second.node->wipe();
-      restart(id);
+      restart(id, /*is_wiped=*/true);
       ++result_.rejoined;
     }
     target.learners.push_back({id, {}, ""});

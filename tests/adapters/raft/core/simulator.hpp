@@ -7,19 +7,37 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include <faultline/time.hpp>
 
+#include "node.hpp"
+
 namespace faultline::raft::test {
+
+// Follows a run without changing it.
+class Observer {
+ public:
+  virtual ~Observer() = default;
+  // It is called for each copy of a message. The result is called when that copy arrives, if it ever does.
+  virtual std::function<void()> sent(const Message& message) = 0;
+  virtual void proposed(NodeId leader, const Proposal& proposal) = 0;
+  virtual void stepped(const Node& node) = 0;
+  virtual void lost_power(NodeId node) = 0;
+  virtual void restarted(NodeId node, bool is_wiped) = 0;
+  virtual void changed_members() = 0;
+};
 
 struct SimulatorOptions {
   std::uint64_t seed = 1;
   Duration chaos = std::chrono::seconds(4);  // T is 100 ms
+  int client_slowdown = 1;                   // multiplies the time between requests
   bool pre_vote = true;
   bool check_quorum = true;
   bool trace = false;  // every message and fault on stderr
+  Observer* observer = nullptr;
 };
 
 struct SimulatorResult {
