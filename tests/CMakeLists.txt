@@ -9,7 +9,7 @@ if(FAULTLINE_TESTS)
   foreach(folder
       history
       checker checker/proof checker/register checker/monitors checker/online checker/txn checker/weak checker/mvcc checker/cumulative
-      workloads nemesis reports
+      checker/raft workloads nemesis reports
       adapters/live adapters/live/clock adapters/live/disk adapters/live/remote adapters/sim adapters/protocols adapters/etcd adapters/etcd/conformance
       adapters/raft/core adapters/raft/storage adapters/raft/kv adapters/raft/gateway adapters/raft/host adapters/raft/daemon adapters/raft/sim
       adapters/raft/control adapters/raft/disks adapters/redis adapters/maelstrom adapters/wire/formats
