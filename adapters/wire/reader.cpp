@@ -118,14 +118,15 @@ live::ReadMessages Reader::read_json(const NodeName& from, const NodeName& to, s
 live::ReadMessages Reader::read_all(std::vector<WireMessage> messages, std::string_view format, Direction& way,
                                     Direction& back) {
   if (messages.empty()) return {};
-  if (format == "openraft") checker_.suspend_all("openraft allows several leaders in a term, and orders them by node");
+  // Its terms include the leader's id, and so cannot be compared with those of a status.
+  const bool steers_tests = !has_several_groups_ && (format != "openraft" || supplies_roles());
   live::ReadMessages read;
   const auto all = std::make_shared<std::vector<raft_check::Sent>>();
   for (const WireMessage& message : messages) {
     const raft_check::Sent& sent = all->emplace_back(read_one(message, way, back));
     status_.read(sent, live::steady_now());
     note_recognised(message, sent, format, way);
-    if (!has_several_groups_) read.contents.push_back(sent.message);
+    if (steers_tests) read.contents.push_back(sent.message);
   }
   read.type = all->back().arrow->label.empty() ? live::mask_secrets(messages.back().name) : all->back().arrow->label;
   read.body = [body = std::move(messages.back().body)] {
@@ -194,9 +195,10 @@ void Reader::note_recognised(const WireMessage& message, const raft_check::Sent&
     if (!message.name.empty() && !meaning.is_reply) example += " (" + live::mask_secrets(clip(message.name, 80)) + ")";
   }
   if (meaning.is_reply || (meaning.kind != RaftMessage::Kind::vote && meaning.group.empty())) return;
-  // Each group holds an election. It may be told by a field, a port or a path.
+  // Each group holds an election. It may be told by a field, a port or a path. A path may also hold
+  // the id of a member.
   std::string group = meaning.group;
-  if (group.empty() && way.port != 0)
+  if (group.empty() && way.port != 0 && !have_members_changed_)
     group = fmt::format("{} {}", way.port, message.meaning ? "" : message.name.substr(0, message.name.find('?')));
   std::optional<std::string>& first = links_[{way.from, way.to}].group;
   if (group.empty() || first.emplace(first.value_or(group)) == group) return;

@@ -27,7 +27,7 @@ struct ReaderOptions {
 
 class Reader final : public live::MessageReader {
  public:
-  // Bad input: see Formats::open().
+  // Bad input: see Formats::open(). REQUIRES: the calling thread outlives it, since a decoder program ends with that.
   static Result<std::shared_ptr<Reader>> open(ReaderOptions options);
   Reader(ReaderOptions options, std::unique_ptr<Formats> formats);
 
@@ -98,7 +98,7 @@ class Reader final : public live::MessageReader {
   std::map<std::pair<NodeIndex, NodeIndex>, Link> links_;
   std::set<NodeName> started_;
   std::map<Process, std::uint64_t> writes_;  // in flight
-  bool has_begun_ = false, has_several_groups_ = false;
+  bool has_begun_ = false, have_members_changed_ = false, has_several_groups_ = false;
   std::string format_, first_unrecognised_;
   std::map<std::tuple<RaftMessage::Kind, bool, bool>, std::string> examples_;
 };

@@ -38,6 +38,7 @@ void Reader::see_fault(const Event& note) {
   const std::string name = stored_fields::as_string(parameters.get("name"));
   const bool is_known_action = name == "transfer" || name == "snapshot" || name == "compact" || name == "defragment";
   if (kind == membership) checker_.note_member_change();
+  have_members_changed_ = have_members_changed_ || kind == membership;
   if (kind == action && !is_known_action)
     checker_.suspend_all(fmt::format("the action {} may change any node's state", name));
   if (kind == bit_flip || kind == FaultKind::truncate || kind == wipe || kind == fsync_error)

@@ -98,7 +98,13 @@ void Consequences::see_acknowledgement(const Knowledge& known) {
 }
 
 void Consequences::finish() {
-  if (early_answer_ && !has_reported(RaftRule::commit_majority)) report(*early_answer_);
+  if (!early_answer_) return;
+  // A leader that is stopped at once announces its wrong commit only to its client.
+  const bool is_only_sign_of_damage = early_answer_->did_damage && !cause_;
+  if (!has_reported(RaftRule::commit_majority)) return report(*early_answer_);
+  if (!is_only_sign_of_damage) return;
+  early_answer_->rule = info_of(RaftRule::commit_majority).id;
+  blame(*early_answer_, "");
 }
 
 }  // namespace faultline::raft_check

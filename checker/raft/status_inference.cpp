@@ -74,7 +74,9 @@ std::optional<NodeStatus> StatusInference::status(NodeIndex node) const {
   if (!has_roles_) return std::nullopt;
   const Node own = nodes_.contains(node) ? nodes_.at(node) : Node();
   NodeStatus status{.role = std::string(own.role), .term = own.term};
-  if (has_commits_) status.commit = own.commit;
+  // A leader announces a commit only with its next request.
+  const bool knows_term = status.leads() && known_.terms.contains(own.term);
+  if (has_commits_) status.commit = std::max(own.commit, knows_term ? known_.terms.at(own.term).entitled : 0);
   return status;
 }
 

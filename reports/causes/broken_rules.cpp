@@ -33,9 +33,8 @@ bool explains(const RuleViolation& violation, const Finding& harm) {
   // A status or a client may show the harm just before the node sends the message that gives its cause away.
   constexpr Duration head_start = std::chrono::seconds(1);
   if (!violation.did_damage || harm.violation || evident_at(harm) < violation.time - head_start) return false;
-  // These have a cause of their own, which no message shows.
-  constexpr std::array<std::string_view, 3> of_reads{"stale-read: follower", "stale-read: deposed-leader",
-                                                     "stale-read: restarted"};
+  // These stale reads have a cause of their own, which no message shows.
+  constexpr std::array<std::string_view, 3> of_reads{"follower", "deposed-leader", "restarted"};
   return std::ranges::count(of_reads, harm.cause) == 0;
 }
 

@@ -49,3 +49,7 @@ target_link_libraries(broadcast_node PRIVATE faultline_flags nlohmann_json::nloh
 add_executable(mvcc_history mvcc_history.cpp)
 target_link_libraries(mvcc_history PRIVATE faultline::history faultline_flags)
 target_include_directories(mvcc_history PRIVATE "${PROJECT_SOURCE_DIR}")
+
+add_executable(message_reading message_reading.cpp)
+target_link_libraries(message_reading PRIVATE faultline::wire faultline_flags fmt::fmt)
+target_include_directories(message_reading PRIVATE "${PROJECT_SOURCE_DIR}")

@@ -28,6 +28,7 @@ ProbeSocket bind_probe_socket(const std::string& host) {
   void* number = &reinterpret_cast<sockaddr_in*>(address)->sin_addr;
   if (is_v6) number = &reinterpret_cast<sockaddr_in6*>(address)->sin6_addr;
   probe.socket = Descriptor(::socket(address->sa_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  mark_as_probe(probe.socket.get());
   if (::inet_pton(address->sa_family, host.c_str(), number) != 1 ||
       ::bind(probe.socket.get(), address, probe.size) != 0 ||
       ::getsockname(probe.socket.get(), address, &probe.size) != 0)
@@ -50,6 +51,10 @@ std::int64_t send_probes(const std::vector<ProbeSocket>& sources, const std::vec
 }
 
 }  // namespace
+
+void mark_as_probe(int socket) {
+  ::setsockopt(socket, IPPROTO_IP, IP_TTL, &probe_time_to_live, sizeof probe_time_to_live);
+}
 
 Result<CutProbe> probe_pairs(const std::vector<ProbedNode>& nodes,
                              const std::set<std::pair<std::size_t, std::size_t>>& pairs) {

@@ -12,6 +12,10 @@
 
 namespace faultline::live {
 
+// Faultline's own datagrams between nodes have this time to live, so that they are not read as the nodes' messages.
+inline constexpr int probe_time_to_live = 77;
+void mark_as_probe(int socket);
+
 struct ProbedNode {
   std::string name;
   std::string name_space;              // a path

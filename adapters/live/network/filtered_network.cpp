@@ -38,6 +38,7 @@ Result<Mailbox> open_mailbox(const std::string& name_space, const std::string& h
   int error = 0;
   auto entered = run_in_namespace(name_space, [&] {
     box.socket = Descriptor(::socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    mark_as_probe(box.socket.get());
     box.address = socket_address(host, 0);
     socklen_t size = sizeof box.address;
     auto* address = reinterpret_cast<sockaddr*>(&box.address);

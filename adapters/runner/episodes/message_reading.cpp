@@ -54,6 +54,8 @@ Result<std::shared_ptr<wire::Reader>> open_reader(const RunConfig& config, const
   if (!is_wanted || !options.settings.is_read) return std::shared_ptr<wire::Reader>();
   std::error_code ignored;
   std::filesystem::create_directories(run_directory, ignored);
+  // A target that is only asked what it supports has no directory of its own.
+  if (run_directory == std::filesystem::temp_directory_path(ignored)) options.run_directory.clear();
   return wire::Reader::open(std::move(options));
 }
 

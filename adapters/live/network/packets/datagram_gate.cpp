@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "local/spawn.hpp"
+#include "network/cut_probe.hpp"
 
 namespace faultline::live {
 namespace {
@@ -75,7 +76,7 @@ void DatagramGate::submit(std::size_t to, std::uint32_t id, std::string_view pac
   if (from == nodes_.size()) return queues_[to]->pass(id);
   const std::size_t size = packet.size() - sizeof header - udp_header_bytes;
   ReadMessages read;
-  if (MessageReader* reader = gate_.reader())
+  if (MessageReader* reader = gate_.reader(); reader != nullptr && header.ttl != probe_time_to_live)
     read = reader->open_connection(names_[from], names_[to], 0)(true, packet.substr(packet.size() - size));
   const auto decided = [queue = queues_[to], id, read](bool passes) {
     if (!passes) return queue->drop(id);
