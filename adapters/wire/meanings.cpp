@@ -181,6 +181,11 @@ RaftMessage::Entry Meanings::read_entry(const Value& entry) {
   return read;
 }
 
+bool Meanings::is_guess() const {
+  const bool names_replies = given_.contains("granted") || given_.contains("success");
+  return !guessed_names().empty() || (was_used(Field::term) && !names_replies);
+}
+
 Names Meanings::guessed_names() const {
   Names guessed;
   for (std::size_t field = 0; field <= static_cast<std::size_t>(Field::success); ++field) {

@@ -21,6 +21,8 @@ class Meanings {
   [[nodiscard]] const std::string& problem() const { return problem_; }
   // The fields that were used, are essential to the rules, and were not named by the user.
   [[nodiscard]] Names guessed_names() const;
+  // Names for the term and the commit index alone only serve to infer a status, as they did in version 0.4.
+  [[nodiscard]] bool is_guess() const;
 
  private:
   struct Type {

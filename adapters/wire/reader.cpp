@@ -156,7 +156,7 @@ raft_check::Sent Reader::read_one(const WireMessage& message, Direction& way, Di
   if (message.role == Role::reply) {
     answers = take_request(back.calls, message.call);
   } else if (const auto id = fields.number(Field::in_reply_to); id > 0) {
-    answers = links_[{way.to, way.from}].calls.take(static_cast<std::uint64_t>(id.value_or(0)));
+    answers = links_[{way.to, way.from}].take(static_cast<std::uint64_t>(id.value_or(0)));
   }
   std::optional<RaftMessage::Kind> kind;
   if (answers || message.role == Role::reply) kind = answers ? answers->kind : RaftMessage::Kind::other;
@@ -177,7 +177,7 @@ raft_check::Sent Reader::read_one(const WireMessage& message, Direction& way, Di
   if (!sent.request) return sent;
   if (message.role == Role::request) way.calls.add(message.call, sent.request);
   if (const auto id = fields.number(Field::message_id))
-    links_[{way.from, way.to}].calls.add(static_cast<std::uint64_t>(*id), sent.request);
+    links_[{way.from, way.to}].add(static_cast<std::uint64_t>(*id), sent.request);
   return sent;
 }
 
@@ -200,8 +200,7 @@ void Reader::note_recognised(const WireMessage& message, const raft_check::Sent&
   std::string group = meaning.group;
   if (group.empty() && way.port != 0 && !have_members_changed_)
     group = fmt::format("{} {}", way.port, message.meaning ? "" : message.name.substr(0, message.name.find('?')));
-  std::optional<std::string>& first = links_[{way.from, way.to}].group;
-  if (group.empty() || first.emplace(first.value_or(group)) == group) return;
+  if (group.empty() || groups_.try_emplace(way.to, group).first->second == group) return;
   has_several_groups_ = true;
   checker_.suspend_all("the nodes run several Raft groups");
 }
@@ -214,7 +213,7 @@ void Reader::note_start(const NodeName& node, bool has_empty_disk) {
   status_.restart(index);
   // The new process numbers its requests anew.
   for (auto& [ends, link] : links_) {
-    if (ends.first == index) link.calls = {};
+    if (ends.first == index) link = {};
   }
   if (!options_.is_durable) checker_.suspend_all("a node restarted, and the description says durable = false");
 }

@@ -73,10 +73,6 @@ class Reader final : public live::MessageReader {
     std::size_t unanswered = 0;
     Request last_request = {};
   };
-  struct Link {
-    OpenCalls calls;                   // by `msg_id`
-    std::optional<std::string> group;  // what tells the Raft group of its appends
-  };
   struct Connection;
 
   // The caller of these holds the lock.
@@ -95,7 +91,8 @@ class Reader final : public live::MessageReader {
   Meanings meanings_;
   raft_check::RuleChecker checker_;
   raft_check::StatusInference status_{checker_.known()};
-  std::map<std::pair<NodeIndex, NodeIndex>, Link> links_;
+  std::map<std::pair<NodeIndex, NodeIndex>, OpenCalls> links_;  // for calls with a `msg_id`
+  std::map<NodeIndex, std::string> groups_;  // by receiver: what tells the Raft group of its first request
   std::set<NodeName> started_;
   std::map<Process, std::uint64_t> writes_;  // in flight
   bool has_begun_ = false, have_members_changed_ = false, has_several_groups_ = false;

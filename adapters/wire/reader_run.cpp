@@ -36,7 +36,10 @@ void Reader::see_fault(const Event& note) {
   const FaultKind kind = fault_kind_named(note.f.substr(note.f.find('-') + 1));
   const Value& parameters = note.value.get("parameters");
   const std::string name = stored_fields::as_string(parameters.get("name"));
-  const bool is_known_action = name == "transfer" || name == "snapshot" || name == "compact" || name == "defragment";
+  const auto is_in_name = [&](const char* word) { return name.find(word) != std::string::npos; };
+  const bool is_known_action =
+      std::ranges::any_of(std::array{"transfer", "snap", "compact", "checkpoint", "defrag"}, is_in_name) &&
+      !is_in_name("restore");
   if (kind == membership) checker_.note_member_change();
   have_members_changed_ = have_members_changed_ || kind == membership;
   if (kind == action && !is_known_action)
@@ -67,7 +70,7 @@ std::vector<Event> Reader::take_notes(Instant now) {
   }
   for (RuleViolation& violation : checker_.take_violations()) {
     violation.time = in_run(violation.time);
-    violation.is_guess = !meanings_.guessed_names().empty();
+    violation.is_guess = meanings_.is_guess();
     if (!has_several_groups_) notes.push_back(violation_note(violation));
   }
   for (Event& note : notes) note.time = now;

@@ -6,6 +6,15 @@
 
 namespace faultline::raft_check {
 
+namespace {
+
+// No damage to the logs makes a node count replies that it has not got.
+bool is_mistake_in_counting(RaftRule rule) {
+  return rule == RaftRule::votes_of_its_term || rule == RaftRule::vote_majority || rule == RaftRule::commit_majority;
+}
+
+}  // namespace
+
 bool has_majority_advanced(const Knowledge& known, std::uint64_t since) {
   const auto has_advanced = [since](const NodeKnowledge& node) { return node.last_progress > since; };
   return static_cast<std::size_t>(std::ranges::count_if(known.nodes, has_advanced)) + 1 >= known.majority();
@@ -34,6 +43,7 @@ void Consequences::add(Suspect suspect, bool is_damage) {
   if (suspect.rule == RaftRule::vote_majority && violation.circumstance.empty()) miscounts_votes_ = true;
   if (has_reported(suspect.rule)) violation.interruption = RuleViolation::Interruption::nothing;
   if (cause_) {
+    if (is_mistake_in_counting(suspect.rule)) return report(violation);
     if (!followers_.insert(violation.rule).second) return;
     cause_->followed.push_back(violation.sentence);
     return news_.push_back(*cause_);

@@ -1,8 +1,8 @@
 // Consequences tells the violations that are causes from those that only followed. Pure.
 //
-// Each rule judges a node by what has reached it, so violations are independent of each other while the logs are sound.
-// That ends with the first *damage*: two leaders in a term, or entries that are lost or differ. The violation behind it is
-// the cause of all later ones. Most violations do no damage, as when the missing acknowledgement comes a moment later.
+// Each rule judges a node by what has reached it, so violations are independent of each other while the logs are
+// sound. That ends with the first *damage*: two leaders in a term, or entries that are lost or differ. The violation
+// behind it is the cause of most later ones. Many do no damage, as when the missing acknowledgement comes just after.
 #pragma once
 
 #include <utility>

@@ -123,6 +123,7 @@ void Knowledge::learn_leader(const Sent& sent) {
   raise_to(leader.may_have_committed, request.commit);
   raise_to(leader.led_term, request.term);
   leader.commit = std::max(leader.commit, sent.message.commit);
+  if (request.successor_term) return;
   leader.log_end = std::max(leader.log_end, request.last);
 
   LogPosition previous = request.position.value_or(LogPosition());
@@ -193,14 +194,13 @@ void Knowledge::deliver_request(const Sent& sent) {
   // A candidate that crashed before it stored its term may ask again in that term, with another log.
   if (kind == RaftMessage::Kind::vote) first.position = std::max(first.position, request.position);
   if (!sent.message.is_of_leader()) return;
-  raise_to(node.leader_term, request.term);
+  raise_to(node.leader_term, request.successor_term.value_or(request.term));
   raise_to(node.may_have_committed, request.commit);
   raise_to(term.followers[sent.arrow->to].sent, request.last.index);
   if (request.kind == RaftMessage::Kind::heartbeat) return;
   if (node.held && request.last.index < node.held.entry.index) node.late_request = sent.request;
   if (request.kind == RaftMessage::Kind::snapshot) {
     raise_to(node.snapshot_term, request.term);
-    raise_to(node.may_have_installed, highest);
     raise_to(node.may_have_committed, highest);
     return;
   }

@@ -44,6 +44,8 @@ struct Request {
   std::optional<LogPosition> position = {};
   LogPosition last = {};  // Its term is 0 if the entries show none.
   std::int64_t commit = no_index;
+  // A later leader that had reached its sender. hashicorp/raft then fills a request of the old term from the new log.
+  std::optional<std::int64_t> successor_term = {};
   bool is_delivered = false;
   Consent newest = {}, held = {};  // those of its receiver at its delivery
 

@@ -38,6 +38,8 @@ void RuleChecker::find_request(Sent& sent) {
                                                      .position = message.position,
                                                      .last = last,
                                                      .commit = message.commit.value_or(no_index)});
+    const std::int64_t heard = known_.nodes[sent.arrow->from].leader_term;
+    if (heard > sent.request->term) sent.request->successor_term = heard;
     return note_limits_of(message);
   }
   // Some nodes call themselves like any peer. The rules already count a node's own vote and log.

@@ -31,7 +31,7 @@ class MessageCheck {
     const RaftMessage& message = sent_.message;
     if (message.is_of_leader()) {
       if (!known_.has_led(from_, request_.term)) check_new_leader();
-      check_leader_append_only();
+      if (!request_.successor_term) check_leader_append_only();
       check_one_entry();
       check_commit();
     } else if (!message.is_reply) {
@@ -291,10 +291,10 @@ class MessageCheck {
   void check_match(LogPosition previous) {
     const auto offered = node_.offered.find(previous.term);
     const auto author = known_.terms.find(previous.term);
-    const bool may_have_it = previous.index <= std::max({known_.initial, node_.may_have_installed, std::int64_t{0}}) ||
-                             (offered != node_.offered.end() && offered->second >= previous.index) ||
-                             author == known_.terms.end() || !author->second.leadership ||
-                             known_.has_led(from_, previous.term);
+    const bool may_have_it =
+        previous.index <= std::max({known_.initial, node_.may_have_installed, std::int64_t{0}}) ||
+        node_.snapshot_term >= previous.term || (offered != node_.offered.end() && offered->second >= previous.index) ||
+        author == known_.terms.end() || !author->second.leadership || known_.has_led(from_, previous.term);
     if (may_have_it || !known_.has_entries || !book_.checks(append_matches) || !says_yes()) return;
     if (sent_.message.match && *sent_.message.match < previous.index) return;
     node_.checks_heartbeats = node_.checks_heartbeats && request_.has_entries();

@@ -63,8 +63,8 @@ const std::vector<const Test*>& tests_in_order();
 Result<const Test*> find_test(std::string_view name);
 
 inline constexpr std::string_view lack_of_roles =
-    R"(the suite needs each node's role and term; make its messages readable, or add to [node]: )"
-    R"(status = { http = "GET /status", role = "/role", term = "/term" })";
+    R"(the suite needs each node's role and term; add to [node]: status = { http = "GET /status", role = "/role", )"
+    R"(term = "/term" }, or make the messages readable)";
 
 // What a variant needs of a system, beside the role and the term of each node.
 struct Needs {

@@ -90,12 +90,14 @@ void SuiteEngine::finish_run(const RunSpec& spec, const SuiteBatch& batch, Ended
                            batch.cases.size(), cases_[batch.cases.front()].name(),
                            batch.is_control ? " as a control" : "", harmless_line(record.sentence)));
 
-  bool has_miss = !run.violations.empty();
+  bool has_new_violation = false, has_miss = false;
+  for (const RuleViolation& violation : run.violations)
+    has_new_violation = broken_rules_.insert(violation.rule).second || has_new_violation;
   for (const std::size_t index : batch.cases) {
     const SuiteCase& one = cases_[index];
     has_miss = has_miss || one.is_undecided || (one.misses > 1 && one.passes == 0);
   }
-  const bool is_kept = !record.findings.empty() || (has_miss && undecided_kept_++ < most_kept);
+  const bool is_kept = !record.findings.empty() || has_new_violation || (has_miss && undecided_kept_++ < most_kept);
   if (!is_kept) remove_run(spec);
   announce_results();
 

@@ -43,6 +43,7 @@ class SuiteEngine {
   std::size_t runs_begun_ = 0, broken_in_a_row_ = 0, undecided_kept_ = 0;
   std::set<std::string_view> settled_;  // the names of tests
   std::optional<MessageSummary> messages_;
+  std::set<std::string> broken_rules_;  // The first run of each is kept, even if it has no finding.
   std::vector<std::string> schedules_;  // their files
   JobCapacity capacity_;
   Stopwatch watch_;

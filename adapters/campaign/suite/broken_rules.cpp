@@ -49,7 +49,7 @@ TestNames tests_of(const RuleViolation& violation) {
       return {"lost-at-commit", "minority",      "old-acknowledgement", "stale-tail",
               "late-append",    "late-catch-up", "late-snapshot",       "lone-write"};
     case answer_after_commit:
-      return {"lone-write", "lost-at-commit", "minority", "old-acknowledgement", "replaced-write"};
+      return {"lone-write", "lost-at-commit", "minority", "old-acknowledgement", "replaced-write", "partitions"};
     case commit_of_its_term: return {"figure-8"};
     case append_matches: return {"stale-tail", "chain-of-leaders"};
     case entries_stay: return {how, "late-append", "late-catch-up", "late-snapshot", "shorter-log", "older-log"};
@@ -74,7 +74,7 @@ BrokenRule broken_rule_of(const std::vector<Sighted>& group) {
   for (const auto& [played, sighting] : group) {
     const bool is_listed = sighting->is_after_decisive_step && std::ranges::count(tests, played->test) > 0;
     if (is_listed) broken.tests.insert(played->test);
-    is_general = is_general || (!is_listed && plainest.interruption == Interruption::nothing && !tests.front().empty());
+    is_general = is_general || (!is_listed && plainest.interruption == Interruption::nothing);
     broken.findings.insert(sighting->incident.finding);
   }
   const auto special = std::ranges::find_first_of(tests, broken.tests);

@@ -168,9 +168,10 @@ void Scenario::request_second_vote(const Node& candidate, const Node& voter, boo
     const auto fate = [=, &stage](const Message& message) {
       if (message.from == *candidate) {
         seen->early_request = seen->early_request || stage.term(*candidate) < term;
-        const RaftMessage* meaning = message.meaning();
-        const bool is_real =
-            meaning == nullptr || (meaning->is_request(RaftMessage::Kind::vote) && meaning->term == term);
+        const auto is_wanted = [term](const RaftMessage& part) {
+          return part.is_request(RaftMessage::Kind::vote) && part.term == term;
+        };
+        const bool is_real = message.meaning() == nullptr || std::ranges::any_of(message.contents, is_wanted);
         seen->request = seen->request || (stage.term(*candidate) == term && is_real);
         seen->connection = message.connection;
         return Fate::pass;
