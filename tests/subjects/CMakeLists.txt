@@ -1,1 +1,1 @@
-faultline_user_tests(subjects rows slow_systems witnesses)
+faultline_user_tests(subjects messages rows slow_systems witnesses)

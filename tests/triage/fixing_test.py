@@ -99,6 +99,13 @@ class Fixing(WithStore):
         for name in ('README.md', 'report.html'):
             self.assertNotIn('What it depends on', self.read(f'finding/{name}'))
 
+    def test_a_password_in_a_message_between_nodes_is_masked(self):
+        self.fail_with((0.1, 0.1, PAUSE))
+        message = {'sent': 1, 'ended': 2, 'from': 'n1', 'to': 'n2', 'body': '{"password":"Tr0ub4dor","term":2}'}
+        self.write('found/messages.jsonl', json.dumps(message) + '\n')
+        self.sh('faultline bundle found')
+        self.assertEqual(json.loads(self.read('finding/messages.jsonl'))['body'], '{"password":"*********","term":2}')
+
     def test_a_password_that_is_also_a_name_in_the_source_is_masked_only_as_a_literal(self):
         self.write('store/bugs.py', self.read('store/bugs.py') + "PASSWORD = 'admin'\nadmin = 1\nTOKEN = 'hunter'  # hunter\n")
         self.bundle_crash()

@@ -9,6 +9,7 @@
 
 #include "adapters/campaign/suite/enumeration.hpp"
 #include "adapters/campaign/suite/suite_results.hpp"
+#include "history/raft/raft_rules.hpp"
 
 namespace faultline::campaign {
 namespace {
@@ -61,6 +62,19 @@ struct FakeSuite {
   SuiteCases cases = {};
   std::vector<SuiteBatch> batches = {};
   reports::SuiteReport report = {};
+  // These tests break that rule, without any harm.
+  std::set<std::string> breaking = {};
+  RuleViolation violation = {.rule = "commit-majority"};
+
+  void break_rule(SuiteRun& played, Instant time) const {
+    played.violations = {violation};
+    played.violations.back().time = time;
+    played.is_sound_but_for_rules = true;
+    if (violation.is_guess) return;
+    played.sightings = {
+        {{.detector = "broken-rule", .sentence = "", .signature = signature_of(violation)}, "ab1e", {}}};
+    played.record.outcome = Outcome::invalid;
+  }
 
   [[nodiscard]] SuiteRun run(const SuiteBatch& batch, const System& system) const {
     using enum Behaviour;
@@ -83,6 +97,7 @@ struct FakeSuite {
         played.episodes.back().test_result = {composed::TestResult::Reach::missed, "n1 did not win"};
       if (behaviour == is_skipped)
         played.episodes.back().test_result = {composed::TestResult::Reach::inapplicable, "no role"};
+      if (breaking.contains(episode.test)) break_rule(played, began + 1s);
       if (behaviour == has_no_verdict) played.record.outcome = Outcome::unknown;
       if (behaviour == fails || behaviour == fails_unnoticed || behaviour == fails_at_end) {
         const Finding finding{
@@ -128,6 +143,45 @@ struct FakeSuite {
 };
 
 const System correct = with(Behaviour::passes, {});
+
+TEST(SuiteRules, ABrokenRuleFailsItsOwnTestAndNotTheOneThatWasPlaying) {
+  FakeSuite suite{.names = {"late-vote", "minority", "lost-at-commit"}, .breaking = {"late-vote"}};
+  EXPECT_EQ(suite.play(correct), 1);
+  EXPECT_EQ(suite.problems(), "lost-at-commit");
+  EXPECT_EQ(suite.others(), 1U);
+  EXPECT_TRUE(suite.prints("seen during late-vote:"));
+}
+
+TEST(SuiteRules, ARuleThatIsBrokenInOneSpecialWayFailsThatTest) {
+  FakeSuite suite{.names = {"minority", "lost-at-commit"}, .breaking = {"minority"}};
+  EXPECT_EQ(suite.play(correct), 1);
+  EXPECT_EQ(suite.problems(), "minority");
+}
+
+TEST(SuiteRules, ARuleWhoseTestIsNotPlayedIsAProblemUnderItsOwnTitle) {
+  FakeSuite suite{.names = {"late-vote"}, .breaking = {"late-vote"}};
+  EXPECT_EQ(suite.play(correct), 1);
+  EXPECT_EQ(suite.others(), 0U);
+  EXPECT_TRUE(suite.prints("Only acknowledged entries count"));
+  EXPECT_EQ(suite_results(cases_from_value(cases_to_value(suite.cases)), "").problems.at(0).finding, "ab1e");
+}
+
+TEST(SuiteRules, APowerLossBetweenTheMessagesPointsToTheStorage) {
+  FakeSuite suite{.names = {"older-log", "power-loss"},
+                  .breaking = {"older-log"},
+                  .violation = {"up-to-date-vote", RuleViolation::Interruption::power_loss}};
+  EXPECT_EQ(suite.play(correct), 1);
+  EXPECT_EQ(suite.problems(), "power-loss");
+}
+
+TEST(SuiteRules, AGuessWithoutHarmOnlyWithholdsTheTick) {
+  FakeSuite suite{.names = {"late-vote", "lost-at-commit"},
+                  .breaking = {"late-vote"},
+                  .violation = {.rule = "commit-majority", .is_guess = true}};
+  EXPECT_EQ(suite.play(correct), 2);
+  EXPECT_EQ(suite.problems(), "");
+  EXPECT_EQ(suite.test("lost-at-commit").state(), SuiteState::not_reached);
+}
 const SuiteOffer with_parameters{
     .parameters = {{"batch", {"64", "8", "2"}}, {"mode", {"a", "a", "b", "c"}}, {"timeout", {"1s", "1s", "200ms"}}}};
 

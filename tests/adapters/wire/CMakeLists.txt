@@ -1,0 +1,1 @@
+faultline_tests(wire DEPENDS wire reports PRIVATE fmt::fmt)

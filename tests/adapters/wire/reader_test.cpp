@@ -1,0 +1,223 @@
+// From a hand-written Raft's messages to their meanings, the status, and findings.
+#include "adapters/wire/reader.hpp"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include <faultline/formats.hpp>
+#include <faultline/outcome.hpp>
+#include <faultline/raft_invariants.hpp>
+
+#include "reports/causes/broken_rules.hpp"
+
+namespace faultline::wire {
+namespace {
+
+using Kind = RaftMessage::Kind;
+
+struct Cluster {
+  explicit Cluster(Names names = {}) : reader(Reader::open({.settings = {.names = std::move(names)}}).value()) {
+    for (const char* node : {"n1", "n2", "n3"}) reader->note_start(node, true);
+  }
+
+  RaftMessage pass(const char* from, const char* to, const std::string& body) {
+    const live::ReadMessages read = reader->read_json(from, to, body);
+    read.delivered();
+    return last = read.contents.at(0);
+  }
+  // Returns the meaning of the reply.
+  RaftMessage call(const char* from, const char* to, const char* path, const std::string& request,
+                   const std::string& reply) {
+    const auto tap = reader->open_connection(from, to, 80);
+    tap(true, fmt::format("POST {} HTTP/1.1\r\nContent-Length: {}\r\n\r\n{}", path, request.size(), request))
+        .delivered();
+    const auto read = tap(false, fmt::format("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{}", reply.size(), reply));
+    read.delivered();
+    return last = read.contents.empty() ? RaftMessage() : read.contents.front();
+  }
+  void vote_for(const char* candidate, const char* path = "/vote") {
+    call(candidate, "n2", path, R"({"term":2})", R"({"term":2,"granted":true})");
+  }
+  void lead(const char* leader) { pass(leader, "n2", R"({"type":"heartbeat","term":2})"); }
+  void inject(const std::string& kind, const char* fault) const {
+    Event note{.f = "start-" + kind, .value = parse_json(fault).value()};
+    note.process = nemesis_process;
+    reader->see(note);
+  }
+  [[nodiscard]] std::optional<NodeStatus> status(const char* node) const {
+    NodeView view{.name = node, .is_up = true};
+    reader->complete(view, {});
+    return view.status;
+  }
+  const History& finish() {
+    for (const Event& note : reader->take_last_notes({})) EXPECT_TRUE(history.append(note).ok());
+    return history;
+  }
+  std::vector<Finding> findings(std::vector<Finding> harms = {}) {
+    ReportInput input;
+    input.history = &finish();
+    input.verdict.emplace().kind = VerdictKind::valid;
+    input.observed = std::move(harms);
+    reports::add_broken_rules(input);
+    return outcome_of(input).findings;
+  }
+
+  std::shared_ptr<Reader> reader;
+  RaftMessage last;
+  History history;
+};
+
+const Names confirmed{{"term", {"term"}}, {"granted", {"granted"}}};
+const Finding divergence{.detector = "diverged",
+                         .sentence = "n1 differs.",
+                         .signature = "different digests",
+                         .time = Instant(std::chrono::seconds(1))};
+
+TEST(Meanings, AnAppendIsReadInItsUsualSpellings) {
+  for (
+      const char* body :
+      {R"({"type":"append_entries","term":3,"prev_log_index":4,"prev_log_term":2,"leader_commit":1,"entries":[{"term":3}]})",
+       R"({"Term":3,"PrevIdx":4,"PrevTerm":2,"Commit":1,"Entries":[{"t":3}]})",
+       R"({"term":3,"msg":{"LogRequest":{"prefixLen":"4","prefixTerm":2,"commitLength":1,"suffix":[{"term":3}]}}})"}) {
+    const RaftMessage expected{
+        .kind = Kind::append, .term = 3, .position = LogPosition{2, 4}, .entries = {{3}}, .commit = 1};
+    EXPECT_EQ(Cluster().pass("n1", "n2", body), expected) << body;
+  }
+}
+
+TEST(Meanings, AnEntryIsTheSameAfterItWasStoredAndCommitted) {
+  const auto digest = [](const char* entry) {
+    return Cluster()
+        .pass("n1", "n2", fmt::format(R"({{"term":1,"prevIndex":0,"entries":[{}]}})", entry))
+        .entries.at(0)
+        .digest;
+  };
+  EXPECT_EQ(digest(R"({"term":1,"n":2,"data":null,"committed":false})"),
+            digest(R"({"term":1,"n":2.0,"data":"","committed":true})"));
+  EXPECT_NE(digest(R"({"term":1,"key":"a","value":"b"})"), digest(R"({"term":1,"key":"b","value":"a"})"));
+}
+
+TEST(Meanings, TheReceiptOfATransportIsNoVote) {
+  Cluster cluster;
+  EXPECT_EQ(cluster.call("n1", "n2", "/vote", R"({"term":2})", R"({"ok":true})").kind, Kind::other);
+  EXPECT_EQ(cluster.call("n1", "n2", "/vote", R"({"term":2})", R"({"term":2,"ok":true})").accepts, true);
+  EXPECT_EQ(cluster.call("n3", "n2", "/vote", R"({"term":2})", R"({"term":2})").accepts, false);
+  EXPECT_EQ(cluster.call("n3", "n2", "/vote", R"({"term":3,"pre":true})", R"({"term":2,"ok":true})").kind,
+            Kind::pre_vote);
+}
+
+TEST(Meanings, AnAppendThatIsNotUnderstoodSuspendsRulesAndNamesTheKey) {
+  Cluster cluster;
+  cluster.pass("n1", "n2", R"({"type":"append","term":1,"after":7,"entries":[{"term":1}]})");
+  EXPECT_NE(cluster.reader->summary().suspended.at("commit-majority").find("`previous-index`"), std::string::npos);
+}
+
+TEST(Reader, AReplyInLinesAnswersTheOnlyOpenRequestOfItsConnection) {
+  Cluster cluster;
+  const auto tap = cluster.reader->open_connection("n1", "n2", 80);
+  tap(true, "{\"type\":\"vote\",\"term\":2}\n").delivered();
+  EXPECT_EQ(tap(false, "{\"term\":2,\"success\":true}\n").contents.at(0).kind, Kind::vote);
+}
+
+TEST(Reader, RolesFollowTheMessagesInSeveralSpellings) {
+  Cluster raft;
+  EXPECT_FALSE(raft.status("n1"));
+  raft.pass("n1", "n2", R"({"type":"RequestVote","Term":2})");
+  raft.pass("n2", "n1", R"({"type":"request_vote_res","term":2,"vote_granted":true})");
+  EXPECT_EQ(raft.status("n1"), (NodeStatus{"candidate", 2}));
+  raft.pass("n1", "n2",
+            R"({"type":"raft","msg":{"AppendEntries":{"term":2,"leaderCommit":7,"entries":[{"term":1}]}}})");
+  raft.pass("n2", "n1", R"({"type":"append_entries_ok","term":2,"success":false})");
+  EXPECT_EQ(raft.status("n2"), (NodeStatus{"follower", 2, 0}));
+  raft.pass("n2", "n1", R"({"type":"append_entries_ok","term":2,"success":true})");
+  EXPECT_EQ(raft.status("n2"), (NodeStatus{"follower", 2, 7}));
+  raft.pass("n2", "n1", R"({"type":"pre_vote","term":3})");
+  EXPECT_EQ(raft.status("n1"), (NodeStatus{"leader", 2, 7}));
+  raft.pass("n2", "n1", R"({"type":"append_entries_ok","term":3,"success":false})");
+  EXPECT_EQ(raft.status("n1"), (NodeStatus{"follower", 3, 7}));
+}
+
+TEST(Reader, TheUsersNamesAreTakenAndTwoInferredLeadersAreNoFinding) {
+  Cluster raft({{"term", {"epoch"}}, {"append", {"sync"}}});
+  raft.pass("n1", "n2", R"({"type":"sync","epoch":1})");
+  raft.pass("n2", "n1", R"({"type":"sync","epoch":1})");
+  for (const char* node : {"n1", "n2"}) EXPECT_EQ(raft.status(node), (NodeStatus{"leader", 1}));
+  EXPECT_TRUE(raft.findings().empty());
+  EXPECT_EQ(system_events(raft.history, SystemEvent::Kind::status).size(), 3U);
+  EXPECT_TRUE(broken_invariants(raft.history).empty());
+}
+
+TEST(Reader, AGuessAccusesNobodyButWithholdsTheTickAndOffersTheTable) {
+  Cluster cluster;
+  for (const char* candidate : {"n1", "n3"}) cluster.vote_for(candidate);
+  EXPECT_EQ(cluster.findings({divergence}).size(), 1U);
+  const MessageSummary summary = message_summary(cluster.history).value();
+  EXPECT_EQ(summary.confirmation, "[messages]\nterm = \"term\"\ngranted = \"granted\"");
+  EXPECT_EQ(reports::message_property(summary, rule_violations(cluster.history)).state(), Property::State::not_tested);
+}
+
+TEST(Reader, AGuessThatDidDamageExplainsTheHarmButNoStaleRead) {
+  Cluster cluster;
+  for (const char* candidate : {"n1", "n3"}) cluster.vote_for(candidate);
+  for (const char* leader : {"n1", "n3"}) cluster.lead(leader);
+  const std::vector<Finding> found = cluster.findings({divergence});
+  ASSERT_EQ(found.size(), 2U);
+  EXPECT_EQ(found[0].cause, "broken-rule: one-vote");
+  EXPECT_EQ(found[0].consequences, (std::vector<std::string>{"n1 and n3 both led term 2.", "n1 differs."}));
+  EXPECT_EQ(found[1].symptom_of, found[0].cause);
+  EXPECT_FALSE(reports::explains(*found[0].violation, {.detector = "stale-read", .sentence = "", .cause = "follower"}));
+}
+
+TEST(Reader, AConfirmedViolationIsAFindingAndNamesWhatLayBetween) {
+  for (const auto& [kind, fault, ending] :
+       {std::tuple("kill", R"({"nodes":["n2"]})", "a restart"),
+        {"kill", R"({"nodes":["n2"],"parameters":{"disk":"torn"}})", "a power loss"},
+        {"io_error", R"({"nodes":["n2"]})", "a disk error"}}) {
+    Cluster cluster(confirmed);
+    cluster.vote_for("n1");
+    cluster.inject(kind, fault);
+    cluster.reader->note_start("n2", false);
+    cluster.vote_for("n3");
+    EXPECT_EQ(cluster.findings().at(0).cause, std::string("broken-rule: one-vote, across ") + ending);
+  }
+}
+
+TEST(Reader, NothingIsHeldAgainstANodeWhoseDataWasDestroyed) {
+  Cluster cluster(confirmed);
+  cluster.vote_for("n1");
+  cluster.inject("truncate", R"({"nodes":["n2"]})");
+  cluster.vote_for("n3");
+  EXPECT_TRUE(cluster.findings().empty());
+}
+
+TEST(Reader, SeveralGroupsAreNoViolationEvenIfTheyShowOnlyLater) {
+  Cluster cluster(confirmed);
+  cluster.vote_for("n1", "/shard1/vote");
+  cluster.vote_for("n3", "/shard2/vote");
+  EXPECT_TRUE(cluster.findings().empty());
+  EXPECT_FALSE(cluster.status("n1"));
+}
+
+TEST(Reader, UnreadableBytesSuspendTheRulesThatArgueFromAMissingMessage) {
+  for (const bool has_tls : {false, true}) {
+    Cluster cluster(confirmed);
+    cluster.vote_for("n1");
+    if (has_tls) cluster.reader->open_connection("n3", "n2", 443)(true, "\x16\x03\x01\x02\x05\x01 hello").delivered();
+    cluster.pass("n3", "n2", R"({"type":"heartbeat","term":3})");
+    EXPECT_EQ(cluster.findings().empty(), has_tls);
+    EXPECT_EQ(cluster.reader->summary().problem.find("TLS") != std::string::npos, has_tls);
+  }
+}
+
+TEST(Reader, ADeposedLeaderMayStillSendWhatItsSuccessorGaveIt) {
+  for (const bool is_deposed : {false, true}) {
+    Cluster cluster;
+    cluster.pass("n1", "n2", R"({"term":2,"prevIndex":3,"prevTerm":2,"entries":[{"term":2}]})");
+    if (is_deposed) cluster.pass("n3", "n1", R"({"term":3,"prevIndex":3,"prevTerm":2,"entries":[{"term":3}]})");
+    cluster.pass("n1", "n2", R"({"term":2,"prevIndex":4,"prevTerm":3})");
+    EXPECT_EQ(rule_violations(cluster.finish()).empty(), is_deposed);
+  }
+}
+
+}  // namespace
+}  // namespace faultline::wire

@@ -1,0 +1,53 @@
+"""A rule that the messages of tests/subjects/handraft break is a finding like any other, also without a status probe."""
+import json
+import re
+import shutil
+
+from as_a_user import needs_root
+from rows_test import Rows
+
+SETTINGS = '--set batch=2 --set chunk=65536 --set pre-vote=true --set snapshot-every=1000'
+FIGURE_8 = f'faultline suite --system store {SETTINGS} --set mistake=old-term-commit --test figure-8:backlog-12 --parallel 2'
+CAUSE = 'broken-rule: commit-of-its-term'
+
+
+@needs_root
+class Messages(Rows):
+    def store(self, without=None):
+        shutil.copytree(self.built('handraft').removeprefix('--system '), self.folder / 'store')
+        if without:
+            self.write('store/system.toml', re.sub(without, '', self.read('store/system.toml'), flags=re.M))
+
+    def result(self, command, code):
+        return json.loads(self.sh(command + ' --json --quiet', code))
+
+    def test_the_table_that_doctor_prints_makes_a_harmless_violation_a_finding(self):
+        self.store(without='^status.*')
+        run = 'faultline run --system store --set mistake=early-answer --messages --nemesis none --time-limit 2s'
+        self.expect(run, 0, 'seem to break answer-after-commit')
+        rows = self.result('faultline doctor --system store', 0)['abilities']
+        (row,) = [row for row in rows if row['name'] == 'messages']
+        self.assertIn('RequestVote, term', row['enables'])
+        self.write('store/system.toml', self.read('store/system.toml') + row['remedy'].split('\n', 1)[1])
+        self.expect(run, 1, 'cause: broken-rule: answer-after-commit')
+
+    def test_an_action_finds_the_leader_without_a_probe(self):
+        self.store(without='^status.*')
+        result = self.result(f'faultline suite --system store {SETTINGS} --test failed-transfer:plain', 0)
+        self.assertEqual(result['tests'][0]['state'], 'passed')
+
+    def test_report_and_replay_find_the_rule_again_and_confirm_its_fix(self):
+        self.store()
+        (problem,) = self.result(FIGURE_8, 1)['problems']
+        self.assertEqual((problem['id'], problem['rule']), ('figure-8', 'commit-of-its-term'))
+        run = problem['run']
+        self.expect(f'faultline report {run}', 1, 'cause: ' + CAUSE)
+        self.assertIn('Logs at that moment', self.read(f'{run}/report.html'))
+        self.expect(f'faultline replay {run} --confirm', 1, CAUSE)
+        self.sh(f'faultline replay {run} --confirm --set mistake=none', 0)
+
+    def test_a_known_entry_may_name_the_rule_or_its_harm(self):
+        self.store()
+        for cause in (CAUSE, 'diverged: different digests'):
+            self.write('known.toml', f'[[known]]\ntarget = "handraft"\ncause = "{cause}"\nuntil = 2999-01-01\nwhy = "a test"\n')
+            self.assertEqual(self.result(FIGURE_8 + ' --known known.toml', 0)['tests'][0]['state'], 'known')
