@@ -4,6 +4,8 @@
 #include <faultline/fault.hpp>
 #include <faultline/time.hpp>
 
+#include <algorithm>
+
 #include "history/raft/raft_message.hpp"
 
 namespace faultline::suite {
@@ -27,6 +29,10 @@ struct GatedMessage {
       if (part->kind != RaftMessage::Kind::other) return &*part;
     }
     return nullptr;
+  }
+  // Whether it was read, and has nothing but Raft's requests and replies.
+  [[nodiscard]] bool is_understood() const {
+    return !contents.empty() && std::ranges::count(contents, RaftMessage::Kind::other, &RaftMessage::kind) == 0;
   }
 };
 

@@ -240,12 +240,11 @@ std::shared_ptr<composed::Receipt> Stage::send_writes(const NodeName& node, int 
 }
 
 bool Stage::has_payload(const Message& message, bool is_of_leader) const {
-  const auto is_other = [](const RaftMessage& part) { return part.kind == RaftMessage::Kind::other; };
   const auto has_data = [](const RaftMessage& part) {
     return !part.entries.empty() || part.is_request(RaftMessage::Kind::snapshot);
   };
   if (std::ranges::any_of(message.contents, has_data)) return true;
-  if (!message.contents.empty() && std::ranges::none_of(message.contents, is_other)) return false;
+  if (message.is_understood()) return false;
   return message.size >=
          (is_of_leader ? calibration_.request_size : calibration_.reply_size) + calibration_.least_payload;
 }

@@ -53,7 +53,7 @@ TestNames tests_of(const RuleViolation& violation) {
     case commit_of_its_term: return {"figure-8"};
     case append_matches: return {"stale-tail", "chain-of-leaders"};
     case entries_stay: return {how, "late-append", "late-catch-up", "late-snapshot", "shorter-log", "older-log"};
-    case one_entry: return {"", "concurrent-writes", "stale-tail", "chain-of-leaders", "snapshot-install"};
+    case one_entry: return {"", "stale-tail", "chain-of-leaders", "snapshot-install"};
     case leader_append_only: return {"", "chain-of-leaders", "snapshot-install"};
     case term_stays: break;
   }
@@ -76,9 +76,14 @@ BrokenRule broken_rule_of(const std::vector<Sighted>& group) {
     if (is_listed) broken.tests.insert(played->test);
     is_general = is_general || (!is_listed && plainest.interruption == Interruption::nothing);
     broken.findings.insert(sighting->incident.finding);
+    const RuleViolation& violation = *sighting->violation;
+    if (played->test == "concurrent-writes" && violation.did_damage &&
+        violation.rule == info_of(RaftRule::one_entry).id && violation.interruption == Interruption::nothing)
+      broken.damages_every_cluster = true;
   }
   const auto special = std::ranges::find_first_of(tests, broken.tests);
   if (!is_general && special != tests.end()) broken.test = *special;
+  if (broken.damages_every_cluster) broken.test = "concurrent-writes";
   broken.tests.insert(broken.test);
   std::tie(broken.shown_by, broken.sighting) = std::ranges::min(group, {}, [&](const Sighted& one) {
     const Incident& incident = one.second->incident;

@@ -12,6 +12,7 @@ struct BrokenRule {
   std::string_view test = {};              // whose rule it is; empty if no test is about it
   std::set<std::string_view> tests = {};   // that one, and the others of its rule in which it was seen
   std::set<std::string> findings = {};
+  bool damages_every_cluster = false;  // The logs differ without any fault.
 };
 
 // REQUIRES: the cases outlive the result.

@@ -152,6 +152,9 @@ void Problems::add_broken_rule(const BrokenRule& rule, const suite::Test* test, 
   if (test != nullptr) problem.harms.insert(test->harms.begin(), test->harms.end());
   for (const SuiteCase& one : cases) {
     if (rule.tests.contains(one.test) && one.passes > 0) block(one, problem);
+    if (!rule.damages_every_cluster || suite::is_basic(one.test) || !one.lack.empty() || incident.is_known) continue;
+    block(one, problem);
+    with_failed_premise_.insert(&one);
   }
 }
 

@@ -93,7 +93,7 @@ Node Scenario::keep_transfer_order(const Node& leader) {
   const auto usual_sizes = std::make_shared<std::set<std::size_t>>();
   add([=](Stage& stage) {
     stage.filter().set_rule({[=](const Message& message) {
-      if (message.from == *leader) usual_sizes->insert(message.size);
+      if (message.from == *leader && !message.is_understood()) usual_sizes->insert(message.size);
       return Fate::pass;
     }});
     stage.sleep(stage.elections(0.7));
@@ -101,7 +101,8 @@ Node Scenario::keep_transfer_order(const Node& leader) {
   transfer(leader);
   add([=](Stage& stage) {
     stage.filter().set_rule({[=](const Message& message) {
-      return message.from == *leader && !usual_sizes->contains(message.size) ? Fate::keep : Fate::pass;
+      const bool is_unusual = !message.is_understood() && !usual_sizes->contains(message.size);
+      return message.from == *leader && is_unusual ? Fate::keep : Fate::pass;
     }});
     const auto is_kept = [&stage] { return !stage.filter().kept().empty(); };
     const auto has_handed_over = [=, &stage] { return !stage.leads_term(*leader, stage.state().transfer_term); };

@@ -128,7 +128,10 @@ void Scenario::keep_pre_vote(const Node& candidate, const Node& voter) {
   add([=](Stage& stage) {
     const auto has_asked = std::make_shared<bool>();
     const auto has_new_term = [=, &stage] { return stage.term(*candidate) > stage.last_led_term(); };
-    const auto fate = [=](const Message& message) {
+    const auto fate = [=, &stage](const Message& message) {
+      // On a single stream, the voter's own request would keep its answer waiting.
+      const bool is_in_the_way = message.is_understood() && !message.answers && !stage.filter().sees_replies();
+      if (message.from == *voter && is_in_the_way) return Fate::lose;
       if (message.from == *voter) return *has_asked && message.answers ? Fate::keep : Fate::wait;
       *has_asked = true;
       return has_new_term() ? Fate::wait : Fate::pass;

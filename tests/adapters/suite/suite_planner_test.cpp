@@ -174,6 +174,15 @@ TEST(SuiteRules, APowerLossBetweenTheMessagesPointsToTheStorage) {
   EXPECT_EQ(suite.problems(), "power-loss");
 }
 
+TEST(SuiteRules, LogsThatDifferWithoutAFaultBlockTheOtherTests) {
+  FakeSuite suite{.names = {"concurrent-writes", "figure-8"},
+                  .breaking = {"concurrent-writes"},
+                  .violation = {.rule = "one-entry", .did_damage = true}};
+  EXPECT_EQ(suite.play(correct), 1);
+  EXPECT_EQ(suite.problems(), "concurrent-writes");
+  EXPECT_EQ(suite.test("figure-8").state(), SuiteState::blocked);
+}
+
 TEST(SuiteRules, AGuessWithoutHarmOnlyWithholdsTheTick) {
   FakeSuite suite{.names = {"late-vote", "lost-at-commit"},
                   .breaking = {"late-vote"},
