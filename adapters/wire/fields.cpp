@@ -30,6 +30,7 @@ constexpr std::array<std::string_view, field_count> usual_names{
     "msgid",
     "inreplyto",
     "from to src dest leader sender receiver",
+    "transfer istransfer leadertransfer leadershiptransfer force forced disrupt disruptleader",
     "committed commited iscommitted applied isapplied replicated persisted acks responses",
 };
 
@@ -113,6 +114,7 @@ FoundFields FieldFinder::find_in(const Value& body) {
       if (value.is_map() && member.first.is_string() && nested.size() < most_objects) nested.push_back(&member);
       const Meanings all = meanings_of(member.first);
       if (all == 0 && value.is_integer()) found.has_unknown_number = true;
+      if (all == 0 && member.first.is_string() && value == Value(true)) found.unknown_flag = member.first.as_text();
       if (all == 0 && value.is_list() && !value.as_list().empty()) found.has_unknown_list = true;
       for (Meanings left = all; left != 0; left &= left - 1) {
         const auto field = static_cast<Field>(std::countr_zero(left));

@@ -33,6 +33,7 @@ enum class Field : std::uint8_t {
   message_id,
   in_reply_to,
   node_id,
+  is_transfer,
   local_state,  // of an entry, which differs from node to node
 };
 inline constexpr std::size_t field_count = static_cast<std::size_t>(Field::local_state) + 1;
@@ -44,6 +45,7 @@ struct FoundFields {
   std::array<const Value::Entry*, field_count> by_meaning = {};
   std::vector<std::string> types;  // the values of fields such as `type`, and then the keys of nested objects
   bool has_unknown_number = false, has_unknown_list = false;
+  std::string_view unknown_flag;  // the key of one that is true
 
   [[nodiscard]] const Value::Entry* find(Field field) const { return by_meaning.at(static_cast<std::size_t>(field)); }
   [[nodiscard]] bool has(Field field) const { return find(field) != nullptr; }

@@ -1,6 +1,9 @@
 #include "meanings.hpp"
 
 #include <faultline/rng.hpp>
+#include <faultline/text.hpp>
+
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -89,6 +92,12 @@ Meanings::Type Meanings::type_of(const WireMessage& message, const FoundFields& 
   if (type.is_reply && type.kind == MessageKind::other && fields.has(Field::success) && !fields.has(Field::granted))
     type.kind = MessageKind::append;
   if (type.kind == MessageKind::vote && fields.flag(Field::is_pre_vote) == true) type.kind = MessageKind::pre_vote;
+  if (type.kind == MessageKind::vote && !type.is_reply && !fields.unknown_flag.empty() &&
+      !given_.contains("is-pre-vote")) {
+    type.kind = MessageKind::pre_vote;
+    problem_ = fmt::format(R"(the flag `{0}` of a vote may mark a pre-vote; set is-pre-vote to "{0}" or to "none")",
+                           clip(fields.unknown_flag, 40));
+  }
   return type;
 }
 
@@ -140,6 +149,8 @@ RaftMessage Meanings::as_request(MessageKind kind, const FoundFields& fields) {
     if (const auto index = number(fields, Field::snapshot_index)) request.position = {.index = *index};
   } else {
     const LogPosition end{number(fields, Field::last_term).value_or(0), number(fields, Field::last_index).value_or(0)};
+    has_later_vote_ =
+        has_later_vote_ || (kind == MessageKind::vote && was_used(Field::previous_term) && fields.has_unknown_number);
     // JSON may leave out what is zero. A pre-vote need not name a log at all.
     const bool names_log = kind == MessageKind::vote || fields.has(Field::last_term);
     if (names_log && was_used(Field::last_term) && was_used(Field::last_index)) request.position = end;
@@ -158,6 +169,9 @@ void Meanings::read_append(RaftMessage& append, const FoundFields& fields) {
     problem_ = "an append's previous index was not found; name its field by `previous-index`";
   if (!was_used(Field::entries) && fields.has_unknown_list)
     problem_ = "an append's entries were not found; name their field by `entries`";
+  // Nothing is committed before the first append.
+  if (previous && !commit_offset_) commit_offset_ = previous == -1 && append.commit.value_or(0) == 0 ? 1 : 0;
+  if (append.commit >= 0) append.commit = append.commit.value_or(0) - commit_offset_.value_or(0);
   if (!previous) {
     append.kind = MessageKind::heartbeat;
     return;
@@ -179,6 +193,18 @@ RaftMessage::Entry Meanings::read_entry(const Value& entry) {
     }
   }
   return read;
+}
+
+std::string Meanings::missing_field() const {
+  for (std::size_t index = 0; was_used(Field::term) && index <= static_cast<std::size_t>(Field::success); ++index) {
+    const auto field = static_cast<Field>(index);
+    const bool may_have_been_zero = (field == Field::last_index || field == Field::last_term) && !has_later_vote_;
+    if (was_used(field) || may_have_been_zero) continue;
+    const std::string_view key = name_keys.at(index);
+    return fmt::format("no message has a field for `{}`; {}", key,
+                       given_.contains(key) ? "check its name" : "name it by that key");
+  }
+  return {};
 }
 
 bool Meanings::is_guess() const {

@@ -19,6 +19,8 @@ class Meanings {
 
   // Not empty: a message was one of Raft's, but was not understood.
   [[nodiscard]] const std::string& problem() const { return problem_; }
+  // Not empty: a field that the rules need has not been in any message. REQUIRES: the cluster has served a write.
+  [[nodiscard]] std::string missing_field() const;
   // The fields that were used, are essential to the rules, and were not named by the user.
   [[nodiscard]] Names guessed_names() const;
   // Names for the term and the commit index alone only serve to infer a status, as they did in version 0.4.
@@ -45,6 +47,8 @@ class Meanings {
   std::map<std::string, Type> types_;  // a cache
   std::array<std::set<std::string, std::less<>>, field_count> used_;
   std::string problem_;
+  std::optional<std::int64_t> commit_offset_;  // 1 if `commit` counts the entries of a log that begins at 0
+  bool has_later_vote_ = false;                // after the first entries, so that it names a log that is not empty
 };
 
 }  // namespace faultline::wire

@@ -9,7 +9,7 @@
 
 #include <algorithm>
 
-#include "adapters/live/secrets/secrets.hpp"
+#include "adapters/live/secrets/secret_search.hpp"
 
 namespace faultline::wire {
 namespace {
@@ -39,7 +39,7 @@ raft_check::Observation::Quote quote_of(const WireMessage& message, const FoundF
   if (field == nullptr && part == raft_check::Part::accepts) field = fields.find(Field::success);
   std::string name = clip(message.name, 200);
   if (!name.empty()) name = (message.role == WireMessage::Role::reply ? "The reply to " : "") + name + "\n";
-  return {live::mask_secrets(name + clip(to_json(abridged(message.body)), 1200)),
+  return {live::mask_logged_secrets(name + clip(to_json(abridged(message.body)), 1200), *live::declared_secrets()),
           field == nullptr ? "" : std::string(field->first.as_text())};
 }
 

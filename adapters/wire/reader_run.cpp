@@ -108,6 +108,7 @@ MessageSummary Reader::summary() const {
   MessageSummary summary = checker_.summary();
   summary.format = format_;
   summary.confirmation = confirmation();
+  if (summary.problem.empty()) summary.problem = meanings_.missing_field();
   if (has_several_groups_) return {.problem = "the nodes run several Raft groups"};
   if (summary.messages > 0 || !summary.problem.empty()) return summary;
   std::string example = clip(first_unrecognised_, 200);

@@ -75,7 +75,7 @@ std::map<std::string, std::vector<std::string>> MessageSummary::untested() const
   for (const RaftRuleInfo& rule : raft_rules()) {
     const std::string id(rule.id);
     if (checks.contains(id)) continue;
-    by_reason[suspended.contains(id) ? suspended.at(id) : "the situation did not arise"].push_back(id);
+    by_reason[suspended.contains(id) ? suspended.at(id) : "the situation was not seen"].push_back(id);
   }
   return by_reason;
 }

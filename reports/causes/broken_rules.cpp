@@ -60,8 +60,8 @@ Property message_property(const MessageSummary& summary, const std::vector<RuleV
   property.unit = "message";
   if (!violations.empty()) {
     property.lack = fmt::format("they seem to break {}, but the reading is not confirmed", violations.front().rule);
-  } else if (summary.checks.empty()) {
-    property.lack = outside(summary.messages > 0 ? summary.untested().begin()->first : summary.problem, 400);
+  } else if (summary.checks.empty() || !summary.problem.empty()) {
+    property.lack = outside(summary.problem.empty() ? summary.untested().begin()->first : summary.problem, 400);
   } else {
     property.count = static_cast<std::uint64_t>(summary.messages);
     property.evidence = fmt::format("tested {} of {} rules", summary.checks.size(), raft_rules().size());
@@ -74,11 +74,13 @@ std::vector<std::string> message_notes(const MessageSummary& summary, const std:
   std::vector<std::string> notes{fmt::format("{} messages were read as {}, and tested {} of {} rules.",
                                              summary.messages, outside(summary.format), summary.checks.size(),
                                              raft_rules().size())};
+  if (!summary.problem.empty())
+    notes.push_back("Not everything was understood: " + outside(summary.problem, 400) + ".");
   for (const auto& [reason, rules] : summary.untested())
     notes.push_back(fmt::format("Not tested: {}, because {}.", join(rules, ", "), outside(reason, 400)));
   std::map<std::string, std::size_t> suspensions;
   for (const auto& [rule, reason] : summary.suspended) {
-    if (summary.checks.contains(rule)) ++suspensions[reason];
+    if (summary.checks.contains(rule) && reason != summary.problem) ++suspensions[reason];
   }
   for (const auto& [reason, rules] : suspensions)
     notes.push_back(

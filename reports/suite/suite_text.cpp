@@ -7,6 +7,7 @@
 
 #include "history/base/phrases.hpp"
 #include "history/raft/raft_rules.hpp"
+#include "story.hpp"
 #include "suite_report.hpp"
 #include "text/escapes.hpp"
 #include "words.hpp"
@@ -19,6 +20,7 @@ std::vector<std::string> problem_lines(const SuiteReport& report, const SuitePro
   if (problem.violation) {
     if (!problem.consequences.empty()) lines.push_back("What followed: " + spoken(problem.consequences.front()));
     lines.push_back(advice_for(*problem.violation));
+    if (problem.violation->is_guess) lines.emplace_back(guessed_fields_caveat);
   } else if (const SuiteTest* test = report.test_of(problem)) {
     lines.push_back(fmt::format("{}. {}", test->source, test->advice));
   }

@@ -54,7 +54,7 @@ std::vector<HelpLayout> testing_layouts() {
          "avoid"},
         {"The nodes", "nodes binary server-flags upgrade-to gomaxprocs maelstrom"},
         {"Where they run", "parallel network compose nodes-of inventory yes deterministic"},
-        {"Checking", "consistency model-program recovers-within fails-over-within"},
+        {"Checking", "consistency messages model-program recovers-within fails-over-within"},
         {"In CI", "shard history"}}},
       {"sim",
        {{"find the stale reads of a Raft that reads locally", "faultline sim --reads local --nemesis partition"}},

@@ -399,7 +399,7 @@ std::vector<OptionSpec> hunt_options() {
 std::vector<OptionSpec> suite_options() {
   const std::vector<std::string> of_hunts_only = split(
       "compose nodes-of inventory yes deterministic consistency model-program mvcc avoid without actions upgrade-to "
-      "recovery-time election-time",
+      "recovery-time election-time messages",
       ' ');
   std::vector<OptionSpec> options = run_options();
   std::erase_if(options, [&](const OptionSpec& option) {

@@ -27,7 +27,7 @@ std::vector<systems::Finding> examine_messages(live::Target& target) {
     findings.back().remedy =
         "the fields were recognised by their names; if that is right, add this, and each broken rule is a finding:\n" +
         summary.confirmation;
-  if (!problem.empty()) findings.push_back({degraded, "messages", "most rules cannot be checked: " + problem, {}});
+  if (!problem.empty()) findings.push_back({degraded, "messages", "some rules cannot be checked: " + problem, {}});
   return findings;
 }
 

@@ -146,7 +146,8 @@ SuiteSubject suite_subject(const campaign::Options& given, Settings settings, ru
   settings.set("workload", workload);
   settings.set("preset", "hunt");
   SuiteSubject subject{offer_to_suite(given, config, possible_groups(settings, config)), given};
-  for (const char* name : {"nemesis", "without", "actions", "recovery-time", "election-time", "mvcc", "avoid"})
+  for (const char* name :
+       {"nemesis", "without", "actions", "recovery-time", "election-time", "mvcc", "avoid", "messages"})
     subject.options.erase(name);
   std::erase_if(subject.options, [](const auto& option) { return option.first.starts_with("mvcc."); });
   subject.options["workload"] = workload;

@@ -246,7 +246,7 @@ std::vector<Property> run_properties(const RunConfig& config, const History& his
   const auto messages = message_summary(history);
   if (messages && (messages->messages > 0 || !config.system.maelstrom || config.check.reads_messages)) {
     list.push_back(reports::message_property(*messages, rule_violations(history)));
-    list.back().is_required = config.check.reads_messages && messages->checks.empty();
+    list.back().is_required = config.check.reads_messages && (messages->checks.empty() || !messages->problem.empty());
   }
   return list;
 }

@@ -161,7 +161,7 @@ class ProgramFormats final : public Formats {
       return decoded;
     }
 
-    [[nodiscard]] std::string_view format() const override { return "decoder program"; }
+    [[nodiscard]] std::string_view format() const override { return "the output of a decoder program"; }
 
    private:
     void name_reply(WireMessage& message) {
@@ -178,7 +178,12 @@ class ProgramFormats final : public Formats {
 
   Decoded ask(const std::string& request) {
     try {
-      if (process_) return decoded_answer(process_->exchange(request, program_answer_limit));
+      if (!process_) return {.problem = problem_};
+      const Stopwatch since;
+      const std::string answer = process_->exchange(request, program_answer_limit);
+      slow_answers_ = since.elapsed() > std::chrono::milliseconds(100) ? slow_answers_ + 1 : 0;
+      if (slow_answers_ == 10) unreadable("ten answers in a row took over 100 ms, which holds up the nodes");
+      return decoded_answer(answer);
     } catch (const Unreadable& error) {
       give_up(error.problem);
     }
@@ -191,13 +196,14 @@ class ProgramFormats final : public Formats {
   }
 
   void give_up(const std::string& reason) {
-    problem_ = "the decoder program failed: " + reason;
+    problem_ = "the decoder program failed: " + reason + "; its stderr is in the run's decoder.log";
     process_.reset();
   }
 
   std::unique_ptr<DecoderProcess> process_;  // null after a failure
   std::string problem_;
   std::uint64_t connections_ = 0;
+  int slow_answers_ = 0;
 };
 
 }  // namespace

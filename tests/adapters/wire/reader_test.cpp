@@ -20,25 +20,25 @@ struct Cluster {
     for (const char* node : {"n1", "n2", "n3"}) reader->note_start(node, true);
   }
 
-  RaftMessage pass(const char* from, const char* to, const std::string& body) {
+  RaftMessage pass(const char* from, const char* to, const std::string& body) const {
     const live::ReadMessages read = reader->read_json(from, to, body);
     read.delivered();
-    return last = read.contents.at(0);
+    return read.contents.at(0);
   }
   // Returns the meaning of the reply.
   RaftMessage call(const char* from, const char* to, const char* path, const std::string& request,
-                   const std::string& reply) {
+                   const std::string& reply) const {
     const auto tap = reader->open_connection(from, to, 80);
     tap(true, fmt::format("POST {} HTTP/1.1\r\nContent-Length: {}\r\n\r\n{}", path, request.size(), request))
         .delivered();
     const auto read = tap(false, fmt::format("HTTP/1.1 200 OK\r\nContent-Length: {}\r\n\r\n{}", reply.size(), reply));
     read.delivered();
-    return last = read.contents.empty() ? RaftMessage() : read.contents.front();
+    return read.contents.empty() ? RaftMessage() : read.contents.front();
   }
-  void vote_for(const char* candidate, const char* path = "/vote") {
+  void vote_for(const char* candidate, const char* path = "/vote") const {
     call(candidate, "n2", path, R"({"term":2})", R"({"term":2,"granted":true})");
   }
-  void lead(const char* leader) { pass(leader, "n2", R"({"type":"heartbeat","term":2})"); }
+  void lead(const char* leader) const { pass(leader, "n2", R"({"type":"heartbeat","term":2})"); }
   void inject(const std::string& kind, const char* fault) const {
     Event note{.f = "start-" + kind, .value = parse_json(fault).value()};
     note.process = nemesis_process;
@@ -63,7 +63,6 @@ struct Cluster {
   }
 
   std::shared_ptr<Reader> reader;
-  RaftMessage last;
   History history;
 };
 
@@ -110,6 +109,31 @@ TEST(Meanings, AnAppendThatIsNotUnderstoodSuspendsRulesAndNamesTheKey) {
   Cluster cluster;
   cluster.pass("n1", "n2", R"({"type":"append","term":1,"after":7,"entries":[{"term":1}]})");
   EXPECT_NE(cluster.reader->summary().suspended.at("commit-majority").find("`previous-index`"), std::string::npos);
+}
+
+TEST(Meanings, AMisspeltNameWithholdsTheTick) {
+  Cluster cluster(Names{{"granted", {"grnated"}}});
+  cluster.vote_for("n1");
+  cluster.lead("n1");
+  const Property property = reports::message_property(cluster.reader->summary(), {});
+  EXPECT_EQ(property.state(), Property::State::not_tested);
+  EXPECT_EQ(property.lack, "no message has a field for `granted`; check its name");
+}
+
+TEST(Meanings, AnUnknownFlagMayMarkAPreVoteUntilTheUserSaysOtherwise) {
+  const char* const request = R"({"type":"vote","term":2,"trial":true})";
+  Cluster cluster;
+  EXPECT_EQ(cluster.pass("n1", "n2", request).kind, Kind::pre_vote);
+  EXPECT_NE(cluster.reader->summary().problem.find("`trial`"), std::string::npos);
+  EXPECT_EQ(Cluster(Names{{"is-pre-vote", {"none"}}}).pass("n1", "n2", request).kind, Kind::vote);
+}
+
+TEST(Meanings, ACommitThatBeginsAtZeroInALogFromZeroIsACount) {
+  for (const int first : {-1, 0}) {
+    Cluster cluster;
+    cluster.pass("n1", "n2", fmt::format(R"({{"term":1,"prevIndex":-1,"commit":{}}})", first));
+    EXPECT_EQ(cluster.pass("n1", "n2", R"({"term":1,"prevIndex":3,"commit":3})").commit, first == 0 ? 2 : 3);
+  }
 }
 
 TEST(Reader, AReplyInLinesAnswersTheOnlyOpenRequestOfItsConnection) {
