@@ -279,8 +279,12 @@ class LiveRun {
   }
 
   PlayedCluster played_cluster() {
-    return {target_.nodes(), target_.faults().spares(), std::bind_front(&live::Target::view_nodes, &target_),
-            target_.gate(), std::bind_front(&live::Target::request_status, &target_)};
+    return {target_.nodes(),
+            target_.faults().spares(),
+            std::bind_front(&live::Target::view_nodes, &target_),
+            target_.gate(),
+            std::bind_front(&live::Target::request_status, &target_),
+            reader_};
   }
 
   RunResult run_in(World& world, const RecoveryPlan& recovery, const RunOptions& run_options) {

@@ -45,6 +45,9 @@ class Reader final : public live::MessageReader {
   // The same with the summary, at the end of the run.
   std::vector<Event> take_last_notes(Instant now);
 
+  // How long ago the node got the last request that it has answered. That tells a congested node where no probe does,
+  // so it is empty if there is one.
+  [[nodiscard]] std::optional<Duration> age_of_last_answer(const NodeName& node) const;
   [[nodiscard]] MessageSummary summary() const;
   // The first message of each kind, as "n1 → n2: RequestVote, term 1 (POST /vote)".
   [[nodiscard]] std::vector<std::string> examples() const;
@@ -93,6 +96,7 @@ class Reader final : public live::MessageReader {
   raft_check::StatusInference status_{checker_.known()};
   std::map<std::pair<NodeIndex, NodeIndex>, OpenCalls> links_;  // for calls with a `msg_id`
   std::map<NodeIndex, std::string> groups_;  // by receiver: what tells the Raft group of its first request
+  std::map<NodeName, Instant> answered_;
   std::set<NodeName> started_;
   std::map<Process, std::uint64_t> writes_;  // in flight
   bool has_begun_ = false, have_members_changed_ = false, has_several_groups_ = false;

@@ -87,6 +87,11 @@ std::vector<Event> Reader::take_last_notes(Instant now) {
   return notes;
 }
 
+std::optional<Duration> Reader::age_of_last_answer(const NodeName& node) const {
+  const std::lock_guard lock(mutex_);
+  return answered_.contains(node) ? std::optional(live::steady_now() - answered_.at(node)) : std::nullopt;
+}
+
 std::string Reader::confirmation() const {
   const Names guessed = meanings_.guessed_names();
   std::vector<std::string> parts;

@@ -47,6 +47,7 @@ struct Request {
   // A later leader that had reached its sender. hashicorp/raft then fills a request of the old term from the new log.
   std::optional<std::int64_t> successor_term = {};
   bool is_delivered = false;
+  Instant delivered_at = {};       // No rule uses it.
   Consent newest = {}, held = {};  // those of its receiver at its delivery
 
   [[nodiscard]] bool has_entries() const { return position && last.index > position->index; }

@@ -59,10 +59,14 @@ class EpisodeDriver final : public Generator::Node, public World, public std::en
 
  private:
   void observe(Instant now) const {
-    const std::vector<NodeView> views = cluster_.view(now);
+    std::vector<NodeView> views = cluster_.view(now);
     player_.observe(views);
     if (cluster_.gate == nullptr) return;
-    for (const NodeView& view : views) congestion_.see(view, now);
+    for (NodeView& view : views) {
+      const auto age = cluster_.reader == nullptr ? std::nullopt : cluster_.reader->age_of_last_answer(view.name);
+      if (age) view.sampled = world_.now() - *age;
+      congestion_.see(view, now);
+    }
     // Under a partition, a node may be slow because it waits for a peer under its lock.
     const bool stalls_without_fault = watch_.is_late() && watch_.duty().kind == service::Duty::Kind::recovery;
     if (stalls_without_fault && congestion_.has_congested_node()) cluster_.gate->note_overload();

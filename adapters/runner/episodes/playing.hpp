@@ -5,6 +5,7 @@
 #include <faultline/world.hpp>
 
 #include "adapters/runner/run_config.hpp"
+#include "adapters/wire/reader.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline::runner {
@@ -14,6 +15,7 @@ struct PlayedCluster {
   std::function<std::vector<NodeView>(Instant now)> view;
   live::Gate* gate = nullptr;  // for the tests of the Raft suite
   std::function<void(const NodeName&)> request_status = {};
+  const wire::Reader* reader = nullptr;
 };
 
 // The run loop must use both. The world is the live one, with its completions as the player wants them recorded.
