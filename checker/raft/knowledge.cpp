@@ -162,7 +162,8 @@ void Knowledge::learn_consent(const Sent& reply) {
   consent.entry = {term.term_at(index), index};
   if (consent.entry.term == 0 || std::pair(consent.term, index) < std::pair(node.held.term, node.held.entry.index))
     return;
-  if (consent.entry != node.held.entry) node.late_request = nullptr;
+  const bool has_outlasted_it = reply.pairing == Sent::Pairing::exact && request.arrow->serial > node.late_delivery;
+  if (consent.entry != node.held.entry || has_outlasted_it) node.late_request = nullptr;
   node.held = consent;
   node.log_end = consent.entry;
   node.commit = std::min(node.may_have_committed, index);
@@ -198,7 +199,10 @@ void Knowledge::deliver_request(const Sent& sent) {
   raise_to(node.may_have_committed, request.commit);
   raise_to(term.followers[sent.arrow->to].sent, request.last.index);
   if (request.kind == RaftMessage::Kind::heartbeat) return;
-  if (node.held && request.last.index < node.held.entry.index) node.late_request = sent.request;
+  if (node.held && request.last.index < node.held.entry.index) {
+    node.late_request = sent.request;
+    node.late_delivery = serial;
+  }
   if (request.kind == RaftMessage::Kind::snapshot) {
     raise_to(node.snapshot_term, request.term);
     raise_to(node.may_have_committed, highest);

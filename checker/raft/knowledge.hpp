@@ -1,8 +1,10 @@
 // Knowledge: what the messages of one cluster have shown so far. The rules read it; it judges nothing itself. Pure.
 //
 // Only two orders are known. What was read before a request was delivered came before its handling, and a message can
-// depend only on what was delivered before it was read. Two messages of one sender have no order, except by their terms.
-// So each field is a bound: a node has *at least* what it has acknowledged, and knows *at most* what was delivered to it.
+// depend only on what was delivered before it was read. Two messages of one sender have no order, except by their
+// terms.
+// So each field is a bound: a node has *at least* what it has acknowledged, and knows *at most* what was delivered to
+// it.
 #pragma once
 
 #include <deque>
@@ -73,6 +75,7 @@ struct NodeKnowledge {
   Consent held = {};    // with its highest entry
   // An append or a snapshot that ends before that entry, and was delivered afterwards.
   std::shared_ptr<const Request> late_request = {};
+  std::uint64_t late_delivery = 0;
   bool checks_heartbeats = true;  // False once it has accepted one that does not match its log.
 
   std::int64_t leader_term = 0;                       // the highest in which a leader has reached it

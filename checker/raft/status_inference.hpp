@@ -1,7 +1,8 @@
 // StatusInference infers the role, the term and the commit index of nodes from their messages. Pure.
 //
-// A node that sends entries leads, one that asks for votes is a candidate, and one that sends or gets a higher term in any
-// other way follows. It assumes that the nodes keep Raft's rules, so it may steer a test, but no finding rests on it.
+// A node that sends entries leads, one that asks for votes is a candidate, and one that sends or gets a higher term in
+// any other way follows. It assumes that the nodes keep Raft's rules, so it may steer a test, but no finding rests on
+// it.
 #pragma once
 
 #include <faultline/system_event.hpp>

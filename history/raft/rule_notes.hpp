@@ -1,4 +1,5 @@
-// The notes in which a run stores what the messages between its nodes have shown. Reading skips what is malformed. Pure.
+// The notes in which a run stores what the messages between its nodes have shown. Reading skips what is malformed.
+// Pure.
 //
 //   broken-rule     a RuleViolation. A later note with the same signature replaces it.
 //   messages-read   a MessageSummary, at the end of the run

@@ -12,7 +12,8 @@ namespace faultline::reports {
 bool explains(const RuleViolation& violation, const Finding& harm);
 
 // Adds them to ReportInput::observed. One that rests on a guess is added only if it explains another finding. Without
-// a focus, the report is then about the first that explains one. REQUIRES: the verdict and the other findings are there.
+// a focus, the report is then about the first that explains one. REQUIRES: the verdict and the other findings are
+// there.
 void add_broken_rules(ReportInput& input);
 
 // A violation withholds its tick, even if it is no finding.

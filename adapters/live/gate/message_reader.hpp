@@ -1,6 +1,7 @@
 // MessageReader: the port through which transports have the messages between nodes read. adapters/wire implements it.
 //
-// A transport shows it all bytes, whether the gate is engaged or not. Any thread may call it, and it calls nothing back.
+// A transport shows it all bytes, whether the gate is engaged or not. Any thread may call it, and it calls nothing
+// back.
 #pragma once
 
 #include <faultline/node_view.hpp>

@@ -88,6 +88,7 @@ void any_majority(Scenario& t) {
     t.wait(3);
   }
   t.age(current);
+  if (!t.has("with-leader")) t.campaign(behind, current);  // The node that cannot win asks first.
   t.require_progress_without(absent);
 }
 

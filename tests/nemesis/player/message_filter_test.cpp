@@ -19,7 +19,7 @@ class Filter : public testing::Test {
   }
   GateOrders after(std::int64_t milliseconds) {
     now += std::chrono::milliseconds(milliseconds);
-    filter.advance(now, [this](const NodeName&, Instant since) { return sampled >= since; });
+    filter.advance(now, [this](const Message&, Instant since) { return sampled >= since; });
     return filter.take_orders();
   }
 

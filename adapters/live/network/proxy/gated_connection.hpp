@@ -20,7 +20,8 @@ class GatedConnection {
   GatedConnection(boost::asio::io_context& context, Gate& gate, suite::GatedMessage request, std::uint16_t port,
                   Handshakes handshakes);
 
-  // Has the bytes read, and returns how many at their start are a handshake; see Handshakes::read(). The rest is a message.
+  // Has the bytes read, and returns how many at their start are a handshake; see Handshakes::read(). The rest is a
+  // message.
   std::size_t read(bool forth, std::string_view bytes);
   // Submits a message, and returns whether it passes. The end of the fault `gate` bounds the wait.
   boost::asio::awaitable<bool> await_fate(bool forth, std::size_t size, std::function<void()> reset_sender);
