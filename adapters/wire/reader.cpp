@@ -128,6 +128,8 @@ live::ReadMessages Reader::read_all(std::vector<WireMessage> messages, std::stri
     note_recognised(message, sent, format, way);
     if (steers_tests) read.contents.push_back(sent.message);
   }
+  // If entries may go unnoticed, steps must also go by the size.
+  if (!checker_.known().has_entries || !meanings_.problem().empty()) read.contents.emplace_back();
   read.type = all->back().arrow->label.empty() ? live::mask_secrets(messages.back().name) : all->back().arrow->label;
   read.body = [body = std::move(messages.back().body)] {
     return body.is_null() ? "" : live::mask_secrets(to_json(body));

@@ -276,11 +276,6 @@ class MessageCheck {
     const Consent& held = node_.held;
     if (!request_.position || !known_.must_keep(from_, held) || held.term >= request_.term) return;
     if (*request_.position >= held.entry || !book_.checks(up_to_date_vote) || !says_yes()) return;
-    // The comparison is right if a late request has cut the log.
-    const auto& late = node_.late_request;
-    if (late && late->has_entries() && *request_.position >= late->last && !has_restarted_since(held) &&
-        book_.checks(entries_stay))
-      return found_.push_back(lost_entry(held, "voted for " + log_words(*request_.position), Part::accepts));
     found_.push_back(
         {.rule = up_to_date_vote,
          .sentence = fmt::format("{} acknowledged {}, and in term {} voted for {}, which has {}.", node_.name,
@@ -291,6 +286,11 @@ class MessageCheck {
          .context = {held.request, request_.arrow},
          .marked = {held.entry.index},
          .circumstance = request_.position->index >= held.entry.index ? "longer-log" : ""});
+    const auto& late = node_.late_request;
+    if (!late || !late->has_entries() || *request_.position < late->last || has_restarted_since(held)) return;
+    found_.back().circumstance = "late-append";
+    found_.back().sentence += " In between it got a late append, which may have cut its log.";
+    found_.back().context.push_back(late->arrow);
   }
 
   void check_match(LogPosition previous) {

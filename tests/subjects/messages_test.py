@@ -31,6 +31,11 @@ class Messages(Rows):
         self.write('store/system.toml', self.read('store/system.toml') + row['remedy'].split('\n', 1)[1])
         self.expect(run, 1, 'cause: broken-rule: answer-after-commit')
 
+    def test_without_a_probe_or_readable_messages_the_suite_says_what_it_needs(self):
+        self.store(without='^status.*')
+        self.write('store/system.toml', self.read('store/system.toml') + '[messages]\nterm = "epoch"\n')
+        self.expect('faultline suite --system store', 2, 'do not apply: .*role and term.*No rule was tested on the messages')
+
     def test_an_action_finds_the_leader_without_a_probe(self):
         self.store(without='^status.*')
         result = self.result(f'faultline suite --system store {SETTINGS} --test failed-transfer:plain', 0)

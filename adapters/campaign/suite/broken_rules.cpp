@@ -43,7 +43,9 @@ TestNames tests_of(const RuleViolation& violation) {
               "unwritten-change"};
     case vote_majority: return {how.empty() ? "minority" : ""};
     case votes_of_its_term: return {"late-vote"};
-    case up_to_date_vote: return how.empty() ? TestNames{"shorter-log", "older-log"} : TestNames{"older-log"};
+    case up_to_date_vote:
+      if (how == "late-append") return {"late-append", "late-catch-up", "shorter-log", "older-log"};
+      return how.empty() ? TestNames{"shorter-log", "older-log"} : TestNames{"older-log"};
     case old_term_refused: return {how.empty() ? "old-leader" : ""};
     case commit_majority:
       return {"lost-at-commit", "minority",      "old-acknowledgement", "stale-tail",
@@ -65,7 +67,7 @@ BrokenRule broken_rule_of(const std::vector<Sighted>& group) {
   const auto is_plainer = [](const Sighted& one) {
     const RuleViolation& violation = *one.second->violation;
     return std::tuple(violation.interruption, violation.rule == info_of(RaftRule::answer_after_commit).id,
-                      violation.circumstance);
+                      violation.circumstance.starts_with("late"), violation.circumstance);
   };
   const RuleViolation& plainest = *std::ranges::min(group, {}, is_plainer).second->violation;
   const TestNames tests = tests_of(plainest);
@@ -109,6 +111,13 @@ std::vector<BrokenRule> broken_rules_in(const SuiteCases& cases) {
       groups[{rule, is_of_storage}].emplace_back(&one, &sighting);
     }
   }
+  // A node that cuts its log at a late append then rightly votes for a shorter one.
+  const std::pair votes(RaftRule::up_to_date_vote, false);
+  const auto follows_late_append = [](const Sighted& one) {
+    return one.second->violation->circumstance == "late-append";
+  };
+  if (groups.contains(votes) && std::ranges::all_of(groups.at(votes), follows_late_append))
+    std::ranges::copy(groups.extract(votes).mapped(), std::back_inserter(groups[{RaftRule::entries_stay, false}]));
   std::vector<BrokenRule> rules;
   rules.reserve(groups.size());
   for (const auto& [key, group] : groups) rules.push_back(broken_rule_of(group));

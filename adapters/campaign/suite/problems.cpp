@@ -40,6 +40,14 @@ bool is_fundamental_case(const SuiteCase& one) {
   return one.variant == "plain" && suite::find_test(one.test).value()->is_fundamental;
 }
 
+// Nodes retry writes in many stories, and some stories begin a term by a transfer that may fail.
+std::string_view better_explanation(const SuiteCase& one) {
+  const bool is_such_a_test = one.test == "retried-write" || one.test == "failed-transfer";
+  if (one.blame != Blame::own || suite::is_basic(one.test) || is_such_a_test) return {};
+  if (std::ranges::any_of(one.incidents, &Incident::repeats_write)) return "retried-write";
+  return one.variant.starts_with("transfer") && one.main_incident().harm == suite::Harm::stall ? "failed-transfer" : "";
+}
+
 bool relies_on(const suite::Test& test, const SuiteCase& premise) {
   const auto& order = suite::tests_in_order();
   const bool is_earlier = std::ranges::find(order, premise.test, &suite::Test::name) < std::ranges::find(order, &test);
@@ -51,6 +59,13 @@ Problems::Problems(const SuiteCases& cases) : rules_(broken_rules_in(cases)) {
   const auto has_test = [&](const BrokenRule& rule) {
     return std::ranges::count(cases, rule.test, &SuiteCase::test) > 0;
   };
+  const auto has_failed = [&](std::string_view test, const SuiteCase& victim) {
+    return !test.empty() && std::ranges::any_of(cases, [&](const SuiteCase& one) {
+      return one.test == test && one.blame == Blame::own &&
+             (victim.main_incident().is_known || !one.main_incident().is_known);
+    });
+  };
+  std::vector<const SuiteCase*> explained_later;
   for (const suite::Test* test : suite::tests_in_order()) {
     for (const BrokenRule& rule : rules_) {
       if (rule.test == test->name && has_test(rule)) add_broken_rule(rule, test, cases);
@@ -60,11 +75,14 @@ Problems::Problems(const SuiteCases& cases) : rules_(broken_rules_in(cases)) {
       if (const FoundProblem* premise = failed_premise(*test, one)) {
         block(one, *premise);
         with_failed_premise_.insert(&one);
+      } else if (has_failed(better_explanation(one), one)) {
+        explained_later.push_back(&one);
       } else if (one.blame == Blame::own) {
         add_failure(*test, one);
       }
     }
   }
+  block_by_later_tests(explained_later);
   for (const BrokenRule& rule : rules_) {
     if (!has_test(rule)) add_broken_rule(rule, nullptr, cases);
   }
@@ -118,6 +136,20 @@ const FoundProblem* Problems::failed_premise(const suite::Test& test, const Suit
     if (is_same || (is_premise && earlier.harms.contains(*incident.harm))) return &earlier;
   }
   return nullptr;
+}
+
+void Problems::block_by_later_tests(const std::vector<const SuiteCase*>& cases) {
+  for (const SuiteCase* one : cases) {
+    const auto problem =
+        std::ranges::find(problems_, suite::find_test(better_explanation(*one)).value(), &FoundProblem::test);
+    // That test may itself be blocked.
+    if (problem == problems_.end()) {
+      add_failure(*suite::find_test(one->test).value(), *one);
+      continue;
+    }
+    block(*one, *problem);
+    with_failed_premise_.insert(one);
+  }
 }
 
 const FoundProblem* Problems::broken_rule_of(std::string_view test) const {

@@ -41,6 +41,7 @@ class Problems {
   [[nodiscard]] const FoundProblem* problem_with(const Incident& incident) const;
   void add_failure(const suite::Test& test, const SuiteCase& one);
   void add_broken_rule(const BrokenRule& rule, const suite::Test* test, const SuiteCases& cases);
+  void block_by_later_tests(const std::vector<const SuiteCase*>& cases);
   void add_unexplained(const SuiteCase& one);
   void block(const SuiteCase& one, const FoundProblem& problem);
 
@@ -52,6 +53,8 @@ class Problems {
 
 // See suite::Test::is_fundamental.
 bool is_fundamental_case(const SuiteCase& one);
+// A later test whose mistake can cause the very harm that this case has met; empty if there is none.
+std::string_view better_explanation(const SuiteCase& one);
 // Whether harm in the case `premise` could explain the same harm in the test.
 bool relies_on(const suite::Test& test, const SuiteCase& premise);
 

@@ -29,6 +29,7 @@ struct Incident {
   Circumstance circumstance = Circumstance::fitting;
   bool was_alone = false;  // No other case had been played on that cluster.
   std::string directory = {}, sentence = {};
+  bool repeats_write = false;  // Its run shows a write that was applied twice.
 };
 
 // A rule that the messages broke while a case was being played. It may be that of any test.

@@ -184,6 +184,8 @@ bool SuitePlanner::is_settled(std::string_view test) const {
   for (std::size_t index = 0; index < cases_.size(); ++index) {
     if (cases_[index].test != test) continue;
     if (is_open(index)) return false;
+    const std::string_view better = better_explanation(cases_[index]);
+    if (!better.empty() && !is_settled(better)) return false;
     has_met_harm = has_met_harm || cases_[index].blame != Blame::cleared;
   }
   for (std::size_t index = 0; has_met_harm && index < cases_.size(); ++index) {
@@ -314,6 +316,7 @@ void SuitePlanner::learn_incident(const SuiteBatch& batch, const SuiteRun& run) 
       .directory = run.directory,
       .sentence = seen.finding.sentence};
   for (const Sighting& other : run.sightings) incident.all_findings.insert(other.id);
+  incident.repeats_write = std::ranges::count(run.record.findings, "double-apply", &Finding::detector) > 0;
   if (batch.is_control) incident.circumstance = control;
   // The rule has its own test, so this case has only been disturbed.
   if (seen.finding.detector == broken_rule_class) incident.circumstance = unrelated;

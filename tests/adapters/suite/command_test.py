@@ -21,6 +21,7 @@ class Suite(AsAUser):
 
     def test_it_says_what_a_description_lacks(self) -> None:
         shutil.copytree(ROOT / 'tests/adapters/systems/journal', self.folder / 'store')
+        self.write('store/system.toml', self.read('store/system.toml') + '[messages]\nread = false\n')
         self.expect('faultline suite --system store --out out', 2, 'do not apply: .*role and term; add to .node.: status')
         self.assertIsNotNone(ET.fromstring(self.read('out/junit.xml')).find('.//error'))
         self.expect('faultline suite --target raft --nodes 3 --without membership --list', 0, 'it takes 5 nodes.*membership is left out')

@@ -102,6 +102,7 @@ struct FakeSuite {
       if (behaviour == fails || behaviour == fails_unnoticed || behaviour == fails_at_end) {
         const Finding finding{
             .detector = detector, .sentence = "", .time = began + (behaviour == fails_at_end ? 1000s : 1s)};
+        played.record.findings.push_back(finding);
         const std::string id = finding_id(episode);
         played.sightings.push_back({finding, id, {.is_accepted = is_finding_known || known_ids.contains(id)}});
         played.record.outcome = Outcome::invalid;
@@ -181,6 +182,14 @@ TEST(SuiteRules, LogsThatDifferWithoutAFaultBlockTheOtherTests) {
   EXPECT_EQ(suite.play(correct), 1);
   EXPECT_EQ(suite.problems(), "concurrent-writes");
   EXPECT_EQ(suite.test("figure-8").state(), SuiteState::blocked);
+}
+
+TEST(SuiteRules, AWriteThatIsAppliedTwiceBelongsToTheTestOfRetriesIfThatFails) {
+  for (const std::string failing : {"retried-write", "stale-tail"}) {
+    FakeSuite suite{.names = {"stale-tail", "retried-write"}, .detector = "double-apply"};
+    EXPECT_EQ(suite.play(with(Behaviour::fails, {"stale-tail", failing})), 1);
+    EXPECT_EQ(suite.problems(), failing);
+  }
 }
 
 TEST(SuiteRules, AGuessWithoutHarmOnlyWithholdsTheTick) {
