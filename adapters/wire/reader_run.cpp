@@ -46,6 +46,7 @@ void Reader::see_fault(const Event& note) {
     checker_.suspend_all(fmt::format("the action {} may change any node's state", name));
   if (kind == bit_flip || kind == FaultKind::truncate || kind == wipe || kind == fsync_error)
     checker_.suspend_all("a fault destroyed data that a node had stored");
+  if (kind == packet && !parameters.get("corrupt").is_null()) checker_.suspend_all("a fault corrupted messages");
 
   // An invocation may leave the choice of its nodes to the world.
   const auto victims = stored_fields::strings_in<std::set<std::string>>(note.value.get("nodes"));
@@ -118,8 +119,12 @@ MessageSummary Reader::summary() const {
   if (summary.messages > 0 || !summary.problem.empty()) return summary;
   std::string example = clip(first_unrecognised_, 200);
   std::ranges::replace(example, '\n', ' ');
+  const std::string remedy = options_.option_prefix.empty()
+                                 ? "under [messages]"
+                                 : fmt::format("with {}term=FIELD and the like", options_.option_prefix);
   summary.problem = example.empty() ? "no structured message was seen between the nodes"
-                                    : "no message has the usual names of Raft's types and fields; one is " + example;
+                                    : fmt::format("no term and type of Raft were recognised, as in {}; name them {}",
+                                                  example, remedy);
   return summary;
 }
 

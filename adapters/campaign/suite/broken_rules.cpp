@@ -75,7 +75,7 @@ BrokenRule broken_rule_of(const std::vector<Sighted>& group) {
   bool is_general = false;
   for (const auto& [played, sighting] : group) {
     const bool is_listed = sighting->is_after_decisive_step && std::ranges::count(tests, played->test) > 0;
-    if (is_listed) broken.tests.insert(played->test);
+    if (is_listed || tests_of(*sighting->violation).front() == played->test) broken.tests.insert(played->test);
     is_general = is_general || (!is_listed && plainest.interruption == Interruption::nothing);
     broken.findings.insert(sighting->incident.finding);
     const RuleViolation& violation = *sighting->violation;
@@ -98,26 +98,34 @@ BrokenRule broken_rule_of(const std::vector<Sighted>& group) {
 
 }  // namespace
 
-// A wrong comparison also shows across restarts, and a wrong commit also answers clients too early. But a node may lose
-// entries in several ways.
 std::vector<BrokenRule> broken_rules_in(const SuiteCases& cases) {
-  std::map<std::pair<RaftRule, bool>, std::vector<Sighted>> groups;
+  using Key = std::pair<RaftRule, Interruption>;
+  std::map<Key, std::vector<Sighted>> groups;
   for (const SuiteCase& one : cases) {
-    for (const RuleSighting& sighting : one.rule_sightings) {
-      RaftRule rule = find_raft_rule(sighting.violation->rule)->rule;
-      if (rule == RaftRule::answer_after_commit) rule = RaftRule::commit_majority;
-      const bool is_of_storage =
-          rule == RaftRule::entries_stay && sighting.violation->interruption != Interruption::nothing;
-      groups[{rule, is_of_storage}].emplace_back(&one, &sighting);
-    }
+    for (const RuleSighting& sighting : one.rule_sightings)
+      groups[{find_raft_rule(sighting.violation->rule)->rule, sighting.violation->interruption}].emplace_back(
+          &one, &sighting);
   }
+  const auto merge = [&groups](Key symptom, Key cause) {
+    if (groups.contains(symptom) && groups.contains(cause))
+      std::ranges::copy(groups.extract(symptom).mapped(), std::back_inserter(groups.at(cause)));
+  };
+  // A wrong comparison also shows across restarts, and what a restart loses is also lost with the power.
+  for (const RaftRuleInfo& info : raft_rules()) {
+    for (const Interruption worse : {Interruption::power_loss, Interruption::disk_error})
+      merge({info.rule, worse}, {info.rule, Interruption::restart});
+    if (info.rule == RaftRule::entries_stay) continue;  // A node may lose entries in several ways.
+    for (const Interruption any : {Interruption::restart, Interruption::power_loss, Interruption::disk_error})
+      merge({info.rule, any}, {info.rule, Interruption::nothing});
+  }
+  merge({RaftRule::answer_after_commit, Interruption::nothing}, {RaftRule::commit_majority, Interruption::nothing});
   // A node that cuts its log at a late append then rightly votes for a shorter one.
-  const std::pair votes(RaftRule::up_to_date_vote, false);
+  const Key votes(RaftRule::up_to_date_vote, Interruption::nothing);
   const auto follows_late_append = [](const Sighted& one) {
     return one.second->violation->circumstance == "late-append";
   };
   if (groups.contains(votes) && std::ranges::all_of(groups.at(votes), follows_late_append))
-    std::ranges::copy(groups.extract(votes).mapped(), std::back_inserter(groups[{RaftRule::entries_stay, false}]));
+    merge(votes, {RaftRule::entries_stay, Interruption::nothing});
   std::vector<BrokenRule> rules;
   rules.reserve(groups.size());
   for (const auto& [key, group] : groups) rules.push_back(broken_rule_of(group));
