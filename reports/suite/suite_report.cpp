@@ -93,7 +93,8 @@ const SuiteProblem* SuiteReport::problem_of(const SuiteTest& test) const {
 }
 
 std::string_view SuiteReport::title_of(const SuiteProblem& problem) const {
-  if (test_of(problem) == nullptr && problem.violation) return find_raft_rule(problem.violation->rule)->title;
+  const RaftRuleInfo* rule = problem.violation ? find_raft_rule(problem.violation->rule) : nullptr;
+  if (test_of(problem) == nullptr && rule != nullptr) return rule->title;
   return test_of(problem) != nullptr ? test_of(problem)->title : "Harm that no test explains";
 }
 

@@ -19,7 +19,7 @@ std::vector<std::string> problem_lines(const SuiteReport& report, const SuitePro
   std::vector<std::string> lines{spoken(problem.sentence)};
   if (problem.violation) {
     if (!problem.consequences.empty()) lines.push_back("What followed: " + spoken(problem.consequences.front()));
-    lines.push_back(advice_for(*problem.violation));
+    lines.push_back(rule_advice(problem.violation.get()));
     if (problem.violation->is_guess) lines.emplace_back(guessed_fields_caveat);
   } else if (const SuiteTest* test = report.test_of(problem)) {
     lines.push_back(fmt::format("{}. {}", test->source, test->advice));

@@ -21,7 +21,8 @@ RUN_BY = {
                                   'tests/run --all', 'tests/bench/build ci all', 'tests/bench/page'],
 }
 # These are tests themselves. docs/testing.md says why all but the first are in no tier.
-TESTS = ['tests/lint', 'tests/install/stand-ins', 'tests/kernel/run', 'tests/bench/recurrence HUNT', 'tests/kubernetes/install']
+TESTS = ['tests/lint', 'tests/install/stand-ins', 'tests/kernel/run', 'tests/bench/recurrence HUNT', 'tests/kubernetes/install',
+         'tests/bench/messages']
 # Commands of other programs that a page refers to.
 NOT_OURS = ['apt-get install etcd-server', 'docker compose config', 'kill -9', 'ssh -G', 'sudo sysctl kernel.core_pattern=core',
             'systemctl start']
