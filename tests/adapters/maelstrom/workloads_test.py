@@ -44,7 +44,7 @@ class Workloads(AsAUser):
 
     def test_lin_kv(self) -> None:
         self.tells_apart('lin-kv', 'stale-read', f'--time-limit 6 --latency 10 {PARTITIONS}')
-        self.assertIn('leader by `append_entries`, candidate by `request_vote`, term by `term`, commit by `leader_commit`', self.passed)
+        self.assertRegex(self.passed, r'messages were read as JSON, and tested [1-9]')
 
     def test_txn_list_append(self) -> None:
         self.tells_apart('txn-list-append', 'G|lost|incompatible', '--consistency-models read-committed,serializable')
