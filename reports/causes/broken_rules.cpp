@@ -65,6 +65,9 @@ Property message_property(const MessageSummary& summary, const std::vector<RuleV
   } else {
     property.count = static_cast<std::uint64_t>(summary.messages);
     property.evidence = fmt::format("tested {} of {} rules", summary.checks.size(), raft_rules().size());
+    if (!summary.suspended.empty())
+      property.evidence += fmt::format("; {} suspended, because {}", summary.suspended.size(),
+                                       outside(summary.suspended.begin()->second));
   }
   return property;
 }

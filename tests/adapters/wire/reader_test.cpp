@@ -214,6 +214,13 @@ TEST(Reader, NothingIsHeldAgainstANodeWhoseDataWasDestroyed) {
   EXPECT_TRUE(cluster.findings().empty());
 }
 
+TEST(Reader, TheTickSaysThatRulesWereSuspended) {
+  MessageSummary summary{.messages = 9, .checks = {{"one-vote", 1}}};
+  EXPECT_EQ(reports::message_property(summary, {}).evidence, "tested 1 of 14 rules");
+  summary.suspended = {{"commit-majority", "the members changed"}};
+  EXPECT_TRUE(reports::message_property(summary, {}).evidence.ends_with("1 suspended, because the members changed"));
+}
+
 TEST(Reader, SeveralGroupsAreNoViolationEvenIfTheyShowOnlyLater) {
   Cluster cluster(confirmed);
   cluster.vote_for("n1", "/shard1/vote");
