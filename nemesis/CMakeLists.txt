@@ -1,3 +1,3 @@
 find_package(fmt REQUIRED)
-faultline_room(nemesis EXPORTED LIGHT SANITIZED SOURCES_FROM . drawing episodes player shrinking suite suite/scripts suite/steps
-               APART player+suite DEPENDS workloads PRIVATE fmt::fmt)
+faultline_room(nemesis EXPORTED LIGHT SANITIZED SOURCES_FROM . drawing episodes player shrinking stage steps suite suite/scripts
+               APART player+stage+steps+suite DEPENDS workloads PRIVATE fmt::fmt)

@@ -3,8 +3,8 @@
 #include <faultline/effects.hpp>
 
 #include "history/base/glob.hpp"
-#include "nemesis/episodes/fields.hpp"
 #include "nemesis/episodes/situations.hpp"
+#include "nemesis/fields.hpp"
 
 namespace faultline::triage {
 namespace {

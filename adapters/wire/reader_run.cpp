@@ -10,7 +10,7 @@
 
 #include "adapters/platform/spelling.hpp"
 #include "history/base/phrases.hpp"
-#include "nemesis/episodes/fields.hpp"
+#include "nemesis/fields.hpp"
 #include "reader.hpp"
 
 namespace faultline::wire {

@@ -4,13 +4,6 @@
 
 namespace faultline::composed {
 
-Fault fault_on(Nodes nodes, std::string kind, std::vector<Value::Entry> parameters) {
-  return {.kind = std::move(kind),
-          .nodes = std::move(nodes),
-          .grudge = {},
-          .parameters = parameters.empty() ? Value() : Value::map(std::move(parameters))};
-}
-
 Duration EpisodeFaults::time(std::string_view choice, std::uint64_t low, std::uint64_t high) const {
   Rng rng = chance(choice);
   return rounded(election_time_ * static_cast<Duration::rep>(log_uniform(10 * low, 10 * high, rng)) / 1000);

@@ -6,9 +6,9 @@
 #include <faultline/rng.hpp>
 #include <faultline/time.hpp>
 
-namespace faultline::composed {
+#include "nemesis/stage/nemesis_calls.hpp"
 
-Fault fault_on(Nodes nodes, std::string kind, std::vector<Value::Entry> parameters = {});
+namespace faultline::composed {
 
 class EpisodeFaults {
  public:

@@ -4,9 +4,6 @@
 //   situation    {"name":"return-by-log","node":"n2"}                    it was seen; the node is the victim
 //   strike       {"name":"return-by-log","calls":3,"hit":true}           how far a strike got in the file calls
 //   election     {"ms":280}                                              an undisturbed election took this long
-//   test-step    {"text":"n2 wins term 3 with n3."}                      a test of the Raft suite has taken a step
-//   test-phase   {"name":"decisive"}                                     it has entered a TestPhase
-//   test-result  {"reach":"missed","detail":"n1 did not win"}            its script has ended
 //   episode-end                                                          its audits have passed
 #pragma once
 
@@ -14,6 +11,8 @@
 #include <faultline/composed_episode.hpp>
 #include <faultline/history.hpp>
 #include <optional>
+
+#include "nemesis/stage/notes.hpp"
 
 namespace faultline::composed {
 
@@ -94,26 +93,11 @@ struct StrikeRecord {
   bool has_hit = false;
 };
 
-// How far the script of a test has got. The test has passed if it was `reached` and its run has no finding.
-struct TestResult {
-  enum class Reach : std::uint8_t { reached, missed, inapplicable };
-  Reach reach = Reach::missed;
-  std::string detail = {};  // the step that was missed, or why the variant does not apply to this system
-};
-// The parts of a test, in their order. Only harm in the second can be that of its rule.
-enum class TestPhase : std::uint8_t {
-  preparation,
-  decisive,  // from the decisive step to the end of the test's own audit
-  restart,   // the final one of all nodes, with its audit
-};
 struct TestStep {
   Instant time;
   std::string text;
 };
 
-Event test_step_note(const std::string& text);
-Event test_phase_note(TestPhase phase);
-Event test_result_note(const TestResult& result);
 Event episode_note(const ComposedEpisode& episode, Duration election_time);
 Event situation_note(Situation situation, const std::string& victim);
 Event strike_note(const StrikeRecord& strike);

@@ -1,8 +1,8 @@
 // The victim's return, and the strikes at its file calls.
 #include <algorithm>
 
-#include "episodes/fields.hpp"
 #include "episodes/words.hpp"
+#include "fields.hpp"
 #include "player.hpp"
 
 namespace faultline::composed {

@@ -15,12 +15,9 @@
 #include <faultline/recovery.hpp>
 #include <faultline/schedule.hpp>
 
-#include "episode_clients.hpp"
 #include "nemesis/episodes/episode_faults.hpp"
 #include "nemesis/episodes/situations.hpp"
-#include "nemesis/suite/stage.hpp"
-#include "nemesis_calls.hpp"
-#include "script.hpp"
+#include "nemesis/stage/stage.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline::composed {

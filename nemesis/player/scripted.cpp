@@ -1,8 +1,8 @@
 // The episodes that are tests of the Raft suite: a level cluster, the test's script, and then the usual audits.
 #include <algorithm>
 
-#include "nemesis/suite/calibration.hpp"
-#include "nemesis/suite/scenario.hpp"
+#include "nemesis/stage/calibration.hpp"
+#include "nemesis/steps/scenario.hpp"
 #include "player.hpp"
 
 namespace faultline::composed {

@@ -7,6 +7,8 @@
 #include <optional>
 #include <set>
 
+#include "nemesis/steps/needs.hpp"
+
 namespace faultline::suite {
 
 class Scenario;
@@ -21,13 +23,6 @@ enum class Harm : std::uint8_t {
   stall,  // a majority serves no write
 };
 using Harms = std::set<Harm>;
-
-// What other tests cannot do without. Each has a test of its own, whose failure blocks them.
-enum class Basic : std::uint8_t { reconnection, failover, reads, restart, power_loss, five_nodes, snapshots };
-
-// Every variant takes these two words. The first leaves the decisive step out. The second has file calls supervised, so
-// that snapshots can be seen.
-inline constexpr std::string_view control_word = "control", watched_files_word = "watched-files";
 
 struct Test {
   std::string_view name;    // "figure-8"
@@ -65,23 +60,6 @@ Result<const Test*> find_test(std::string_view name);
 inline constexpr std::string_view lack_of_roles =
     R"(the suite needs each node's role and term; add to [node]: status = { http = "GET /status", role = "/role", )"
     R"(term = "/term" }, or make the messages readable)";
-
-// What a variant needs of a system, beside the role and the term of each node.
-struct Needs {
-  std::size_t nodes = 3;              // exactly so many
-  std::set<std::string> groups = {};  // the fault groups; the gate belongs to `partition`
-  bool commit_index = false;          // in the status; an applied index will do
-  bool snapshot = false;              // by ComposedEpisode::compaction, or else by its number of writes
-  bool compaction = false;            // an action that makes one node take a snapshot
-  bool spare = false;                 // a further node
-  bool learner = false;               // a member is added without a vote
-  bool working_transfer = false;      // It is tried once before the test.
-  bool reads = false;                 // they are promised to be linearizable
-  bool follower_reads = false;        // clients may send reads to a follower
-  bool patient_clients = false;       // they wait through several elections
-  std::set<Basic> basics = {};
-  std::vector<std::string_view> facts = {};  // The variant is reached only if these are seen.
-};
 
 // Derived from the steps of the script. Bad input: the script does not know a word of the variant.
 Result<Needs> needs_of(const Test& test, std::string_view variant);

@@ -79,6 +79,8 @@ ROOMS = {
 # Of every folder below adapters/ that has a row.hpp.
 TARGET_ROOM = (('history', 'workloads', 'nemesis', 'adapters/live', 'adapters/http', 'adapters/wire/settings.hpp'), False)
 EXPORTED = ('history/base', 'history', 'checker', 'workloads', 'nemesis', 'reports', 'adapters/sim', 'adapters/cli')
+# Within their room, each of these folders may include only those before it.
+LAYERS = ('nemesis/stage', 'nemesis/steps', 'nemesis/suite', 'nemesis/walks', 'nemesis/episodes', 'nemesis/player')
 THREADS_ALLOWED = ('checker/parallel.cpp',)
 LONGEST_FILE = 700
 FULLEST_FOLDER = 20
@@ -103,6 +105,11 @@ def room_of(path):
         if room in ROOMS:
             return room
     return None
+
+
+def includes_higher_layer(path: str, target: str) -> bool:
+    own, other = ('/'.join(name.split('/')[:2]) for name in (path, target))
+    return own in LAYERS and other in LAYERS[LAYERS.index(own) + 1:]
 
 
 def allowed_rooms(room):
@@ -159,6 +166,8 @@ def check_includes(files, findings):
             target_room = room_of(target)
             if rooms is not None and target_room not in rooms and target not in rooms:
                 findings.append(f'{path}:{number}: {room} may not include {target_room} ({name})')
+            if includes_higher_layer(path, target):
+                findings.append(f'{path}:{number}: {name} lies in a higher layer')
             if is_public and '/faultline/' not in '/' + target:
                 findings.append(f'{path}:{number}: a public header may not include the private {name}')
 

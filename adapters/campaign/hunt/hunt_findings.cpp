@@ -6,7 +6,7 @@
 #include "adapters/platform/read_file.hpp"
 #include "adapters/platform/spelling.hpp"
 #include "hunt_engine.hpp"
-#include "nemesis/episodes/fields.hpp"
+#include "nemesis/fields.hpp"
 #include "run_facts.hpp"
 
 namespace faultline::campaign {

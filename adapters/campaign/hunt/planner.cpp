@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "history/base/phrases.hpp"
-#include "nemesis/episodes/fields.hpp"
+#include "nemesis/fields.hpp"
 
 namespace faultline::campaign {
 

@@ -5,7 +5,7 @@
 
 #include "history/raft/raft_rules.hpp"
 #include "history/raft/rule_notes.hpp"
-#include "nemesis/episodes/fields.hpp"
+#include "nemesis/fields.hpp"
 
 namespace faultline::campaign {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "adapters/platform/read_file.hpp"
-#include "nemesis/episodes/fields.hpp"
+#include "nemesis/fields.hpp"
 
 namespace faultline::cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "commands.hpp"
 #include "earlier_result.hpp"
 #include "history/base/phrases.hpp"
-#include "nemesis/episodes/fields.hpp"
+#include "nemesis/fields.hpp"
 #include "problem_accounts.hpp"
 #include "reports/text/escapes.hpp"
 #include "run/configure.hpp"

@@ -11,7 +11,7 @@
 #include <mutex>
 
 #include "message_reader.hpp"
-#include "nemesis/suite/message.hpp"
+#include "nemesis/stage/message.hpp"
 
 namespace faultline::live {
 

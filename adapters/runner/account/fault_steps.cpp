@@ -10,8 +10,8 @@
 #include <ranges>
 
 #include "history/base/phrases.hpp"
-#include "nemesis/episodes/fields.hpp"
 #include "nemesis/episodes/situations.hpp"
+#include "nemesis/fields.hpp"
 
 namespace faultline::runner {
 namespace {

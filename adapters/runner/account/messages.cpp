@@ -10,7 +10,7 @@
 #include <tuple>
 
 #include "adapters/live/message_log.hpp"
-#include "nemesis/episodes/fields.hpp"
+#include "nemesis/fields.hpp"
 #include "record/node_logs.hpp"
 
 namespace faultline::runner {

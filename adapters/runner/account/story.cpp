@@ -13,8 +13,8 @@
 
 #include "fault_steps.hpp"
 #include "history/base/phrases.hpp"
-#include "nemesis/episodes/fields.hpp"
 #include "nemesis/episodes/situations.hpp"
+#include "nemesis/fields.hpp"
 #include "record/run_info.hpp"
 #include "reports/words.hpp"
 #include "test_steps.hpp"

@@ -7,7 +7,7 @@
 #include <faultline/text.hpp>
 
 #include "history/base/phrases.hpp"
-#include "nemesis/episodes/fields.hpp"
+#include "nemesis/fields.hpp"
 #include "reports/run/member_notes.hpp"
 
 namespace faultline::runner {

@@ -3,7 +3,7 @@
 #include <thread>
 
 #include "adapters/platform/system.hpp"
-#include "nemesis/episodes/fields.hpp"
+#include "nemesis/fields.hpp"
 #include "reports/run/member_notes.hpp"
 
 namespace faultline::runner {

@@ -15,7 +15,7 @@
 #include "adapters/runner/run_config.hpp"
 #include "adapters/systems/description/globs.hpp"
 #include "history/raft/rule_notes.hpp"
-#include "nemesis/episodes/fields.hpp"
+#include "nemesis/fields.hpp"
 
 namespace faultline::triage {
 namespace {

@@ -7,8 +7,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "nemesis/episodes/fields.hpp"
 #include "nemesis/episodes/situations.hpp"
+#include "nemesis/fields.hpp"
 #include "nemesis/unknown_request.hpp"
 
 namespace faultline::triage {

@@ -4,7 +4,8 @@
 // Stored findings name a test and a variant, so neither a name nor a word of a variant may be removed.
 #pragma once
 
-#include "nemesis/suite/scenario.hpp"
+#include "nemesis/steps/scenario.hpp"
+#include "nemesis/suite/catalogue.hpp"
 
 namespace faultline::suite {
 

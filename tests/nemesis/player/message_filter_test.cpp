@@ -1,4 +1,4 @@
-#include "nemesis/suite/message_filter.hpp"
+#include "nemesis/stage/message_filter.hpp"
 
 #include <gtest/gtest.h>
 

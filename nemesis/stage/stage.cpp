@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "history/base/phrases.hpp"
-#include "nemesis/episodes/episode_faults.hpp"
 
 namespace faultline::suite {
 

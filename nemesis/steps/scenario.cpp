@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "history/base/phrases.hpp"
-#include "stage.hpp"
+#include "nemesis/stage/stage.hpp"
 
 namespace faultline::suite {
 

@@ -4,9 +4,8 @@
 #include <algorithm>
 
 #include "election.hpp"
-#include "nemesis/episodes/episode_faults.hpp"
-#include "nemesis/suite/scenario.hpp"
-#include "nemesis/suite/stage.hpp"
+#include "nemesis/stage/stage.hpp"
+#include "scenario.hpp"
 
 namespace faultline::suite {
 namespace {

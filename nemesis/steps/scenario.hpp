@@ -10,8 +10,8 @@
 #include <functional>
 #include <memory>
 
-#include "catalogue.hpp"
-#include "facts.hpp"
+#include "needs.hpp"
+#include "nemesis/stage/facts.hpp"
 
 namespace faultline::suite {
 

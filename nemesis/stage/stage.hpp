@@ -5,15 +5,16 @@
 // itself: the player's audits follow. Pure; one thread.
 #pragma once
 
+#include <faultline/composed_episode.hpp>
 #include <faultline/nemesis.hpp>
 #include <faultline/node_view.hpp>
 
+#include "episode_clients.hpp"
 #include "facts.hpp"
 #include "message_filter.hpp"
-#include "nemesis/episodes/situations.hpp"
-#include "nemesis/player/episode_clients.hpp"
-#include "nemesis/player/nemesis_calls.hpp"
-#include "nemesis/player/script.hpp"
+#include "nemesis_calls.hpp"
+#include "notes.hpp"
+#include "script.hpp"
 #include "workloads/service/service_watch.hpp"
 
 namespace faultline::suite {

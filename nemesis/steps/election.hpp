@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "nemesis/suite/stage.hpp"
+#include "nemesis/stage/stage.hpp"
 
 namespace faultline::suite {
 

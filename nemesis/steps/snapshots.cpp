@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
-#include "nemesis/suite/scenario.hpp"
-#include "nemesis/suite/stage.hpp"
+#include "nemesis/stage/stage.hpp"
+#include "scenario.hpp"
 
 namespace faultline::suite {
 namespace {

@@ -2,10 +2,12 @@
 #pragma once
 
 #include <faultline/event.hpp>
-#include <faultline/fault.hpp>
+#include <faultline/grudge.hpp>
 #include <optional>
 
 namespace faultline::composed {
+
+Fault fault_on(Nodes nodes, std::string kind, std::vector<Value::Entry> parameters = {});
 
 class NemesisCalls {
  public:

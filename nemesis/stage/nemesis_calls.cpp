@@ -4,6 +4,13 @@
 
 namespace faultline::composed {
 
+Fault fault_on(Nodes nodes, std::string kind, std::vector<Value::Entry> parameters) {
+  return {.kind = std::move(kind),
+          .nodes = std::move(nodes),
+          .grudge = {},
+          .parameters = parameters.empty() ? Value() : Value::map(std::move(parameters))};
+}
+
 NemesisCalls::Id NemesisCalls::add(Call call) {
   calls_.push_back(std::move(call));
   return open_.emplace_back(calls_.size());

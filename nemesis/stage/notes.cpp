@@ -1,0 +1,43 @@
+#include "notes.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "nemesis/fields.hpp"
+
+namespace faultline::composed {
+namespace {
+
+constexpr std::array<std::string_view, 3> reach_words{"reached", "missed", "inapplicable"};
+constexpr std::array<std::string_view, 3> phase_words{"preparation", "decisive", "restart"};
+
+}  // namespace
+
+TestResult test_result_in(const Value& fields) {
+  TestResult result{.detail = stored_fields::as_string(fields.get("detail"))};
+  const auto* const word = std::ranges::find(reach_words, stored_fields::as_string(fields.get("reach")));
+  if (word != reach_words.end()) result.reach = static_cast<TestResult::Reach>(word - reach_words.begin());
+  return result;
+}
+
+TestPhase test_phase_in(const Value& fields) {
+  const auto* const word = std::ranges::find(phase_words, stored_fields::as_string(fields.get("name")));
+  return word == phase_words.end() ? TestPhase::preparation : static_cast<TestPhase>(word - phase_words.begin());
+}
+
+Event note_of(const char* f, Value fields) {
+  return {.type = EventType::info, .process = nemesis_process, .f = f, .value = std::move(fields)};
+}
+
+Event test_step_note(const std::string& text) { return note_of("test-step", Value::map({{"text", text}})); }
+
+Event test_phase_note(TestPhase phase) {
+  return note_of("test-phase", Value::map({{"name", phase_words.at(static_cast<std::size_t>(phase))}}));
+}
+
+Event test_result_note(const TestResult& result) {
+  const std::string reach(reach_words.at(static_cast<std::size_t>(result.reach)));
+  return note_of("test-result", Value::map({{"reach", reach}, {"detail", result.detail}}));
+}
+
+}  // namespace faultline::composed

@@ -1,0 +1,33 @@
+// The notes by which a history records what happens on a Stage. Pure.
+//
+//   test-step    {"text":"n2 wins term 3 with n3."}                      a test of the Raft suite has taken a step
+//   test-phase   {"name":"decisive"}                                     it has entered a TestPhase
+//   test-result  {"reach":"missed","detail":"n1 did not win"}            its script has ended
+#pragma once
+
+#include <faultline/event.hpp>
+
+namespace faultline::composed {
+
+// How far the script of a test has got. The test has passed if it was `reached` and its run has no finding.
+struct TestResult {
+  enum class Reach : std::uint8_t { reached, missed, inapplicable };
+  Reach reach = Reach::missed;
+  std::string detail = {};  // the step that was missed, or why the variant does not apply to this system
+};
+// The parts of a test, in their order. Only harm in the second can be that of its rule.
+enum class TestPhase : std::uint8_t {
+  preparation,
+  decisive,  // from the decisive step to the end of the test's own audit
+  restart,   // the final one of all nodes, with its audit
+};
+
+Event note_of(const char* f, Value fields);
+Event test_step_note(const std::string& text);
+Event test_phase_note(TestPhase phase);
+Event test_result_note(const TestResult& result);
+
+TestPhase test_phase_in(const Value& fields);
+TestResult test_result_in(const Value& fields);
+
+}  // namespace faultline::composed

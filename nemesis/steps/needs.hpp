@@ -1,0 +1,35 @@
+// What a story needs of a system. It follows from the story's steps, before any cluster runs. Pure.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace faultline::suite {
+
+// What other tests cannot do without. Each has a test of its own, whose failure blocks them.
+enum class Basic : std::uint8_t { reconnection, failover, reads, restart, power_loss, five_nodes, snapshots };
+
+// Every variant takes these two words. The first leaves the decisive step out. The second has file calls supervised, so
+// that snapshots can be seen.
+inline constexpr std::string_view control_word = "control", watched_files_word = "watched-files";
+
+// What a variant needs of a system, beside the role and the term of each node.
+struct Needs {
+  std::size_t nodes = 3;              // exactly so many
+  std::set<std::string> groups = {};  // the fault groups; the gate belongs to `partition`
+  bool commit_index = false;          // in the status; an applied index will do
+  bool snapshot = false;              // by ComposedEpisode::compaction, or else by its number of writes
+  bool compaction = false;            // an action that makes one node take a snapshot
+  bool spare = false;                 // a further node
+  bool learner = false;               // a member is added without a vote
+  bool working_transfer = false;      // It is tried once before the test.
+  bool reads = false;                 // they are promised to be linearizable
+  bool follower_reads = false;        // clients may send reads to a follower
+  bool patient_clients = false;       // they wait through several elections
+  std::set<Basic> basics = {};
+  std::vector<std::string_view> facts = {};  // The variant is reached only if these are seen.
+};
+
+}  // namespace faultline::suite
